@@ -10,7 +10,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-enum { TABLE_SIZE = 4, DELETED = -1, WRITE_SIZE = 256 << 10 };
+enum { TABLE_SIZE = 4, DELETED = -1, WRITE_SIZE = 256 << 10, PREFETCH_AHEAD = 16 };
 
 /* A change begins with this, in memory as in the file. Its key (the table's number, so that tables
    sort first, and the key in it) and its value follow. */
@@ -163,6 +163,29 @@ static enum status write_out(struct sorted_load *load, struct buffer *out, struc
     return STATUS_OK;
 }
 
+/* A radix sort, a byte a pass. It takes `places` and gives the sorted ones. */
+static struct place *sort_by_prefix(struct place *places, size_t count)
+{
+    struct place *spare = memory_resize(NULL, count * sizeof *spare);
+    for (int shift = 0; shift < 64; shift += 8) {
+        size_t starts[257] = {0};
+        for (size_t i = 0; i < count; i++) {
+            starts[(uint8_t)(places[i].prefix >> shift) + 1] += 1;
+        }
+        for (int byte = 1; byte < 256; byte++) {
+            starts[byte] += starts[byte - 1];
+        }
+        for (size_t i = 0; i < count; i++) {
+            spare[starts[(uint8_t)(places[i].prefix >> shift)]++] = places[i];
+        }
+        struct place *sorted = spare;
+        spare = places;
+        places = sorted;
+    }
+    free(spare);
+    return places;
+}
+
 static struct place *sort_changes(const struct sorted_load *load)
 {
     struct place *places = memory_allocate(load->count * sizeof *places);
@@ -172,7 +195,15 @@ static struct place *sort_changes(const struct sorted_load *load)
         at = end_of(at);
     }
     ensure(at == load->changes.data + load->changes.size);
-    qsort(places, load->count, sizeof *places, compare);
+    places = sort_by_prefix(places, load->count);
+    for (size_t first = 0, end = 1; end <= load->count; end++) {
+        if (end == load->count || places[end].prefix != places[first].prefix) {
+            if (end - first > 1) {
+                qsort(places + first, end - first, sizeof *places, compare);
+            }
+            first = end;
+        }
+    }
     return places;
 }
 
@@ -183,6 +214,9 @@ static enum status write_run(struct sorted_load *load, struct error *error)
     struct buffer out = {0};
     for (size_t i = 0; i < load->count && status == STATUS_OK; i++) {
         const uint8_t *at = places[i].at;
+        if (i + PREFETCH_AHEAD < load->count) { /* they lie all over the memory */
+            __builtin_prefetch(places[i + PREFETCH_AHEAD].at);
+        }
         if (!is_hidden(i == 0 ? NULL : places[i - 1].at, at)) {
             buffer_append(&out, at, (size_t)(end_of(at) - at));
         }
