@@ -122,25 +122,33 @@ Test(history_mutations, every_mutation_that_matters_is_found_and_no_other, .time
 }
 
 #if !defined(__SANITIZE_ADDRESS__)
-Test(history_mutations, a_million_events_take_less_than_10_s_and_1_GB, .timeout = 120)
+/* CPU seconds to judge a clean history. */
+static double seconds_for(size_t records)
 {
     struct maker_options options = {.content = CONTENT_COPY,
                                     .seed = 1,
-                                    .records = 300000,
+                                    .records = records,
                                     .topics = 1,
                                     .offsets = true,
                                     .writes = true};
     struct buffer text = {0};
     struct buffer told = {0};
-    struct rusage usage;
     maker_run(&options, &text);
     clock_t began = clock();
     cr_expect_eq(judge((struct bytes){text.data, text.size}, &told), 0, "%s", buffer_text(&told));
     double seconds = (double)(clock() - began) / CLOCKS_PER_SEC;
-    cr_expect_lt(seconds, 10.0);
-    cr_assert_eq(getrusage(RUSAGE_SELF, &usage), 0);
-    cr_expect_lt(usage.ru_maxrss, 1000000);
     buffer_finish(&text);
     buffer_finish(&told);
+    return seconds;
+}
+
+/* Machines differ, so a short history is the measure. The long one does not fit into caches. */
+Test(history_mutations, a_million_events_take_linear_time_and_less_than_1_GB, .timeout = 120)
+{
+    double twentieth = seconds_for(15000);
+    cr_expect_lt(seconds_for(300000), 3 * 20 * twentieth);
+    struct rusage usage;
+    cr_assert_eq(getrusage(RUSAGE_SELF, &usage), 0);
+    cr_expect_lt(usage.ru_maxrss, 1000000);
 }
 #endif
