@@ -45,8 +45,9 @@ static bool read_time(const char *text, int64_t *time_ms)
 {
     struct tm parts = {0};
     const char *end = strptime(text, "%Y-%m-%dT%H:%M:%SZ", &parts);
+    int day = parts.tm_mday; /* timegm makes a day of March of February 31 */
     *time_ms = (int64_t)timegm(&parts) * 1000;
-    return end != NULL && *end == 0 && *time_ms >= 0;
+    return end != NULL && *end == 0 && *time_ms >= 0 && parts.tm_mday == day;
 }
 
 static int read_when(struct reset *reset)

@@ -13,6 +13,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -21,6 +23,7 @@ enum { WORDS_MOST = 16, PATIENCE_MS = 20000 };
 static struct {
     char *folder;
     char *out, *err;
+    bool traced; /* the next command */
 } here;
 
 /* A stateless part, a repartition, a stateful part. */
@@ -49,7 +52,8 @@ static pid_t start(const char *const *words)
         int to = open("stdout", O_WRONLY | O_CREAT | O_TRUNC, 0600);
         int errors = open("stderr", O_WRONLY | O_CREAT | O_TRUNC, 0600);
         if (dup2(from, STDIN_FILENO) < 0 || dup2(to, STDOUT_FILENO) < 0 ||
-            dup2(errors, STDERR_FILENO) < 0) {
+            dup2(errors, STDERR_FILENO) < 0 ||
+            (here.traced && ptrace(PTRACE_TRACEME, 0, NULL, NULL) != 0)) {
             _exit(99);
         }
         (void)execv(LEAT_BINARY_DIR "/topology", argv);
@@ -163,6 +167,7 @@ Test(position_commands, reset_tells_first_and_changes_nothing)
     cr_assert_eq(RUN("reset", "t.json"), 2);
     cr_assert_eq(RUN("reset", "t.json", "--to", "2026-12-17"), 2);
     cr_assert_eq(RUN("reset", "t.json", "--to", "17"), 2);
+    cr_assert_eq(RUN("reset", "t.json", "--to", "2026-02-31T00:00:00Z"), 2);
 }
 
 Test(position_commands, after_a_reset_all_is_counted_anew)
@@ -186,6 +191,51 @@ Test(position_commands, after_a_reset_all_is_counted_anew)
     cr_assert_str_eq(here.out, "a\t3\nb\t2\n");
     cr_assert_eq(RUN("reset", "t.json", "--to", "1000000h"), 0); /* longer than there is time */
     must_say("to 1970-01-01T00:00:00Z: 4 records will be read again\n");
+}
+
+/* Kills a reset before its write or sync of that number. False: it came as far as its answer. */
+static bool kill_reset_at(int point)
+{
+    int status = 0;
+    bool answers = false;
+    here.traced = true;
+    pid_t child =
+        start((const char *const[]){"reset", "t.json", "--to", "beginning", "--execute", NULL});
+    here.traced = false;
+    cr_assert(waitpid(child, &status, 0) == child && WIFSTOPPED(status));
+    cr_assert_eq(ptrace(PTRACE_SETOPTIONS, child, NULL, (long)PTRACE_O_TRACESYSGOOD), 0);
+    while (point > 0 && !answers) {
+        struct __ptrace_syscall_info call = {0};
+        cr_assert_eq(ptrace(PTRACE_SYSCALL, child, NULL, NULL), 0);
+        cr_assert(waitpid(child, &status, 0) == child && WIFSTOPPED(status));
+        cr_assert_gt(ptrace(PTRACE_GET_SYSCALL_INFO, child, sizeof call, &call), 0);
+        if (call.op == PTRACE_SYSCALL_INFO_ENTRY) {
+            answers = call.entry.nr == SYS_write && call.entry.args[0] == STDOUT_FILENO;
+            point -= call.entry.nr == SYS_pwrite64 || call.entry.nr == SYS_writev ||
+                     call.entry.nr == SYS_fdatasync;
+        }
+    }
+    cr_assert_eq(kill(child, SIGKILL), 0);
+    cr_assert_eq(ended(child), 128 + SIGKILL);
+    return !answers;
+}
+
+/* The source alone would count each word twice, the repartition alone none. */
+Test(position_commands, a_reset_that_is_killed_is_done_or_not_but_never_half)
+{
+    static const char *const to_end[] = {
+        "run", "t.json", "--until-end", "--set", "broker.membership=dynamic", NULL};
+    int outcomes[2] = {0};
+    bool more = true;
+    cr_assert_eq(run(to_end), 0, "%s", here.err);
+    for (int point = 1; more; point++) {
+        more = kill_reset_at(point);
+        cr_assert_eq(run(to_end), 0, "%s", here.err);
+        outcomes[strstr(here.err, "the application was reset") != NULL] += 1;
+        cr_assert_eq(RUN("state", "t.json", "scan", "count/state"), 0);
+        cr_assert_str_eq(here.out, "a\t3\nb\t2\n", "killed at %d: %s", point, here.out);
+    }
+    cr_assert(outcomes[0] > 0 && outcomes[1] > 0, "%d old, %d new", outcomes[0], outcomes[1]);
 }
 
 Test(position_commands, reset_is_refused_while_an_instance_runs)
