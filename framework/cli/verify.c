@@ -262,6 +262,18 @@ static void append_uncovered(struct buffer *out, const struct report *report)
     }
 }
 
+static void tell_end(const struct report *report, bool proved, const char *summary,
+                     const char *uncovered)
+{
+    if (command_json(report->line)) {
+        command_print_json(json_pack("{s:b, s:i, s:I, s:s, s:s}", "proved", proved, "tasks",
+                                     (int)report->proved, "since_ms", (json_int_t)report->since_ms,
+                                     "summary", summary, "not_covered", uncovered));
+    } else {
+        (void)printf("%s\nnot covered: %s\n", summary, uncovered);
+    }
+}
+
 static int tell_summary(const struct report *report)
 {
     struct buffer summary = {0};
@@ -271,14 +283,7 @@ static int tell_summary(const struct report *report)
     int code = report->different > 0                           ? EXIT_DIFFERENT
                : report->unreadable > 0 || report->proved == 0 ? EXIT_FAILED
                                                                : EXIT_DONE;
-    if (command_json(report->line)) {
-        command_print_json(json_pack("{s:b, s:i, s:I, s:s, s:s}", "proved", code == EXIT_DONE,
-                                     "tasks", (int)report->proved, "since_ms",
-                                     (json_int_t)report->since_ms, "summary", buffer_text(&summary),
-                                     "not_covered", buffer_text(&uncovered)));
-    } else {
-        (void)printf("%s\nnot covered: %s\n", buffer_text(&summary), buffer_text(&uncovered));
-    }
+    tell_end(report, code == EXIT_DONE, buffer_text(&summary), buffer_text(&uncovered));
     buffer_finish(&summary);
     buffer_finish(&uncovered);
     return code;
@@ -369,6 +374,9 @@ static int run_verify(const struct command_line *line)
         status = consumer_open(verify.broker, &plain, &verify.consumer, &error);
     }
     int code = status == STATUS_OK ? verify_all(&verify, &report) : command_failed(&error);
+    if (status != STATUS_OK && code == EXIT_FAILED) {
+        tell_end(&report, false, "nothing is proved: nothing could be read", "everything");
+    }
     consumer_close(verify.consumer);
     broker_close(verify.broker);
     if (verify.scratch != NULL) {

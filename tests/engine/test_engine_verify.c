@@ -348,6 +348,12 @@ Test(engine_verify, says_when_there_is_nothing_to_prove)
     cr_assert_not_null(strstr(answer, "\"not_covered\":\"the records in out\"}"), "%s", answer);
 }
 
+Test(engine_verify, says_what_is_not_covered_also_without_a_broker)
+{
+    cr_assert_eq(topology("verify topology.json --set broker.directory=absent"), 1, "%s", answer);
+    cr_assert_not_null(strstr(answer, "\nnot covered: everything\n"), "%s", answer);
+}
+
 /* ---- Beside a running application ---- */
 
 /* 100 keys, 600 records each. */
