@@ -10,16 +10,11 @@ import sys
 import threading
 
 sys.dont_write_bytecode = True
-from page import load  # noqa: E402
-from run import Run, free_port  # noqa: E402
+from browser import Browser  # noqa: E402
+from run import Run, expect, free_port  # noqa: E402
 
 SINK = {"use": "sqlite", "timeout": "200ms", "on_error": "skip",
         "params": {"file": "shop.db", "write": "INSERT INTO orders VALUES (:key, :value.product, :value.n)"}}
-
-
-def expect(condition, text):
-    if not condition:
-        raise SystemExit(text)
 
 
 class Alone(Run):
@@ -76,9 +71,11 @@ def check_stop(run):
     run.wait(lambda: run.node()["lag"] == 1 and run.node()["lag_ms"] > 1000, "the lag")
     stopped = re.search(r'^leat_stopped_seconds\{.*node="rows"\} (.*)', run.ask("/metrics")[2], re.M)
     expect(float(stopped[1]) > 3, "the metric does not tell it")
-    page, complaints = load(run)
-    expect(not complaints, f"the console is not empty: {complaints}")
-    expect(re.search(r'class="node sink stopped"', page) and "database is locked" in page, "the page does not tell it")
+    with Browser() as browser:
+        browser.call("Page.navigate", url=f"http://127.0.0.1:{run.port}/")
+        run.wait(lambda: "database is locked" in browser.text(), "the reason on the page")
+        expect(browser.value("document.querySelectorAll('.node.sink.stopped').length") == 1, "the page does not mark the sink")
+        expect(not browser.console, f"the console has {browser.console}")
     run.database.execute("COMMIT")
     run.wait(lambda: run.node()["stopped_ms"] == 0 and run.node()["lag"] == 0, "it goes on")
     rows = run.database.execute("SELECT count(*), count(DISTINCT n) FROM orders").fetchone()

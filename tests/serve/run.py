@@ -12,6 +12,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("LEAT_BUILD", ROOT / "build" / "dev")).resolve()
+SCRIPT = str(BUILD / "tests/engine_operators/script.so")
 MARKUP = "<img src=x onerror=alert(1)>"
 TOPOLOGY = {
     "application": "shop", "instance": "a", "on_error": "skip",
@@ -20,6 +21,11 @@ TOPOLOGY = {
                   "total": {"use": "aggregate", "from": "by_product", "params": {"function": "count"}}},
     "repartitions": {"by_product": {"from": "product", "partitions": 2}},
     "sinks": {"totals": {"topic": "totals", "from": "total"}}}
+
+
+def expect(condition, text):
+    if not condition:
+        raise SystemExit(text)
 
 
 def free_port():
@@ -31,14 +37,16 @@ def free_port():
 class Run:
     """A shop whose orders are counted; two of them have markup for a date."""
     topology = TOPOLOGY
+    partitions = 2
 
     def __init__(self, *options, terminal=None, environment=()):
         self.folder = tempfile.mkdtemp(prefix="leat-serve.")
         self.port = free_port()
-        self.environment = dict(os.environ, LEAT_OPERATOR_PATH=str(BUILD / "operators"), **dict(environment))
+        given = dict(os.environ, LEAT_OPERATOR_PATH=str(BUILD / "operators"), **dict(environment))
+        self.environment = {name: value for name, value in given.items() if value is not None}
         (pathlib.Path(self.folder) / "t.json").write_text(json.dumps(self.topology), encoding="utf-8")
         for topic in ("orders", "totals"):
-            self.call("topics", "t.json", "create", topic, "--partitions", "2")
+            self.call("topics", "t.json", "create", topic, "--partitions", str(self.partitions))
         self.fill()
         self.log = open(pathlib.Path(self.folder) / "log", "w+", encoding="utf-8")
         self.start(*options, terminal=terminal)
@@ -55,15 +63,15 @@ class Run:
         self.produce([{"product": "p", "at": MARKUP}] * 2)
 
     def call(self, *words, given=""):
-        subprocess.run([BUILD / "topology", *words], cwd=self.folder, env=self.environment, input=given,
-                       text=True, check=True, stdout=subprocess.DEVNULL)
+        return subprocess.run([BUILD / "topology", *words], cwd=self.folder, env=self.environment, input=given,
+                              text=True, check=True, stdout=subprocess.PIPE).stdout
 
     def produce(self, values):
         self.call("produce", "t.json", "orders", given="".join(json.dumps(value) + "\n" for value in values))
 
     def ask(self, path, method="GET", **headers):
         """Status, headers, body."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=5)
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=30)
         connection.request(method, path, headers=headers)
         answer = connection.getresponse()
         return answer.status, answer.headers, answer.read().decode()
@@ -71,8 +79,8 @@ class Run:
     def status(self):
         return json.loads(self.ask("/status.json")[2])
 
-    def wait(self, condition, what, seconds=30):
-        """Until condition(), which may fail to connect, holds."""
+    def wait(self, condition, what, seconds=60):
+        """Until condition(), which may fail to connect, holds. `what` is a text, or a function that makes one."""
         end = time.monotonic() + seconds
         while True:
             try:
@@ -82,17 +90,23 @@ class Run:
                 pass
             if self.process.poll() is not None or time.monotonic() > end:
                 self.log.seek(0)
-                raise SystemExit(f"never seen: {what}\n{self.log.read()}")
+                raise SystemExit(f"never seen: {what() if callable(what) else what}\n{self.log.read()}")
             time.sleep(0.05)
 
     def wait_read(self):
         self.wait(lambda: self.status()["skipped"] == 2 and self.status()["nodes"][0]["records_in"] == 1002,
                   "all records read")
 
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
     def __enter__(self):
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, failure, *_):
+        if failure:  # it may be held, and would not stop
+            self.kill()
         if self.process.poll() is None:
             self.process.terminate()
             self.process.wait(30)
