@@ -60,7 +60,7 @@ static void answer_path(struct answer *answer, struct watch *watch, const char *
         answer->type = "application/json";
         answer_status(&view, &answer->body);
     } else if (strcmp(path, "/metrics") == 0) {
-        answer->type = "text/plain; version=0.0.4; charset=utf-8";
+        answer->type = "text/plain; version=0.0.4";
         answer_metrics(&view, &answer->body);
     } else if (strcmp(path, "/ready") == 0) {
         answer_text(answer, view.state == VIEW_RUNNING ? OK : 503, view.summary);
@@ -170,7 +170,8 @@ static bool is_loopback(const struct sockaddr *address)
 }
 
 /* Every address is that of IPv6 with IPv4 in it, or that of IPv4 where there is no IPv6. */
-static int open_port(const struct value_address *address, bool *loopback, struct error *error)
+static int open_port(const struct value_address *address, const char *name, bool *loopback,
+                     struct error *error)
 {
     bool every = *address->host == 0;
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
@@ -197,8 +198,8 @@ static int open_port(const struct value_address *address, bool *loopback, struct
     }
     if (fd < 0) {
         (void)error_set(error, STATUS_FATAL, ERROR_IO,
-                        "http: cannot listen at %s:%d: %s; choose another port, or \"off\"",
-                        every ? "*" : address->host, address->port, why);
+                        "http: cannot listen at %s: %s; choose another port, or \"off\"", name,
+                        why);
     }
     return fd;
 }
@@ -207,14 +208,19 @@ enum status http_open(const struct value_address *address, struct watch *watch, 
                       struct error *error)
 {
     bool loopback = false;
-    int fd = open_port(address, &loopback, error);
+    bool six = strchr(address->host, ':') != NULL;
+    char name[sizeof address->host + 16];
+    (void)snprintf(name, sizeof name, "%s%s%s:%d", six ? "[" : "",
+                   *address->host == 0 ? "*" : address->host, six ? "]" : "", address->port);
+    int fd = open_port(address, name, &loopback, error);
     if (fd < 0) {
         return error->status;
     }
     struct http *http = memory_allocate(sizeof *http);
     *http = (struct http){.watch = watch, .loopback = loopback};
+    /* Not select(): it ends at descriptor 1,023, and a few hundred stores take more. */
     http->daemon = MHD_start_daemon(
-        MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_ITC, 0, NULL, NULL, answer_request, http,
+        MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0, NULL, NULL, answer_request, http,
         MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS,
         MHD_OPTION_PER_IP_CONNECTION_LIMIT, (unsigned)CONNECTIONS_OF_ONE,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)SILENT_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
@@ -224,9 +230,7 @@ enum status http_open(const struct value_address *address, struct watch *watch, 
         free(http);
         return error_set(error, STATUS_FATAL, ERROR_IO, "http: the server does not start");
     }
-    bool six = strchr(address->host, ':') != NULL;
-    log_info("http", "listening at http://%s%s%s:%d/", six ? "[" : "",
-             *address->host == 0 ? "*" : address->host, six ? "]" : "", address->port);
+    log_info("http", "listening at http://%s/", name);
     *out = http;
     return STATUS_OK;
 }

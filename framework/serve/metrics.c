@@ -45,7 +45,7 @@ static void integer(const struct page *page, const char *label, const char *valu
 static void seconds(const struct page *page, const char *label, const char *value, int64_t us)
 {
     series(page, "", label, value);
-    buffer_format(page->out, "} %.6g\n", (double)us / 1e6);
+    buffer_format(page->out, "} %.15g\n", (double)us / 1e6);
 }
 
 /* ---- Nodes ---- */

@@ -10,12 +10,7 @@ import sys
 import time
 
 sys.dont_write_bytecode = True
-from run import BUILD, MARKUP, ROOT, Run, free_port  # noqa: E402
-
-
-def expect(condition, text):
-    if not condition:
-        raise SystemExit(text)
+from run import BUILD, MARKUP, ROOT, Run, expect, free_port  # noqa: E402
 
 
 def keys_of(page):
@@ -37,6 +32,7 @@ def check_paths(run):
     expect(run.ask("/", "POST")[0] == 405 and run.ask("/", "PUT")[1]["Allow"] == "GET, HEAD", "no 405")
     status, headers, body = run.ask("/metrics", "HEAD")
     expect(status == 200 and body == "" and int(headers["Content-Length"]) > 5000, "HEAD is not as GET")
+    expect(headers["Content-Type"] == "text/plain; version=0.0.4", f"/metrics is {headers['Content-Type']}")
     for path in ("/", "/ready", "/status.json", "/nothing"):
         headers = run.ask(path)[1]
         expect("default-src 'none'" in headers["Content-Security-Policy"], f"{path}: no policy")
@@ -116,6 +112,17 @@ def check_addresses(run):
         expect(told.returncode == code and text in told.stderr, f"--http {address}: {told.returncode} {told.stderr}")
 
 
+class Wide(Run):
+    """Its stores take more descriptors than select() knows."""
+    topology = {**Run.topology, "state": {"durability": "fast"}, "repartitions": {"by_product": {"from": "product", "partitions": 350}}}
+
+
+def check_many_files():
+    with Wide() as run:
+        run.wait(lambda: run.ask("/ready")[0] == 200, "an answer beside many open files")
+        expect(int(re.search(r"^process_open_fds (\d+)", run.ask("/metrics")[2], re.M)[1]) > 1024, "too few files are open")
+
+
 def main():
     expect(shutil.which("promtool"), "promtool is missing: scripts/setup --tests")
     with Run() as run:
@@ -132,6 +139,7 @@ def main():
     with Run("--set", f"http=*:{free_port()}", "--http", "off") as run:
         time.sleep(0.5)
         expect(socket.socket().connect_ex(("127.0.0.1", run.port)) != 0, "a port is open although it is off")
+    check_many_files()
     print("the port answers as it should")
 
 
