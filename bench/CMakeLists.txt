@@ -18,6 +18,7 @@ leat_add_bench(bench_load
     SOURCES load.c load_verify.c load_probe.c workload.c access_kafka.c access_local.c
     LINK leat_broker leat_base RdKafka::RdKafka)
 
+leat_add_bench(bench_requests SOURCES requests.c LINK leat_base)
 leat_add_bench(bench_task SOURCES task.c LINK leat_task leat_state leat_topology leat_base)
 
 add_custom_target(bench DEPENDS ${bench_programs})
