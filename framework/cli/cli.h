@@ -89,6 +89,8 @@ void command_print_json(json_t *json);
 /** Prints `topology: text` to stderr and returns the exit code for the error: 2 for
  * STATUS_BAD_CONFIG, 3 for a fencing, else 1. */
 int command_failed(const struct error *error);
+/** That code alone. */
+int command_exit_code(const struct error *error);
 /** Prints a usage error about this command and returns EXIT_USAGE. */
 int command_usage(const struct command_line *line, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

@@ -77,8 +77,13 @@ void command_print_json(json_t *json)
 
 int command_failed(const struct error *error)
 {
-    ensure(error->status != STATUS_OK);
     (void)fprintf(stderr, "topology: %s\n", error->text);
+    return command_exit_code(error);
+}
+
+int command_exit_code(const struct error *error)
+{
+    ensure(error->status != STATUS_OK);
     if (error->status == STATUS_BAD_CONFIG) {
         return EXIT_USAGE;
     }

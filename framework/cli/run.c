@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Command run: loads a topology and runs it until a signal, the end or a failure. */
+#include "base/log.h"
 #include "cli/cli.h"
 #include "cli/outlets.h"
 #include "cli/stop.h"
@@ -34,9 +35,19 @@ static enum continue_from continue_option(const struct command_line *line)
                                           : CONTINUE_EMPTY;
 }
 
+/* A program that reads the log as JSON learns why, too. */
+static int run_failed(const struct command_line *line, const struct error *error)
+{
+    if (command_choice(line, "log-format") == 0) {
+        return command_failed(error);
+    }
+    log_error("runtime", "%s", error->text);
+    return command_exit_code(error);
+}
+
 /* The port is open before a broker is waited for, and until the end. */
-static int serve_and_run(const struct program *program, struct runtime_options *options,
-                         struct serve_options *shown)
+static int serve_and_run(const struct command_line *line, const struct program *program,
+                         struct runtime_options *options, struct serve_options *shown)
 {
     struct error error;
     struct serve *serve = NULL;
@@ -64,9 +75,11 @@ static int serve_and_run(const struct program *program, struct runtime_options *
     }
     if (status != STATUS_OK) {
         board_fail(board, error.text);
+    } else {
+        board_set_phase(board, BOARD_STOPPING); /* also at the end of its input */
     }
     serve_rest(serve);
-    int code = status == STATUS_OK ? EXIT_DONE : command_failed(&error);
+    int code = status == STATUS_OK ? EXIT_DONE : run_failed(line, &error);
     broker_close(broker);
     serve_close(serve);
     board_destroy(board);
@@ -104,8 +117,8 @@ static int run_main(const struct command_line *line)
     if (status == STATUS_OK && http == NULL) {
         ensure(value_parse_address(config->http, &shown.http));
     }
-    int code =
-        status == STATUS_OK ? serve_and_run(program, &options, &shown) : command_failed(&error);
+    int code = status == STATUS_OK ? serve_and_run(line, program, &options, &shown)
+                                   : run_failed(line, &error);
     program_destroy(program);
     config_destroy(config);
     return code;

@@ -45,6 +45,7 @@ static bool enter_phase(struct board *board, enum board_phase phase)
         return false;
     }
     board->state.phase = phase;
+    board->state.began = board->state.began || phase == BOARD_RUNNING;
     board->state.phase_ms = clock_monotonic_ms(clock_system());
     return true;
 }

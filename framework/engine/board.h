@@ -22,6 +22,7 @@ enum board_phase {
 /** Where it stands. */
 struct board_state {
     enum board_phase phase;
+    bool began;         /* it has been BOARD_RUNNING */
     int64_t phase_ms;   /* since when (monotonic) */
     int32_t task_total; /* of all instances; 0 = not known yet */
     char failure[512];  /* of BOARD_FAILED */

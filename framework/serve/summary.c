@@ -44,7 +44,7 @@ const char *view_count(char text[VIEW_NUMBER_SIZE], double count)
 const char *view_time(char text[VIEW_NUMBER_SIZE], double ms)
 {
     return ms < 999.5         ? put_number(text, round(ms), " ms")
-           : ms < 60e3        ? put_number(text, ms < 9950 ? ms / 1000 : round(ms / 1000), " s")
+           : ms < 60e3        ? put_number(text, round(ms / 1000), " s")
            : ms < 3600e3      ? put_number(text, round(ms / 60e3), " min")
            : ms < 48 * 3600e3 ? put_number(text, round(ms / 3600e3), " h")
                               : put_number(text, round(ms / 86400e3), " days");
@@ -89,7 +89,7 @@ static void say_running(struct view *view)
             view->stopped_text);
     } else if (view->lag_ms >= LATE_MS) {
         say(view, ", %s records behind", view_count(text, (double)view->lag));
-        if (view->lag_pace > 0) {
+        if (view->lag_pace >= 0) { /* records that stay where they are grow older */
             say(view, ", and falling further behind.");
         } else if (view->lag_pace < 0) {
             say(view, ". At this pace all is read in about %s.",
@@ -99,13 +99,11 @@ static void say_running(struct view *view)
         }
     } else if (view->task_count + view->place_count == 0) {
         say(view, " without a task: other instances have them.");
-    } else if (view->rest_ms >= REST_MS) {
+    } else if (view->rest_ms >= REST_MS || isnan(view->p50_ms)) {
         say(view, ". All is read; no record for %s.", view_time(text, (double)view->rest_ms));
-    } else if (!isnan(view->p50_ms)) {
+    } else {
         say(view, ". All is read; results are committed %s after their record.",
             view_time(text, view->p50_ms));
-    } else {
-        say(view, ". All is read.");
     }
 }
 
@@ -153,9 +151,8 @@ void view_sum_up(struct view *view)
             say(view, "Starting.");
         } else if (!view->member) {
             say(view, "Waiting for an assignment.");
-        } else { /* of another instance, or of this one before a failure */
-            say(view, "Waiting for %zu %s: the last transaction there is ended first.",
-                counts[REPORT_WAITING], counts[REPORT_WAITING] == 1 ? "task" : "tasks");
+        } else {
+            say(view, "Waiting for tasks that another instance still has.");
         }
         break;
     case VIEW_RESTORING:

@@ -160,7 +160,7 @@ void terminal_init(struct terminal *terminal, bool block, bool until_end)
     const char *kind = getenv("TERM");
     const char *no_colour = getenv("NO_COLOR");
     *terminal = (struct terminal){
-        .block = block && isatty(STDERR_FILENO) && kind != NULL && strcmp(kind, "dumb") != 0,
+        .block = block && isatty(STDERR_FILENO) && (kind == NULL || strcmp(kind, "dumb") != 0),
         .colour = no_colour == NULL || *no_colour == 0,
         .until_end = until_end,
         .said_ms = clock_monotonic_ms(clock_system()),

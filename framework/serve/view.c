@@ -6,7 +6,13 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { ALIVE_MS = 60000, PACE_POINTS = 6, SHARE_SECONDS = 5, WRITER_CALLS = 4 };
+enum {
+    ALIVE_MS = 60000,
+    REQUESTS_MS = 40000,
+    PACE_POINTS = 6,
+    SHARE_SECONDS = 5,
+    WRITER_CALLS = 4
+};
 
 /* ---- Lag ---- */
 
@@ -194,9 +200,9 @@ bool view_alive(const struct watch *watch)
 {
     const struct board *board = watch->board;
     const struct config *config = board->program->config;
-    /* A commit may wait for the broker as long as the transaction lasts there, and a bit. */
-    int64_t most_ms =
-        config->callback_timeout_ms + 2 * config->broker.transaction_timeout_ms + ALIVE_MS;
+    /* A commit and its abort may each wait for the broker as long as a transaction lasts there. */
+    int64_t broker_ms = 2 * config->broker.transaction_timeout_ms + REQUESTS_MS;
+    int64_t most_ms = config->callback_timeout_ms + (broker_ms > ALIVE_MS ? broker_ms : ALIVE_MS);
     int64_t now_us = clock_monotonic_us(clock_system());
     for (uint32_t w = 0; w < board->report_count; w++) {
         int64_t turned_us = report_read(&board->reports[w]->turned_us);

@@ -16,6 +16,7 @@ static struct view running(size_t count)
     }
     return (struct view){.board_state = {.phase = BOARD_RUNNING},
                          .member = true,
+                         .rest_ms = 2000,
                          .tasks = tasks,
                          .task_count = count,
                          .lag_pace = NAN,
@@ -54,10 +55,10 @@ Test(summary, of_waiting)
     EXPECT(view, VIEW_WAITING, "Waiting for an assignment.");
     view.member = true;
     tasks[1].state = REPORT_WAITING;
-    EXPECT(view, VIEW_WAITING, "Waiting for 1 task: the last transaction there is ended first.");
+    EXPECT(view, VIEW_WAITING, "Waiting for tasks that another instance still has.");
     view = running(2);
     view.away_ms = 4000; /* one question without an answer is no outage */
-    EXPECT(view, VIEW_RUNNING, "Running. All is read.");
+    EXPECT(view, VIEW_RUNNING, "Running. All is read; no record for 2 s.");
     view.away_ms = 150000;
     EXPECT(view, VIEW_WAITING, "Waiting for the broker for 3 min.");
 }
@@ -79,7 +80,7 @@ Test(summary, of_a_restore)
 Test(summary, of_running)
 {
     struct view view = running(1);
-    EXPECT(view, VIEW_RUNNING, "Running. All is read.");
+    EXPECT(view, VIEW_RUNNING, "Running. All is read; no record for 2 s.");
     view.p50_ms = 12.2;
     EXPECT(view, VIEW_RUNNING,
            "Running. All is read; results are committed 12 ms after their record.");
@@ -93,6 +94,8 @@ Test(summary, of_running)
     view.lag_pace = -8000;
     EXPECT(view, VIEW_RUNNING,
            "Running, 2.4M records behind. At this pace all is read in about 5 min.");
+    view.lag_pace = 0;
+    EXPECT(view, VIEW_RUNNING, "Running, 2.4M records behind, and falling further behind.");
     view.lag_pace = 3;
     EXPECT(view, VIEW_RUNNING, "Running, 2.4M records behind, and falling further behind.");
     view = running(0);
@@ -103,10 +106,10 @@ Test(summary, of_sinks_that_outlets_write)
 {
     struct view view = running(0); /* there are only such sinks */
     view.place_count = 3;
-    EXPECT(view, VIEW_RUNNING, "Running. All is read.");
+    EXPECT(view, VIEW_RUNNING, "Running. All is read; no record for 2 s.");
     view.stopped_ms = 900; /* a deadlock is no outage */
     (void)snprintf(view.stopped_text, sizeof view.stopped_text, "sink \"rows\": no answer");
-    EXPECT(view, VIEW_RUNNING, "Running. All is read.");
+    EXPECT(view, VIEW_RUNNING, "Running. All is read; no record for 2 s.");
     view.stopped_ms = 12300;
     view.lag_ms = 12000; /* it follows from that */
     EXPECT(view, VIEW_RUNNING,
@@ -121,7 +124,7 @@ Test(summary, numbers_are_short)
         double number;
         const char *count, *time;
     } cases[] = {{0, "0", "0 ms"},           {9.96, "10", "10 ms"},     {999.7, "1000", "1 s"},
-                 {9999, "9999", "10 s"},     {10000, "10k", "10 s"},    {1500, "1500", "1.5 s"},
+                 {9999, "9999", "10 s"},     {10000, "10k", "10 s"},    {1500, "1500", "2 s"},
                  {999499, "999k", "17 min"}, {999900, "1M", "17 min"},  {7.2e6, "7.2M", "2 h"},
                  {2e8, "200M", "2 days"},    {5e12, "5T", "57870 days"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
