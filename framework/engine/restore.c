@@ -174,7 +174,6 @@ enum status restore_begin(struct worker *worker, struct grant *grant, struct err
     grant->replay.next = position - 1 < start ? start : position - 1;
     grant->restore->first = grant->replay.next;
     tell_progress(grant);
-    tell_progress(grant);
     if (start == end) {
         return restore_finish(worker, grant, error);
     }
