@@ -51,7 +51,8 @@ void input_drop(struct writer *writer, struct input *input, size_t count)
     }
     input->first += count;
     input->count -= count;
-    input->before -= input->before == SIZE_MAX ? 0 : count;
+    bool ahead = input->before != SIZE_MAX && input->before >= count;
+    input->before = ahead ? input->before - count : SIZE_MAX;
 }
 
 /* ---- Bad records ---- */
@@ -164,7 +165,6 @@ static size_t pass_written(struct writer *writer, struct input *input, const lea
     input->position.offset = batch->records[batch->written].offset;
     tell_written(writer, input, batch, batch->written);
     input_drop(writer, input, written);
-    input->since_us = 0; /* the others need not wait any more */
     writer->uncommitted = true;
     return written;
 }
@@ -252,6 +252,8 @@ static size_t grown(const struct writer *writer, size_t limit)
 enum status input_write(struct writer *writer, struct input *input, struct error *error)
 {
     ensure(writer->reading && input->count > 0 && input->limit > 0);
+    /* What this batch leaves over does not wait for another interval. */
+    input->since_us = writer->now_us - writer->sink->commit.interval_ms * 1000;
     leat_batch batch = {.from = input->position, .to = input->position};
     size_t covered = smaller(input->count, (size_t)writer->sink->commit.records);
     covered = smaller(smaller(covered, input->limit), input->before);
@@ -287,8 +289,6 @@ enum status input_write(struct writer *writer, struct input *input, struct error
     tell_written(writer, input, &batch, batch.count);
     input->position = batch.to;
     input->asked_us = writer->now_us;
-    /* What was held back while a bad one is sought need not wait any more. */
-    input->since_us = input->limit == SIZE_MAX ? writer->now_us : 0;
     input->limit = grown(writer, input->limit);
     writer->uncommitted = true;
     input_drop(writer, input, covered);

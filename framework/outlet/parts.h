@@ -64,7 +64,7 @@ struct writer {
     int fenced;         /* how often since */
     bool doubtful;      /* it reads again, but what failed was a write: only a write ends that */
     int64_t looked_us;  /* the inputs were last looked through */
-    int64_t tended_us, committed_us, marked_us;
+    int64_t tended_us, committed_us, marked_us, end_checked_us;
     bool uncommitted;           /* the group does not know the last positions */
     struct broker_offset *ends; /* what must be written before the end; NULL: it is not near */
     size_t end_count;
@@ -106,12 +106,14 @@ enum status positions_check(struct writer *writer, struct input *input, struct e
  */
 enum status positions_move(struct writer *writer, struct input *input, leat_batch *batch,
                            struct error *error);
-/** How far the input is for others: behind markers when nothing follows them. */
+/** How far the input is for others: behind the markers that follow its position. */
 int64_t position_shown(const struct input *input);
 /** While the database does not tell how far they are, others see what the group knows. */
 void positions_guess(struct writer *writer);
 /** Tells the group how far the inputs are. */
 enum status positions_publish(struct writer *writer, struct error *error);
+/** The same for the last time. What at_most_once has committed and not tried is given back. */
+void positions_leave(struct writer *writer);
 /** Whether everything is written that was there when the end came near. */
 enum status positions_ended(struct writer *writer, bool *ended, struct error *error);
 

@@ -90,7 +90,8 @@ static int64_t passed(const struct input *input)
 int64_t position_shown(const struct input *input)
 {
     int64_t position = passed(input);
-    return input->count == 0 && input->ended > position ? input->ended : position;
+    int64_t next = input->count == 0 ? input->ended : input_held(input, 0)->record.offset;
+    return next > position ? next : position;
 }
 
 /* Without an answer it may still arrive, behind a newer one. Where no record may be written twice,
@@ -120,6 +121,17 @@ enum status positions_publish(struct writer *writer, struct error *error)
     }
     free(offsets);
     return status;
+}
+
+void positions_leave(struct writer *writer)
+{
+    struct error error;
+    for (size_t i = 0; i < writer->input_count; i++) {
+        writer->inputs[i].claimed = writer->inputs[i].position.offset;
+    }
+    if (writer->reading && positions_publish(writer, &error) != STATUS_OK) {
+        log_debug("outlet", "the group was not told: %s", error.text);
+    }
 }
 
 /* Commits one position before or behind a write: then it is the truth. A mark follows with the next
@@ -243,6 +255,18 @@ static bool may_begin(const struct writer *writer, const char *topic)
     return is_exact(writer);
 }
 
+/* Partition 0 has a position. This one was added later, unless both got theirs a moment ago. */
+static enum status begin_added(struct writer *writer, leat_position *added, struct error *error)
+{
+    int64_t offset = 0;
+    enum status status = ask(writer, added, error);
+    if (status != STATUS_OK || added->offset >= 0) {
+        return status;
+    }
+    status = first_offset(writer, added->topic, added->partition, true, &offset, error);
+    return status == STATUS_OK ? store(writer, added, offset, error) : status;
+}
+
 static enum status find_position(struct writer *writer, leat_position *position,
                                  struct error *error)
 {
@@ -260,10 +284,8 @@ static enum status find_position(struct writer *writer, leat_position *position,
         status = may_begin(writer, position->topic)
                      ? begin_topic(writer, position->topic, offsets, count, error)
                      : STATUS_OK;
-    } else if (status == STATUS_OK) { /* it was added later */
-        int64_t offset = 0;
-        status = first_offset(writer, position->topic, position->partition, true, &offset, error);
-        status = status == STATUS_OK ? store(writer, position, offset, error) : status;
+    } else if (status == STATUS_OK) {
+        status = begin_added(writer, position, error);
     }
     free(offsets);
     status = status == STATUS_OK ? ask(writer, position, error) : status;
@@ -310,6 +332,21 @@ static enum status take_lost(struct writer *writer, struct input *input, int64_t
     return status == STATUS_OK ? ask(writer, &input->position, error) : status;
 }
 
+/* The log begins behind the position. Nothing is lost if a writer has seen that no record lay
+   between, only markers and what was aborted. */
+static enum status pass_markers(struct writer *writer, struct input *input, int64_t start,
+                                struct error *error)
+{
+    struct broker_offset told = {input->topic, input->partition, BROKER_NO_OFFSET, ""};
+    enum status status = consumer_committed(writer->consumer, &told, 1, ANSWER_MS, error);
+    if (status != STATUS_OK || told.offset < start ||
+        told_position(&told) > input->position.offset) {
+        return status;
+    }
+    status = store(writer, &input->position, start, error);
+    return status == STATUS_OK ? ask(writer, &input->position, error) : status;
+}
+
 /* From one record before the position on, so that it can be compared. */
 static enum status place_input(struct writer *writer, struct input *input,
                                struct consumer_assignment *assignment, struct error *error)
@@ -321,6 +358,9 @@ static enum status place_input(struct writer *writer, struct input *input,
     if (status == STATUS_OK) {
         status = broker_log_range(writer->options.broker, input->topic, input->partition, &start,
                                   &end, error);
+    }
+    if (status == STATUS_OK && input->position.offset < start) {
+        status = pass_markers(writer, input, start, error);
     }
     if (status == STATUS_OK && (input->position.offset < start || input->position.offset > end)) {
         status = take_lost(writer, input, start, end, error);
@@ -466,6 +506,9 @@ enum status positions_move(struct writer *writer, struct input *input, leat_batc
         status = outlet_write(writer->outlet, batch, error);
     }
     batch->to = to;
+    if (!behind && status == STATUS_FATAL) { /* they were tried, so they are not given back */
+        input->position.offset = to.offset;
+    }
     bool all = batch->written == 0 ||
                batch->written >= batch->count; /* else positions_publish tells how far it came */
     return status == STATUS_OK && behind && all ? claim(writer, &to, error) : status;
@@ -502,12 +545,31 @@ static enum status read_ends(struct writer *writer, struct error *error)
     return status;
 }
 
+/* Whether this writer still has to compare a record, or to write one that lies before the end. */
+static bool has_work(const struct writer *writer)
+{
+    for (size_t i = 0; i < writer->input_count; i++) {
+        const struct input *input = &writer->inputs[i];
+        if (input->unproved) {
+            return true;
+        }
+        for (size_t e = 0; e < writer->end_count && input->count > 0; e++) {
+            const struct broker_offset *end = &writer->ends[e];
+            if (end->partition == input->partition && strcmp(end->topic, input->topic) == 0 &&
+                input_held(input, 0)->record.offset < end->offset) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* The database decides. Where only markers follow, the group tells that no record does. */
 enum status positions_ended(struct writer *writer, bool *ended, struct error *error)
 {
     enum status status = writer->ends == NULL ? read_ends(writer, error) : STATUS_OK;
     *ended = false;
-    if (status != STATUS_OK || writer->end_count == 0) {
+    if (status != STATUS_OK || writer->end_count == 0 || has_work(writer)) {
         return status;
     }
     struct broker_offset *offsets = memory_copy(writer->ends, writer->end_count * sizeof *offsets);

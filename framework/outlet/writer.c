@@ -237,6 +237,7 @@ static enum status take_record(struct writer *writer, struct consumer_event *eve
         consumer_release(writer->consumer, &event->record);
         return status;
     }
+    input->unproved = false; /* the log does not have it any more */
     input_keep(writer, input, &event->record);
     return STATUS_OK;
 }
@@ -252,6 +253,7 @@ static enum status take_event(struct writer *writer, struct consumer_event *even
         return take_record(writer, event, error);
     case CONSUMER_END:
         writer->inputs[event->slot].ended = event->offset;
+        writer->inputs[event->slot].unproved = false;
         writer->uncommitted = true;
         return STATUS_OK;
     case CONSUMER_OFFSET_LOST:
@@ -262,9 +264,7 @@ static enum status take_event(struct writer *writer, struct consumer_event *even
     case CONSUMER_ASSIGNED:
         return take_assignment(writer, event, error);
     case CONSUMER_REVOKED:
-        if (writer->reading && positions_publish(writer, error) != STATUS_OK) {
-            log_debug("outlet", "the group was not told: %s", error->text);
-        }
+        positions_leave(writer);
         break;
     case CONSUMER_LOST:
         break;
@@ -300,7 +300,7 @@ static enum status write_due(struct writer *writer, const struct consumer_event 
                              struct error *error)
 {
     enum status status = STATUS_OK;
-    bool all = writer->now_us - writer->looked_us >= 1000;
+    bool all = event->kind == CONSUMER_NOTHING || writer->now_us - writer->looked_us >= 1000;
     size_t first = event->kind == CONSUMER_RECORD ? event->slot : 0;
     size_t end = all ? writer->input_count : event->kind == CONSUMER_RECORD ? first + 1 : 0;
     writer->looked_us = all ? writer->now_us : writer->looked_us;
@@ -321,7 +321,7 @@ static void delete_written(struct writer *writer)
 {
     struct error error;
     int64_t wall_ms = clock_wall_ms(writer->options.clock);
-    if (writer->source != NULL || writer->now_us - writer->marked_us < MARK_US) {
+    if (writer->source != NULL) {
         return;
     }
     writer->marked_us = writer->now_us;
@@ -368,7 +368,7 @@ static enum status look_around(struct writer *writer, struct error *error)
         struct error ignored;
         writer->uncommitted = positions_publish(writer, &ignored) != STATUS_OK;
     }
-    if (status == STATUS_OK) {
+    if (status == STATUS_OK && writer->now_us - writer->marked_us >= MARK_US) {
         delete_written(writer);
     }
     return status;
@@ -499,22 +499,23 @@ static enum status turn(struct writer *writer, struct error *error)
     return status;
 }
 
-/* Whether all is written, once nobody adds to it. */
+/* Whether all is written that was there when the workers ended. Others may go on adding to it. */
 static enum status check_end(struct writer *writer, bool *ended, struct error *error)
 {
-    if (!writer->reading || writer->held_size > 0) {
+    if (!writer->reading || writer->now_us - writer->end_checked_us < TEND_US) {
         return STATUS_OK;
     }
     enum status status = positions_ended(writer, ended, error);
+    writer->end_checked_us = clock_monotonic_us(writer->options.clock);
+    if (*ended) {
+        delete_written(writer); /* perhaps no run lasts a minute */
+    }
     return status == STATUS_RETRY ? STATUS_OK : status;
 }
 
 static void finish(struct writer *writer)
 {
-    struct error ignored;
-    if (writer->reading) {
-        (void)positions_publish(writer, &ignored);
-    }
+    positions_leave(writer);
     leave(writer);
     producer_close(writer->letters);
     outlet_close(writer->outlet);

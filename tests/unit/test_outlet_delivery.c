@@ -54,6 +54,19 @@ Test(outlet_delivery, finds_bad_records_whose_numbers_are_not_told)
     cr_assert_leq(memory.calls, 40); /* halved, not counted down */
 }
 
+Test(outlet_delivery, does_not_wait_for_another_interval_at_each_bad_record)
+{
+    struct case_thread thread;
+    case_open(
+        (struct case_keys){.sink = ",'on_error':'skip','commit':{'interval':'10s','records':72}"});
+    for (int i = 0; i < 3; i++) {
+        send_some_bad();
+    }
+    case_start(&thread, 0);
+    case_await_rows(60);
+    case_stop(&thread);
+}
+
 static int64_t letters(void)
 {
     struct error error = {0};
@@ -209,4 +222,55 @@ Test(outlet_delivery, goes_on_at_least_once_behind_the_records_for_which_there_w
 Test(outlet_delivery, goes_on_at_most_once_behind_the_records_for_which_there_was_time)
 {
     expect_all_in_parts(",'delivery':'at_most_once'");
+}
+
+static struct case_thread stopped;
+
+static leat_status stop_it(leat_context *ctx, const leat_batch *batch)
+{
+    (void)ctx;
+    (void)batch;
+    atomic_store(&stopped.stop, 1);
+    return LEAT_OK;
+}
+
+Test(outlet_delivery, loses_nothing_by_a_stop_with_at_most_once)
+{
+    leat_outlet outlet = memory_plain_outlet;
+    outlet.write = write_three;
+    case_open((struct case_keys){.sink = ",'delivery':'at_most_once'", .outlet = &outlet});
+    case_send(0, 10);
+    memory.before = stop_it;
+    case_start(&stopped, 0);
+    case_await_rows(1);
+    case_stop(&stopped);
+    case_run_well();
+    case_expect_all();
+}
+
+Test(outlet_delivery, loses_nothing_behind_a_bad_record_that_stops_it_with_at_most_once)
+{
+    case_open((struct case_keys){.sink = ",'delivery':'at_most_once'"});
+    send_some_bad();
+    case_expect_error("offset 0: it is bad");
+    case_change((struct case_keys){.sink = ",'delivery':'at_most_once','on_error':'skip'"});
+    case_run_well();
+    case_expect_rows(20);
+}
+
+static leat_status give_up(leat_context *ctx, const leat_batch *batch)
+{
+    (void)batch;
+    return leat_fail(ctx, LEAT_ERR_FATAL, "no more");
+}
+
+Test(outlet_delivery, does_not_try_again_what_failed_for_good_with_at_most_once)
+{
+    case_open((struct case_keys){.sink = ",'delivery':'at_most_once'"});
+    case_send(0, 5);
+    memory.after = give_up;
+    case_expect_error("no more");
+    memory.after = NULL;
+    case_run_well();
+    case_expect_all();
 }

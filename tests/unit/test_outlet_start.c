@@ -141,6 +141,33 @@ Test(outlet_start, goes_on_at_the_end_if_the_source_says_so)
     case_expect_rows(3);
 }
 
+/* A topic was quiet for longer than it keeps records, and ended with the mark of a transaction.
+   This broker has none: a record stands for it, and the group is told what a writer would tell. */
+static void expect_no_loss_of_marks(const char *sink)
+{
+    struct error error = {0};
+    const struct broker_offset behind = {"in", 0, 6, "position=5"};
+    case_open((struct case_keys){.file = ",'broker':{'membership':'dynamic'}", .sink = sink});
+    case_send(0, 5);
+    case_run_well();
+    case_send(0, 1);
+    must(broker_set_offsets(writer_case.broker, "t/out", &behind, 1, &error));
+    must(broker_delete_records(writer_case.broker, "in", 0, 6, &error));
+    case_send(0, 2);
+    case_run_well();
+    case_expect_rows(7);
+}
+
+Test(outlet_start, goes_on_when_all_that_was_deleted_behind_its_position_were_marks)
+{
+    expect_no_loss_of_marks("");
+}
+
+Test(outlet_start, goes_on_behind_deleted_marks_with_at_least_once)
+{
+    expect_no_loss_of_marks(",'delivery':'at_least_once'");
+}
+
 Test(outlet_start, tells_how_to_go_on_without_records_of_its_own_topic)
 {
     struct error error = {0};
@@ -176,4 +203,14 @@ Test(outlet_start, finds_a_topic_that_was_made_anew_also_if_it_is_longer_than_be
                       "transaction: UPDATE leat_position SET next_offset = 0, last_hash = 0 WHERE "
                       "application = 't' AND sink = 'out'");
     case_expect_rows(5);
+}
+
+Test(outlet_start, does_not_end_well_on_a_topic_that_was_made_anew_and_is_as_long_as_before)
+{
+    case_open((struct case_keys){0});
+    case_send(0, 5);
+    case_run_well();
+    make_topic_anew();
+    case_send(0, 5);
+    case_expect_error("topic \"in\" was made anew");
 }

@@ -258,6 +258,19 @@ Test(outlet_writer, deletes_what_it_wrote_long_ago_from_its_own_topic_also_if_it
     cr_assert_eq(log_start(), 5);
 }
 
+Test(outlet_writer, deletes_from_its_own_topic_also_if_no_run_lasts_a_minute)
+{
+    case_open((struct case_keys){.source = "},'other':{'topic':'letters'",
+                                 .from = "['in','other']",
+                                 .sink = ",'keep':'5m'"});
+    for (int i = 0; i < 3; i++) {
+        case_send(0, 5);
+        case_run_well();
+        case_pass_ms(300000);
+    }
+    cr_assert_eq(log_start(), 10);
+}
+
 Test(outlet_writer, deletes_nothing_of_its_own_topic_that_a_restored_database_lacks)
 {
     struct case_thread thread;
@@ -306,6 +319,30 @@ Test(outlet_writer, ends_where_nothing_but_the_marks_of_transactions_follow)
     case_expect_rows(5);
     case_run_well();
     case_expect_rows(5);
+}
+
+/* For each record that is written two more come. */
+static leat_status write_one_of_many(void *self, leat_context *ctx, leat_batch *batch)
+{
+    leat_batch one = *batch;
+    if (batch->records[0].offset > 100) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "it does not end");
+    }
+    case_send(0, 2);
+    case_pass_ms(5);
+    one.count = batch->written = 1;
+    return memory_plain_outlet.write(self, ctx, &one);
+}
+
+Test(outlet_writer, ends_although_records_come_faster_than_it_writes)
+{
+    leat_outlet outlet = memory_plain_outlet;
+    outlet.write = write_one_of_many;
+    case_open((struct case_keys){.sink = ",'delivery':'at_least_once','commit':{'records':5}",
+                                 .outlet = &outlet});
+    case_send(0, 10);
+    case_run_well();
+    cr_assert_geq(memory.row_count, 10);
 }
 
 Test(outlet_writer, shares_partitions_with_a_second_writer_and_takes_them_back)
