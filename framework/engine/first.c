@@ -5,6 +5,10 @@
  *
  * Invariant: where such an input ended is noted in the transaction that claims the new task, in the
  * table of formats: "=first/TOPIC" -> 8 bytes. So a crash on the way there does not cut it short.
+ *
+ * A repartition is still empty then. It ends where it does when the tasks above have passed on what
+ * their inputs held (look.c). That is not noted, but found anew until the task has taken a record
+ * of another input.
  */
 #include "engine/parts.h"
 
@@ -18,6 +22,20 @@ static bool is_new(const struct grant *grant)
         new = new && grant->inputs[i].committed == BROKER_NO_OFFSET;
     }
     return new || grant_was_reset(grant);
+}
+
+/* Whether the task has inputs that are not read first, and has taken no record of them. */
+static bool is_before_first(const struct worker *worker, const struct grant *grant)
+{
+    bool others = false;
+    bool taken = false;
+    for (size_t i = 0; i < grant->input_count; i++) {
+        if (!worker->graph->topics[grant->inputs[i].index].first) {
+            others = true;
+            taken = taken || grant->inputs[i].record_time != OWNER_NO_TIME;
+        }
+    }
+    return others && !taken;
 }
 
 static enum status read_end(struct worker *worker, const struct input *input, int64_t *end,
@@ -62,6 +80,10 @@ enum status first_claim(struct worker *worker, struct grant *grant, struct error
     for (size_t i = 0; i < grant->input_count && status == STATUS_OK; i++) {
         struct input *input = &grant->inputs[i];
         if (!grant->task->stateful || !worker->graph->topics[input->index].first) {
+            continue;
+        }
+        if (input->timed) {
+            input->first_end = is_before_first(worker, grant) ? FIRST_END_UNKNOWN : 0;
             continue;
         }
         char *name = memory_format("=first/%s", input->topic);

@@ -255,14 +255,14 @@ static struct input *earliest(const struct worker *worker, struct grant *grant)
     return best;
 }
 
-struct input *inputs_next(struct worker *worker, struct grant *grant, struct broker_record *record)
+struct input *inputs_next(struct worker *worker, struct grant *grant, struct waiting *next)
 {
     struct input *input = earliest(worker, grant);
     if (input != NULL) {
-        *record = input->buffer[input->buffer_first].record;
+        *next = input->buffer[input->buffer_first];
         input->buffer_first = (input->buffer_first + 1) % input->buffer_capacity;
         input->buffer_count -= 1;
-        input->buffer_size -= (int64_t)(record->key.size + record->value.size);
+        input->buffer_size -= (int64_t)(next->record.key.size + next->record.value.size);
     }
     return input;
 }

@@ -73,7 +73,7 @@ enum status inputs_push(struct inputs *inputs, struct input *input,
                         const struct broker_record *record, int64_t time_ms, struct error *error);
 /** Takes the next record of a task with several inputs, and says of which. NULL while an input that
  * lags may still bring an earlier one. */
-struct input *inputs_next(struct worker *worker, struct grant *grant, struct broker_record *record);
+struct input *inputs_next(struct worker *worker, struct grant *grant, struct waiting *next);
 /** After a record was run: a paused partition with room again goes on. */
 enum status inputs_resume(struct inputs *inputs, struct input *input, struct error *error);
 /** Moves an input past what its END event saw beyond the last record (markers, aborted records). */

@@ -103,6 +103,14 @@ static void look_end(struct look *look)
     free(look->topics);
 }
 
+/* With until_end a source ends where it did at the start. */
+static int64_t end_of(const struct look *look, uint32_t topic, int32_t partition,
+                      const struct seen *seen)
+{
+    const int64_t *targets = look->worker->options.topics[topic].ends;
+    return targets != NULL ? smaller(seen->end, targets[partition]) : seen->end;
+}
+
 /* Whether a partition is committed to its end, and neither has moved for a while. */
 static bool is_silent(struct look *look, uint32_t topic, int32_t partition, const struct seen *seen)
 {
@@ -120,8 +128,7 @@ static bool is_silent(struct look *look, uint32_t topic, int32_t partition, cons
     int64_t idle_us =
         node->kind != GRAPH_SOURCE ? 0 : worker->config->sources[node->config_index].idle_ms * 1000;
     int64_t wait_us = worker->options.until_end ? 0 : larger(idle_us, REST_US);
-    const int64_t *targets = worker->options.topics[topic].ends; /* until_end: it ends there */
-    int64_t end = targets != NULL ? smaller(seen->end, targets[partition]) : seen->end;
+    int64_t end = end_of(look, topic, partition, seen);
     return seen->committed >= end && seen->committed >= 0 &&
            (wait_us == 0 || look->asked_us - silence->since_us >= wait_us);
 }
@@ -236,6 +243,43 @@ static void find_time(struct look *look, uint32_t topic)
     found->time = found->rests ? most : least;
 }
 
+/* ---- A table that is read first (first.c) ---- */
+
+/* Notes where a topic ends, as soon as all above it is committed up to the ends that were noted
+   there (L1). Returns whether the topic itself is committed that far. */
+static bool note_filled(const struct look *look, uint32_t topic)
+{
+    struct filled *filled = &look->worker->look.filled[topic];
+    const struct seen *seen = &look->seen[look->topics[topic].first];
+    bool passed = true;
+    if (filled->ends == NULL && look->worker->graph->topics[topic].timed) {
+        const struct graph_sub_topology *writer = writer_of(look, topic);
+        for (uint32_t i = 0; i < writer->input_count; i++) {
+            passed = note_filled(look, writer->inputs[i]) && passed;
+        }
+    }
+    if (filled->ends == NULL && passed) {
+        filled->count = partitions_of(look, topic);
+        filled->ends = memory_allocate((size_t)filled->count * sizeof *filled->ends);
+        for (int32_t p = 0; p < filled->count; p++) {
+            filled->ends[p] = seen[p].end;
+        }
+    }
+    for (int32_t p = 0; passed && p < filled->count; p++) {
+        passed = seen[p].committed >= smaller(filled->ends[p], end_of(look, topic, p, &seen[p]));
+    }
+    return passed;
+}
+
+static void find_first_end(const struct look *look, struct input *input)
+{
+    const struct filled *filled = &look->worker->look.filled[input->index];
+    (void)note_filled(look, input->index);
+    if (filled->ends != NULL) {
+        input->first_end = filled->ends[input->partition];
+    }
+}
+
 /* ---- Who holds the others up ---- */
 
 /* Where the task that is waited for has most to read. If it has read all, it waits itself. */
@@ -314,7 +358,7 @@ static void count_partitions(const struct look *look)
 /* Whether the time of what it reads matters to a task at present. */
 static bool needs_time(const struct worker *worker, struct grant *grant)
 {
-    return worker->options.until_end || grant->task->sub->publishes ||
+    return worker->options.until_end || grant->task->sub->publishes || first_waits(grant) ||
            task_next_stream(grant->task) != INT64_MAX || task_has_schedule(grant->task);
 }
 
@@ -387,6 +431,9 @@ static void take_found(struct look *look)
                 size_t at = found->first + (size_t)input->partition;
                 note_horizon(input, look->seen[at].end, found->time, found->rests);
                 tell_standstill(look, grant, input->index);
+                if (input->first_end == FIRST_END_UNKNOWN) {
+                    find_first_end(look, input);
+                }
             }
         }
     }
@@ -463,6 +510,7 @@ void look_init(struct worker *worker)
     worker->look.partitions = memory_allocate(count * sizeof *worker->look.partitions);
     worker->look.silences = memory_allocate(count * sizeof *worker->look.silences);
     worker->look.standstills = memory_allocate(count * sizeof *worker->look.standstills);
+    worker->look.filled = memory_allocate(count * sizeof *worker->look.filled);
     for (size_t t = 0; t < count; t++) {
         worker->look.partitions[t] = worker->options.topics[t].partition_count;
     }
@@ -473,7 +521,9 @@ void look_finish(struct worker *worker)
     free(worker->look.partitions);
     for (uint32_t t = 0; t < worker->graph->topic_count; t++) {
         free(worker->look.silences[t]);
+        free(worker->look.filled[t].ends);
     }
+    free(worker->look.filled);
     free(worker->look.silences);
     free(worker->look.standstills);
 }

@@ -23,6 +23,12 @@ struct standstill {
     int64_t time, since_us;
 };
 
+/** Where the partitions of a topic ended when it had all that was above it at the start. */
+struct filled {
+    int64_t *ends; /* NULL: not yet */
+    int32_t count;
+};
+
 struct worker {
     struct worker_options options;
     const struct config *config;
@@ -44,6 +50,7 @@ struct worker {
         int32_t *partitions;
         struct silence **silences; /* by partition */
         struct standstill *standstills;
+        struct filled *filled;
     } look;
 
     struct grant *grants;
@@ -74,14 +81,17 @@ static inline bool worker_has(const struct worker *worker, enum grant_state stat
 /* ---- unit.c ---- */
 
 /** Runs one record to its end: timers it makes due, the record, its policy if it is bad, a commit
- * if one is due. */
+ * if one is due. `dated_ms`: the timestamp that its source gives it; INT64_MIN: none was found yet. */
 enum status unit_run_record(struct worker *worker, struct grant *grant, struct input *input,
-                            const struct broker_record *record, struct error *error);
+                            const struct broker_record *record, int64_t dated_ms,
+                            struct error *error);
 /** Runs every due timer and tick of a task. */
 enum status unit_run_timers(struct worker *worker, struct grant *grant, struct error *error);
 
 /* ---- first.c ---- */
 
+/** In `first_end` of a repartition, until a look has found it. */
+#define FIRST_END_UNKNOWN INT64_MAX
 /** With the claim of a task: notes where the inputs end that are to be read first, or finds it. */
 enum status first_claim(struct worker *worker, struct grant *grant, struct error *error);
 /** Whether such an input has not come that far. */

@@ -409,15 +409,26 @@ static enum status run_timers_before(struct worker *worker, struct grant *grant,
     return status;
 }
 
+/* Gives the record the timestamp of its source. One that has waited was looked at before. */
+static bool date(struct worker *worker, const struct input *input, int64_t dated_ms,
+                 leat_record *record, struct error *why)
+{
+    if (dated_ms == INT64_MIN) {
+        return source_time(input->dated, now_wall_ms(&worker->now), record, why) == STATUS_OK;
+    }
+    record->timestamp_ms = dated_ms;
+    return true;
+}
+
 enum status unit_run_record(struct worker *worker, struct grant *grant, struct input *input,
-                            const struct broker_record *record, struct error *error)
+                            const struct broker_record *record, int64_t dated_ms,
+                            struct error *error)
 {
     ensure(grant->state == GRANT_RUNNING && record->offset >= input->next);
     struct error undated;
     (void)meters_turn_to(&worker->report->meters, (int)input->node);
     leat_record given = record_of(input, record);
-    bool dated = input->dated == NULL || source_time(input->dated, now_wall_ms(&worker->now),
-                                                     &given, &undated) == STATUS_OK;
+    bool dated = input->dated == NULL || date(worker, input, dated_ms, &given, &undated);
     if (dated) {
         time_take_record(worker, grant, input, &given);
     }

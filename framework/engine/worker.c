@@ -25,10 +25,11 @@ static enum status drain_task(struct worker *worker, struct grant *grant, struct
 {
     ensure(grant->input_count > 1);
     struct input *input = NULL;
-    struct broker_record record;
-    while (grant->state == GRANT_RUNNING && (input = inputs_next(worker, grant, &record)) != NULL) {
-        enum status status = unit_run_record(worker, grant, input, &record, error);
-        consumer_release(worker->inputs.consumer, &record);
+    struct waiting next;
+    while (grant->state == GRANT_RUNNING && (input = inputs_next(worker, grant, &next)) != NULL) {
+        enum status status =
+            unit_run_record(worker, grant, input, &next.record, next.time_ms, error);
+        consumer_release(worker->inputs.consumer, &next.record);
         if (status == STATUS_OK) {
             status = inputs_resume(&worker->inputs, input, error);
         }
@@ -54,7 +55,7 @@ static enum status take_record(struct worker *worker, struct consumer_event *eve
     input->fetched = record->offset + 1;
     input->end = -1;
     if (grant->input_count == 1) {
-        enum status status = unit_run_record(worker, grant, input, record, error);
+        enum status status = unit_run_record(worker, grant, input, record, INT64_MIN, error);
         consumer_release(worker->inputs.consumer, record);
         return status;
     }

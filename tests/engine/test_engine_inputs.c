@@ -214,6 +214,31 @@ Test(engine_inputs, that_are_read_first_fill_a_table_before_a_new_task_begins)
     run_expect(&run, "out", "k=x\nk=y\nk=x=1\nk=y=2\nk=x=1\n");
 }
 
+/* When the task begins, the table has not come into its repartition yet. */
+Test(engine_inputs, that_are_read_first_are_waited_for_behind_repartitions)
+{
+    run_topology(&run,
+                 "'sources': {'s': {'topic': 'l'}, 'table': {'topic': 'r'}}, 'repartitions': {"
+                 "'by': {'from': 'table'}, 'all': {'from': 'by', 'partition': 'all'}}, "
+                 "'operators': {'n': {'use': 'newer', 'from': {'left': 's', 'right': 'all'}}}, "
+                 "'sinks': {'k': {'topic': 'out', 'from': 'n'}}");
+    run_send(&run, "l", 0, 100, "k", "get a x;get a y");
+    run_send(&run, "r", 0, 5000, "k", "put a x 1");
+    run_send(&run, "r", 0, 5000, "k", "kill once");
+    run_send(&run, "r", 0, 6000, "k", "put a y 2");
+    run_start(&run, "--set commit.records=1");
+    cr_assert_eq(run_wait(&run), -SIGKILL);
+    run_start(&run, NULL);
+    run_await(&run, "out", 2);
+    cr_assert_eq(run_signal(&run, SIGTERM), 0);
+    run_expect(&run, "out", "k=x=1\nk=y=2\n");
+    /* From now on time decides again. */
+    run_send(&run, "r", 0, 9000, "k", "put a x 3");
+    run_send(&run, "l", 0, 8000, "k", "get a x");
+    run_all(&run, NULL);
+    run_expect(&run, "out", "k=x=1\nk=y=2\nk=x=1\n");
+}
+
 /* Where they ended was noted. A topic that was made anew has fewer records. */
 Test(engine_inputs, that_are_read_first_may_be_made_anew)
 {
