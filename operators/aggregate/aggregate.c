@@ -70,7 +70,8 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
                    strcmp(leat_param_string(ctx, "window"), "none") == 0;
     leat_status status = LEAT_OK;
     if (running) {
-        status = leat_store_open(ctx, "state", &aggregate->state);
+        status = windows_check_durations(ctx, "none");
+        status = status == LEAT_OK ? leat_store_open(ctx, "state", &aggregate->state) : status;
     } else if (aggregate->sum) {
         status =
             leat_fail(ctx, LEAT_ERR_FATAL,

@@ -174,6 +174,7 @@ Test(windows, refuse_parameters_that_contradict_each_other)
         {"at most 1000 times", "window", "hopping", "size", "1001ms", "advance", "1ms"},
         {"needs `gap`", "window", "session"},
         {"`size` has no effect", "columns", "count() AS n", "size", "1s"},
+        {"`size` has no effect", "size", "1s"},
         {"`gap` has no effect", "window", "tumbling", "size", "1s", "gap", "1s"},
         {"\"update\" does not work", "window", "hopping", "size", "2ms", "advance", "1ms", "emit",
          "update"},

@@ -21,7 +21,7 @@ static const struct duration {
     {"gap", "s", "s"},    {"grace", "", "ths"},  {0},
 };
 
-static leat_status check_durations(leat_context *ctx, const char *kind)
+leat_status windows_check_durations(leat_context *ctx, const char *kind)
 {
     for (const struct duration *duration = durations; duration->name != NULL; duration++) {
         int64_t ms = leat_param_int(ctx, duration->name);
@@ -56,7 +56,7 @@ static leat_status read_parameters(leat_context *ctx, struct windows *windows)
     windows->grace = leat_param_int(ctx, "grace");
     windows->update =
         windows->kind == WINDOW_NONE || strcmp(leat_param_string(ctx, "emit"), "update") == 0;
-    leat_status status = check_durations(ctx, kind);
+    leat_status status = windows_check_durations(ctx, kind);
     if (status != LEAT_OK) {
         return status;
     }

@@ -27,6 +27,8 @@ struct windows {
     leat_store *store;
 };
 
+/** Refuses durations that this kind of window lacks, or has no use for. */
+leat_status windows_check_durations(leat_context *ctx, const char *kind);
 /** Reads and checks the parameters. After a failure there is nothing to close. */
 leat_status windows_open(leat_context *ctx, struct windows *windows);
 void windows_close(struct windows *windows);
