@@ -13,6 +13,25 @@
 
 enum { END_CHECK_MS = 20, IDLE_POSITIONS_US = 1000000 };
 
+/* Whether an END event has moved a position past markers, and nothing else will commit that. */
+static bool has_moved(const struct grant *grant)
+{
+    for (size_t i = 0; grant->state == GRANT_RUNNING && i < grant->input_count; i++) {
+        if (!grant->touched && grant->inputs[i].next > grant->inputs[i].committed) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum status ending_add_position(struct worker *worker, struct grant *grant, struct error *error)
+{
+    bool open = worker->outputs.transaction.state == TRANSACTION_OPEN;
+    return (open || grant->task->sub->publishes) && has_moved(grant)
+               ? transaction_touch(worker, grant, error)
+               : STATUS_OK;
+}
+
 /* END events move positions past markers. They are committed, so that others see this end
    reached. */
 enum status ending_commit_positions(struct worker *worker, struct error *error)
@@ -20,14 +39,12 @@ enum status ending_commit_positions(struct worker *worker, struct error *error)
     ensure(worker->outputs.transaction.state == TRANSACTION_IDLE);
     bool any = false;
     for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        for (size_t i = 0; grant->state == GRANT_RUNNING && i < grant->input_count; i++) {
-            if (grant->inputs[i].next > grant->inputs[i].committed) {
-                enum status status = transaction_touch(worker, grant, error);
-                if (status != STATUS_OK) {
-                    return status;
-                }
-                any = true;
+        if (has_moved(grant)) {
+            enum status status = transaction_touch(worker, grant, error);
+            if (status != STATUS_OK) {
+                return status;
             }
+            any = true;
         }
     }
     return any ? transaction_commit(worker, error) : STATUS_OK;

@@ -127,6 +127,9 @@ enum status look_done(struct worker *worker, bool *done, struct error *error);
 
 /* ---- ending.c ---- */
 
+/** A busy worker never comes to ending_commit_positions. So a position behind markers goes with an
+ * open transaction, and begins one if the event time of others waits for it. */
+enum status ending_add_position(struct worker *worker, struct grant *grant, struct error *error);
 /** Commits positions that END events moved past markers, so that others see the end reached. */
 enum status ending_commit_positions(struct worker *worker, struct error *error);
 /** For when no record came. Commits such positions: at once with until_end, else after a second.

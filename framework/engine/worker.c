@@ -271,6 +271,7 @@ static enum status run_wall_timers(struct worker *worker, struct error *error)
     for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
         enum status told =
             grant->state == GRANT_RUNNING ? time_advance(worker, grant, error) : STATUS_OK;
+        told = told == STATUS_OK ? ending_add_position(worker, grant, error) : told;
         if (told != STATUS_OK) {
             return told;
         }

@@ -17,7 +17,8 @@ set(kafka_contract_sources ../unit/broker_contract.c ../unit/broker_contract_cas
     ../unit/broker_steps.c)
 set(kafka_slow_sources ../engine/engine_run.c ../unit/test_folder.c)
 set(kafka_expired_sources ${kafka_slow_sources})
-foreach(name kafka_log kafka_group kafka_producer kafka_contract kafka_slow kafka_expired)
+set(kafka_time_sources ${kafka_slow_sources})
+foreach(name kafka_log kafka_group kafka_producer kafka_contract kafka_slow kafka_expired kafka_time)
     leat_add_test(${name} LABEL kafka SOURCES kafka_cluster.c ${${name}_sources} LINK leat_broker)
     target_include_directories(test_${name} PRIVATE ../unit)
     target_compile_definitions(test_${name} PRIVATE LEAT_KAFKA_ADDRESS="127.0.0.1:${kafka_port}")
@@ -25,6 +26,7 @@ foreach(name kafka_log kafka_group kafka_producer kafka_contract kafka_slow kafk
 endforeach()
 
 add_dependencies(test_kafka_slow topology engine_script)
+add_dependencies(test_kafka_time topology engine_script)
 add_dependencies(test_kafka_expired topology engine_script engine_pure)
 
 foreach(example word_count payments orders sensors payments_hourly clickstream inventory)
