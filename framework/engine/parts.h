@@ -81,7 +81,7 @@ static inline bool worker_has(const struct worker *worker, enum grant_state stat
 /* ---- unit.c ---- */
 
 /** Runs one record to its end: timers it makes due, the record, its policy if it is bad, a commit
- * if one is due. `dated_ms`: the timestamp that its source gives it; INT64_MIN: none was found yet. */
+ * if one is due. `dated_ms`: the timestamp that its source gives it; INT64_MIN: not known. */
 enum status unit_run_record(struct worker *worker, struct grant *grant, struct input *input,
                             const struct broker_record *record, int64_t dated_ms,
                             struct error *error);

@@ -221,6 +221,7 @@ static enum status begin_topic(struct writer *writer, const char *topic,
                                struct error *error)
 {
     enum status status = STATUS_OK;
+    ensure(offsets != NULL && count > 0);
     bool known = offsets[0].offset != BROKER_NO_OFFSET;
     enum writer_go_on go_on = *settled(writer, topic) ? WRITER_STOP : writer->options.go_on;
     if (is_exact(writer) && known && go_on == WRITER_STOP) {
