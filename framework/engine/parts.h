@@ -23,6 +23,12 @@ struct standstill {
     int64_t time, since_us;
 };
 
+/** Where the partitions of a topic ended when it had all that was above it at the start. */
+struct filled {
+    int64_t *ends; /* NULL: not yet */
+    int32_t count;
+};
+
 struct worker {
     struct worker_options options;
     const struct config *config;
@@ -44,6 +50,7 @@ struct worker {
         int32_t *partitions;
         struct silence **silences; /* by partition */
         struct standstill *standstills;
+        struct filled *filled;
     } look;
 
     struct grant *grants;
@@ -74,14 +81,17 @@ static inline bool worker_has(const struct worker *worker, enum grant_state stat
 /* ---- unit.c ---- */
 
 /** Runs one record to its end: timers it makes due, the record, its policy if it is bad, a commit
- * if one is due. */
+ * if one is due. `dated_ms`: the timestamp that its source gives it; INT64_MIN: not known. */
 enum status unit_run_record(struct worker *worker, struct grant *grant, struct input *input,
-                            const struct broker_record *record, struct error *error);
+                            const struct broker_record *record, int64_t dated_ms,
+                            struct error *error);
 /** Runs every due timer and tick of a task. */
 enum status unit_run_timers(struct worker *worker, struct grant *grant, struct error *error);
 
 /* ---- first.c ---- */
 
+/** In `first_end` of a repartition, until a look has found it. */
+#define FIRST_END_UNKNOWN INT64_MAX
 /** With the claim of a task: notes where the inputs end that are to be read first, or finds it. */
 enum status first_claim(struct worker *worker, struct grant *grant, struct error *error);
 /** Whether such an input has not come that far. */
@@ -117,6 +127,9 @@ enum status look_done(struct worker *worker, bool *done, struct error *error);
 
 /* ---- ending.c ---- */
 
+/** A busy worker never comes to ending_commit_positions. So a position behind markers goes with an
+ * open transaction, and begins one if the event time of others waits for it. */
+enum status ending_add_position(struct worker *worker, struct grant *grant, struct error *error);
 /** Commits positions that END events moved past markers, so that others see the end reached. */
 enum status ending_commit_positions(struct worker *worker, struct error *error);
 /** For when no record came. Commits such positions: at once with until_end, else after a second.
