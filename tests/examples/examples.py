@@ -233,7 +233,7 @@ def check(name, binary, work):
 
 def check_on_kafka(name, build, address, work):
     """With a program `topology` that adds the broker to each command. Examples share names of topics."""
-    binary = work / "kafka"
+    binary = build.parent / "kafka"  # in the installed tree, which CMake finds by it
     binary.mkdir()
     program = binary / "topology"
     program.write_text(f'#!/bin/sh\nexec "{build}/topology" "$@" --broker kafka:{address}\n', encoding="utf-8")
@@ -384,12 +384,12 @@ def main():
     with tempfile.TemporaryDirectory(prefix=f"leat-example-{name}.") as directory:
         work = pathlib.Path(directory)
         binary = build
-        if "--install" in sys.argv:
+        if "--install" in sys.argv or "--kafka" in sys.argv:
             subprocess.run(["cmake", "--install", str(build), "--prefix", str(work / "prefix")],
                            check=True, stdout=subprocess.DEVNULL)
             binary = work / "prefix" / "bin"
         if "--kafka" in sys.argv:
-            check_on_kafka(name, build, sys.argv[3], work)
+            check_on_kafka(name, binary, sys.argv[3], work)
         elif name in EXAMPLES:
             check(name, binary, work)
         elif name == "upgrading-operators":

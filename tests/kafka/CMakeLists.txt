@@ -29,13 +29,17 @@ add_dependencies(test_kafka_slow topology engine_script)
 add_dependencies(test_kafka_time topology engine_script)
 add_dependencies(test_kafka_expired topology engine_script engine_pure)
 
-foreach(example word_count payments orders sensors payments_hourly clickstream inventory)
+foreach(example word_count payments orders sensors payments_hourly clickstream inventory fraud ledger)
     leat_add_script_test(kafka_example_${example} LABEL kafka
         COMMAND "${PROJECT_SOURCE_DIR}/tests/examples/examples.py" ${example}
         --kafka "127.0.0.1:${kafka_port}")
     set_tests_properties(kafka_example_${example} PROPERTIES FIXTURES_REQUIRED kafka
         RESOURCE_LOCK kafka_example_topics)
 endforeach()
+
+leat_add_script_test(kafka_drain_windows LABEL kafka TIMEOUT 300
+    COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/drain.py" --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
+set_tests_properties(kafka_drain_windows PROPERTIES FIXTURES_REQUIRED kafka)
 
 # Three nodes with TLS, passwords and ACLs.
 leat_add_script_test(kafka_cluster LABEL "kafka" TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cluster.py")
