@@ -10,6 +10,7 @@ set(faults "${CMAKE_CURRENT_SOURCE_DIR}/faults.py")
 
 leat_add_script_test(crash_oracle LABEL unit COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_oracle.py")
 leat_add_script_test(drain_windows LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py")
+leat_add_script_test(drain_windows_live LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --live)
 leat_add_script_test(drain_windows_killed LABEL crash TIMEOUT 600
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --records 400000 --kills 30)
 leat_add_script_test(crash_local LABEL crash TIMEOUT 1200
@@ -33,6 +34,6 @@ leat_add_script_test(outlets_control LABEL crash TIMEOUT 600
 leat_add_script_test(outlet_faults_local LABEL crash TIMEOUT 600 COMMAND ${outlet_faults} all)
 leat_add_script_test(outlet_faults_kafka LABEL crash TIMEOUT 900 COMMAND ${outlet_faults} --broker kafka all)
 set(nexmark "${PROJECT_SOURCE_DIR}/bench/nexmark.py")
-leat_add_script_test(nexmark_killed_local LABEL crash TIMEOUT 300 COMMAND ${nexmark} --kills 5)
+leat_add_script_test(nexmark_killed_local LABEL crash TIMEOUT 300 COMMAND ${nexmark} --kills 10)
 leat_add_script_test(nexmark_killed_kafka LABEL crash TIMEOUT 300
-    COMMAND ${nexmark} --kills 5 --broker kafka --only q5 --only q9 --only q16)
+    COMMAND ${nexmark} --kills 10 --broker kafka --only q5 --only q9 --only q16)
