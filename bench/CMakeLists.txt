@@ -12,7 +12,14 @@ endfunction()
 # The yardstick: no framework code.
 leat_add_bench(raw_pass_through SOURCES raw_pass_through.c raw_loop.c LINK RdKafka::RdKafka)
 leat_add_bench(raw_count SOURCES raw_count.c raw_loop.c LINK RdKafka::RdKafka LMDB::LMDB)
-leat_add_bench(raw_sqlite SOURCES raw_sqlite.c LINK RdKafka::RdKafka SQLite::SQLite3)
+leat_add_bench(raw_sqlite SOURCES raw_sqlite.c raw_outlet.c LINK RdKafka::RdKafka SQLite::SQLite3)
+set(outlets postgresql mysql redis)
+set(clients PostgreSQL::PostgreSQL MariaDB::MariaDB Hiredis::Hiredis)
+foreach(outlet client IN ZIP_LISTS outlets clients)
+    if(TARGET ${outlet})
+        leat_add_bench(raw_${outlet} SOURCES raw_${outlet}.c raw_outlet.c LINK RdKafka::RdKafka ${client})
+    endif()
+endforeach()
 
 leat_add_bench(bench_load
     SOURCES load.c load_verify.c load_probe.c workload.c access_kafka.c access_local.c

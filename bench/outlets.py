@@ -1,93 +1,106 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a record costs that a sink writes into a database, in each way to write it once. Part of bench/run."""
+"""What a record costs that a sink writes into a database: in each way to write it once, and beside a hand-written loop of
+the same batches. Part of bench/run."""
 
+import collections
+import contextlib
 import json
 import os
 import random
 import sqlite3
+import statistics
 import time
 from pathlib import Path
 
 from measure import ROOT, TICKS, Process, command
 
 ACCOUNTS, PARTITIONS = 10000, 4
-TABLES = """CREATE TABLE written (id bigint, account varchar(20), amount bigint);
+FEW = 20  # payments of a run that only starts and ends
+TABLES = f"""CREATE TABLE written (id bigint, account varchar(20), amount bigint);
 CREATE TABLE account (id varchar(20) PRIMARY KEY, balance bigint);
 CREATE TABLE payment (id bigint PRIMARY KEY, account varchar(20), amount bigint);
+CREATE TABLE checked (id bigint PRIMARY KEY, account varchar(20), amount bigint);
 CREATE TABLE newest (id varchar(20) PRIMARY KEY, amount bigint, version bigint);
+CREATE TABLE place (id integer PRIMARY KEY, next bigint);
+INSERT INTO place VALUES {",".join(f"({n}, 0)" for n in range(PARTITIONS))};
+INSERT INTO account VALUES {",".join(f"('k{n}', 0)" for n in range(ACCOUNTS))};
 """
-SQLITE_CHECKED = """CREATE TABLE checked (id bigint PRIMARY KEY, account varchar(20), amount bigint);
-CREATE TRIGGER once AFTER INSERT ON checked BEGIN UPDATE account SET balance = balance + new.amount WHERE id = new.account; END;
-"""
-ADD = "UPDATE account SET balance = balance + :value.amount WHERE id = :key"
-NEWER = ["INSERT INTO newest VALUES (:key, :value.amount, :value.id) ON CONFLICT (id) DO UPDATE",
-         "SET amount = excluded.amount, version = excluded.version WHERE newest.version < excluded.version"]
+DROP = "DROP TABLE IF EXISTS written, account, payment, checked, newest, place, leat_position;"
+TRIGGER = "CREATE TRIGGER once AFTER INSERT ON checked FOR EACH ROW"
+TRIGGERED = "UPDATE account SET balance = balance + new.amount WHERE id = new.account;"
+VALUES = "VALUES (:value.id, :key, :value.amount)"
+NEWEST = "INSERT INTO newest VALUES (:key, :value.amount, :value.id)"
+ROWS, BALANCES = "SELECT account, sum(amount) FROM %s GROUP BY account", "SELECT id, balance FROM account WHERE balance <> 0"
 
-ONCE = "INSERT INTO %s VALUES (:value.id, :key, :value.amount) ON CONFLICT DO NOTHING"
-CHECKED = ["WITH new AS (INSERT INTO payment VALUES (:value.id, :key, :value.amount) ON CONFLICT DO NOTHING RETURNING amount)",
-           "UPDATE account SET balance = balance + new.amount FROM new WHERE id = :key"]
-LUA = "local payment = cjson.decode(value) if %s then redis.call('HINCRBY', 'balances', key, payment.amount) end"
-ROWS, SUM = "SELECT count(*) FROM %s", "SELECT sum(balance) FROM account"
-
-# Way, what the sink runs, and the question that tells how many rows were written, or else the sum of all amounts.
-FORMS = {
-    "sqlite": [
-        ("a row, the position alone", "INSERT INTO written VALUES (:value.id, :key, :value.amount)", ROWS % "written"),
-        ("a sum, the position alone", ADD, SUM),
-        ("a unique constraint", ONCE % "payment", ROWS % "payment"),
-        ("a newer version", NEWER, "SELECT max(version) + 1 FROM newest"),
-        ("an id, recorded and checked", ONCE % "checked", SUM)],
-    "redis": [
-        ("a sum, the position alone", LUA % "true", SUM),
-        ("a set", LUA % "redis.call('SADD', 'ids', payment.id) == 1", SUM),
-        ("SET ... NX", LUA % "redis.call('SET', 'id:' .. payment.id, 1, 'NX')", SUM),
-        ("a bitmap", LUA % "redis.call('SETBIT', 'ids', payment.id, 1) == 0", SUM)],
-}
-FORMS["postgresql"] = [*FORMS["sqlite"][:-1], ("an id, recorded and checked", CHECKED, SUM)]
+# `write` is what the sink runs. `question` asks for a number of each account, which must be the `answer`: the sum of its
+# amounts, or the last of them. `loop` is the word for it of the hand-written loop, if that can do the same.
+Way = collections.namedtuple("Way", "name write question answer loop", defaults=("sum", None))
 
 
-class Sqlite:
-    def __init__(self, bench):
-        self.file = bench.work / "outlet.db"
+def sql_ways(unique=f"INSERT INTO payment {VALUES} ON CONFLICT DO NOTHING",
+             newer=f"{NEWEST} ON CONFLICT (id) DO UPDATE SET amount = excluded.amount, version = excluded.version "
+                   "WHERE newest.version < excluded.version",
+             checked=f"INSERT INTO checked {VALUES} ON CONFLICT DO NOTHING"):
+    return [Way("a row", f"INSERT INTO written {VALUES}", ROWS % "written", loop="row"),
+            Way("a sum", "UPDATE account SET balance = balance + :value.amount WHERE id = :key", BALANCES, loop="sum"),
+            Way("a unique constraint", unique, ROWS % "payment"),
+            Way("a newer version", newer, "SELECT id, amount FROM newest", "last"),
+            Way("an id, checked", checked, BALANCES)]
 
-    def begin(self, accounts):
-        for file in self.file.parent.glob("outlet.db*"):
-            file.unlink()
-        connection = sqlite3.connect(self.file)
-        connection.executescript(TABLES + SQLITE_CHECKED + accounts)
-        connection.close()
-        return {"file": str(self.file)}
 
-    def ask(self, query):
-        connection = sqlite3.connect(self.file)
-        number = connection.execute(query).fetchone()[0]
-        connection.close()
-        return int(number)
+def redis_sum(name, condition, loop=None):
+    return Way(name, f"local payment = cjson.decode(value) if {condition} then redis.call('HINCRBY', 'balances', key, payment.amount) end",
+               "return redis.call('HGETALL', 'balances')", loop=loop)
+
+
+class Database:
+    """`aim`: the least share of the loop's speed. A slower one gets a `part` of the records, so that all runs last alike."""
+    batch, aim, part = 10000, 0.9, 1
 
     def cpu(self):
-        return 0.0  # it is that of the sink
+        return 0.0
 
     def close(self):
-        """Nothing runs."""
+        """Ends what it started."""
 
 
-class Server:
+class Sqlite(Database):
+    name, ways = "sqlite", sql_ways()
+
+    def __init__(self, bench):
+        self.where = bench.work / "outlet.db"
+        self.params = {"file": str(self.where)}
+
+    def begin(self):
+        for file in self.where.parent.glob("outlet.db*"):
+            file.unlink()
+        with contextlib.closing(sqlite3.connect(self.where)) as connection:
+            connection.executescript(f"BEGIN; {TABLES} {TRIGGER} BEGIN {TRIGGERED} END; COMMIT")
+
+    def ask(self, question):
+        with contextlib.closing(sqlite3.connect(self.where)) as connection:
+            return dict(connection.execute(question))
+
+
+class Server(Database):
     """One of scripts/databases, of this benchmark alone."""
 
     def __init__(self, bench):
-        self.directory = bench.work / "databases"
+        self.directory, self.where = bench.work / "databases", bench.options.port + 4
         os.chmod(bench.work, 0o755)  # the server is another user's
-        self.connection = self.script("up", "--port", bench.options.port + 4).splitlines()[-1]
+        connection = self.script("up", "--port", self.where).splitlines()[-1]
         self.pid = int((self.directory / self.name / "pid").read_text())
-        self.password = self.directory / "password"
-        self.password.write_text("leat-secret")
-        self.password.chmod(0o600)
+        password = self.directory / "password"
+        password.write_text("leat-secret")
+        password.chmod(0o600)
+        self.params = {"connection": connection, "password": {"file": str(password)}}
 
     def script(self, what, *arguments):
         return command(ROOT / "scripts/databases", what, self.name, "--directory", self.directory, *arguments)
 
-    def params(self):
-        return {"connection": self.connection, "password": {"file": str(self.password)}}
+    def ask(self, question):
+        words = self.run(question).split()
+        return dict(zip(words[::2], map(int, words[1::2])))
 
     def cpu(self):
         """With that of its processes that have ended."""
@@ -99,97 +112,144 @@ class Server:
 
 
 class Postgresql(Server):
-    name = "postgresql"
+    name, part = "postgresql", 1 / 10
+    ways = sql_ways(checked=f"WITH new AS (INSERT INTO checked {VALUES} ON CONFLICT DO NOTHING RETURNING amount) "
+                            "UPDATE account SET balance = balance + new.amount FROM new WHERE id = :key")
 
     def run(self, text):
-        return command("psql", "-XqAt", "-v", "ON_ERROR_STOP=1", self.connection, input=text,
+        return command("psql", "-XqAt", "-F", " ", "-v", "ON_ERROR_STOP=1", self.params["connection"], input=text,
                        env={**os.environ, "PGPASSWORD": "leat-secret"})
 
-    def begin(self, accounts):
-        self.run("DROP TABLE IF EXISTS written, account, payment, newest, leat_position;" + TABLES + accounts)
-        return self.params()
-
-    def ask(self, query):
-        return int(self.run(query))
+    def begin(self):
+        self.run(DROP + TABLES)
 
     def cpu(self):
-        while self.ask("SELECT count(*) FROM pg_stat_activity WHERE application_name LIKE 'leat/%'") > 0:
+        while int(self.run("SELECT count(*) FROM pg_stat_activity WHERE usename = 'leat'")) > 1:
             time.sleep(0.05)
         return super().cpu()
 
 
+class Mysql(Server):
+    name, part = "mysql", 1 / 6
+    ways = sql_ways(unique=f"INSERT INTO payment {VALUES} ON DUPLICATE KEY UPDATE id = id",
+                    newer=f"{NEWEST} ON DUPLICATE KEY UPDATE amount = IF(version < VALUES(version), VALUES(amount), amount), "
+                          "version = GREATEST(version, VALUES(version))",
+                    checked=f"INSERT INTO checked {VALUES} ON DUPLICATE KEY UPDATE id = id")
+
+    def run(self, text):
+        return command("mariadb", "--no-defaults", "--skip-ssl", "-NB", "-h", "127.0.0.1", "-P", self.where, "-u", "leat",
+                       "--password=leat-secret", "leat", input=text)
+
+    def begin(self):
+        self.run(f"{DROP} {TABLES} {TRIGGER} {TRIGGERED}")
+
+
 class Redis(Server):
-    name = "redis"
+    name, batch, aim, part = "redis", 1000, 0.6, 1 / 4  # the outlet gives a script no more records than that
+    ways = [Way("a row", "redis.call('SET', key, value)",
+                "local all = {} for i, key in ipairs(redis.call('KEYS', 'k*')) do "
+                "all[i] = {key, cjson.decode(redis.call('GET', key)).amount} end return all", "last", "row"),
+            redis_sum("a sum", "true", "sum"),
+            redis_sum("a set", "redis.call('SADD', 'ids', payment.id) == 1"),
+            redis_sum("SET ... NX", "redis.call('SET', 'id:' .. payment.id, 1, 'NX')"),
+            redis_sum("a bitmap", "redis.call('SETBIT', 'ids', payment.id, 1) == 0")]
 
-    def run(self, *words):
-        return command("redis-cli", "-e", "--user", "leat", "-p", self.connection.rpartition(":")[2], *words, env={**os.environ, "REDISCLI_AUTH": "leat-secret"})
+    def run(self, text):
+        return command("redis-cli", "-e", "--user", "leat", "-p", self.where, "EVAL", text, 0,
+                       env={**os.environ, "REDISCLI_AUTH": "leat-secret"})
 
-    def begin(self, _):
-        self.run("FLUSHALL")
-        return self.params()
-
-    def ask(self, _):
-        """The sum of all balances."""
-        return sum(int(balance) for balance in self.run("HVALS", "balances").split())
-
-
-DATABASES = {"sqlite": Sqlite, "postgresql": Postgresql, "redis": Redis}
-
-
-def fill(bench, records, place):
-    """The topic `payments`; the sum of all amounts."""
-    numbers = random.Random(1)
-    payments = [(f"k{numbers.randrange(ACCOUNTS)}", numbers.randrange(1, 1000)) for _ in range(records)]
-    file = bench.work / "outlet.json"
-    file.write_text(json.dumps({"application": "bench", "sources": {"in": {"topic": "payments"}},
-                                "sinks": {"out": {"topic": "out", "from": "in"}}}))
-    command(bench.programs / "topology", "topics", file, "create", "payments", "--partitions", PARTITIONS, "--broker", place)
-    lines = "".join(f'{key}\t{{"id":{number},"amount":{amount}}}\n' for number, (key, amount) in enumerate(payments))
-    command(bench.programs / "topology", "produce", file, "payments", "--format", "key-value", "--broker", place, input=lines)
-    return sum(amount for _, amount in payments)
+    def begin(self):
+        self.run("redis.call('FLUSHALL')")
 
 
-def drain(bench, database, name, statement, place):
-    """CPU seconds of the sink and of the database until all is written. Without a statement: of the hand-written loop."""
-    accounts = "INSERT INTO account VALUES " + ",".join(f"('k{n}', 0)" for n in range(ACCOUNTS)) + ";"
-    params = {**database.begin(accounts), "write": statement}
-    if statement is None:
-        process = Process([bench.programs / "raw_sqlite", place[len("kafka:"):], "payments", PARTITIONS, params["file"]],
-                          bench.log("raw_sqlite"))
+class Payments:
+    """A topic of them, and how it is written into one database."""
+
+    def __init__(self, bench, broker, database, count):
+        self.bench, self.broker, self.database = bench, broker, database
+        self.topic, self.count = bench.fresh("payments"), count
+        numbers = random.Random(1)
+        payments = [(f"k{numbers.randrange(ACCOUNTS)}", numbers.randrange(1, 1000)) for _ in range(self.count)]
+        self.answers = {"sum": collections.Counter(), "last": dict(payments)}
+        for key, amount in payments:
+            self.answers["sum"][key] += amount
+        broker.create(self.topic, PARTITIONS)
+        command(*self.topology("produce", database.ways[0]), self.topic, "--format", "key-value",
+                input="".join(f'{key}\t{{"id":{n},"amount":{amount}}}\n' for n, (key, amount) in enumerate(payments)))
+
+    def topology(self, what, way):
+        """The command, for a new application. Its batches end by their size alone, as those of the loop do."""
+        file = self.bench.work / "outlet.json"
+        file.write_text(json.dumps({
+            "application": self.bench.fresh("bench"), "operator_directories": [str(self.bench.programs / "operators")],
+            "sources": {"in": {"topic": self.topic}},
+            "sinks": {"out": {"from": "in", "use": self.database.name, "params": {**self.database.params, "write": way.write},
+                              "commit": {"records": self.database.batch, "interval": "10s"}}}}))
+        return [self.bench.programs / "topology", what, file, "--broker", self.broker.place]
+
+    def drain(self, way, system):
+        """Seconds from exec to exit."""
+        database = self.database
+        argv = [*self.topology("run", way), "--until-end"] if system == "leat" else [
+            self.bench.programs / f"raw_{database.name}", self.broker.address, self.topic, PARTITIONS, database.batch, way.loop,
+            database.where]
+        database.begin()
+        before = database.cpu()
+        process = Process(argv, self.bench.log(self.bench.fresh(system)))
         process.expect(600)
-        return process.cpu, 0.0
-    bench.count += 1
-    file = bench.work / "outlet.json"
-    file.write_text(json.dumps({
-        "application": f"bench-{bench.count}", "operator_directories": [str(bench.programs / "operators")],
-        "sources": {"in": {"topic": "payments"}}, "sinks": {"out": {"use": name, "params": params, "from": "in"}}}))
-    before = database.cpu()
-    process = Process([bench.programs / "topology", "run", file, "--broker", place, "--until-end"],
-                      bench.log(f"outlet-{bench.count}"))
-    process.expect(600)
-    return process.cpu, database.cpu() - before
+        server = database.cpu() - before
+        seconds = {"wall": process.ended - process.began, "client": process.cpu, "server": server, "cpu": process.cpu + server}
+        exact = database.ask(way.question) == self.answers[way.answer]
+        self.bench.exact = self.bench.exact and exact
+        return {"exact": exact, **seconds}
+
+    def runs(self, way):
+        """Those of each system; they take turns."""
+        runs = {"loop": [], "leat": []} if way.loop and self.broker.kind == "kafka" else {"leat": []}
+        for _ in range(self.bench.options.repetitions):
+            for system, done in runs.items():
+                done.append(self.drain(way, system))
+        return runs
+
+
+def median(runs, name):
+    return statistics.median(run[name] for run in runs)
+
+
+def per_record(runs, starts, count):
+    """Microseconds, without what it takes each system to start and to end."""
+    return {system: [{**run, **{name: max(run[name] - median(starts[system], name), 1e-6) / count * 1e6
+                                for name in run if name != "exact"}} for run in done] for system, done in runs.items()}
+
+
+def show(way, runs, aim):
+    for system, done in runs.items():
+        print(f"{f'{way.name}, {system}':28}" + "".join(f"{median(done, name):12.2f}" for name in ("wall", "client", "server"))
+              + f"{1e6 / median(done, 'cpu'):18,.0f}   {'yes' if all(run['exact'] for run in done) else 'NO'}", flush=True)
+    for name, title in (("wall", "wall time"), ("cpu", "CPU time")) if "loop" in runs else ():
+        ratio = median(runs["loop"], name) / median(runs["leat"], name)
+        pairs = [loop[name] / leat[name] for loop, leat in zip(runs["loop"], runs["leat"])]
+        print(f"    leat / loop, speed by {title}: {ratio:.2f} (pairs {min(pairs):.2f}-{max(pairs):.2f}); "
+              f"aim >= {aim}: {'met' if ratio >= aim else 'not met'}", flush=True)
 
 
 def measure(bench, kind):
-    records, place = bench.options.records, bench.broker(kind).place
-    total = fill(bench, records, place)
-    print(f"{records} payments of {ACCOUNTS} accounts, CPU time: the least of {bench.options.repetitions} runs\n"
-          f"{'':42}{'us sink':>9}{'us server':>11}{'rows/s of a core':>18}   exact", flush=True)
-    for name, make in DATABASES.items():
-        if (bench.options.only and name not in bench.options.only) or not (bench.programs / f"operators/{name}.so").exists():
+    options, broker = bench.options, bench.broker(kind)
+    for make in (Postgresql, Mysql, Sqlite, Redis):
+        if (options.only and make.name not in options.only) or not (bench.programs / f"operators/{make.name}.so").exists():
             continue
-        database = make(bench)
-        try:
-            loop = [("a sum, a hand-written loop", None, SUM)] if name == "sqlite" and kind == "kafka" else []
-            for way, statement, query in loop + FORMS[name]:
-                runs, exact = [], True
-                for _ in range(bench.options.repetitions):
-                    runs.append(drain(bench, database, name, statement, place))
-                    exact = exact and database.ask(query) == (total if query == SUM else records)
-                sink, server = min(runs, key=sum)
-                bench.exact = bench.exact and exact
-                bench.results[f"{name}: {way}"] = {"sink_s": sink, "server_s": server, "records": records}
-                print(f"{f'{name}: {way}':42}{sink / records * 1e6:9.1f}{server / records * 1e6:11.1f}"
-                      f"{records / (sink + server):18,.0f}   {'yes' if exact else 'NO'}", flush=True)
-        finally:
-            database.close()
+        with contextlib.closing(make(bench)) as database:
+            many, some = (Payments(bench, broker, database, FEW + 1 + int(options.records * database.part / n)) for n in (1, 4))
+            for _ in range(options.warm_up):
+                some.drain(database.ways[0], "leat")
+            starts = Payments(bench, broker, database, FEW).runs(database.ways[0])
+            print(f"\n{database.name} on {kind}: {many.count} payments as rows, else {some.count}, of {ACCOUNTS} accounts, "
+                  f"in batches of {database.batch}; medians of {options.repetitions}")
+            for system, done in starts.items():
+                print(f"not counted, start and end of {system}: {median(done, 'wall') * 1e3:.0f} ms, CPU {median(done, 'cpu') * 1e3:.0f} ms")
+            print(f"{'us a record':28}{'wall':>12}{'client CPU':>12}{'server CPU':>12}{'rows/s of a core':>18}   exact", flush=True)
+            for way in database.ways:
+                payments = many if way.loop == "row" else some
+                runs = per_record(payments.runs(way), starts, payments.count - FEW)
+                bench.results[f"outlet {kind} {database.name}: {way.name}"] = runs
+                show(way, runs, database.aim)
