@@ -17,12 +17,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RECORDS = 1000, RECORD_PARTS = 4, FIXED_PARTS = 9, NUMBER_SIZE = 24, SHA_SIZE = 40 };
+enum { RECORDS = 1000, RECORD_PARTS = 4, NUMBER_SIZE = 24, SHA_SIZE = 40 };
 
 /* The user's Lua stands between these two, from the first line on, so that its lines are counted
-   right. KEYS: the place of the position. ARGV: the old one or -1 or -2, the new one, and for each
-   record a digit (1: no key, 2: no value, 4: no timestamp); then key, value, timestamp, offset of
-   each. Returns 0, or -1 = moved, or the number of the record that failed, and why. */
+   right. KEYS: the place of the position. ARGV: the old one or -1 or -2, the new one, the number of
+   records, and one array in MessagePack with key, value, timestamp, offset of each: that costs the server less than an argument for each. Returns 0, or -1 = moved, or the number of the record that failed, and why. */
 static const char script_begin[] = "local function write(key, value, timestamp, offset) ";
 static const char script_end[] =
     "\nend\n"
@@ -31,19 +30,13 @@ static const char script_end[] =
     "  local found = redis.call('HMGET', place, 'next_offset', 'last_hash')\n"
     "  if (found[1] or '-1') ~= from or (found[1] and found[2] ~= ARGV[2]) then return {-1} end\n"
     "end\n"
-    "local at = 5\n"
-    "for i = 1, #ARGV[5] do\n"
-    "  local none = string.byte(ARGV[5], i) - 48\n"
-    "  local key, value, timestamp = ARGV[at + 1], ARGV[at + 2], tonumber(ARGV[at + 3])\n"
-    "  if none % 2 >= 1 then key = nil end\n"
-    "  if none % 4 >= 2 then value = nil end\n"
-    "  if none >= 4 then timestamp = nil end\n"
-    "  local good, why = pcall(write, key, value, timestamp, tonumber(ARGV[at + 4]))\n"
+    "local parts, at = cmsgpack.unpack(ARGV[6]), 0\n"
+    "for i = 1, tonumber(ARGV[5]) do\n"
+    "  local good, why = pcall(write, parts[at + 1], parts[at + 2], parts[at + 3], parts[at + 4])\n"
     "  if not good then\n"
     "    if i > 1 and from ~= '-2' then\n"
-    "      redis.call('HSET', place, 'next_offset', string.format('%.0f', ARGV[at] + 1), "
-    "'last_hash', "
-    "0)\n"
+    "      local behind = string.format('%.0f', parts[at] + 1)\n"
+    "      redis.call('HSET', place, 'next_offset', behind, 'last_hash', 0)\n"
     "    end\n"
     "    return {i, type(why) == 'table' and why.err or tostring(why)}\n"
     "  end\n"
@@ -305,15 +298,45 @@ struct run {
     size_t bad; /* out, with LEAT_ERR_RECORD */
 };
 
-static void add_record(leat_context *ctx, const leat_record *record, struct wire_part *parts,
-                       char *none)
+/* MessagePack: a kind, then a number or a size, highest byte first. */
+enum { PACK_NIL = 0xc0, PACK_INT64 = 0xd3, PACK_TEXT32 = 0xdb, PACK_ARRAY32 = 0xdd, HEAD_SIZE = 9 };
+
+static uint8_t *pack(uint8_t *at, uint8_t kind, uint64_t value)
 {
-    *none = (char)('0' + (record->key.data == NULL ? 1 : 0) + (record->value.data == NULL ? 2 : 0) +
-                   (record->timestamp_ms < 0 ? 4 : 0));
-    parts[0] = (struct wire_part){record->key.data, record->key.size};
-    parts[1] = (struct wire_part){record->value.data, record->value.size};
-    parts[2] = number(ctx, record->timestamp_ms);
-    parts[3] = number(ctx, record->offset);
+    *at++ = kind;
+    for (int size = kind == PACK_NIL ? 0 : kind == PACK_INT64 ? 8 : 4; size > 0; size--) {
+        *at++ = (uint8_t)(value >> (8 * (size - 1)));
+    }
+    return at;
+}
+
+static uint8_t *pack_bytes(uint8_t *at, leat_bytes bytes)
+{
+    if (bytes.data == NULL) {
+        return pack(at, PACK_NIL, 0);
+    }
+    at = pack(at, PACK_TEXT32, bytes.size);
+    memcpy(at, bytes.data, bytes.size);
+    return at + bytes.size;
+}
+
+static struct wire_part pack_records(leat_context *ctx, const struct run *run)
+{
+    size_t size = (1 + run->count * RECORD_PARTS) * HEAD_SIZE;
+    for (size_t i = 0; i < run->count; i++) {
+        size += run->records[i].key.size + run->records[i].value.size;
+    }
+    uint8_t *packed = leat_scratch(ctx, size);
+    uint8_t *at = pack(packed, PACK_ARRAY32, run->count * RECORD_PARTS);
+    for (size_t i = 0; i < run->count; i++) {
+        const leat_record *record = &run->records[i];
+        at = pack_bytes(at, record->key);
+        at = pack_bytes(at, record->value);
+        at = pack(at, record->timestamp_ms < 0 ? PACK_NIL : PACK_INT64,
+                  (uint64_t)record->timestamp_ms);
+        at = pack(at, PACK_INT64, (uint64_t)record->offset);
+    }
+    return (struct wire_part){(const char *)packed, (size_t)(at - packed)};
 }
 
 static leat_status read_answer(leat_context *ctx, const redisReply *reply, struct run *run)
@@ -336,13 +359,7 @@ static leat_status read_answer(leat_context *ctx, const redisReply *reply, struc
 
 static leat_status write_run(struct outlet *outlet, leat_context *ctx, struct run *run)
 {
-    size_t count = FIXED_PARTS + run->count * RECORD_PARTS;
-    struct wire_part *parts = leat_scratch(ctx, count * sizeof *parts);
-    char *nones = leat_scratch(ctx, run->count + 1);
-    for (size_t i = 0; i < run->count; i++) {
-        add_record(ctx, &run->records[i], &parts[FIXED_PARTS + i * RECORD_PARTS], &nones[i]);
-    }
-    const struct wire_part fixed[FIXED_PARTS] = {
+    const struct wire_part parts[] = {
         part("EVALSHA"),
         part(outlet->sha),
         part("1"),
@@ -351,9 +368,10 @@ static leat_status write_run(struct outlet *outlet, leat_context *ctx, struct ru
         number(ctx, run->from.hash),
         number(ctx, run->to.offset),
         number(ctx, run->to.hash),
-        {nones, run->count},
+        number(ctx, (int64_t)run->count),
+        pack_records(ctx, run),
     };
-    memcpy(parts, fixed, sizeof fixed);
+    size_t count = sizeof parts / sizeof *parts;
     redisReply *reply = NULL;
     leat_status status = wire_ask(&outlet->wire, ctx, parts, count, &reply);
     if (status == LEAT_OK && reply->type == REDIS_REPLY_ERROR &&

@@ -228,7 +228,8 @@ leat_status query_read(struct query *query, enum query_dialect dialect, leat_con
     }
     query->text = calloc(strlen(text) + colons * NUMBER_SIZE + 1, 1);
     query->parameters = calloc(colons + 1, sizeof *query->parameters);
-    if (query->text == NULL || query->parameters == NULL) {
+    query->fields = calloc(colons + 1, sizeof *query->fields);
+    if (query->text == NULL || query->parameters == NULL || query->fields == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     struct reading reading = {.query = query, .dialect = dialect, .at = text, .out = query->text};
@@ -245,6 +246,7 @@ void query_finish(struct query *query)
         free(query->parameters[i].path);
     }
     free(query->parameters);
+    free(query->fields);
     free(query->text);
     *query = (struct query){0};
 }
@@ -325,7 +327,7 @@ static struct query_value field_value(leat_context *ctx, const leat_json_field *
 static leat_status bind_fields(const struct query *query, leat_context *ctx, enum query_part part,
                                leat_bytes json, struct query_value *values)
 {
-    leat_json_field *fields = leat_scratch(ctx, (query->count + 1) * sizeof *fields);
+    leat_json_field *fields = query->fields;
     size_t count = 0;
     for (size_t i = 0; i < query->count; i++) {
         if (query->parameters[i].part == part && query->parameters[i].path != NULL) {

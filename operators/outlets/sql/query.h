@@ -40,6 +40,7 @@ struct query {
     char *text; /* as the database takes it; NULL: the user gave none */
     struct query_parameter *parameters;
     size_t count;
+    leat_json_field *fields; /* room for query_bind, the same for each record */
 };
 
 /** Reads the statement in the outlet's parameter `name`. LEAT_ERR_FATAL says what is wrong: an

@@ -5,7 +5,6 @@
  */
 #include "outlets/sql/position.h"
 
-#include <errno.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -130,7 +129,9 @@ static leat_status connect_file(struct outlet *outlet, leat_context *ctx)
     size_t size = strlen(directory) + strlen(file) + 2;
     char *path = leat_scratch(ctx, size);
     (void)snprintf(path, size, *file == '/' ? "%.0s%s" : "%s/%s", directory, file);
-    int code = sqlite3_open_v2(path, &outlet->connection, SQLITE_OPEN_READWRITE, NULL);
+    /* One thread uses it, so no call need take a lock. */
+    int code = sqlite3_open_v2(path, &outlet->connection,
+                               SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
     if (code != SQLITE_OK) {
         return leat_fail(ctx, LEAT_ERR_RETRY,
                          "%s: %s; the file with your tables must be there before the start", path,
@@ -265,11 +266,17 @@ static leat_status move_position(struct outlet *outlet, leat_context *ctx, const
 static void bind_number(sqlite3_stmt *statement, int place, leat_bytes digits)
 {
     const char *text = digits.data;
-    errno = 0;
-    int64_t whole = strtoll(text, NULL, 10);
-    if (strpbrk(text, ".eE") != NULL) {
+    bool negative = *text == '-';
+    bool large = false;
+    int64_t whole = 0;
+    const char *at = text + negative;
+    for (; *at >= '0' && *at <= '9'; at++) { /* strtoll would cost a thirtieth of a small row */
+        large = large || __builtin_mul_overflow(whole, 10, &whole) ||
+                __builtin_add_overflow(whole, negative ? '0' - *at : *at - '0', &whole);
+    }
+    if (*at != 0) {
         (void)sqlite3_bind_double(statement, place, strtod(text, NULL));
-    } else if (errno == 0) {
+    } else if (!large) {
         (void)sqlite3_bind_int64(statement, place, whole);
     } else {
         (void)sqlite3_bind_text(statement, place, text, (int)digits.size, SQLITE_STATIC);

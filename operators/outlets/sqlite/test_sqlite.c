@@ -141,6 +141,8 @@ Test(sqlite, binds_fields_as_the_types_of_the_database)
     expect_value(outlet, "{\"v\":-5}", "integer -5");
     expect_value(outlet, "{\"v\":1234567890123456789}", "integer 1234567890123456789");
     expect_value(outlet, "{\"v\":12345678901234567890}", "text 12345678901234567890");
+    expect_value(outlet, "{\"v\":-9223372036854775808}", "integer -9223372036854775808");
+    expect_value(outlet, "{\"v\":9223372036854775808}", "text 9223372036854775808");
     expect_value(outlet, "{\"v\":1.5e1}", "real 15.0");
     expect_value(outlet, "{\"v\":true}", "integer 1");
     expect_value(outlet, "{\"v\":\"5\"}", "text 5");
