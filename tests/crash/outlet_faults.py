@@ -5,6 +5,7 @@ in the end.
 
     tests/crash/outlet_faults.py [--broker local|kafka|kafka:HOST:PORT] [--list] [--keep] NAME...|all
 """
+import contextlib
 import socket
 import struct
 import subprocess
@@ -14,7 +15,7 @@ import time
 sys.dont_write_bytecode = True  # the clone stays as it is
 import faults
 from application import expect, wait_until
-from databases import Sqlite
+from databases import Mysql, Postgresql, Redis, Sqlite
 from faults import expect_text, fault
 
 faults.FAULTS.clear()  # those of this file alone
@@ -257,6 +258,70 @@ def a_bad_record_stops_is_skipped_or_put_aside(test):
     shop.check()
     letters = [value for _, _, _, value in shop.application.consume(config["dead_letter"])]
     expect(letters == ['{"id":1000', "ten"], f"the dead letters are {letters}")
+
+
+@contextlib.contextmanager
+def served(test, kind):
+    """A shop whose sinks write into a server of its own."""
+    shop = Shop(test, partitions=1)
+    with contextlib.closing(kind(shop.application.directory)) as shop.database:
+        shop.application.config["sinks"] = {name: {"from": "in", **sink} for name, sink in shop.database.sinks().items()}
+        shop.application.write()
+        yield shop
+
+
+def expect_stop(shop, text, **params):
+    """A run with these params of one sink ends by itself, and says why."""
+    settings = [word for name, value in params.items() for word in ("--set", f"sinks.written.params.{name}={value}")]
+    expect_text(shop.application.run_to_failure(1, *settings), 'topology: sink "', text)
+
+
+def expect_told(shop, password, away, bad, value='{"id":100,"amount":[]}'):
+    """The texts about a wrong password, a server that is away and a bad record. None holds a password."""
+    shop.database.password.write_text("wrong-secret", encoding="utf-8")
+    expect_stop(shop, password)
+    shop.database.password.write_text("leat-secret", encoding="utf-8")
+    shop.feed(100)
+    with shop.database.kill():
+        instance = shop.application.start()
+        wait_until(lambda: away in instance.text(), 60, f"the log says {away}")
+        expect_text(instance.text(), "nothing is written for now, it is tried again")
+    shop.wait(100, 60)
+    shop.application.produce(shop.source, [f"k1\t{value}"])
+    expect(instance.wait(60) == 1, f"a bad record did not stop it:\n{instance.tail()}")
+    expect_text(instance.text(), "partition 0 offset 100: ", bad)
+    shown = instance.log.read_text(encoding="utf-8") + shop.application.run_command("describe")
+    expect("-secret" not in shown, f"a password is shown:\n{shown}")
+
+
+@fault("local")
+def troubles_of_postgresql_are_told(test):
+    with served(test, Postgresql) as shop:
+        tls = shop.database.params()["connection"] + " sslmode=verify-full sslrootcert="
+        other = shop.application.directory / "other.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=other", "-keyout",
+                        other.with_suffix(".key"), "-out", other], capture_output=True, check=True)
+        expect_stop(shop, "SSL error: certificate verify failed", connection=f"{tls}{other}")
+        expect_stop(shop, "root certificate file", connection=f"{tls}{other}.missing")
+        expect_stop(shop, 'does not match host name "other"',
+                    connection=f"{tls}{shop.database.directory}/postgresql/certificate.pem host=other hostaddr=127.0.0.1")
+        expect_stop(shop, 'column "cents" does not exist', write="UPDATE account SET balance = cents")
+        expect_told(shop, 'password authentication failed for user "leat"', "Connection refused", "invalid input syntax for type bigint")
+
+
+@fault("local")
+def troubles_of_mysql_are_told(test):
+    """TLS is in test_mysql.c, which knows whether its library asks for a certificate."""
+    with served(test, Mysql) as shop:
+        expect_stop(shop, "Unknown column 'cents'", write="UPDATE account SET balance = cents")
+        expect_told(shop, "Access denied for user 'leat'", "Can't connect to server", "value: '[]'")
+
+
+@fault("local")
+def troubles_of_redis_are_told(test):
+    with served(test, Redis) as shop:
+        expect_stop(shop, "TLS with 127.0.0.1: self-signed certificate", connection=f"rediss://leat@127.0.0.1:{shop.database.port + 1}")
+        expect_told(shop, "WRONGPASS invalid username-password pair", "Connection refused", "Expected value but found invalid token", "ten")
 
 
 if __name__ == "__main__":

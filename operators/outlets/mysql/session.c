@@ -42,10 +42,17 @@ static leat_status meaning(unsigned code)
                : LEAT_ERR_FATAL;
 }
 
+/* Waiting would not help. It has the number of a handshake that was cut, so the text must tell. */
+static bool is_tls_refused(unsigned code, const char *text)
+{
+    return code == CLIENT_TLS &&
+           (strstr(text, "certificate") != NULL || strstr(text, "SSL is required") != NULL);
+}
+
 static leat_status failed(leat_context *ctx, unsigned code, const char *text,
                           enum session_cause cause)
 {
-    leat_status status = meaning(code);
+    leat_status status = is_tls_refused(code, text) ? LEAT_ERR_FATAL : meaning(code);
     status = status == LEAT_ERR_RECORD && cause == SESSION_OWN ? LEAT_ERR_FATAL : status;
     return leat_fail(ctx, status, "%s (%u)", text, code);
 }

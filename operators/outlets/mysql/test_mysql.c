@@ -391,7 +391,7 @@ Test(mysql, tls_wants_a_certificate_that_is_trusted)
                "INSERT INTO t SELECT variable_value FROM "
                "information_schema.session_status WHERE variable_name = 'Ssl_cipher'");
     if (strcmp(mysql_get_client_info(), "3.4") < 0) { /* else the password vouches for the server */
-        cr_assert_eq(trial_open(&trial, params), STATUS_RETRY);
+        cr_assert_eq(trial_open(&trial, params), STATUS_FATAL);
         trial_expect_text(&trial, "certificate");
         trial_close(&trial);
     }

@@ -124,15 +124,20 @@ static void find_state(const char *text, char state[STATE_SIZE + 1])
     }
 }
 
+/* Waiting would not help, as it does after a handshake that was cut. libpq has no code for it. */
+static bool is_tls_refused(const char *text)
+{
+    return strstr(text, " certificate ") != NULL || strstr(text, "does not support SSL") != NULL;
+}
+
 static leat_status refused(struct session *session, leat_context *ctx)
 {
     const char *text = PQerrorMessage(session->server);
     const char *place = strstr(text, "\nLOCATION:"); /* in the server's source */
     char state[STATE_SIZE + 1];
     find_state(text, state);
-    leat_status status = *state != 0                                  ? meaning(state)
-                         : PQconnectionNeedsPassword(session->server) ? LEAT_ERR_FATAL
-                                                                      : LEAT_ERR_RETRY;
+    bool lasting = PQconnectionNeedsPassword(session->server) || is_tls_refused(text);
+    leat_status status = *state != 0 ? meaning(state) : lasting ? LEAT_ERR_FATAL : LEAT_ERR_RETRY;
     int size = place == NULL ? (int)strlen(text) : (int)(place - text);
     return leat_fail(ctx, status == LEAT_ERR_RECORD ? LEAT_ERR_FATAL : status, "%.*s", size, text);
 }

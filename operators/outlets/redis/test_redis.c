@@ -348,7 +348,7 @@ Test(redis, tls_wants_a_certificate_that_is_trusted)
     (void)snprintf(text, sizeof text, "rediss://leat@127.0.0.1:%d/12", PORT + 1);
     const char *const *params =
         PARAMS("write", "redis.call('INCRBY', key, value)", "connection", text);
-    cr_assert_eq(trial_open(&trial, params), STATUS_RETRY);
+    cr_assert_eq(trial_open(&trial, params), STATUS_FATAL);
     trial_expect_text(&trial, "certificate");
     trial_close(&trial);
     (void)setenv("SSL_CERT_FILE", LEAT_DATABASES "/redis/certificate.pem", 1);

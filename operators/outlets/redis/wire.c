@@ -220,7 +220,8 @@ static leat_status begin_tls(struct wire *wire, leat_context *ctx, const char *h
     while ((code = SSL_connect(wire->tls)) != 1) {
         if (!wait_for_tls(wire, code)) {
             long verified = SSL_get_verify_result(wire->tls);
-            return leat_fail(ctx, LEAT_ERR_RETRY, "TLS with %s: %s", host,
+            return leat_fail(ctx, verified != X509_V_OK ? LEAT_ERR_FATAL : LEAT_ERR_RETRY,
+                             "TLS with %s: %s", host,
                              verified != X509_V_OK ? X509_verify_cert_error_string(verified)
                                                    : "the server does not answer it");
         }
