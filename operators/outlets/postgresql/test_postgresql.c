@@ -238,3 +238,22 @@ Test(postgresql, a_large_batch_does_not_wait_for_itself)
     free(records);
     trial_close(&trial);
 }
+
+/* While it sleeps it reads nothing, and the rest of the batch fills the socket. */
+Test(postgresql, a_busy_server_is_not_taken_for_a_silent_host)
+{
+    static char value[1024 * 1024];
+    char connection[400];
+    struct trial trial = TRIAL;
+    trial.timeout_ms = 60000;
+    memset(value, 'x', sizeof value);
+    (void)snprintf(connection, sizeof connection, "%s tcp_user_timeout=1000", database_connection);
+    trial_start(&trial,
+                PARAMS("connection", connection, "write", "SELECT pg_sleep(:key), length(:value)"));
+    trial_add(&trial, "3", "");
+    while (trial.count < TRIAL_MOST) {
+        trial_add_bytes(&trial, "0", value, sizeof value);
+    }
+    trial_expect_written(&trial);
+    trial_close(&trial);
+}
