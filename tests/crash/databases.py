@@ -73,9 +73,9 @@ class Sqlite(Database):
     """A file. Nobody serves it, so nobody can be killed but its writers, and no connection cut."""
     name, outages = "sqlite", ("lock",)
 
-    def __init__(self, directory):
+    def __init__(self, directory, tables=MAKE):
         self.file, self.copy = directory / "shop.db", directory / "backup.db"
-        self.run(MAKE)
+        self.run(tables)
 
     @contextlib.contextmanager
     def connection(self, file=None):
@@ -125,7 +125,7 @@ class Server(Database):
     outages, served = ("lock", "cut", "kill"), True
     lock_positions = "BEGIN; SELECT next_offset FROM leat_position FOR UPDATE;"
 
-    def __init__(self, directory):
+    def __init__(self, directory, tables=MAKE):
         self.directory = tempfile.mkdtemp(prefix="leat-database.")
         os.chmod(self.directory, 0o755)  # the server is another user's
         self.port = Kafka.free_port("127.0.0.1")
@@ -134,10 +134,10 @@ class Server(Database):
         self.password.write_text("leat-secret", encoding="utf-8")
         self.password.chmod(0o600)
         self.script("up")
-        self.make()
+        self.make(tables)
 
-    def make(self):
-        self.run(MAKE)
+    def make(self, tables):
+        self.run(tables)
 
     def script(self, command, *arguments):
         subprocess.run([str(ROOT / "scripts" / "databases"), command, self.name, "--port", str(self.port),
@@ -242,7 +242,7 @@ class Redis(Server):
         redis.call('HINCRBY', place, 'balance', payment.amount)
         redis.call('HSET', place, 'chain', (chain * 31 + payment.id) % 1000003)""")
 
-    def make(self):
+    def make(self, tables):
         """Nothing: keys come by themselves."""
 
     def client(self):
