@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The yardstick of the outlet postgresql: a pipeline a batch, binary parameters. See raw_outlet.h. */
+/* The yardstick of the outlet postgresql: a pipeline a batch, in binary. See raw_outlet.h. */
 #include "raw_outlet.h"
 
 #include <endian.h>

@@ -3,7 +3,6 @@
 
 #include "outlets/network.h"
 
-#include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
@@ -187,9 +186,10 @@ leat_status session_connect(struct session *session, leat_context *ctx)
         session_disconnect(session);
         return status;
     }
-    /* From here on the deadline rules. The kernel would also give up a server that reads nothing because it works, or waits for a lock. */
+    /* From here on the deadline rules. The kernel would also give up a server that reads nothing
+       because it works, or waits for a lock. */
     unsigned none = 0;
-    (void)setsockopt(PQsocket(session->server), IPPROTO_TCP, TCP_USER_TIMEOUT, &none, sizeof none);
+    (void)setsockopt(PQsocket(session->server), SOL_TCP, TCP_USER_TIMEOUT, &none, sizeof none);
     (void)PQsetErrorVerbosity(session->server, PQERRORS_DEFAULT);
     (void)PQsetnonblocking(session->server, 1);
     (void)PQenterPipelineMode(session->server);

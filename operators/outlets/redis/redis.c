@@ -21,7 +21,9 @@ enum { RECORDS = 1000, RECORD_PARTS = 4, NUMBER_SIZE = 24, SHA_SIZE = 40 };
 
 /* The user's Lua stands between these two, from the first line on, so that its lines are counted
    right. KEYS: the place of the position. ARGV: the old one or -1 or -2, the new one, the number of
-   records, and one array in MessagePack with key, value, timestamp, offset of each: that costs the server less than an argument for each. Returns 0, or -1 = moved, or the number of the record that failed, and why. */
+   records, and one array in MessagePack with key, value, timestamp, offset of each: that costs the
+   server less than an argument for each. Returns 0, or -1 = moved, or the number of the record
+   that failed, and why. */
 static const char script_begin[] = "local function write(key, value, timestamp, offset) ";
 static const char script_end[] =
     "\nend\n"
