@@ -72,7 +72,7 @@ static rd_kafka_t *open_topic(const char *address, const char *topic, int partit
     (void)rd_kafka_poll_set_consumer(consumer);
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(partitions);
     for (int i = 0; i < partitions; i++) {
-        rd_kafka_topic_partition_list_add(list, topic, i)->offset = RD_KAFKA_OFFSET_BEGINNING;
+        rd_kafka_topic_partition_list_add(list, topic, i)->offset = 0;
     }
     (void)rd_kafka_assign(consumer, list);
     rd_kafka_topic_partition_list_destroy(list);
