@@ -218,7 +218,7 @@ def median(runs, name):
 
 def per_record(runs, starts, count):
     """Microseconds, without what it takes each system to start and to end."""
-    return {system: [{**run, **{name: max(run[name] - median(starts[system], name), 1e-6) / count * 1e6
+    return {system: [{**run, **{name: (run[name] - median(starts[system], name)) / count * 1e6
                                 for name in run if name != "exact"}} for run in done] for system, done in runs.items()}
 
 
@@ -227,6 +227,9 @@ def show(way, runs, aim):
         print(f"{f'{way.name}, {system}':28}" + "".join(f"{median(done, name):12.2f}" for name in ("wall", "client", "server"))
               + f"{1e6 / median(done, 'cpu'):18,.0f}   {'yes' if all(run['exact'] for run in done) else 'NO'}", flush=True)
     for name, title in (("wall", "wall time"), ("cpu", "CPU time")) if "loop" in runs else ():
+        if min(run[name] for done in runs.values() for run in done) <= 0:
+            print(f"    leat / loop, speed by {title}: not known, a run was no longer than a start; raise --records")
+            continue
         ratio = median(runs["loop"], name) / median(runs["leat"], name)
         pairs = [loop[name] / leat[name] for loop, leat in zip(runs["loop"], runs["leat"])]
         print(f"    leat / loop, speed by {title}: {ratio:.2f} (pairs {min(pairs):.2f}-{max(pairs):.2f}); "
@@ -242,14 +245,16 @@ def measure(bench, kind):
             many, some = (Payments(bench, broker, database, FEW + 1 + int(options.records * database.part / n)) for n in (1, 4))
             for _ in range(options.warm_up):
                 some.drain(database.ways[0], "leat")
+            topics = {way: many if way.loop == "row" else some for way in database.ways}
+            whole = {way: payments.runs(way) for way, payments in topics.items()}
+            # Last, when the broker is warm: else too much would be subtracted.
             starts = Payments(bench, broker, database, FEW).runs(database.ways[0])
             print(f"\n{database.name} on {kind}: {many.count} payments as rows, else {some.count}, of {ACCOUNTS} accounts, "
                   f"in batches of {database.batch}; medians of {options.repetitions}")
             for system, done in starts.items():
                 print(f"not counted, start and end of {system}: {median(done, 'wall') * 1e3:.0f} ms, CPU {median(done, 'cpu') * 1e3:.0f} ms")
             print(f"{'us a record':28}{'wall':>12}{'client CPU':>12}{'server CPU':>12}{'rows/s of a core':>18}   exact", flush=True)
-            for way in database.ways:
-                payments = many if way.loop == "row" else some
-                runs = per_record(payments.runs(way), starts, payments.count - FEW)
+            for way, payments in topics.items():
+                runs = per_record(whole[way], starts, payments.count - FEW)
                 bench.results[f"outlet {kind} {database.name}: {way.name}"] = runs
                 show(way, runs, database.aim)
