@@ -2,11 +2,11 @@
 # podman build -t leat .
 FROM debian:12 AS build
 COPY . /leat
-RUN /leat/scripts/package
+RUN /leat/scripts/package && rm /leat/build/package/leat-dev_*.deb
 
 FROM debian:12-slim
-COPY --from=build /leat/build/package/leat_*.deb /tmp/
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/leat_*.deb libpq5 && rm -rf /tmp/* /var/lib/apt/lists/*
+COPY --from=build /leat/build/package/*.deb /tmp/
+RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates && rm -rf /tmp/* /var/lib/apt/lists/*
 RUN install -d -o 65532 -g 65532 -m 700 /var/lib/leat
 USER 65532:65532
 CMD ["topology", "run", "/etc/leat/topology.json", "--http", "*:8080", \

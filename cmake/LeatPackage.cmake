@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The Debian packages leat and leat-dev; scripts/package makes them.
+# The Debian packages leat, leat-dev and one for each outlet of a database server; scripts/package makes them.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "Leat maintainers <maintainers@leat.invalid>")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
@@ -13,12 +13,10 @@ set(CPACK_DEBIAN_PACKAGE_RELEASE "1~deb${debian}")
 set(leat_package_version ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_PROJECT_CONFIG_FILE "${PROJECT_SOURCE_DIR}/cmake/package/cpack.cmake")
 
 set(CPACK_DEBIAN_LEAT_PACKAGE_NAME leat)
 set(CPACK_DEBIAN_LEAT_PACKAGE_SECTION net)
-set(CPACK_DEBIAN_LEAT_PACKAGE_RECOMMENDS
-    "libpq5, libmariadb3, libhiredis1.1.0 | libhiredis0.14") # of package/shlibdeps
+set(CPACK_DEBIAN_LEAT_PACKAGE_SUGGESTS "leat-mysql, leat-postgresql, leat-redis")
 set(CPACK_COMPONENT_LEAT_DESCRIPTION
 "The program topology runs streams of Kafka records through operators. Each
 record counts exactly once in results, state and offsets, whenever the program
@@ -40,9 +38,27 @@ configure_file(CHANGELOG.md "${documents}/changelog" COPYONLY)
 configure_file(cmake/package/changelog.in "${documents}/changelog.Debian" @ONLY)
 execute_process(COMMAND gzip -9nf changelog changelog.Debian WORKING_DIRECTORY "${documents}"
     COMMAND_ERROR_IS_FATAL ANY)
-file(CREATE_LINK leat "${documents}/leat-dev" SYMBOLIC)
+file(CREATE_LINK leat "${documents}/link" SYMBOLIC)
 install(FILES cmake/package/copyright "${documents}/changelog.gz" "${documents}/changelog.Debian.gz"
     DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT leat EXCLUDE_FROM_ALL)
-install(FILES "${documents}/leat-dev" DESTINATION ${CMAKE_INSTALL_DATADIR}/doc
+install(FILES "${documents}/link" RENAME leat-dev DESTINATION ${CMAKE_INSTALL_DATADIR}/doc
     COMPONENT development EXCLUDE_FROM_ALL)
+
+# leat_outlet_package(NAME SERVER): the package leat-NAME, of the component that the outlet's folder names.
+# framework/plugin/catalogue.c tells its name to those who miss it.
+macro(leat_outlet_package name server)
+    if(TARGET ${name})
+        string(TOUPPER ${name} component)
+        list(APPEND CPACK_COMPONENTS_ALL ${name})
+        set(CPACK_DEBIAN_${component}_PACKAGE_SECTION database)
+        set(CPACK_DEBIAN_${component}_PACKAGE_DEPENDS "leat (= ${leat_package_version})")
+        set(CPACK_COMPONENT_${component}_DESCRIPTION
+            "The outlet ${name} writes records into ${server}, each exactly once.")
+        install(FILES "${documents}/link" RENAME leat-${name} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc
+            COMPONENT ${name} EXCLUDE_FROM_ALL)
+    endif()
+endmacro()
+leat_outlet_package(mysql "MariaDB or MySQL")
+leat_outlet_package(postgresql PostgreSQL)
+leat_outlet_package(redis Redis)
 include(CPack)

@@ -14,6 +14,10 @@
 
 static const char suffix[] = ".so";
 
+/* Outlets that need the library of a server. Each is a package of its own. */
+static const char *const packaged[] = {"mysql", "postgresql", "redis"};
+enum { PACKAGED_COUNT = sizeof packaged / sizeof *packaged };
+
 /* Operator files by name: `name` is what "use" calls them. */
 struct entry {
     char *name, *file;
@@ -169,13 +173,24 @@ static enum status refuse_unknown(const char *name, const struct catalogue_direc
                                   struct error *error)
 {
     ensure(name != NULL && directories != NULL);
+    for (size_t i = 0; i < PACKAGED_COUNT; i++) {
+        if (strcmp(name, packaged[i]) == 0) {
+            return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                             "the outlet \"%s\" is not installed: install the package leat-%s (in "
+                             "a clone: scripts/setup, then configure and build again)",
+                             name, name);
+        }
+    }
     struct entries entries;
     entries_init(&entries, directories);
-    const char **names = memory_allocate((entries.count + 1) * sizeof *names);
+    const char **names = memory_allocate((entries.count + PACKAGED_COUNT) * sizeof *names);
     for (size_t i = 0; i < entries.count; i++) {
         names[i] = entries.items[i].name;
     }
-    const char *nearest = value_nearest(name, names, entries.count);
+    for (size_t i = 0; i < PACKAGED_COUNT; i++) {
+        names[entries.count + i] = packaged[i];
+    }
+    const char *nearest = value_nearest(name, names, entries.count + PACKAGED_COUNT);
     struct buffer text = {0};
     buffer_format(&text, "no operator \"%.100s\"", name);
     if (nearest != NULL) {

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME mysql) # the package leat-mysql
 leat_add_operator(mysql mysql.c session.c)
 target_link_libraries(mysql PRIVATE outlets_sql outlets_network MariaDB::MariaDB)
 if(LEAT_TESTS)

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME postgresql) # the package leat-postgresql
 leat_add_operator(postgresql postgresql.c session.c)
 target_link_libraries(postgresql PRIVATE outlets_sql outlets_network PostgreSQL::PostgreSQL)
 if(LEAT_TESTS)
