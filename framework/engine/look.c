@@ -36,6 +36,15 @@ struct seen {
     bool silent; /* all of it is committed, and has been for a while */
 };
 
+struct found {
+    bool asked, known;
+    size_t first; /* its partition 0 among the offsets */
+    int64_t time; /* how far all are that write to it */
+    int64_t most; /* how far the first of them is */
+    int32_t last; /* the partition of the one that is waited for */
+    bool rests;   /* all of them are at rest */
+};
+
 /* What the group has committed, and where the logs end. */
 struct look {
     struct worker *worker;
@@ -43,14 +52,7 @@ struct look {
     struct broker_offset *offsets;
     struct seen *seen; /* as offsets */
     size_t count;
-    struct found {
-        bool asked, known;
-        size_t first; /* its partition 0 among the offsets */
-        int64_t time; /* how far all are that write to it */
-        int64_t most; /* how far the first of them is */
-        int32_t last; /* the partition of the one that is waited for */
-        bool rests;   /* all of them are at rest */
-    } * topics;       /* by index of graph->topics */
+    struct found *topics; /* by index of graph->topics */
 };
 
 static int32_t partitions_of(const struct look *look, uint32_t topic)

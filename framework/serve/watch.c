@@ -157,13 +157,15 @@ static void measure_stores(struct watch *watch, bool due)
 
 /* ---- Where the logs end ---- */
 
+struct watched {
+    struct watch_input *input;
+    const atomic_llong *committed;
+};
+
 /* The ends of these partitions are asked for. */
 struct asked {
     struct broker_partition *partitions;
-    struct watched {
-        struct watch_input *input;
-        const atomic_llong *committed;
-    } * inputs; /* of each */
+    struct watched *inputs; /* of each */
     size_t count;
     bool fresh; /* one of them was never asked for */
 };

@@ -36,6 +36,11 @@ struct meter_name {
     char text[METER_NAME_SIZE];
 };
 
+struct counted {
+    uint32_t slot;
+    int64_t delta;
+};
+
 /* A slot is a number that is counted: METER_COUNT for each node, then one for each name. */
 struct meters {
     uint32_t node_count, slot_count;
@@ -45,10 +50,7 @@ struct meters {
     atomic_size_t name_count;
     atomic_int busy;
 
-    struct counted {
-        uint32_t slot;
-        int64_t delta;
-    } * unit; /* what the running unit has counted */
+    struct counted *unit; /* what the running unit has counted */
     size_t unit_count, unit_capacity;
 };
 

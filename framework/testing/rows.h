@@ -9,11 +9,13 @@
 #include "base/bytes.h"
 #include "leat/testing.h"
 
+struct row {
+    leat_bytes key, value;
+};
+
 struct leat_rows {
     struct arena arena; /* keys and values */
-    struct row {
-        leat_bytes key, value;
-    } * rows;
+    struct row *rows;
     size_t count, capacity;
 };
 

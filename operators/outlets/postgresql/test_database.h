@@ -13,9 +13,7 @@
 #define PASSWORD "leat-secret"
 /** What each trial begins with. */
 #define TRIAL                                                                                      \
-    {                                                                                              \
-        .usual = PARAMS("connection", database_connection, "password", PASSWORD)                   \
-    }
+    ((struct trial){.usual = PARAMS("connection", database_connection, "password", PASSWORD)})
 
 /** How to connect to it, and to the schema of the test. */
 extern char database_server[100], database_connection[300];

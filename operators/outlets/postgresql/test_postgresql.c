@@ -206,7 +206,7 @@ Test(postgresql, deletes_stand_between_writes_and_a_null_is_written_without_dele
     cr_assert_str_eq(database_ask("SELECT key || n FROM t ORDER BY key"), "a5 c4");
     trial_close(&trial);
 
-    trial = (struct trial)TRIAL;
+    trial = TRIAL;
     (void)database_ask("CREATE TABLE u (key text, n int)");
     trial_start(&trial, PARAMS("table", "other", "write", "INSERT INTO u VALUES (:key, :value)"));
     trial_add(&trial, "a", NULL);
