@@ -102,8 +102,9 @@ static void say_running(struct view *view)
     } else if (view->rest_ms >= REST_MS) {
         say(view, ". All is read; no record for %s.", view_time(text, (double)view->rest_ms));
     } else if (!isnan(view->p50_ms)) {
-        say(view, ". All is read; results are committed %s after their record.",
-            view_time(text, view->p50_ms));
+        bool beyond = view->p50_ms >= (double)histogram_bounds_ms[HISTOGRAM_BUCKETS - 2];
+        say(view, ". All is read; results are committed %s%s after their record.",
+            beyond ? "more than " : "", view_time(text, view->p50_ms));
     } else {
         say(view, ". All is read.");
     }

@@ -83,6 +83,9 @@ Test(summary, of_running)
     view.p50_ms = 12.2;
     EXPECT(view, VIEW_RUNNING,
            "Running. All is read; results are committed 12 ms after their record.");
+    view.p50_ms = 3600e3; /* where the histogram ends */
+    EXPECT(view, VIEW_RUNNING,
+           "Running. All is read; results are committed more than 1 h after their record.");
     view.rest_ms = 180000;
     EXPECT(view, VIEW_RUNNING, "Running. All is read; no record for 3 min.");
     view.lag = 2400000;
