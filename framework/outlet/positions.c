@@ -208,6 +208,7 @@ static enum status begin_topic(struct writer *writer, const char *topic,
                                const struct broker_offset *offsets, size_t count,
                                struct error *error)
 {
+    ensure(offsets != NULL);
     enum status status = STATUS_OK;
     bool known = offsets[0].offset != BROKER_NO_OFFSET;
     enum writer_go_on go_on = *settled(writer, topic) ? WRITER_STOP : writer->options.go_on;

@@ -17,6 +17,7 @@ static void take_new_places(struct watch *watch, struct watch_writer *writer, in
     }
     const struct writer_place *row = first;
     for (size_t fresh = count - writer->places; fresh > 0; fresh--, row = row->next) {
+        ensure(row != NULL); /* the list only grows */
         watch->places =
             memory_resize(watch->places, (watch->place_count + 1) * sizeof *watch->places);
         struct watch_place *place = memory_allocate(sizeof *place);
