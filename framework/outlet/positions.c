@@ -220,6 +220,7 @@ static enum status begin_topic(struct writer *writer, const char *topic,
                                const struct broker_offset *offsets, size_t count,
                                struct error *error)
 {
+    ensure(offsets != NULL);
     enum status status = STATUS_OK;
     ensure(offsets != NULL && count > 0);
     bool known = offsets[0].offset != BROKER_NO_OFFSET;
