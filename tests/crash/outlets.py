@@ -147,6 +147,9 @@ class Outlets(crash.Campaign):
     def attempt(self, number, kafka, network):
         outcome, text, *counts = super().attempt(number, kafka, network)
         if self.options.control:
+            for _ in range(3):  # a wrong outlet shows only when a fault meets a write
+                if outcome == "exact":
+                    outcome, text, *counts = super().attempt(number, kafka, network)
             found = outcome == "wrong" and ("there too often" in text or "accounts are wrong" in text)
             outcome, text = "exact" if found else "wrong", f"found: {text.splitlines()[0]}" if found else f"NOT FOUND: {text}"
         return outcome, text, *counts
