@@ -173,8 +173,11 @@ static leat_status create_table(struct outlet *outlet, leat_context *ctx)
     session_begin(session);
     (void)session_send(session, text, NULL);
     leat_status status = session_end(session, ctx, "");
-    if (status == LEAT_ERR_RECORD || session_failed_with(session, "42P07")) {
-        return LEAT_OK; /* another writer has made it at the same time */
+    /* Another writer has made it at the same time. The server notices that by a key of its
+       catalogue, by the name of the table, or by the name of its type. */
+    if (status == LEAT_ERR_RECORD || session_failed_with(session, "42P07") ||
+        session_failed_with(session, "42710")) {
+        return LEAT_OK;
     }
     const char *why = PQresultErrorField(session->failure, PG_DIAG_MESSAGE_PRIMARY);
     return status != LEAT_ERR_FATAL
