@@ -14,6 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { ANY_NODE = -1, NODE_MS = 3000 };
+
 static struct broker_kafka *of(struct broker *base)
 {
     ensure(base->ops != NULL && ((struct broker_kafka *)base)->probe.rk != NULL);
@@ -135,16 +137,21 @@ static void read_entries(struct kafka_limits *limits, const rd_kafka_ConfigResou
     limits->known = count > 0;
 }
 
-/* Who may read a topic is not always allowed to describe it. Then its limits stay unknown. */
-static enum status describe(struct broker_kafka *broker, struct kafka_limits *limits,
-                            struct error *error)
+/* Asks for the settings of a topic. A node that is named may be dead, so it gets less time. */
+static enum status ask_settings(struct broker_kafka *broker, const char *topic, int32_t node,
+                                struct kafka_limits *limits, struct error *error)
 {
     struct kafka_request request;
-    kafka_request_init(&request, broker, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS, KAFKA_REQUEST_MS);
+    kafka_request_init(&request, broker, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS,
+                       node == ANY_NODE ? KAFKA_REQUEST_MS : NODE_MS);
+    if (node != ANY_NODE) {
+        char words[128];
+        (void)rd_kafka_AdminOptions_set_broker(request.options, node, words, sizeof words);
+    }
     rd_kafka_ConfigResource_t *resource =
-        rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, limits->name);
+        rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic);
     rd_kafka_DescribeConfigs(broker->probe.rk, &resource, 1, request.options, request.queue);
-    enum status status = kafka_request_wait(&request, limits->name, error);
+    enum status status = kafka_request_wait(&request, topic, error);
     if (status == STATUS_OK) {
         size_t count = 0;
         const rd_kafka_ConfigResource_t **answers = rd_kafka_DescribeConfigs_result_resources(
@@ -154,17 +161,25 @@ static enum status describe(struct broker_kafka *broker, struct kafka_limits *li
         if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
             read_entries(limits, answers[0]);
         } else {
-            status = kafka_error_set(error, code, limits->name,
+            status = kafka_error_set(error, code, topic,
                                      rd_kafka_ConfigResource_error_string(answers[0]));
         }
     }
+    rd_kafka_ConfigResource_destroy(resource);
+    kafka_request_finish(&request);
+    return status;
+}
+
+/* Who may read a topic is not always allowed to describe it. Then its limits stay unknown. */
+static enum status describe(struct broker_kafka *broker, struct kafka_limits *limits,
+                            struct error *error)
+{
+    enum status status = ask_settings(broker, limits->name, ANY_NODE, limits, error);
     if (status == STATUS_FATAL && error->code == ERROR_DENIED) {
         log_warn("broker", "its settings may not be read, so they are not checked topic=%s",
                  limits->name);
         status = STATUS_OK;
     }
-    rd_kafka_ConfigResource_destroy(resource);
-    kafka_request_finish(&request);
     return status;
 }
 
@@ -352,6 +367,22 @@ static enum status create_once(struct broker_kafka *broker, const char *name, in
     return status;
 }
 
+/* Each node learns of a new topic by itself, and the next command may ask any of them. One that
+   does not answer is not waited for. */
+static bool all_know(struct broker_kafka *broker, const struct rd_kafka_metadata *metadata)
+{
+    for (int i = 0; metadata->broker_cnt > 1 && i < metadata->broker_cnt; i++) {
+        struct kafka_limits limits = {0};
+        struct error error;
+        enum status status = ask_settings(broker, metadata->topics[0].topic,
+                                          metadata->brokers[i].id, &limits, &error);
+        if (status != STATUS_OK && error.code == ERROR_NO_TOPIC) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool has_leaders(const struct rd_kafka_metadata *metadata, int32_t partitions)
 {
     ensure(metadata->topic_cnt == 1);
@@ -377,7 +408,7 @@ static enum status wait_leaders(struct broker_kafka *broker, const char *name, i
         enum status status = ask_metadata(broker, name, &metadata, error);
         if (status == STATUS_OK) {
             ensure(metadata != NULL);
-            bool complete = has_leaders(metadata, partitions);
+            bool complete = has_leaders(metadata, partitions) && all_know(broker, metadata);
             rd_kafka_metadata_destroy(metadata);
             if (complete) {
                 return STATUS_OK;
