@@ -176,11 +176,11 @@ static void point_outlets(struct graph *graph)
 {
     for (uint32_t i = 0; i < graph->outlet_count; i++) {
         struct graph_outlet *outlet = &graph->outlets[i];
-        const struct graph_node *source =
-            outlet->source == GRAPH_NONE ? NULL : &graph->nodes[outlet->source];
-        outlet->topic = source == NULL ? graph->nodes[outlet->node].topic : source->topic;
+        bool own = outlet->source == GRAPH_NONE;
+        const struct graph_node *node = &graph->nodes[own ? outlet->node : outlet->source];
+        outlet->topic = node->topic;
         outlet->topic_count =
-            source == NULL ? 1 : (uint32_t)graph->config->sources[source->config_index].topic_count;
+            own ? 1 : (uint32_t)graph->config->sources[node->config_index].topic_count;
         ensure(outlet->topic < graph->topic_count);
     }
 }
