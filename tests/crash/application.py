@@ -192,18 +192,19 @@ class Instance:
     def resume(self):
         self.process.send_signal(signal.SIGCONT)
 
-    def terminate(self, seconds=30):
+    def terminate(self, seconds=30, meanwhile=lambda: None):
         """SIGTERM, which must end it with 0 (unless it came before main did)."""
         self.process.send_signal(signal.SIGTERM)
-        code = self.wait(seconds)
+        code = self.wait(seconds, meanwhile)
         expect(code == 0 or (code == -signal.SIGTERM and not self.text()),
                f"SIGTERM of {self.name}: exit code {code}:\n{self.tail()}")
 
-    def wait(self, seconds):
+    def wait(self, seconds, meanwhile=lambda: None):
         try:
-            return self.process.wait(seconds)
-        except subprocess.TimeoutExpired:
+            wait_until(lambda: meanwhile() or not self.alive(), seconds, "its end")
+        except Stuck:
             raise Stuck(f"instance {self.name} did not end within {seconds} s:\n{self.tail()}") from None
+        return self.process.returncode
 
     def text(self):
         """What this process logged."""

@@ -6,6 +6,8 @@ at all, or behind a later one of its account shows in them.
 """
 import contextlib
 import os
+import re
+import shlex
 import shutil
 import sqlite3
 import subprocess
@@ -150,14 +152,17 @@ class Server(Database):
     def params(self):
         return {"connection": f"host=127.0.0.1 port={self.port} dbname=leat user=leat", "password": {"file": str(self.password)}}
 
+    def attempt(self, text):
+        return subprocess.run(self.client(), input=text, capture_output=True, encoding="utf-8", check=False)
+
     def run(self, text):
         """It may be away: then again. So `text` must be one transaction that may run twice."""
         deadline = time.monotonic() + 60
         while True:
-            done = subprocess.run(self.client(), input=text, capture_output=True, encoding="utf-8", check=False)
+            done = self.attempt(text)
             if done.returncode == 0:
                 return [line.split("\t") for line in done.stdout.splitlines()]
-            if time.monotonic() > deadline or "leat_position" in done.stderr:
+            if time.monotonic() > deadline or re.search("leat_position. does( not|n't) exist", done.stderr):
                 raise Failure(f"{text}: {done.stderr.strip()}")
             time.sleep(0.2)
 
@@ -172,8 +177,8 @@ class Server(Database):
         """Somebody holds the rows of all positions."""
         client = subprocess.Popen(self.client(), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
                                   encoding="utf-8")
-        client.stdin.write(f"{self.lock_positions} SELECT 'locked';\n")
-        client.stdin.flush()
+        with contextlib.suppress(BrokenPipeError):  # the server is away
+            os.write(client.stdin.fileno(), f"{self.lock_positions} SELECT 'locked';\n".encode())
         while client.stdout.readline() not in ("locked\n", ""):
             pass
         yield
@@ -247,6 +252,10 @@ class Redis(Server):
 
     def client(self):
         return ["env", "REDISCLI_AUTH=leat-secret", "redis-cli", "--user", "leat", "-p", str(self.port), "-e"]
+
+    def attempt(self, text):
+        """As arguments: a command on its input may fail, and redis-cli still ends with 0."""
+        return subprocess.run([*self.client(), *shlex.split(text)], capture_output=True, encoding="utf-8", check=False)
 
     def params(self):
         return {"connection": f"redis://leat@127.0.0.1:{self.port}", "password": {"file": str(self.password)}}

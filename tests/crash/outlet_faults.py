@@ -10,6 +10,7 @@ import socket
 import struct
 import subprocess
 import sys
+import threading
 import time
 
 sys.dont_write_bytecode = True  # the clone stays as it is
@@ -322,6 +323,21 @@ def troubles_of_redis_are_told(test):
     with served(test, Redis) as shop:
         expect_stop(shop, "TLS with 127.0.0.1: self-signed certificate", connection=f"rediss://leat@127.0.0.1:{shop.database.port + 1}")
         expect_told(shop, "WRONGPASS invalid username-password pair", "Connection refused", "Expected value but found invalid token", "ten")
+
+
+@fault("local")
+def a_backup_waits_for_a_server_that_is_away(test):
+    """Of the tests themselves: an empty backup that is put back looks like a fault of Leat."""
+    with served(test, Redis) as shop:
+        shop.feed(100)
+        shop.application.drain()
+        saving = threading.Thread(target=shop.database.save)
+        with shop.database.kill():
+            saving.start()
+            saving.join(0.5)
+        saving.join()
+        shop.database.put_back()
+        shop.check()
 
 
 if __name__ == "__main__":

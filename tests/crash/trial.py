@@ -272,7 +272,7 @@ class Trial:
         instance = self.running.pop(name)
         self.end_stop(name, instance)
         self.mend(name)
-        instance.terminate(60)
+        instance.terminate(60, self.end_what_is_due)  # one that is stopped may hold a lock for which it waits
         self.done["orderly stops"] += 1
 
     def end_stop(self, name, instance):
