@@ -313,7 +313,7 @@ struct consumer_assignment {
     uint32_t slot;  /* comes back in events; small, the caller's, unique within the assignment */
     int64_t offset; /* where reading begins; never BROKER_NO_OFFSET */
     bool restore;   /* a changelog: its events come from consumer_poll_restore only */
-    bool paused;
+    bool paused;    /* never a changelog */
 };
 
 enum consumer_event_kind {

@@ -273,10 +273,10 @@ static void restore_slots_have_their_own_poll(struct broker_contract *contract)
     step_topic(broker, name, 2);
     struct producer *producer =
         step_producer(broker, named(contract, "restore-id"), contract->patience_ms);
-    step_write(producer, name, 0, 2, contract->patience_ms);
+    step_write(producer, name, 0, 900, contract->patience_ms);
     step_write(producer, name, 1, 1, contract->patience_ms);
     struct consumer *reader = step_reader(broker, name, 0, 0);
-    const struct consumer_assignment both[] = {
+    struct consumer_assignment both[] = {
         {.topic = name, .partition = 0, .slot = 0, .offset = 0, .restore = true},
         {.topic = name, .partition = 1, .slot = 1, .offset = 0}};
     must(consumer_assign(reader, both, 2, &error));
@@ -289,10 +289,15 @@ static void restore_slots_have_their_own_poll(struct broker_contract *contract)
             cr_assert_eq(event.record.offset, records++);
             consumer_release(reader, &event.record);
         }
+        if (records == 100 || records == 300) { /* it goes on where it is, then further on */
+            records += records == 300 ? 10 : 0;
+            both[0].offset = records;
+            must(consumer_assign(reader, both, 2, &error));
+        }
     } while (event.kind == CONSUMER_RECORD);
     cr_assert_eq(event.kind, CONSUMER_END);
-    cr_assert_eq(records, 2);
-    cr_assert_geq(event.offset, 2);
+    cr_assert_eq(records, 900);
+    cr_assert_geq(event.offset, 900);
     consumer_close(reader);
     producer_close(producer);
     broker_close(broker);

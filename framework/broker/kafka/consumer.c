@@ -277,18 +277,14 @@ static enum status kafka_poll_restore(struct consumer *base, uint32_t number, in
     struct kafka_consumer *consumer = of(base);
     event->kind = CONSUMER_NOTHING;
     struct kafka_slot *slot = kafka_slots_get(&consumer->slots, number);
-    ensure(slot != NULL && slot->restore && slot->queue != NULL);
+    ensure(slot != NULL && slot->restore && !slot->paused && slot->queue != NULL);
     if (consumer->rebalance != CONSUMER_NOTHING) {
         return STATUS_OK;
     }
-    if (kafka_refill_due(&slot->refill, slot->queue)) {
+    if (kafka_refill_due(&slot->refill, slot->queue->fetched)) {
         fetch_again(consumer, consumer->reader.rk, slot);
     }
-    /* First without a time-out, with which librdkafka reads the clock for each record. */
-    rd_kafka_message_t *from = rd_kafka_consume_queue(slot->queue, 0);
-    if (from == NULL && timeout_ms > 0) {
-        from = rd_kafka_consume_queue(slot->queue, kafka_timeout(timeout_ms));
-    }
+    rd_kafka_message_t *from = kafka_queue_next(slot->queue, timeout_ms);
     return from == NULL ? STATUS_OK : take(consumer, consumer->reader.rk, from, event, error);
 }
 
@@ -298,10 +294,8 @@ static void stop_slot(struct kafka_slot *slot)
 {
     ensure(slot->topic != NULL);
     kafka_reader_stop(slot->topic, slot->partition);
-    if (slot->queue != NULL) {
-        rd_kafka_queue_destroy(slot->queue);
-        slot->queue = NULL;
-    }
+    kafka_queue_destroy(slot->queue);
+    slot->queue = NULL;
 }
 
 static bool through_reader(const struct kafka_consumer *consumer, const struct kafka_slot *slot)
@@ -367,11 +361,11 @@ static enum status replace_slots(struct kafka_consumer *consumer,
         }
         ensure(consumer->reader.rk != NULL);
         if (slot->restore) {
-            slot->queue = rd_kafka_queue_new(consumer->reader.rk);
+            slot->queue = kafka_queue_create(consumer->reader.rk);
         }
         enum status status =
             kafka_reader_start(slot->topic, slot->partition, slot->next,
-                               slot->restore ? slot->queue : consumer->queue, error);
+                               slot->restore ? slot->queue->fetched : consumer->queue, error);
         if (status != STATUS_OK) {
             return status;
         }

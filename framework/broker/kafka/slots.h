@@ -6,6 +6,7 @@
 #ifndef LEAT_BROKER_KAFKA_SLOTS_H
 #define LEAT_BROKER_KAFKA_SLOTS_H
 
+#include "broker/kafka/queue.h"
 #include "broker/kafka/refill.h"
 
 struct kafka_slot {
@@ -14,7 +15,7 @@ struct kafka_slot {
     int32_t partition;
     int64_t next; /* lowest offset that may still be delivered */
     bool restore, paused;
-    rd_kafka_queue_t *queue; /* its own: restore slots; else NULL */
+    struct kafka_queue *queue; /* its own: restore slots; else NULL */
     struct kafka_refill refill;
 };
 
