@@ -361,7 +361,9 @@ static enum status look_around(struct writer *writer, struct error *error)
     if (status == STATUS_OK && writer->doubtful && has_written_all(writer)) {
         writer_recovered(writer);
     }
-    int64_t pause_us = writer->ends != NULL ? PUBLISH_US / 50 : PUBLISH_US;
+    /* Others wait to hear of the end. Before it, telling them would only hold up the batches. */
+    bool ending = writer->ends != NULL && has_written_all(writer);
+    int64_t pause_us = ending ? PUBLISH_US / 50 : PUBLISH_US;
     if (status == STATUS_OK && writer->uncommitted &&
         writer->now_us - writer->committed_us >= pause_us) {
         writer->committed_us = writer->now_us;

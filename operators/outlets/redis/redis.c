@@ -24,7 +24,8 @@ enum { RECORDS = 1000, RECORD_PARTS = 4, NUMBER_SIZE = 24, SHA_SIZE = 40 };
    records, and one array in MessagePack with key, value, timestamp, offset of each: that costs the
    server less than an argument for each. Returns 0, or -1 = moved, or the number of the record
    that failed, and why. */
-static const char script_begin[] = "local function write(key, value, timestamp, offset) ";
+static const char script_begin[] = "local redis, cjson, pcall = redis, cjson, pcall " /* faster */
+                                   "local function write(key, value, timestamp, offset) ";
 static const char script_end[] =
     "\nend\n"
     "local place, from = KEYS[1], ARGV[1]\n"
