@@ -295,6 +295,12 @@ static void *unconst(const void *data)
     return (void *)(uintptr_t)data;
 }
 
+static rd_kafka_vu_t *item(rd_kafka_vu_t *at, rd_kafka_vtype_t type)
+{
+    at->vtype = type;
+    return at;
+}
+
 /* One try. produceva by handle costs what produce() does, and is the cheapest call with a
  * timestamp. */
 static rd_kafka_error_t *produce(struct kafka_producer *producer,
@@ -304,16 +310,17 @@ static rd_kafka_error_t *produce(struct kafka_producer *producer,
     ensure(topic->handle != NULL);
     /* 0 would mean "now" */
     int64_t timestamp = output->timestamp_ms == 0 ? 1 : output->timestamp_ms;
-    rd_kafka_vu_t items[8] = {
-        {.vtype = RD_KAFKA_VTYPE_RKT, .u.rkt = topic->handle},
-        {.vtype = RD_KAFKA_VTYPE_PARTITION, .u.i32 = output->partition},
-        {.vtype = RD_KAFKA_VTYPE_VALUE, .u.mem = {unconst(output->value.data), output->value.size}},
-        {.vtype = RD_KAFKA_VTYPE_KEY, .u.mem = {unconst(output->key.data), output->key.size}},
-        {.vtype = RD_KAFKA_VTYPE_MSGFLAGS, .u.i = RD_KAFKA_MSG_F_COPY},
-        {.vtype = RD_KAFKA_VTYPE_TIMESTAMP, .u.i64 = timestamp < 0 ? 0 : timestamp},
-        {.vtype = RD_KAFKA_VTYPE_OPAQUE, .u.ptr = (void *)(uintptr_t)output->origin},
-        {.vtype = RD_KAFKA_VTYPE_HEADERS, .u.headers = headers},
-    };
+    rd_kafka_vu_t items[8]; /* an initializer would zero 576 bytes: 5 % of a worker's time */
+    item(&items[0], RD_KAFKA_VTYPE_RKT)->u.rkt = topic->handle;
+    item(&items[1], RD_KAFKA_VTYPE_PARTITION)->u.i32 = output->partition;
+    item(&items[2], RD_KAFKA_VTYPE_VALUE)->u.mem.ptr = unconst(output->value.data);
+    items[2].u.mem.size = output->value.size;
+    item(&items[3], RD_KAFKA_VTYPE_KEY)->u.mem.ptr = unconst(output->key.data);
+    items[3].u.mem.size = output->key.size;
+    item(&items[4], RD_KAFKA_VTYPE_MSGFLAGS)->u.i = RD_KAFKA_MSG_F_COPY;
+    item(&items[5], RD_KAFKA_VTYPE_TIMESTAMP)->u.i64 = timestamp < 0 ? 0 : timestamp;
+    item(&items[6], RD_KAFKA_VTYPE_OPAQUE)->u.ptr = (void *)(uintptr_t)output->origin;
+    item(&items[7], RD_KAFKA_VTYPE_HEADERS)->u.headers = headers;
     return rd_kafka_produceva(producer->handle.rk, items, headers == NULL ? 7 : 8);
 }
 
