@@ -268,9 +268,9 @@ Test(kafka_log, a_pause_in_the_middle_loses_and_repeats_nothing)
 }
 
 /* librdkafka 2.0.2 looks at a full queue once a second: this would take 20 s (refill.h). */
-Test(kafka_log, a_small_prefetch_does_not_stop_a_reader)
+static void read_through_a_small_queue(int records, const char *value)
 {
-    enum { RECORDS = 80000, PREFETCH = 1 << 20 }; /* a reader's queue holds 1,024 records */
+    enum { PREFETCH = 1 << 20 }; /* a reader's queue holds 1,024 records or 256 KiB */
     struct broker_settings settings = cluster_settings();
     settings.prefetch_size = PREFETCH;
     struct broker *broker = cluster_open_with(&settings);
@@ -279,8 +279,8 @@ Test(kafka_log, a_small_prefetch_does_not_stop_a_reader)
     cluster_name(id, "writer");
     struct producer *producer = cluster_producer(broker, id);
     cr_assert_eq(producer_begin(producer, &error), STATUS_OK, "%s", error.text);
-    for (int i = 0; i < RECORDS; i++) {
-        cluster_send(producer, name, 0, "a value of some length, so that a fetch is not all", 0);
+    for (int i = 0; i < records; i++) {
+        cluster_send(producer, name, 0, value, 0);
     }
     cluster_commit(producer);
     producer_close(producer);
@@ -296,7 +296,19 @@ Test(kafka_log, a_small_prefetch_does_not_stop_a_reader)
         }
         cr_assert_lt(cluster_now_ms() - begin, 10000, "%lld records in 10 s", (long long)seen);
     }
-    cr_assert_eq(seen, RECORDS);
+    cr_assert_eq(seen, records);
     consumer_close(consumer);
     broker_close(broker);
+}
+
+Test(kafka_log, a_small_prefetch_does_not_stop_a_reader)
+{
+    read_through_a_small_queue(80000, "a value of some length, so that a fetch is not all");
+}
+
+Test(kafka_log, records_that_fill_the_queue_alone_do_not_stop_a_reader)
+{
+    static char value[600000];
+    memset(value, 'x', sizeof value - 1);
+    read_through_a_small_queue(40, value);
 }

@@ -210,10 +210,16 @@ static bool report_rebalance(struct kafka_consumer *consumer, struct consumer_ev
     return true;
 }
 
-/* Wakes the threads that fetch for a slot, or for all that share the consumer's queue. */
-static void fetch_again(struct kafka_consumer *consumer, rd_kafka_t *rk,
-                        const struct kafka_slot *only)
+/* Wakes the threads that fetch for a slot, or for all that share the consumer's queue, if it is
+   time for that now that `taken` has left the queue. */
+static void fetch_again(struct kafka_consumer *consumer, rd_kafka_t *rk, struct kafka_slot *only,
+                        const rd_kafka_message_t *taken)
 {
+    enum kafka_role role = rk == consumer->member.rk ? KAFKA_MEMBER : KAFKA_READER;
+    if (!kafka_refill_due(only == NULL ? &consumer->refill : &only->refill, taken,
+                          kafka_queue_size(consumer->broker, role))) {
+        return;
+    }
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
     for (size_t i = 0; i < consumer->slots.count; i++) {
         const struct kafka_slot *slot = &consumer->slots.items[i];
@@ -222,7 +228,9 @@ static void fetch_again(struct kafka_consumer *consumer, rd_kafka_t *rk,
                                               slot->partition);
         }
     }
-    kafka_refill_wake(rk, list);
+    if (list->cnt > 0) {
+        kafka_refill_wake(rk, list);
+    }
     rd_kafka_topic_partition_list_destroy(list);
 }
 
@@ -233,9 +241,6 @@ static rd_kafka_message_t *next_message(struct kafka_consumer *consumer, rd_kafk
     if (consumer->queue == NULL) { /* nothing was ever assigned */
         clock_sleep_ms(clock_system(), timeout_ms);
         return NULL;
-    }
-    if (kafka_refill_due(&consumer->refill, consumer->queue)) {
-        fetch_again(consumer, rk, NULL);
     }
     return consumer->member.rk != NULL ? rd_kafka_consumer_poll(rk, timeout_ms)
                                        : rd_kafka_consume_queue(consumer->queue, timeout_ms);
@@ -258,6 +263,7 @@ static enum status kafka_poll(struct consumer *base, int64_t timeout_ms,
             (void)report_rebalance(consumer, event);
             return STATUS_OK;
         }
+        fetch_again(consumer, rk, NULL, from);
         enum status status = take(consumer, rk, from, event, error);
         if (status != STATUS_OK || event->kind != CONSUMER_NOTHING) {
             return status;
@@ -281,11 +287,12 @@ static enum status kafka_poll_restore(struct consumer *base, uint32_t number, in
     if (consumer->rebalance != CONSUMER_NOTHING) {
         return STATUS_OK;
     }
-    if (kafka_refill_due(&slot->refill, slot->queue->fetched)) {
-        fetch_again(consumer, consumer->reader.rk, slot);
-    }
     rd_kafka_message_t *from = kafka_queue_next(slot->queue, timeout_ms);
-    return from == NULL ? STATUS_OK : take(consumer, consumer->reader.rk, from, event, error);
+    if (from == NULL) {
+        return STATUS_OK;
+    }
+    fetch_again(consumer, consumer->reader.rk, slot, from);
+    return take(consumer, consumer->reader.rk, from, event, error);
 }
 
 /* ---- Assignment ---- */
@@ -316,6 +323,7 @@ static bool goes_on(struct kafka_slot *was, struct kafka_slots *fresh)
     }
     ensure(is->queue == NULL);
     is->queue = was->queue;
+    is->refill = was->refill;
     was->queue = NULL;
     return true;
 }

@@ -131,7 +131,10 @@ static int64_t clamp(int64_t value, int64_t low, int64_t high)
     return value < low ? low : value > high ? high : value;
 }
 
-enum { RECORD_OVERHEAD = 256 }; /* of librdkafka, at least, for each fetched record */
+int64_t kafka_queue_size(const struct broker_kafka *broker, enum kafka_role role)
+{
+    return role == KAFKA_MEMBER ? broker->prefetch_size : broker->prefetch_size / 4;
+}
 
 /* Sizes and times that come from keys of the topology file. */
 static enum status set_derived(rd_kafka_conf_t *conf, struct broker_kafka *broker,
@@ -141,13 +144,12 @@ static enum status set_derived(rd_kafka_conf_t *conf, struct broker_kafka *broke
     if (role == KAFKA_PRODUCER) {
         return STATUS_OK;
     }
-    /* A reader's limit holds for each of its queues, a member's for all partitions together. */
-    int64_t prefetch = role == KAFKA_MEMBER ? broker->prefetch_size : broker->prefetch_size / 4;
+    int64_t prefetch = kafka_queue_size(broker, role);
     int64_t fetch = clamp(prefetch, KAFKA_RECORD_MAX + 1024, FETCH_SIZE_MAX);
     if (kafka_conf_set_integer(conf, "queued.max.messages.kbytes",
                                clamp(prefetch / 1024, 1, 2097151), error) != STATUS_OK ||
         kafka_conf_set_integer(conf, "queued.min.messages",
-                               clamp(prefetch / RECORD_OVERHEAD, 1, 10000000),
+                               clamp(prefetch / KAFKA_RECORD_OVERHEAD, 1, 10000000),
                                error) != STATUS_OK ||
         kafka_conf_set_integer(conf, "fetch.max.bytes", fetch, error) != STATUS_OK) {
         return error->status;

@@ -70,6 +70,11 @@ struct broker_kafka {
  *  (STATUS_BAD_CONFIG). `read_uncommitted` is for readers. */
 rd_kafka_conf_t *kafka_conf(struct broker_kafka *broker, enum kafka_role role,
                             bool read_uncommitted, struct error *error);
+
+enum { KAFKA_RECORD_OVERHEAD = 256 }; /* of librdkafka, at least, for each fetched record */
+/** The bytes that a reader fetches ahead for each of its queues, a member for all partitions. */
+int64_t kafka_queue_size(const struct broker_kafka *broker, enum kafka_role role);
+
 /** Sets one property; STATUS_BAD_CONFIG with librdkafka's words. */
 enum status kafka_conf_set(rd_kafka_conf_t *conf, const char *name, const char *value,
                            struct error *error);

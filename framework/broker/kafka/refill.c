@@ -1,29 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "broker/kafka/refill.h"
 
-enum {
-    FETCHES_IN_TIME_VERSION = 0x020200ff, /* since it has fetch.queue.backoff.ms */
-    SHORT_QUEUE = 16,
-    POLLS_OF_SHORT_QUEUE = 64
-};
+enum { FETCHES_IN_TIME_VERSION = 0x020200ff }; /* since it has fetch.queue.backoff.ms */
 
-bool kafka_refill_due(struct kafka_refill *refill, rd_kafka_queue_t *queue)
+bool kafka_refill_due(struct kafka_refill *refill, const rd_kafka_message_t *record,
+                      int64_t queue_size)
 {
-    ensure(queue != NULL);
-    if (rd_kafka_version() >= FETCHES_IN_TIME_VERSION) {
+    ensure(record != NULL);
+    refill->taken += (int64_t)record->len + KAFKA_RECORD_OVERHEAD;
+    if (refill->taken < queue_size / 2) {
         return false;
     }
-    if (refill->polls > 0) {
-        refill->polls--;
-        return false;
-    }
-    size_t length = rd_kafka_queue_length(queue);
-    refill->polls = length < SHORT_QUEUE ? POLLS_OF_SHORT_QUEUE : length / 8;
-    bool due = refill->longest >= SHORT_QUEUE && length <= refill->longest / 2;
-    if (due || length > refill->longest) {
-        refill->longest = length;
-    }
-    return due;
+    refill->taken = 0;
+    return rd_kafka_version() < FETCHES_IN_TIME_VERSION;
 }
 
 /* Any request to a leader wakes its thread. This one costs little: where does the partition end?
