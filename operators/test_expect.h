@@ -54,6 +54,12 @@ static inline void expect_nothing(leat_driver *driver)
     cr_assert_not(leat_driver_read(driver, NULL, &record));
 }
 
+/* Aborts, crashes and restarts change nothing of all that it was given so far. */
+static inline void expect_proved(leat_driver *driver, uint64_t seed)
+{
+    cr_assert(leat_driver_prove(driver, seed, seed), "%s", leat_driver_error(driver));
+}
+
 static inline void send_text(leat_driver *driver, const char *key, const char *value)
 {
     cr_assert_eq(leat_driver_send_text(driver, NULL, key, value, 1000), LEAT_OK, "%s",

@@ -154,6 +154,7 @@ Test(distinct, passes_what_a_plain_table_passes)
             }
             expect_nothing(driver);
         }
+        expect_proved(driver, random);
         leat_driver_destroy(driver);
     }
 }

@@ -266,6 +266,7 @@ static void run_trial(struct trial *trial, const char *type, uint64_t seed, bool
     expect_count(driver, "left", 1);
     expect_count(driver, "right", 0);
     cr_assert_eq(leat_driver_timer_count(driver), 1);
+    expect_proved(driver, seed);
     leat_driver_destroy(driver);
 }
 

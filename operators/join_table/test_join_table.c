@@ -79,6 +79,7 @@ Test(join_table, holds_left_records_for_late_rows)
     expect_at(driver, 1005, "c", "{\"left\":{\"shop\":\"s\"},\"right\":3}");
     expect_count(driver, "waiting", 0);
     cr_assert_eq(leat_driver_timer_count(driver), 0);
+    cr_assert(leat_driver_prove(driver, 1, 20), "%s", leat_driver_error(driver));
     leat_driver_destroy(driver);
 }
 

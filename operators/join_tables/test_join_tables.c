@@ -222,6 +222,7 @@ static void run_changes(struct tables *tables, int type, bool foreign, uint64_t 
             cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
         }
     }
+    expect_proved(driver, seed);
     leat_driver_destroy(driver);
 }
 

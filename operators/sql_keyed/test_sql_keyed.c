@@ -351,5 +351,6 @@ Test(sql_keyed, ends_states_as_a_plain_model_does)
             restart(driver);
         }
     }
+    expect_proved(driver, 1);
     leat_driver_destroy(driver);
 }

@@ -13,6 +13,7 @@ leat_add_script_test(drain_windows LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_
 leat_add_script_test(drain_windows_live LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --live)
 leat_add_script_test(drain_windows_killed LABEL crash TIMEOUT 600
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --records 400000 --kills 30)
+leat_add_script_test(joins_killed LABEL crash TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/joins.py")
 leat_add_script_test(crash_local LABEL crash TIMEOUT 1200
     COMMAND ${crash} --kills 500 --zombies 26 --parallel 4)
 leat_add_script_test(crash_kafka LABEL crash TIMEOUT 1200

@@ -18,6 +18,8 @@ import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+# Java's second compiler would take a core for most of the life of a test's Kafka.
+SHORT_LIFE = {"KAFKA_HEAP_OPTS": "-Xms128m -Xmx512m -XX:TieredStopAtLevel=1"}
 
 
 class Failure(Exception):
@@ -93,7 +95,7 @@ class Kafka:
     def script(self, *arguments):
         subprocess.run([str(ROOT / "scripts" / "kafka"), *arguments, "--port", str(self.port),
                         "--directory", self.directory], check=True, stdout=subprocess.DEVNULL,
-                       timeout=180)
+                       timeout=180, env={**(SHORT_LIFE if len(self.nodes) == 1 else {}), **os.environ})
 
     def up(self):
         """Starts what does not run; returns when every replica is in sync again."""

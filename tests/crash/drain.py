@@ -3,9 +3,9 @@
 """Event time behind a repartition: two days of records, nine of ten in one of eight partitions, are drained into
 hourly windows. Which windows come out, and how many records are late, must be as a recount says that reads each
 partition by itself in order of offset. No timing enters it. With --live they come hour by hour while it runs, and
-the same must come out.
+the same must come out, also if one of two instances is --dead for some seconds and nobody takes its tasks.
 
-    tests/crash/drain.py [--seed N] [--records N] [--kills N] [--live] [--broker kafka:HOST:PORT]
+    tests/crash/drain.py [--seed N] [--records N] [--kills N] [--live [--dead S]] [--broker kafka:HOST:PORT]
 """
 import argparse
 import collections
@@ -82,22 +82,30 @@ class Drain:
             for number, records in enumerate(partitions)
             for at, user, x in records[len(records) * part // parts:len(records) * (part + 1) // parts]))
 
-    def live(self, partitions):
+    def live(self, partitions, dead_s):
         """Windows must close on the way. No partition comes to rest, however slow the machine is."""
-        process = self.start("a", ("--set", "sources.in.idle=5m"))
+        how = ["--set", "sources.in.idle=5m", *(["--set", f"broker.session_timeout={dead_s + 30}s"] if dead_s else [])]
+        running = {name: self.start(name, how) for name in ("ab" if dead_s else "a")}
         try:
-            closed, deadline = 0, time.monotonic() + 100
+            closed, deadline = 0, time.monotonic() + 100 + dead_s
             for hour in range(48):
                 self.feed(partitions, hour, 48)
-                if hour % 12 == 11:
+                if dead_s and hour == 24:
+                    running["b"].kill()
+                    running["b"].wait()
+                elif dead_s and hour == 34:
+                    time.sleep(dead_s)
+                    running["b"] = self.start("b", how)
+                elif hour % 12 == 11:
                     before = closed
                     while (closed := len(self.read(OUT))) == before:
                         if time.monotonic() > deadline:
                             sys.exit(f"no more than {closed} windows close in {hour + 1} hours")
                         time.sleep(0.1)
         finally:
-            process.terminate()
-        return [process.wait()]
+            for process in running.values():
+                process.terminate()
+        return [process.wait() for process in running.values()]
 
     def run(self, dice, kills):
         """Three instances, if some are killed, until all have come to the end."""
@@ -122,6 +130,7 @@ def main():
     parser.add_argument("--records", type=int, default=60000)
     parser.add_argument("--kills", type=int, default=0)
     parser.add_argument("--live", action="store_true")
+    parser.add_argument("--dead", type=int, default=0)
     parser.add_argument("--broker", default="local:data")
     options = parser.parse_args()
     dice = random.Random(options.seed)
@@ -130,7 +139,7 @@ def main():
         drain = Drain(pathlib.Path(folder), options.broker)
         for topic in (IN, OUT, LATE):
             drain.call("topics", "create", topic, "--partitions", str(len(VOLUMES)), "--set", "retention.ms=-1")
-        codes = drain.live(partitions) if options.live else []
+        codes = drain.live(partitions, options.dead) if options.live else []
         if not options.live:
             drain.feed(partitions)
         began = time.monotonic()

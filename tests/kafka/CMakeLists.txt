@@ -39,7 +39,9 @@ endforeach()
 
 leat_add_script_test(kafka_drain_windows LABEL kafka TIMEOUT 300
     COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/drain.py" --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
-set_tests_properties(kafka_drain_windows PROPERTIES FIXTURES_REQUIRED kafka)
+leat_add_script_test(kafka_joins LABEL kafka TIMEOUT 300
+    COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/joins.py" --records 8000 --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
+set_tests_properties(kafka_drain_windows kafka_joins PROPERTIES FIXTURES_REQUIRED kafka)
 
 # Three nodes with TLS, passwords and ACLs.
 leat_add_script_test(kafka_cluster LABEL "kafka" TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cluster.py")
