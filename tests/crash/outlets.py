@@ -101,8 +101,11 @@ class DatabaseTrial(Trial):
         self.done["restores"] += 1
 
     def heal(self):
-        """The last backup is put back while all runs and input flows, too."""
-        wait_until(lambda: self.end_what_is_due() or not self.saved, BACKUP_S + 60, "the backup is put back")
+        """The last backup is put back while all runs and input flows, too: a write must meet it, not only the next start."""
+        if self.saved:
+            self.start_absent(1)
+            wait_until(lambda: self.end_what_is_due() or not self.saved, BACKUP_S + 60, "the backup is put back")
+            time.sleep(1.5)
         super().heal()
 
     # ---- The proof ----
