@@ -268,11 +268,15 @@ Test(kafka_log, a_pause_in_the_middle_loses_and_repeats_nothing)
 }
 
 /* librdkafka 2.0.2 looks at a full queue once a second: this would take 20 s (refill.h). */
-static void read_through_a_small_queue(int records, const char *value)
+static void read_through_a_small_queue(int64_t prefetch, int records, const char *value)
 {
-    enum { PREFETCH = 1 << 20 }; /* a reader's queue holds 1,024 records or 256 KiB */
+    enum { BATCHES = 20 };
+    const struct broker_property one_batch = {"fetch.message.max.bytes", "1000", false};
     struct broker_settings settings = cluster_settings();
-    settings.prefetch_size = PREFETCH;
+    settings.prefetch_size = prefetch; /* a reader's queue holds a quarter of it */
+    settings.transaction_timeout_ms = 60000;
+    settings.consumer = &one_batch;
+    settings.consumer_count = 1;
     struct broker *broker = cluster_open_with(&settings);
     char name[NAME_SIZE], id[NAME_SIZE];
     cluster_topic(broker, name, 1, NULL, 0);
@@ -281,6 +285,9 @@ static void read_through_a_small_queue(int records, const char *value)
     cr_assert_eq(producer_begin(producer, &error), STATUS_OK, "%s", error.text);
     for (int i = 0; i < records; i++) {
         cluster_send(producer, name, 0, value, 0);
+        if ((i + 1) % (records / BATCHES) == 0) {
+            cr_assert_eq(producer_flush(producer, 30000, &error), STATUS_OK, "%s", error.text);
+        }
     }
     cluster_commit(producer);
     producer_close(producer);
@@ -303,12 +310,12 @@ static void read_through_a_small_queue(int records, const char *value)
 
 Test(kafka_log, a_small_prefetch_does_not_stop_a_reader)
 {
-    read_through_a_small_queue(80000, "a value of some length, so that a fetch is not all");
+    read_through_a_small_queue(1 << 20, 40000, "small");
 }
 
 Test(kafka_log, records_that_fill_the_queue_alone_do_not_stop_a_reader)
 {
-    static char value[600000];
+    static char value[8000];
     memset(value, 'x', sizeof value - 1);
-    read_through_a_small_queue(40, value);
+    read_through_a_small_queue(16 << 10, 20, value);
 }
