@@ -116,6 +116,8 @@ enum status positions_publish(struct writer *writer, struct error *error);
 void positions_leave(struct writer *writer);
 /** Whether everything is written that was there when the end came near. */
 enum status positions_ended(struct writer *writer, bool *ended, struct error *error);
+/** Whether this writer still has to compare a record, or to write one that lies before the end. */
+bool positions_pending(const struct writer *writer);
 
 /* ---- letter.c ---- */
 

@@ -547,8 +547,7 @@ static enum status read_ends(struct writer *writer, struct error *error)
     return status;
 }
 
-/* Whether this writer still has to compare a record, or to write one that lies before the end. */
-static bool has_work(const struct writer *writer)
+bool positions_pending(const struct writer *writer)
 {
     for (size_t i = 0; i < writer->input_count; i++) {
         const struct input *input = &writer->inputs[i];
@@ -571,7 +570,7 @@ enum status positions_ended(struct writer *writer, bool *ended, struct error *er
 {
     enum status status = writer->ends == NULL ? read_ends(writer, error) : STATUS_OK;
     *ended = false;
-    if (status != STATUS_OK || writer->end_count == 0 || has_work(writer)) {
+    if (status != STATUS_OK || writer->end_count == 0 || positions_pending(writer)) {
         return status;
     }
     struct broker_offset *offsets = memory_copy(writer->ends, writer->end_count * sizeof *offsets);

@@ -362,7 +362,7 @@ static enum status look_around(struct writer *writer, struct error *error)
         writer_recovered(writer);
     }
     /* Others wait to hear of the end. Before it, telling them would only hold up the batches. */
-    bool ending = writer->ends != NULL && has_written_all(writer);
+    bool ending = writer->ends != NULL && !positions_pending(writer);
     int64_t pause_us = ending ? PUBLISH_US / 50 : PUBLISH_US;
     if (status == STATUS_OK && writer->uncommitted &&
         writer->now_us - writer->committed_us >= pause_us) {
