@@ -242,8 +242,13 @@ static rd_kafka_message_t *next_message(struct kafka_consumer *consumer, rd_kafk
         clock_sleep_ms(clock_system(), timeout_ms);
         return NULL;
     }
-    return consumer->member.rk != NULL ? rd_kafka_consumer_poll(rk, timeout_ms)
-                                       : rd_kafka_consume_queue(consumer->queue, timeout_ms);
+    if (consumer->member.rk == NULL) {
+        return rd_kafka_consume_queue(consumer->queue, timeout_ms);
+    }
+    atomic_store_explicit(&consumer->member.busy, timeout_ms == 0, memory_order_relaxed);
+    rd_kafka_message_t *message = rd_kafka_consumer_poll(rk, timeout_ms);
+    atomic_store_explicit(&consumer->member.busy, true, memory_order_relaxed);
+    return message;
 }
 
 static enum status kafka_poll(struct consumer *base, int64_t timeout_ms,

@@ -46,7 +46,8 @@ static const struct setting defaults[] = {
     /* Until somebody reads a partition that was added, event time waits for it. */
     {"topic.metadata.refresh.interval.ms", "30000", ON_MEMBER, 0},
     {"linger.ms", "5", ON_PRODUCER, 0},
-    {"queue.buffering.max.messages", "1000000", ON_PRODUCER, 0},
+    /* Each costs some 200 bytes beside its own, which commit.size does not count. */
+    {"queue.buffering.max.messages", "100000", ON_PRODUCER, 0},
     {"queue.buffering.max.kbytes", "131072", ON_PRODUCER, 0},
     {"enable.metrics.push", "false", ON_ALL, 0x020500ff},
 };
@@ -259,16 +260,26 @@ static void note_partitions(struct kafka_handle *handle)
     }
 }
 
+/* librdkafka fetches again as soon as it has an answer. With a live input that is a request for
+   every few records, and those during a commit only slow the commit down. So a small answer waits
+   until somebody asks for records: docs/decisions/0024. */
+static void hold_fetch(const struct kafka_handle *handle, size_t size)
+{
+    enum { SMALL_SIZE = 64 << 10, LONGEST_MS = 10 };
+    for (int ms = 0; size < SMALL_SIZE && ms < LONGEST_MS && atomic_load(&handle->busy); ms++) {
+        clock_sleep_ms(clock_system(), 1);
+    }
+}
+
 static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name, int32_t id,
                                        int16_t key, int16_t version, int32_t correlation,
                                        size_t size, int64_t rtt, rd_kafka_resp_err_t code,
                                        void *opaque)
 {
-    (void)rk, (void)fd, (void)name, (void)id, (void)version, (void)correlation;
-    (void)size, (void)rtt;
+    (void)rk, (void)fd, (void)name, (void)id, (void)version, (void)correlation, (void)rtt;
     struct kafka_handle *handle = opaque;
     ensure(handle != NULL);
-    enum { PRODUCE = 0, ADD_PARTITIONS = 24, ADD_OFFSETS = 25, END = 26, COMMIT_OFFSETS = 28 };
+    enum { PRODUCE, FETCH, ADD_PARTITIONS = 24, ADD_OFFSETS = 25, END = 26, COMMIT_OFFSETS = 28 };
     bool ours = key == PRODUCE || key == ADD_PARTITIONS || key == ADD_OFFSETS || key == END ||
                 key == COMMIT_OFFSETS;
     if (ours && code != RD_KAFKA_RESP_ERR_NO_ERROR) {
@@ -276,6 +287,8 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
     }
     if (key == ADD_PARTITIONS) {
         note_partitions(handle);
+    } else if (key == FETCH && code == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        hold_fetch(handle, size);
     }
     return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
@@ -298,7 +311,7 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
     atomic_store(&handle->suspect, false);
     rd_kafka_conf_set_opaque(conf, handle);
     rd_kafka_conf_set_log_cb(conf, on_log);
-    if (role == KAFKA_PRODUCER) {
+    if (role == KAFKA_PRODUCER || role == KAFKA_MEMBER) {
         rd_kafka_resp_err_t code =
             rd_kafka_conf_interceptor_add_on_new(conf, "leat", on_new, handle);
         ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);

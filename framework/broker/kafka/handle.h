@@ -41,6 +41,7 @@ struct kafka_handle {
     void *owner;          /* of a producer: struct kafka_producer */
     kafka_report *report; /* of a producer: gets the delivery reports */
     atomic_bool suspect;  /* producer_suspect */
+    atomic_bool busy;     /* of a member: its owner does something else than wait for records */
     /* Of the present transaction: when the broker first answered about its partitions (0 = not
        yet), and whether it refused them. */
     atomic_llong added_us;
