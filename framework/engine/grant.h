@@ -80,8 +80,9 @@ struct input {
 
 /** How the changelog is read in GRANT_RESTORING. */
 struct replay {
-    uint32_t slot; /* of the consumer; UINT32_MAX = not yet */
-    int64_t next;  /* to read */
+    uint32_t slot;  /* of the consumer; UINT32_MAX = not yet */
+    int64_t next;   /* to read */
+    int64_t target; /* the end of the changelog when the replay began */
     int64_t progress_us;
 };
 

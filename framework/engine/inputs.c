@@ -128,25 +128,40 @@ static bool is_assigned(const struct grant *grant, const struct input *input)
            grant->replacement == NULL;
 }
 
+/* If there is room for one more restore, the shortest gets it: that task runs soonest. */
+static void admit_restore(struct worker *worker)
+{
+    int under_way = 0;
+    struct grant *shortest = NULL;
+    int64_t least = INT64_MAX;
+    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
+        const struct replay *replay = &grant->replay;
+        if (grant->state == GRANT_RESTORING && replay->slot != UINT32_MAX) {
+            under_way += 1;
+        } else if (grant->state == GRANT_RESTORING && replay->target - replay->next < least) {
+            shortest = grant;
+            least = replay->target - replay->next;
+        }
+    }
+    if (shortest != NULL && under_way < RESTORES) {
+        shortest->replay.slot = take_slot(&worker->inputs, shortest, -1);
+        shortest->replay.progress_us = worker->now.us;
+    }
+}
+
 enum status inputs_assign(struct worker *worker, struct error *error)
 {
     struct inputs *inputs = &worker->inputs;
     ensure(inputs->membership != MEMBERSHIP_LOST && inputs->consumer != NULL);
     struct consumer_assignment *list = NULL;
     size_t count = 0;
-    int restores = 0; /* those under way keep their slot; others get what is left */
-    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        restores += grant->state == GRANT_RESTORING && grant->replay.slot != UINT32_MAX;
+    for (int i = 0; i < RESTORES; i++) {
+        admit_restore(worker);
     }
     for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
         list = memory_resize(list, (count + grant->input_count + 1) * sizeof *list);
         const struct task *task = grant->task;
         struct replay *replay = &grant->replay;
-        if (grant->state == GRANT_RESTORING && restores < RESTORES && replay->slot == UINT32_MAX) {
-            replay->slot = take_slot(inputs, grant, -1);
-            replay->progress_us = worker->now.us;
-            restores += 1;
-        }
         if (grant->state == GRANT_RESTORING && replay->slot != UINT32_MAX) {
             list[count++] = (struct consumer_assignment){
                 task->sub->changelog, task->partition, replay->slot, replay->next, true, false};

@@ -51,6 +51,7 @@ struct outputs {
     struct transaction transaction;
     uint64_t unit_limit; /* of a transaction: 1 after a death by time, doubling with each commit */
     int64_t growth;      /* of a transaction beyond `commit`: see transaction_due */
+    uint64_t commits;    /* so far: stores take turns by it */
 };
 
 /* ---- outputs.c ---- */
@@ -85,7 +86,8 @@ bool transaction_old(const struct worker *worker);
 enum status transaction_commit(struct worker *worker, struct error *error);
 /** Drops everything the open transaction did. False: the producer is dead and must be replaced. */
 bool transaction_abort(struct worker *worker);
-/** Commits the stores that flush_interval lets lag; `all` = now. */
+/** Commits the stores that lag and are not in the open transaction; `all` = although flush_interval
+ * is not over. */
 enum status transaction_flush_stores(struct worker *worker, bool all, struct error *error);
 
 #endif

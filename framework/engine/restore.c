@@ -35,7 +35,6 @@ enum {
 };
 
 struct restore {
-    int64_t log_start, target;
     int64_t end; /* of the last END event since the last record; -1 none */
     int64_t began_us, logged_us;
     bool continues; /* replays from the store's own last stamp: V4 is to be checked */
@@ -94,7 +93,7 @@ static enum status restore_finish(struct worker *worker, struct grant *grant, st
 static void tell_progress(const struct grant *grant)
 {
     const struct restore *restore = grant->restore;
-    int64_t total = restore->target - restore->first;
+    int64_t total = grant->replay.target - restore->first;
     int64_t done = grant->replay.next - restore->first;
     if (restore->load != NULL) {
         double built =
@@ -156,8 +155,6 @@ enum status restore_begin(struct worker *worker, struct grant *grant, struct err
     int64_t memory = limit > 0 ? limit * RESTORE_RECORD_SIZE : RESTORE_LOAD_SIZE;
     grant->restore = memory_allocate(sizeof *grant->restore);
     *grant->restore = (struct restore){
-        .log_start = start,
-        .target = end,
         .continues = position > 0,
         .batch_limit = limit > 0      ? limit
                        : position > 0 ? RESTORE_BATCH_RECORDS
@@ -172,6 +169,7 @@ enum status restore_begin(struct worker *worker, struct grant *grant, struct err
     audit_init(&grant->restore->audit, task->sub->changelog, task->partition);
     ensure(grant->replay.slot == UINT32_MAX);
     grant->replay.next = position - 1 < start ? start : position - 1;
+    grant->replay.target = end;
     grant->restore->first = grant->replay.next;
     tell_progress(grant);
     if (start == end) {
@@ -425,7 +423,7 @@ static enum status at_end(struct worker *worker, struct grant *grant, int64_t of
 {
     ensure(offset >= 0 && grant->restore != NULL);
     struct restore *restore = grant->restore;
-    if (offset < restore->target) {
+    if (offset < grant->replay.target) {
         if (worker->now.us - grant->replay.progress_us > RECOVERY_UNANSWERED_MS * INT64_C(1000)) {
             grant->replay.progress_us = worker->now.us;
             return takeover_try(worker, grant, error);
@@ -508,7 +506,7 @@ enum status restore_step(struct worker *worker, struct grant *grant, int64_t bud
             grant->restore->logged_us = worker->now.us;
             log_info("recovery",
                      "restoring records=%" PRIu64 " offset=%" PRId64 " of=%" PRId64 " task=%s",
-                     grant->restore->records, grant->replay.next, grant->restore->target,
+                     grant->restore->records, grant->replay.next, grant->replay.target,
                      grant->task->name);
         }
     }

@@ -334,13 +334,25 @@ enum status transaction_flush_stores(struct worker *worker, bool all, struct err
     return STATUS_OK;
 }
 
-/* After the definite OK. A store that fails here is behind the log by one transaction, which is
-   what recovery repairs; the others go on to their end first. */
+/* With a backlog each transaction may change most pages of every store. Then the stores take turns:
+   each commits after every fourth transaction. So a kill finds some with little to replay. */
+static bool waits_for_turn(const struct worker *worker, const struct task *task, uint64_t turn)
+{
+    enum { TURNS = 4 };
+    return !worker->config->state.flush_interval_given && turn % TURNS != 0 &&
+           !task_is_full(task) &&
+           store_rewrites(task->store, TURNS * (task->unflushed + task->changes.count));
+}
+
+/* After the definite OK. A store that fails here is behind the log, which is what recovery
+   repairs; the others go on to their end first. */
 static enum status apply_all(struct worker *worker, struct error *error)
 {
     ensure(worker->outputs.transaction.state == TRANSACTION_DECIDED);
     enum status result = STATUS_OK;
+    uint64_t turn = worker->outputs.commits++;
     for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
+        turn += grant->task->stateful;
         if (!grant->touched) {
             continue;
         }
@@ -348,7 +360,7 @@ static enum status apply_all(struct worker *worker, struct error *error)
         enum status status = STATUS_OK;
         if (grant->task->stateful) {
             status = apply(worker, grant, &failure);
-            if (status == STATUS_OK) {
+            if (status == STATUS_OK && !waits_for_turn(worker, grant->task, turn)) {
                 status = flush_store(worker, grant, false, &failure);
             }
         }
@@ -470,7 +482,8 @@ enum status transaction_commit(struct worker *worker, struct error *error)
     int before = meters_turn_to(&worker->report->meters, BUSY_COMMIT);
     now_tick(&worker->now);
     int64_t began_us = worker->now.us;
-    enum status status = commit_at_broker(worker, error);
+    enum status status = transaction_flush_stores(worker, false, error);
+    status = status == STATUS_OK ? commit_at_broker(worker, error) : status;
     if (status != STATUS_OK) {
         return status;
     }

@@ -50,6 +50,7 @@ struct store_ops {
     void (*abort)(struct store *);
     enum status (*grow)(struct store *, struct error *);
     bool (*nearly_full)(struct store *);
+    bool (*rewrites)(struct store *, size_t keys);
     enum status (*refresh)(struct store *, struct error *);
     enum status (*meta_get)(struct store *, const char *name, struct bytes *value, struct error *);
     enum status (*meta_put)(struct store *, const char *name, struct bytes value, struct error *);
@@ -134,6 +135,12 @@ static inline enum status store_grow(struct store *store, struct error *error)
 static inline bool store_nearly_full(struct store *store)
 {
     return store->ops->nearly_full(store);
+}
+/** In a transaction: whether a commit of so many changed keys may write most of a large store anew.
+ * Then more changes would add little to its cost, and to the memory until then. */
+static inline bool store_rewrites(struct store *store, size_t keys)
+{
+    return store->ops->rewrites(store, keys);
 }
 /** read_only: gives back the snapshot that the first read took, which keeps the writer from reusing
  * pages. The next read sees the newest commit. Open cursors must be closed. */

@@ -22,7 +22,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-enum { READER_CHECK_US = 10 * 1000 * 1000, DISK_SLACK = 1024 * 1024 };
+enum { READER_CHECK_US = 10 * 1000 * 1000, DISK_SLACK = 1024 * 1024, LARGE_PAGES = 256 };
 
 static struct lmdb_store *store_of(struct store *store)
 {
@@ -208,11 +208,28 @@ static void check_readers(struct lmdb_store *store)
     }
 }
 
+static bool lmdb_rewrites(struct store *base, size_t keys)
+{
+    struct lmdb_store *store = store_of(base);
+    ensure(store->write != NULL);
+    size_t pages = 0;
+    for (size_t i = 0; i <= store->table_count; i++) {
+        MDB_dbi dbi = i < store->table_count ? store->tables[i]->dbi : store->deep;
+        MDB_stat stat;
+        if (mdb_stat(store->write, dbi, &stat) != 0) {
+            return false; /* the commit says what is wrong */
+        }
+        pages += stat.ms_leaf_pages + stat.ms_overflow_pages;
+    }
+    return pages >= LARGE_PAGES && keys >= pages;
+}
+
 static enum status lmdb_commit(struct store *base, struct error *error)
 {
     struct lmdb_store *store = store_of(base);
     ensure(store->write != NULL);
     forget_cursors(store);
+    bool rewritten = lmdb_rewrites(base, store->puts);
     int code = mdb_txn_commit(store->write);
     store->write = NULL;
     store->version++;
@@ -222,7 +239,7 @@ static enum status lmdb_commit(struct store *base, struct error *error)
     store->size_stored = store->size_pending;
     store->unsynced = !store->durable;
     check_readers(store);
-    return STATUS_OK;
+    return rewritten ? lmdb_map_anew(store, error) : STATUS_OK;
 }
 
 static enum status lmdb_sync(struct store *base, struct error *error)
@@ -458,6 +475,7 @@ static enum status lmdb_put(struct store_table *base, struct bytes key, struct b
     MDB_val data = val_of(value);
     int code;
     table->writes++;
+    store->puts++;
     if (key.size <= LMDB_SEGMENT) {
         MDB_cursor *cursor;
         code = table_cursor(table, &cursor);
@@ -555,6 +573,7 @@ const struct store_ops lmdb_store_ops = {
     .abort = lmdb_abort,
     .grow = lmdb_grow,
     .nearly_full = lmdb_nearly_full,
+    .rewrites = lmdb_rewrites,
     .refresh = lmdb_refresh,
     .meta_get = lmdb_meta_get,
     .meta_put = lmdb_meta_put,

@@ -81,6 +81,7 @@ struct lmdb_store {
     uint64_t version;      /* counts begins, ends and renewals of transactions */
     uint64_t size_stored;  /* what "=size" says, in the last commit */
     uint64_t size_pending; /* what it says in the open transaction */
+    size_t puts;           /* since the file was mapped anew */
     int64_t readers_checked_us;
 };
 
@@ -99,6 +100,9 @@ extern const struct store_ops lmdb_store_ops;
 
 /** Makes the reader live on the newest commit, taking over a larger map if the writer made one. */
 int lmdb_renew(struct lmdb_store *store);
+/** LMDB writes a changed page to a new place. The old one would stay in the memory of this process,
+ * which then holds a busy store three times. A new map of the same size has none of them. */
+enum status lmdb_map_anew(struct lmdb_store *store, struct error *error);
 /** Gives a reader's snapshot back: the next read takes the newest commit. */
 enum status lmdb_release_snapshot(struct lmdb_store *store, struct error *error);
 /** See store_copy. */

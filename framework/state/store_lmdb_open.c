@@ -176,6 +176,15 @@ static enum status refuse_no_lock(const char *path, struct error *error)
                      path, LMDB_LOCK_FILE);
 }
 
+enum status lmdb_map_anew(struct lmdb_store *store, struct error *error)
+{
+    MDB_envinfo info;
+    int code = mdb_env_info(store->env, &info);
+    code = code != 0 ? code : mdb_env_set_mapsize(store->env, info.me_mapsize);
+    store->puts = 0;
+    return code == 0 ? STATUS_OK : lmdb_failed(store, code, "mapping", error);
+}
+
 enum status lmdb_release_snapshot(struct lmdb_store *store, struct error *error)
 {
     ensure(store->read_only);

@@ -130,6 +130,7 @@ struct config {
         const char *directory;
         bool fast;
         int64_t flush_interval_ms;
+        bool flush_interval_given;
     } state;
     const char **operator_directories;
     size_t operator_directory_count;

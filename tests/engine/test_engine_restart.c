@@ -174,6 +174,58 @@ Test(engine_restart, aborts_with_an_unflushed_store_lose_nothing)
     run_expect(&run, "out", "k=one\nk=two\nk=x=2\nk=three\n");
 }
 
+/* Records that each rewrite a store of 2 MB in a transaction of their own. */
+static void rewrite_store(int times)
+{
+    for (int record = 0; record < times; record++) {
+        struct buffer script = {0};
+        for (int key = 0; key < 500; key++) {
+            buffer_format(&script, "put a %d *3000;", key);
+        }
+        buffer_format(&script, "put a x %d;fwd done;commit", record);
+        buffer_append(&script, "", 1);
+        say((const char *)script.data);
+        buffer_finish(&script);
+    }
+}
+
+static void kill_in_a_backlog(const char *options)
+{
+    rewrite_store(5);
+    char *script = memory_format("kill %s;get a x", run_path(&run, "killed"));
+    say(script);
+    free(script);
+    cr_assert_eq(run_to_end(&run, options), -SIGKILL, "%s", run.log);
+    run_all(&run, options);
+    run_expect(&run, "out", "k=done\nk=done\nk=done\nk=done\nk=done\nk=x=4\n");
+}
+
+Test(engine_restart, replays_what_a_large_store_kept_for_its_turn)
+{
+    kill_in_a_backlog(NULL);
+    run_expect_log(&run, "restored records=1002 "); /* its turn came after the third record */
+}
+
+Test(engine_restart, takes_no_turns_if_flush_interval_is_set)
+{
+    kill_in_a_backlog("--set state.flush_interval=0ms");
+    run_expect_log(&run, "restored records=0 ");
+}
+
+Test(engine_restart, commits_a_large_store_when_the_input_pauses)
+{
+    rewrite_store(1);
+    run_start(&run, NULL);
+    run_await(&run, "out", 1);
+    run_pause(900);
+    char *script = memory_format("kill %s", run_path(&run, "killed"));
+    say(script);
+    free(script);
+    cr_assert_eq(run_wait(&run), -SIGKILL, "%s", run.log);
+    run_all(&run, NULL);
+    run_expect_log(&run, "restored records=0 ");
+}
+
 Test(engine_restart, loses_nothing_by_kills_where_durability_is_fast)
 {
     count_through_kills("--set state.durability=fast");

@@ -59,17 +59,17 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         "{\"application\": \"app\", \"instance\": \"%s\", \"broker\": {\"kind\": \"local\", "
         "\"directory\": \"none\", \"session_timeout\": %d, \"transaction_timeout\": %d, "
         "\"membership\": \"%s\"}, \"callback_timeout\": %d, \"state\": {\"directory\": "
-        "\"%s\", \"flush_interval\": %d, \"durability\": \"%s\"}, \"workers\": %u, \"commit\": "
+        "\"%s\", %s\"durability\": \"%s\"}, \"workers\": %u, \"commit\": "
         "{\"interval\": %d, \"records\": %d}, "
         "\"on_error\": \"%s\", \"dead_letter\": \"dead\", "
         "\"sources\": {\"in\": {\"topics\": [\"in\"%s], "
         "\"on_offset_lost\": \"%s\"}}, ",
         instance, (int)SCENARIO_SESSION_MS, (int)scenario->transaction_ms,
         scenario->static_membership ? "static" : "dynamic", (int)SCENARIO_CALLBACK_MS,
-        scenario->directory, one_in(scenario, 4) ? 300 : 0, scenario->fast ? "fast" : "durable",
-        scenario->workers, commit_interval_ms(scenario), one_in(scenario, 2) ? 10 : 1000,
-        scenario->letters ? "dead_letter" : "skip", scenario->joined ? ", \"in2\"" : "",
-        scenario->goes_on ? "earliest" : "stop");
+        scenario->directory, one_in(scenario, 4) ? "\"flush_interval\": 300, " : "",
+        scenario->fast ? "fast" : "durable", scenario->workers, commit_interval_ms(scenario),
+        one_in(scenario, 2) ? 10 : 1000, scenario->letters ? "dead_letter" : "skip",
+        scenario->joined ? ", \"in2\"" : "", scenario->goes_on ? "earliest" : "stop");
     const char *last = "in";
     if (scenario->topology == TOPOLOGY_WINDOWS) {
         add_windows(scenario, &text);

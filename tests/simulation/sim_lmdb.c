@@ -69,6 +69,11 @@ static enum status do_grow(struct store *store, struct error *error)
     return store_grow(of(store)->real, error);
 }
 
+static bool do_rewrites(struct store *store, size_t keys)
+{
+    return store_rewrites(of(store)->real, keys);
+}
+
 static bool do_nearly_full(struct store *store)
 {
     return store_nearly_full(of(store)->real);
@@ -108,6 +113,7 @@ static const struct store_ops operations = {
     .abort = do_abort,
     .grow = do_grow,
     .nearly_full = do_nearly_full,
+    .rewrites = do_rewrites,
     .refresh = do_refresh,
     .meta_get = do_meta_get,
     .meta_put = do_meta_put,

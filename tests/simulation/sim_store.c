@@ -161,6 +161,12 @@ static enum status do_grow(struct store *store, struct error *error)
     return STATUS_OK;
 }
 
+static bool do_rewrites(struct store *store, size_t keys)
+{
+    (void)store;
+    return keys >= 20; /* simulated transactions are small */
+}
+
 static bool do_nearly_full(struct store *store)
 {
     struct sim_content *content = of(store)->content;
@@ -308,6 +314,7 @@ static const struct store_ops operations = {
     .abort = do_abort,
     .grow = do_grow,
     .nearly_full = do_nearly_full,
+    .rewrites = do_rewrites,
     .refresh = do_refresh,
     .meta_get = do_meta_get,
     .meta_put = do_meta_put,

@@ -152,6 +152,11 @@ static enum status seam_grow(struct store *store, struct error *error)
     return store_grow(store_of(store), error);
 }
 
+static bool seam_rewrites(struct store *store, size_t keys)
+{
+    return store_rewrites(store_of(store), keys);
+}
+
 static bool seam_nearly_full(struct store *store)
 {
     return store_nearly_full(store_of(store));
@@ -255,6 +260,7 @@ static enum status open_store(const char *directory, const struct store_options 
         .abort = seam_abort,
         .grow = seam_grow,
         .nearly_full = seam_nearly_full,
+        .rewrites = seam_rewrites,
         .refresh = seam_refresh,
         .meta_get = seam_meta_get,
         .meta_put = seam_meta_put,

@@ -414,6 +414,36 @@ Test(store_lmdb, a_full_map_is_retried_after_growing)
 }
 #endif
 
+/* The pages of files that this process holds. */
+static long mapped_pages(void)
+{
+    long pages = 0;
+    FILE *statm = fopen("/proc/self/statm", "r");
+    cr_assert(statm != NULL && fscanf(statm, "%*d %*d %ld", &pages) == 1);
+    (void)fclose(statm);
+    return pages;
+}
+
+Test(store_lmdb, keeps_no_old_pages_in_memory_when_it_is_rewritten)
+{
+    enum { KEYS = 10000, PAGES = KEYS / 4 }; /* at least */
+    static uint8_t data[1000];
+    long before = mapped_pages();
+    for (int round = 0; round < 5; round++) {
+        ok(store_begin(store, &error));
+        cr_assert_eq(store_rewrites(store, KEYS), round > 0, "an empty store is not large");
+        cr_assert_not(store_rewrites(store, PAGES / 2));
+        for (uint32_t key = 0; key < KEYS; key++) {
+            ok(store_put(table, (struct bytes){&key, sizeof key}, (struct bytes){data, sizeof data},
+                         &error));
+        }
+        put("round", round == 4 ? "last" : "early");
+        ok(store_commit(store, &error));
+    }
+    cr_assert_lt(mapped_pages() - before, PAGES);
+    cr_assert_str_eq(get("round"), "last");
+}
+
 Test(store_lmdb, files_are_private_whatever_the_umask)
 {
     static const mode_t masks[] = {0, 0777};

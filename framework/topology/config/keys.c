@@ -122,7 +122,9 @@ static const struct config_key state_keys[] = {
      .minimum = 0,
      .maximum = HOUR_MS,
      MEMBER(struct config, state.flush_interval_ms),
-     .summary = "how far the stores may lag behind the last commit; a kill replays that much"},
+     .summary =
+         "how far the stores may lag behind the last commit; a kill replays that much. Unless it "
+         "is set, large stores may lag by three transactions while the input never pauses"},
     {0}};
 
 static const struct config_key commit_keys[] = {

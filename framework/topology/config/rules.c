@@ -63,6 +63,8 @@ static enum status fill_defaults(const struct config_reader *reader, struct conf
     config->dead_letter_place = config_place(reader, find(reader, "dead_letter", NULL));
     const struct config_node *broker = config_node_child(reader->root, "broker");
     config->broker.connect_timeout_given = config_node_child(broker, "connect_timeout") != NULL;
+    const struct config_node *state = config_node_child(reader->root, "state");
+    config->state.flush_interval_given = config_node_child(state, "flush_interval") != NULL;
     const struct config_node *commit = config_node_child(reader->root, "commit");
     bool chosen = config_node_child(commit, "interval") != NULL ||
                   config_node_child(commit, "records") != NULL;
