@@ -336,11 +336,12 @@ enum status transaction_flush_stores(struct worker *worker, bool all, struct err
 
 /* With a backlog each transaction may change most pages of every store. Then the stores take turns:
    each commits after every fourth transaction. So a kill finds some with little to replay. */
-static bool waits_for_turn(const struct worker *worker, const struct task *task, uint64_t turn)
+static bool waits_for_turn(const struct worker *worker, const struct grant *grant, uint64_t turn)
 {
     enum { TURNS = 4 };
-    return !worker->config->state.flush_interval_given && turn % TURNS != 0 &&
-           !task_is_full(task) &&
+    const struct task *task = grant->task;
+    return grant->state == GRANT_RUNNING && !worker->config->state.flush_interval_given &&
+           turn % TURNS != 0 && !task_is_full(task) &&
            store_rewrites(task->store, TURNS * (task->unflushed + task->changes.count));
 }
 
@@ -360,7 +361,7 @@ static enum status apply_all(struct worker *worker, struct error *error)
         enum status status = STATUS_OK;
         if (grant->task->stateful) {
             status = apply(worker, grant, &failure);
-            if (status == STATUS_OK && !waits_for_turn(worker, grant->task, turn)) {
+            if (status == STATUS_OK && !waits_for_turn(worker, grant, turn)) {
                 status = flush_store(worker, grant, false, &failure);
             }
         }
@@ -509,6 +510,9 @@ bool transaction_abort(struct worker *worker)
     struct transaction *transaction = &worker->outputs.transaction;
     bool usable = true;
     for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
+        if (grant->state == GRANT_RUNNING) {
+            task_keep_committed(grant->task);
+        }
         grant_abort(grant);
     }
     ensure(transaction->state != TRANSACTION_DECIDED); /* transaction_commit goes on to IDLE */

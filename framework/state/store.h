@@ -5,8 +5,8 @@
  *
  * Invariants
  *  - Between store_begin and store_commit or store_abort there is one write transaction, the
- *    staging area of the broker's transaction. Reads through this struct see it. Readers from
- *    outside see committed state only.
+ *    staging area of one or more of the broker's transactions. Reads through this struct see it.
+ *    Readers from outside see committed state only.
  *  - Tables are opened before the first store_begin, in a transaction of their own.
  *  - Keys 1 byte to 64 KiB in byte order, values 0 bytes to 16 MiB; metadata is small.
  *  - One writing process and one thread at a time; the caller locks the directory (directory.h).
@@ -110,7 +110,8 @@ static inline enum status store_begin(struct store *store, struct error *error)
 {
     return store->ops->begin(store, error);
 }
-/** On any error the transaction is gone (nothing of it is kept). */
+/** On any error the transaction is gone. Nothing of it is kept, or after ERROR_MEMORY perhaps
+ * all. */
 static inline enum status store_commit(struct store *store, struct error *error)
 {
     return store->ops->commit(store, error);

@@ -148,6 +148,7 @@ static enum status lmdb_begin(struct store *base, struct error *error)
         return lmdb_failed(store, code, "beginning", error);
     }
     store->version++;
+    store->puts = 0;
     store->size_pending = store->size_stored;
     if ((uint64_t)file.st_size != store->size_stored) {
         uint8_t number[8];

@@ -81,7 +81,7 @@ struct lmdb_store {
     uint64_t version;      /* counts begins, ends and renewals of transactions */
     uint64_t size_stored;  /* what "=size" says, in the last commit */
     uint64_t size_pending; /* what it says in the open transaction */
-    size_t puts;           /* since the file was mapped anew */
+    size_t puts;           /* of the open transaction */
     int64_t readers_checked_us;
 };
 

@@ -181,8 +181,7 @@ enum status lmdb_map_anew(struct lmdb_store *store, struct error *error)
     MDB_envinfo info;
     int code = mdb_env_info(store->env, &info);
     code = code != 0 ? code : mdb_env_set_mapsize(store->env, info.me_mapsize);
-    store->puts = 0;
-    return code == 0 ? STATUS_OK : lmdb_failed(store, code, "mapping", error);
+    return code == 0 ? STATUS_OK : lmdb_failed(store, ENOMEM, "mapping", error);
 }
 
 enum status lmdb_release_snapshot(struct lmdb_store *store, struct error *error)

@@ -11,6 +11,7 @@
 
 struct change {
     struct bytes key, value; /* in the arena; value.data NULL = removed */
+    struct bytes before;     /* the committed value; noted only while the store lags */
     size_t capacity;         /* of the memory behind value */
     uint64_t hash;
     uint32_t table;

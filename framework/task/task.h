@@ -214,6 +214,9 @@ int64_t task_next_stream(struct task *task);
 /** Whether an instance has a periodic timer of stream time, which may not have begun yet. */
 bool task_has_schedule(const struct task *task);
 
+/** Right before task_abort. If the store lags, it takes back what the running transaction wrote and
+ * commits the former ones: their changelog may be what is lost. A doomed task keeps nothing. */
+void task_keep_committed(struct task *task);
 /** Drops the store's open transaction and all that the running one did; the doom is over. Memory of
  * the instances is stale after: close them. */
 void task_abort(struct task *task);

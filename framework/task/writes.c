@@ -71,6 +71,15 @@ enum status task_begin_writing(struct task *task, struct error *error)
     return status;
 }
 
+/* Puts a value under the key of a change; a null value removes it. */
+static enum status write_store(struct task *task, const struct change *change, struct bytes value,
+                               struct error *error)
+{
+    struct store_table *table = task->tables[change->table].table;
+    return value.data == NULL ? store_remove(table, change->key, error)
+                              : store_put(table, change->key, value, error);
+}
+
 enum status task_write(struct task *task, uint32_t table, struct bytes key, struct bytes value)
 {
     ensure(value.data != NULL || value.size == 0);
@@ -91,13 +100,14 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
     if (old.data == NULL && value.data == NULL) {
         return STATUS_OK;
     }
+    if (task->unflushed > 0 && !change->dirty && old.data != NULL) {
+        change->before =
+            (struct bytes){arena_copy(&task->changes.arena, old.data, old.size), old.size};
+    }
     task_push_undo(task, (struct undo){index, old, change->dirty});
     changes_set(&task->changes, index, value, true);
     /* Writes the copies: what the caller gave may be a view into the very pages that change. */
-    struct store_table *written = task->tables[table].table;
-    enum status status = value.data == NULL
-                             ? store_remove(written, change->key, &error)
-                             : store_put(written, change->key, change->value, &error);
+    enum status status = write_store(task, change, change->value, &error);
     return status == STATUS_OK ? STATUS_OK : task_store_failed(task, &error);
 }
 
@@ -120,12 +130,8 @@ static void undo_unit(struct task *task)
     for (size_t i = task->undo_count; i > 0 && task->doom == STATUS_OK; i--) {
         const struct undo *undo = &task->undo[i - 1];
         struct change *change = &task->changes.items[undo->change];
-        struct store_table *table = task->tables[change->table].table;
         struct error error;
-        enum status status = undo->old.data == NULL
-                                 ? store_remove(table, change->key, &error)
-                                 : store_put(table, change->key, undo->old, &error);
-        if (status != STATUS_OK) {
+        if (write_store(task, change, undo->old, &error) != STATUS_OK) {
             (void)task_store_failed(task, &error);
             return;
         }
@@ -172,6 +178,23 @@ void task_committed(struct task *task)
     task->unflushed += weigh(&task->changes);
     changes_reset(&task->changes);
     task->commit_requested = false;
+}
+
+void task_keep_committed(struct task *task)
+{
+    if (!task->writing || task->unflushed == 0 || task->doom != STATUS_OK) {
+        return;
+    }
+    struct error error;
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < task->changes.count && status == STATUS_OK; i++) {
+        const struct change *change = &task->changes.items[i];
+        status = change->dirty ? write_store(task, change, change->before, &error) : STATUS_OK;
+    }
+    if (status != STATUS_OK || store_commit(task->store, &error) != STATUS_OK) {
+        (void)task_store_failed(task, &error);
+    }
+    task->writing = false;
 }
 
 enum status task_finish_unit(struct task *task, struct error *error)

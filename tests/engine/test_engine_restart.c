@@ -192,9 +192,7 @@ static void rewrite_store(int times)
 static void kill_in_a_backlog(const char *options)
 {
     rewrite_store(5);
-    char *script = memory_format("kill %s;get a x", run_path(&run, "killed"));
-    say(script);
-    free(script);
+    say("kill once;get a x");
     cr_assert_eq(run_to_end(&run, options), -SIGKILL, "%s", run.log);
     run_all(&run, options);
     run_expect(&run, "out", "k=done\nk=done\nk=done\nk=done\nk=done\nk=x=4\n");
@@ -218,12 +216,27 @@ Test(engine_restart, commits_a_large_store_when_the_input_pauses)
     run_start(&run, NULL);
     run_await(&run, "out", 1);
     run_pause(900);
-    char *script = memory_format("kill %s", run_path(&run, "killed"));
-    say(script);
-    free(script);
+    say("kill once");
     cr_assert_eq(run_wait(&run), -SIGKILL, "%s", run.log);
     run_all(&run, NULL);
     run_expect_log(&run, "restored records=0 ");
+}
+
+/* The store is the only copy then, so it must keep all that was committed, and nothing else. */
+Test(engine_restart, mends_a_changelog_that_is_lost_while_a_store_waits_for_its_turn)
+{
+    struct error error;
+    rewrite_store(2);
+    say("get a x;get a new;size a 7;put a x 9;put a x 8;put a new 1;rm a 7;slow slept 1 2000");
+    run_start(&run, "--until-end");
+    while (run_marks(&run, "slept") == 0) {
+        run_pause(10);
+    }
+    cr_assert_eq(broker_topic_delete(run.broker, "t-s-changelog", &error), STATUS_OK);
+    cr_assert_eq(run_wait(&run), 1, "%s", run.log);
+    run_all(&run, NULL);
+    run_expect_log(&run, "filled again");
+    run_expect(&run, "out", "k=done\nk=done\nk=x=1\nk=new:null\nk=3000\n");
 }
 
 Test(engine_restart, loses_nothing_by_kills_where_durability_is_fast)

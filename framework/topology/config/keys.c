@@ -124,7 +124,7 @@ static const struct config_key state_keys[] = {
      MEMBER(struct config, state.flush_interval_ms),
      .summary =
          "how far the stores may lag behind the last commit; a kill replays that much. Unless it "
-         "is set, large stores may lag by three transactions while the input never pauses"},
+         "is set, large stores commit after every fourth transaction while the input never pauses"},
     {0}};
 
 static const struct config_key commit_keys[] = {
