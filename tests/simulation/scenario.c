@@ -135,6 +135,12 @@ static bool never(struct world *world)
     return scenario->failure[0] != '\0';
 }
 
+/* Whether no time-out ends what the dead leave open. Then they die in the middle of their work. */
+static bool needs_takeover(const struct scenario *scenario)
+{
+    return scenario->lonely && scenario->transaction_ms > HEAL_MS;
+}
+
 /* I5: one healthy instance is enough, whatever the others left behind when they died. */
 static void leave_one(struct scenario *scenario)
 {
@@ -145,6 +151,11 @@ static void leave_one(struct scenario *scenario)
     for (uint32_t i = 0; i < count; i++) {
         if (i != left) {
             sim_wait_us(world->sim, sim_between(world->sim, 0, 600000));
+            for (int ms = 0;
+                 needs_takeover(scenario) && sim_cluster_settled(world->cluster) && ms < 2000;
+                 ms++) {
+                sim_wait_us(world->sim, 1000);
+            }
             world_retire(&world->instances[i]);
             scenario->processes[i].finished = true;
         }
@@ -202,10 +213,12 @@ static void run_phases(struct scenario *scenario, struct verdict *verdict)
 {
     struct world *world = scenario->world;
     world_start(world);
-    (void)world_run(world, scenario->faults_ms, never);
+    int64_t alone_ms = needs_takeover(scenario) ? scenario->faults_ms * 3 / 4 : 0;
+    (void)world_run(world, scenario->faults_ms - alone_ms, never);
     if (scenario->lonely) {
         leave_one(scenario);
     }
+    (void)world_run(world, alone_ms, never);
     world_heal(world);
     sim_outlet_heal();
     int64_t healed_us = sim_now_us(world->sim);
