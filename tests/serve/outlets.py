@@ -50,8 +50,8 @@ def check_figures(run, into):
                  'leat_lag_records{application="shop",node="rows"} 0',
                  'leat_stopped_seconds{application="shop",node="rows"} 0'):
         expect(line in text.splitlines(), f"/metrics lacks {line}:\n{text}")
-    seconds = re.search(r'^leat_operator_seconds_total\{.*node="rows"\} (.*)', text, re.M)
-    expect(float(seconds[1]) > 0, "the time in the outlet is not counted")
+    seconds = re.compile(r'^leat_operator_seconds_total\{.*node="rows"\} (.*)', re.M)  # sampled, so it comes later
+    run.wait(lambda: float(seconds.search(run.ask("/metrics")[2])[1]) > 0, "the time in the outlet")
     told = subprocess.run(["promtool", "check", "metrics"], input=text, text=True, capture_output=True, check=False)
     expect(told.returncode == 0 and told.stdout + told.stderr == "", f"promtool: {told.stdout}{told.stderr}")
     errors = [(error["node"], error["what"], error["count"]) for error in run.status()["errors"]]
