@@ -227,23 +227,39 @@ class Reader:
                     *[word for name, value in application.outsider.items() for word in ("-X", f"{name}={value}")]]
         else:
             argv = application.argv("consume", str(application.file), topic, "--format", "json")
-        self.json = not application.broker.startswith("kafka:")
+        self.argv, self.on_kafka = argv, application.broker.startswith("kafka:")
         self.records = []  # (partition, offset, key, value)
         self.log = open(application.directory / f"reader-{topic}.log", "ab")
-        self.process = subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=self.log,
-                                        stdin=subprocess.DEVNULL)
+        self.closed, self.lock = False, threading.Lock()
+        self.start()
         self.thread = threading.Thread(target=self.follow, daemon=True)
         self.thread.start()
 
+    def start(self):
+        self.process = subprocess.Popen(self.argv, stdout=subprocess.PIPE, stderr=self.log, stdin=subprocess.DEVNULL)
+
     def follow(self):
-        for line in self.process.stdout:
-            self.records.append(parse_json(line) if self.json else parse_kcat(line))
+        """kcat ends at any error, as when the node that it asks first is stopped. Another one goes on behind what the
+        first has seen, so that all of it is judged."""
+        while True:
+            seen = {partition: offset for partition, offset, *_ in self.records}
+            for line in self.process.stdout:
+                record = parse_kcat(line) if self.on_kafka else parse_json(line)
+                if record[1] > seen.get(record[0], -1):
+                    self.records.append(record)
+            self.process.wait()
+            time.sleep(0 if self.closed else 0.5)
+            with self.lock:
+                if self.closed or not self.on_kafka:
+                    return
+                self.start()
 
     def close(self):
-        if self.process.poll() is None:
+        with self.lock:
+            self.closed = True
             self.process.kill()
-        self.process.wait()
         self.thread.join()
+        self.process.wait()
         self.log.close()
 
 

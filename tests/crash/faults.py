@@ -627,6 +627,7 @@ def a_tail_behind_an_open_transaction_is_told(test):
 # ---- The broker ----
 
 def broker_outage(test, outage):
+    """`outage` starts a reader of the results while the broker is away, and returns it."""
     counting = Counting(test)
     application = counting.application
     counting.feed(2000)
@@ -634,32 +635,37 @@ def broker_outage(test, outage):
     instance = application.start("a")
     wait_until(lambda: len(reader.records) == 2000, 60, "2000 records are counted")
     counting.feed(2000)
-    outage()
+    late = outage(lambda: application.read(counting.sink))
     wait_until(lambda: len(reader.records) >= 4000, 90, "the records fed before the outage are counted")
     counting.feed(2000)
     wait_until(lambda: len(reader.records) >= 6000, 60, "the records fed after the outage are counted")
     expect(instance.alive(), f"the run ended:\n{instance.tail()}")
+    wait_until(lambda: sorted(late.records) == sorted(reader.records), 30, "a reader that began in the outage sees the same")
     instance.terminate()
     counting.check()
 
 
 @fault("kafka-own")
 def a_broker_away_for_30_seconds_is_waited_for(test):
-    def outage():
+    def outage(read):
         os.kill(test.kafka.pid(), signal.SIGSTOP)
+        reader = read()
         time.sleep(30)
         os.kill(test.kafka.pid(), signal.SIGCONT)
+        return reader
     broker_outage(test, outage)
 
 
 @fault("kafka-own")
 def a_killed_broker_is_survived(test):
-    def outage():
+    def outage(read):
         # The commit comes at the same moment after each feeding. A kill that always met its markers would say nothing.
         time.sleep(random.uniform(0, 0.5))
         test.kafka.kill()
+        reader = read()
         time.sleep(2)
         test.kafka.up()
+        return reader
     broker_outage(test, outage)
 
 

@@ -483,9 +483,8 @@ class Trial:
         self.inputs = len(inputs)
         again = {output: self.application.consume(topic) for output, topic in self.sinks.items()}
         for output, reader in readers.items():
-            wait_until(lambda reader=reader, output=output: len(reader.records) >= len(again[output]) or
-                       reader.process.poll() is not None, 15, f"the reader sees all {len(again[output])} "
-                       f"records of {output}")
+            wait_until(lambda reader=reader, output=output: len(reader.records) >= len(again[output]), 30,
+                       f"the reader sees all {len(again[output])} records of {output} (see reader-*.log)")
         seen = {output: list(reader.records) for output, reader in readers.items()}
         self.records = sum(map(len, again.values()))
         self.write_history(inputs, seen, again)
@@ -530,7 +529,6 @@ class Trial:
         self.application.create_topic(self.source, PARTITIONS)
         for topic in self.sinks.values():
             self.application.create_topic(topic, 2)
-            self.application.consume(topic)  # until its leaders know of it: kcat would end
         readers = {output: self.application.read(topic) for output, topic in self.sinks.items()}
         self.in_background(self.feed)
         self.faults()
