@@ -87,7 +87,9 @@ static void kafka_release(struct consumer *base, struct broker_record *record)
 {
     ensure(record->handle != NULL && of(base)->records > 0);
     free((void *)(uintptr_t)record->headers);
-    rd_kafka_message_destroy(record->handle);
+    rd_kafka_message_t *from = record->handle;
+    struct kafka_handle *fetcher = rd_kafka_topic_opaque(from->rkt);
+    kafka_used_add(&fetcher->used, from);
     of(base)->records--;
     record->handle = NULL;
     record->headers = NULL;

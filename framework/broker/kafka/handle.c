@@ -289,6 +289,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         note_partitions(handle);
     } else if (key == FETCH && code == RD_KAFKA_RESP_ERR_NO_ERROR) {
         hold_fetch(handle, size);
+        kafka_used_free(&handle->used);
     }
     return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
@@ -311,16 +312,18 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
     atomic_store(&handle->suspect, false);
     rd_kafka_conf_set_opaque(conf, handle);
     rd_kafka_conf_set_log_cb(conf, on_log);
-    if (role == KAFKA_PRODUCER || role == KAFKA_MEMBER) {
-        rd_kafka_resp_err_t code =
-            rd_kafka_conf_interceptor_add_on_new(conf, "leat", on_new, handle);
-        ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
+    rd_kafka_resp_err_t code = rd_kafka_conf_interceptor_add_on_new(conf, "leat", on_new, handle);
+    ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
+    if (role != KAFKA_PRODUCER) {
+        rd_kafka_topic_conf_set_opaque(rd_kafka_conf_get_default_topic_conf(conf), handle);
     }
+    kafka_used_init(&handle->used);
     char words[256];
     rd_kafka_type_t type = role == KAFKA_PRODUCER ? RD_KAFKA_PRODUCER : RD_KAFKA_CONSUMER;
     handle->rk = rd_kafka_new(type, conf, words, sizeof words);
     if (handle->rk == NULL) {
         rd_kafka_conf_destroy(conf);
+        kafka_used_finish(&handle->used);
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                          "librdkafka %s refuses the settings together: %s", rd_kafka_version_str(),
                          words);
@@ -376,7 +379,9 @@ void kafka_handle_close(struct kafka_handle *handle)
     pthread_t thread;
     bool watched = pthread_create(&thread, NULL, watch, &watchdog) == 0;
 
+    kafka_used_free(&handle->used);
     rd_kafka_destroy(handle->rk); /* closes a member too */
+    kafka_used_finish(&handle->used);
     handle->rk = NULL;
 
     if (watched) {

@@ -9,6 +9,7 @@
 #define LEAT_BROKER_KAFKA_HANDLE_H
 
 #include "broker/broker.h"
+#include "broker/kafka/used.h"
 
 #include <librdkafka/rdkafka.h>
 #include <pthread.h>
@@ -34,7 +35,7 @@ struct kafka_shared;
 
 typedef void kafka_report(rd_kafka_t *rk, const rd_kafka_message_t *record, void *opaque);
 
-/** The opaque of its librdkafka handle; must not move while that lives. */
+/** The opaque of its librdkafka handle, and of the topics that it reads; must not move while that lives. */
 struct kafka_handle {
     rd_kafka_t *rk; /* NULL = closed */
     struct broker_kafka *broker;
@@ -46,6 +47,7 @@ struct kafka_handle {
        yet), and whether it refused them. */
     atomic_llong added_us;
     atomic_bool refused;
+    struct kafka_used used; /* of a member or a reader */
 };
 
 struct kafka_property_list {
