@@ -240,7 +240,10 @@ static enum status lmdb_commit(struct store *base, struct error *error)
     store->size_stored = store->size_pending;
     store->unsynced = !store->durable;
     check_readers(store);
-    return rewritten ? lmdb_map_anew(store, error) : STATUS_OK;
+    if (rewritten) {
+        lmdb_map_anew(store);
+    }
+    return STATUS_OK;
 }
 
 static enum status lmdb_sync(struct store *base, struct error *error)

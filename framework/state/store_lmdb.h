@@ -102,7 +102,7 @@ extern const struct store_ops lmdb_store_ops;
 int lmdb_renew(struct lmdb_store *store);
 /** LMDB writes a changed page to a new place. The old one would stay in the memory of this process,
  * which then holds a busy store three times. A new map of the same size has none of them. */
-enum status lmdb_map_anew(struct lmdb_store *store, struct error *error);
+void lmdb_map_anew(struct lmdb_store *store);
 /** Gives a reader's snapshot back: the next read takes the newest commit. */
 enum status lmdb_release_snapshot(struct lmdb_store *store, struct error *error);
 /** See store_copy. */

@@ -13,6 +13,7 @@
 #include "state/store_lmdb.h"
 
 #include "base/clock.h"
+#include "base/log.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -176,12 +177,14 @@ static enum status refuse_no_lock(const char *path, struct error *error)
                      path, LMDB_LOCK_FILE);
 }
 
-enum status lmdb_map_anew(struct lmdb_store *store, struct error *error)
+void lmdb_map_anew(struct lmdb_store *store)
 {
     MDB_envinfo info;
-    int code = mdb_env_info(store->env, &info);
-    code = code != 0 ? code : mdb_env_set_mapsize(store->env, info.me_mapsize);
-    return code == 0 ? STATUS_OK : lmdb_failed(store, ENOMEM, "mapping", error);
+    ensure(store->write == NULL && mdb_env_info(store->env, &info) == 0);
+    if (mdb_env_set_mapsize(store->env, info.me_mapsize) != 0) {
+        log_error("state", "no address space to map store %s; raise ulimit -v", store->path);
+        abort(); /* the old map is gone, so nothing may touch the store any more */
+    }
 }
 
 enum status lmdb_release_snapshot(struct lmdb_store *store, struct error *error)

@@ -6,6 +6,7 @@
  * Invariant: a write is in the store's open transaction, in `changes` and in the undo list, or in
  * none of them; an undo restores all that a reader, the changelog or a later undo could see.
  */
+#include "base/log.h"
 #include "task/crash.h"
 #include "task/task.h"
 
@@ -175,7 +176,7 @@ bool task_is_full(const struct task *task)
 
 void task_committed(struct task *task)
 {
-    task->unflushed += weigh(&task->changes);
+    task->unflushed += 1 + weigh(&task->changes); /* the position has changed in any case */
     changes_reset(&task->changes);
     task->commit_requested = false;
 }
@@ -192,6 +193,8 @@ void task_keep_committed(struct task *task)
         status = change->dirty ? write_store(task, change, change->before, &error) : STATUS_OK;
     }
     if (status != STATUS_OK || store_commit(task->store, &error) != STATUS_OK) {
+        log_warn("state", "the store stays behind its changelog: %s task=%s", error.text,
+                 task->name);
         (void)task_store_failed(task, &error);
     }
     task->writing = false;

@@ -223,12 +223,10 @@ Test(engine_restart, commits_a_large_store_when_the_input_pauses)
 }
 
 /* The store is the only copy then, so it must keep all that was committed, and nothing else. */
-Test(engine_restart, mends_a_changelog_that_is_lost_while_a_store_waits_for_its_turn)
+static void lose_changelog_in_slow_record(const char *options)
 {
     struct error error;
-    rewrite_store(2);
-    say("get a x;get a new;size a 7;put a x 9;put a x 8;put a new 1;rm a 7;slow slept 1 2000");
-    run_start(&run, "--until-end");
+    run_start(&run, options);
     while (run_marks(&run, "slept") == 0) {
         run_pause(10);
     }
@@ -236,7 +234,24 @@ Test(engine_restart, mends_a_changelog_that_is_lost_while_a_store_waits_for_its_
     cr_assert_eq(run_wait(&run), 1, "%s", run.log);
     run_all(&run, NULL);
     run_expect_log(&run, "filled again");
+}
+
+Test(engine_restart, mends_a_changelog_that_is_lost_while_a_store_waits_for_its_turn)
+{
+    rewrite_store(2);
+    say("get a x;get a new;size a 7;put a x 9;put a x 8;put a new 1;rm a 7;slow slept 1 2000");
+    lose_changelog_in_slow_record("--until-end");
     run_expect(&run, "out", "k=done\nk=done\nk=x=1\nk=new:null\nk=3000\n");
+}
+
+Test(engine_restart, mends_a_changelog_that_is_lost_while_a_store_lags_by_its_position_alone)
+{
+    say("put a x 1");
+    run_all(&run, NULL);
+    say("get a x;commit");
+    say("get a x;put a x 2;slow slept 1 2000");
+    lose_changelog_in_slow_record("--until-end --set state.flush_interval=5s");
+    run_expect(&run, "out", "k=x=1\nk=x=1\n");
 }
 
 Test(engine_restart, loses_nothing_by_kills_where_durability_is_fast)
