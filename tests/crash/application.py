@@ -239,8 +239,8 @@ class Reader:
         self.process = subprocess.Popen(self.argv, stdout=subprocess.PIPE, stderr=self.log, stdin=subprocess.DEVNULL)
 
     def follow(self):
-        """kcat ends at any error, as when the node that it asks first is stopped. Another one goes on behind what the
-        first has seen, so that all of it is judged."""
+        """kcat ends at some errors in spite of -E, as when the node that it asks first is stopped. Then another one reads
+        from the beginning. What the first has seen counts, and the second only adds what lies behind that."""
         while True:
             seen = {partition: offset for partition, offset, *_ in self.records}
             for line in self.process.stdout:

@@ -315,7 +315,9 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
     rd_kafka_resp_err_t code = rd_kafka_conf_interceptor_add_on_new(conf, "leat", on_new, handle);
     ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
     if (role != KAFKA_PRODUCER) {
-        rd_kafka_topic_conf_set_opaque(rd_kafka_conf_get_default_topic_conf(conf), handle);
+        rd_kafka_topic_conf_t *topics = rd_kafka_conf_get_default_topic_conf(conf);
+        ensure(topics != NULL); /* auto.offset.reset has made it */
+        rd_kafka_topic_conf_set_opaque(topics, handle);
     }
     kafka_used_init(&handle->used);
     char words[256];

@@ -35,7 +35,8 @@ struct kafka_shared;
 
 typedef void kafka_report(rd_kafka_t *rk, const rd_kafka_message_t *record, void *opaque);
 
-/** The opaque of its librdkafka handle, and of the topics that it reads; must not move while that lives. */
+/** The opaque of its librdkafka handle, and of the topics that it reads. It must not move while it
+ * is open. */
 struct kafka_handle {
     rd_kafka_t *rk; /* NULL = closed */
     struct broker_kafka *broker;

@@ -4,8 +4,8 @@
  * fetches, just before it allocates the next ones. If the reader freed them, the two threads would
  * wait for one lock of the allocator, record by record: docs/decisions/0026.
  *
- * Invariant: each answer to a fetch empties the list first. So used and unread records together
- * never take more memory than the unread ones took after the last answer.
+ * Invariant: the list is emptied before the records of a fetch are allocated. So the records of a
+ * handle never take more memory than they did right after its last fetch.
  */
 #ifndef LEAT_BROKER_KAFKA_USED_H
 #define LEAT_BROKER_KAFKA_USED_H
