@@ -175,6 +175,10 @@ enum status restore_begin(struct worker *worker, struct grant *grant, struct err
     if (start == end) {
         return restore_finish(worker, grant, error);
     }
+    if (position == 0) {
+        log_info("recovery", "building the store from its changelog offsets=%" PRId64 " task=%s",
+                 end - start, task->name);
+    }
     worker->inputs.stale = true;
     return STATUS_OK;
 }
