@@ -276,7 +276,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
                                        size_t size, int64_t rtt, rd_kafka_resp_err_t code,
                                        void *opaque)
 {
-    (void)rk, (void)fd, (void)name, (void)id, (void)version, (void)correlation, (void)rtt;
+    (void)rk, (void)fd, (void)name, (void)version, (void)correlation, (void)rtt;
     struct kafka_handle *handle = opaque;
     ensure(handle != NULL);
     enum { PRODUCE, FETCH, ADD_PARTITIONS = 24, ADD_OFFSETS = 25, END = 26, COMMIT_OFFSETS = 28 };
@@ -289,7 +289,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         note_partitions(handle);
     } else if (key == FETCH && code == RD_KAFKA_RESP_ERR_NO_ERROR) {
         hold_fetch(handle, size);
-        kafka_used_free(&handle->used);
+        kafka_used_answered(&handle->used, id);
     }
     return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
