@@ -33,7 +33,7 @@ struct run {
 struct merge {
     struct run *runs; /* a heap: the smallest key, and of equal ones the newest, comes first */
     size_t count;
-    const uint8_t *taken; /* the change that was looked at last; NULL: none */
+    struct place taken; /* the change that was looked at last; `at` NULL: none */
 };
 
 struct sorted_load {
@@ -123,10 +123,11 @@ static int compare(const void *a, const void *b)
     return order != 0 ? order : one->at > other->at ? -1 : 1;
 }
 
-/* Whether the change at `at` has the key of the one before it in order, which is newer. */
-static bool is_hidden(const uint8_t *before, const uint8_t *at)
+/* Whether a change has the key of the one before it in order, which is newer. */
+static bool is_hidden(struct place before, struct place place)
 {
-    return before != NULL && bytes_equal(key_at(before), key_at(at));
+    return before.at != NULL && before.prefix == place.prefix &&
+           bytes_equal(key_at(before.at), key_at(place.at));
 }
 
 /* ---- Writing runs ---- */
@@ -186,6 +187,7 @@ static struct place *sort_by_prefix(struct place *places, size_t count)
     return places;
 }
 
+/* Only by their prefixes. */
 static struct place *sort_changes(const struct sorted_load *load)
 {
     struct place *places = memory_allocate(load->count * sizeof *places);
@@ -195,16 +197,20 @@ static struct place *sort_changes(const struct sorted_load *load)
         at = end_of(at);
     }
     ensure(at == load->changes.data + load->changes.size);
-    places = sort_by_prefix(places, load->count);
-    for (size_t first = 0, end = 1; end <= load->count; end++) {
-        if (end == load->count || places[end].prefix != places[first].prefix) {
-            if (end - first > 1) {
-                qsort(places + first, end - first, sizeof *places, compare);
-            }
-            first = end;
-        }
+    return sort_by_prefix(places, load->count);
+}
+
+/* Sorts the changes that have the prefix of the first one by their whole keys. Returns how many. */
+static size_t sort_alike(struct place *places, size_t count)
+{
+    size_t alike = 1;
+    while (alike < count && places[alike].prefix == places[0].prefix) {
+        alike++;
     }
-    return places;
+    if (alike > 1) {
+        qsort(places, alike, sizeof *places, compare);
+    }
+    return alike;
 }
 
 static enum status write_run(struct sorted_load *load, struct error *error)
@@ -212,12 +218,13 @@ static enum status write_run(struct sorted_load *load, struct error *error)
     enum status status = load->file < 0 ? open_file(load, error) : STATUS_OK;
     struct place *places = sort_changes(load);
     struct buffer out = {0};
-    for (size_t i = 0; i < load->count && status == STATUS_OK; i++) {
+    for (size_t i = 0, sorted = 0; i < load->count && status == STATUS_OK; i++) {
+        sorted += i == sorted ? sort_alike(places + i, load->count - i) : 0;
         const uint8_t *at = places[i].at;
         if (i + PREFETCH_AHEAD < load->count) { /* they lie all over the memory */
             __builtin_prefetch(places[i + PREFETCH_AHEAD].at);
         }
-        if (!is_hidden(i == 0 ? NULL : places[i - 1].at, at)) {
+        if (i == 0 || !is_hidden(places[i - 1], places[i])) {
             buffer_append(&out, at, (size_t)(end_of(at) - at));
         }
         if (out.size >= WRITE_SIZE || i + 1 == load->count) {
@@ -297,7 +304,7 @@ static enum status begin_reading(struct sorted_load *load, struct error *error)
                                load->map + load->ends[i]};
     }
     qsort(runs, load->run_count, sizeof *runs, compare); /* by `place`, its first member */
-    load->merge = (struct merge){runs, load->run_count, NULL};
+    load->merge = (struct merge){runs, load->run_count, {0}};
     load->marked.runs = memory_allocate(load->run_count * sizeof *runs);
     sorted_load_mark(load);
     return STATUS_OK;
@@ -360,8 +367,8 @@ enum status sorted_load_next(struct sorted_load *load, uint32_t *table, struct b
     }
     while (load->merge.count > 0) {
         const uint8_t *at = load->merge.runs[0].place.at;
-        bool hidden = is_hidden(load->merge.taken, at);
-        load->merge.taken = at;
+        bool hidden = is_hidden(load->merge.taken, load->merge.runs[0].place);
+        load->merge.taken = load->merge.runs[0].place;
         advance(load);
         int32_t size = head_at(at).value_size;
         if (!hidden && size != DELETED) {
