@@ -197,6 +197,8 @@ Test(kafka_outage, a_topic_is_not_refused_for_a_broker_that_is_counted_out_just_
         cr_assert(status == STATUS_OK || status == STATUS_RETRY, "%d %s", (int)status, error.text);
         made += status == STATUS_OK;
         not_now += status == STATUS_RETRY;
+        /* Outlasts the session: else it may always end while a new topic waits for its leader. */
+        clock_sleep_ms(clock_system(), status == STATUS_OK ? 1500 : 0);
     }
     cr_assert(made > 0 && not_now > 0, "%d made, %d not now", made, not_now);
     broker_close(broker);
