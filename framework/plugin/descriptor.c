@@ -48,9 +48,8 @@ static enum status check_version(uint32_t version, const struct plugin *plugin, 
     uint32_t major = version >> 16;
     uint32_t minor = version & 0xffff;
     bool same_major = major == LEAT_ABI_MAJOR;
-    bool minor_fits =
-        LEAT_ABI_MAJOR == 0 ? minor == LEAT_ABI_MINOR : minor <= (uint32_t)LEAT_ABI_MINOR;
-    if (same_major && minor_fits) {
+    /* The first ABI was 0.1, so a version of 0 is a descriptor that was not filled. */
+    if (same_major && minor <= (uint32_t)LEAT_ABI_MINOR && version != 0) {
         return STATUS_OK;
     }
     bool newer = major > LEAT_ABI_MAJOR || (same_major && minor > LEAT_ABI_MINOR);

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Plugins and hosts of several ABI versions, from headers that are made of the frozen and of today's one. The
-# table of pairings stands in test_abi.c. operator_0_2.h is never edited: a new minor gets a copy of its own,
-# and until 1.0 that replaces the one before, which no host takes any more.
+# Plugins and hosts of several ABI versions: from the released headers in tests/releases, and from today's
+# header under other numbers. The table of pairings stands in test_abi.c.
 set(plugins "${CMAKE_BINARY_DIR}/abi_plugins")
 set(headers "${CMAKE_CURRENT_BINARY_DIR}/headers")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
@@ -19,9 +18,10 @@ function(abi_header major minor)
     endif()
     file(CONFIGURE OUTPUT "${headers}/${major}_${minor}/leat/operator.h" CONTENT "${text}" @ONLY)
 endfunction()
-configure_file(operator_0_2.h "${headers}/0_2/leat/operator.h" COPYONLY)
-abi_header(0 1)
-abi_header(0 3)
+file(STRINGS "${PROJECT_SOURCE_DIR}/include/leat/operator.h" today REGEX "define LEAT_ABI_MINOR ")
+string(REGEX MATCH "[0-9]+$" today "${today}")
+math(EXPR next "${today} + 1")
+abi_header(0 ${next})
 abi_header(1 0)
 abi_header(1 1 GROWN)
 
@@ -34,9 +34,10 @@ function(abi_module name source include)
     set_target_properties(${name} PROPERTIES PREFIX "" SUFFIX ".so"
         LIBRARY_OUTPUT_DIRECTORY "${plugins}")
 endfunction()
-abi_module(abi_0_1 abi_plugin.c "${headers}/0_1" "ABI_NAME=\"abi_0_1\"")
-abi_module(abi_0_2 abi_plugin.c "${headers}/0_2" "ABI_NAME=\"abi_0_2\"")
-abi_module(abi_0_3 abi_plugin.c "${headers}/0_3" "ABI_NAME=\"abi_0_3\"")
+abi_module(abi_0_1 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/cdd1ed2/include" "ABI_NAME=\"abi_0_1\"")
+abi_module(abi_0_2 abi_plugin.c "${PROJECT_SOURCE_DIR}/tests/releases/4d16479/include" "ABI_NAME=\"abi_0_2\"")
+abi_module(abi_today abi_plugin.c "${PROJECT_SOURCE_DIR}/include" "ABI_NAME=\"abi_today\"")
+abi_module(abi_next abi_plugin.c "${headers}/0_${next}" "ABI_NAME=\"abi_next\"")
 abi_module(abi_1_0 abi_plugin.c "${headers}/1_0" "ABI_NAME=\"abi_1_0\"")
 abi_module(abi_1_1 abi_plugin.c "${headers}/1_1" "ABI_NAME=\"abi_1_1\"" ABI_GROWN)
 abi_module(abi_no_entry abi_broken.c "${PROJECT_SOURCE_DIR}/include" ABI_BROKEN=1)
@@ -55,7 +56,7 @@ function(abi_host name include)
         LEAT_LIBDIR="${CMAKE_INSTALL_LIBDIR}" ${ARGN})
     set_target_properties(test_${name} PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
-    add_dependencies(test_${name} abi_0_1 abi_0_2 abi_0_3 abi_1_0 abi_1_1 abi_no_entry
+    add_dependencies(test_${name} abi_0_1 abi_0_2 abi_today abi_next abi_1_0 abi_1_1 abi_no_entry
         abi_null abi_undefined)
     if(NOT LEAT_SANITIZE STREQUAL "thread")
         add_test(NAME ${name} COMMAND test_${name})
@@ -63,7 +64,7 @@ function(abi_host name include)
             ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1")
     endif()
 endfunction()
-abi_host(abi_host_0_2 "${PROJECT_SOURCE_DIR}/include" HOST=2)
+abi_host(abi_host_today "${PROJECT_SOURCE_DIR}/include" HOST=0)
 abi_host(abi_host_1_0 "${headers}/1_0" HOST=65536)
 abi_host(abi_host_1_1 "${headers}/1_1" HOST=65537 HOST_GROWN)
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Plugins of every age on hosts of every age. This file is built once per host: framework/plugin
- * compiled against the header of that host. HOST is its version, HOST_GROWN whether its structs
+ * compiled against the header of that host. HOST is its version (0 for today's), HOST_GROWN whether its structs
  * have longer tails.
  *
- *              plugin 0.1   0.2   0.3   1.0   1.1 (longer tails)
- *   host 0.2 (today's)  no    loads no    no    no      at major 0 the minor must be the same
- *   host 1.0            no    no    no    loads no      a plugin may not be newer
- *   host 1.1 (longer)   no    no    no    loads loads   an older plugin gets zeroes at the tails
+ *   plugin:             released  today's  next minor  1.0    1.1 (longer tails)
+ *   today's host        loads     loads    no          no     no
+ *   host 1.0            no        no       no          loads  no
+ *   host 1.1 (longer)   no        no       no          loads  loads
  */
 #include "base/bytes.h"
 #include "plugin/plugin.h"
@@ -42,7 +42,7 @@ static void refuse(const char *name, const char *part)
     free(file);
 }
 
-/* Every member that version 0.2 has must have arrived, whatever the strides. */
+/* Every member that the plugin knows must have arrived, whatever the strides. */
 static void expect_whole(void)
 {
     const leat_operator *descriptor = &plugin->descriptor;
@@ -56,12 +56,15 @@ static void expect_whole(void)
     cr_assert_str_eq(plugin->params[1].summary, "a|b: a mode");
     cr_assert_eq(plugin->input_count, 2);
     cr_assert_str_eq(plugin->inputs[1].name, "right");
-    cr_assert_not(plugin->inputs[1].first); /* which 0.2 did not have at first */
+    cr_assert_not(plugin->inputs[1].first);
     cr_assert_eq(plugin->output_count, 2);
     cr_assert_str_eq(plugin->outputs[1].summary, "second");
-    cr_assert_eq(plugin->store_count, 1);
+    cr_assert_eq(plugin->store_count, 2);
     cr_assert_str_eq(plugin->stores[0].name, "state");
-    cr_assert_eq(plugin->stores[0].format, 7);
+    cr_assert_str_eq(plugin->stores[1].summary, "second");
+    bool has_formats = descriptor->abi_version >= 2;
+    cr_assert_eq(plugin->stores[0].format, has_formats ? 7 : 0);
+    cr_assert_eq(plugin->stores[1].format, has_formats ? 8 : 0);
 }
 
 #ifdef HOST_GROWN
@@ -79,21 +82,36 @@ static void expect_tails(const char *tail)
 }
 #endif
 
-#if HOST == 2 /* 0.2 */
-#define SELF "but this topology command has 0.2; "
-Test(abi, loads_plugins_built_from_the_frozen_header_0_2)
+#if HOST == 0
+Test(abi, loads_every_minor_up_to_its_own)
 {
-    load("abi_0_2");
-    expect_whole();
-    cr_assert_eq(plugin->descriptor.abi_version, 2);
+    const struct {
+        const char *name;
+        uint32_t version;
+    } plugins[] = {{"abi_0_1", 1}, {"abi_0_2", 2}, {"abi_today", LEAT_ABI_VERSION}};
+    for (size_t i = 0; i < sizeof plugins / sizeof *plugins; i++) {
+        load(plugins[i].name);
+        expect_whole();
+        cr_assert_eq(plugin->descriptor.abi_version, plugins[i].version);
+        plugin_unload(plugin);
+        plugin = NULL;
+    }
 }
 
-Test(abi, refuses_every_other_version_and_names_both)
+static void refuse_newer(const char *name, int major, int minor)
 {
-    refuse("abi_0_1", "built for operator ABI 0.1, " SELF "build it again");
-    refuse("abi_0_3", "built for operator ABI 0.3, " SELF "use a newer Leat");
-    refuse("abi_1_0", "built for operator ABI 1.0, " SELF "use a newer Leat");
-    refuse("abi_1_1", "built for operator ABI 1.1, " SELF "use a newer Leat");
+    char *text = memory_format(
+        "built for operator ABI %d.%d, but this topology command has 0.%d; use a newer Leat", major,
+        minor, LEAT_ABI_MINOR);
+    refuse(name, text);
+    free(text);
+}
+
+Test(abi, refuses_newer_versions_and_names_both)
+{
+    refuse_newer("abi_next", 0, LEAT_ABI_MINOR + 1);
+    refuse_newer("abi_1_0", 1, 0);
+    refuse_newer("abi_1_1", 1, 1);
 }
 
 Test(abi, refuses_files_that_are_no_operators)
@@ -139,17 +157,11 @@ Test(abi, reads_nothing_beyond_the_struct_size)
     adopt_refused(&descriptor, "ends before \"process\"");
 }
 
-Test(abi, gives_a_store_of_0_1_the_format_0)
+Test(abi, refuses_a_descriptor_without_a_version)
 {
-    static const leat_port stores[] = {{"first", ""}, {"second", ""}, {0}}; /* as a store was */
-    leat_operator descriptor = {LEAT_OPERATOR_SIZES, .name = "old", .process = process};
-    descriptor.stores = (const leat_store_spec *)(const void *)stores;
-    descriptor.store_size = sizeof *stores;
-    cr_assert_eq(plugin_adopt(&descriptor, "FILE", &plugin, &error), STATUS_OK, "%s", error.text);
-    cr_assert_eq(plugin->store_count, 2);
-    cr_assert_str_eq(plugin->stores[1].name, "second");
-    cr_assert_eq(plugin->stores[0].format, 0);
-    cr_assert_eq(plugin->stores[1].format, 0);
+    leat_operator descriptor = {LEAT_OPERATOR_SIZES, .name = "unset", .process = process};
+    descriptor.abi_version = 0;
+    adopt_refused(&descriptor, "built for operator ABI 0.0");
 }
 
 Test(abi, refuses_strides_that_cannot_hold_an_element)

@@ -40,7 +40,7 @@
 /** The operator ABI. Same major needed; at major 0 also the same minor; else the operator's minor
  *  may not be above the host's. A refusal names both versions. */
 #define LEAT_ABI_MAJOR 0
-#define LEAT_ABI_MINOR 2
+#define LEAT_ABI_MINOR 1
 #define LEAT_ABI_VERSION ((LEAT_ABI_MAJOR << 16) | LEAT_ABI_MINOR)
 
 #if defined(__GNUC__) || defined(__clang__)
@@ -195,11 +195,8 @@ typedef struct leat_port {
     const char *name, *summary;
 } leat_port;
 
-/** `format` numbers the layout of keys and values, and is kept with them. The run stops if a store
- *  holds data of another number than the operator declares (docs/upgrading-operators.md). */
 typedef struct leat_store_spec {
     const char *name, *summary;
-    uint32_t format; /**< 0 if not given */
 } leat_store_spec;
 
 /** The descriptor. Static: it and all it points to live as long as the plugin is loaded. */
@@ -279,12 +276,7 @@ static inline leat_status leat_schedule(leat_context *ctx, leat_time_kind kind, 
 
 /** Hands key, value, headers and timestamp to every node fed by `output` (index in descriptor
  *  order). Has finished with them on return; origin fields are ignored. A failure below comes back
- *  from here, and the record's fate is settled whatever the caller then returns.
- *
- *  timestamp_ms 0 means the time of what this callback handles: the record's timestamp, or the
- *  timer's time_ms. < 0 means none. The result has none either if what is handled has none; a timer
- *  that was set for time 0 or earlier has none. A topic gives a record without timestamp the
- *  present time. */
+ *  from here, and the record's fate is settled whatever the caller then returns. */
 static inline leat_status leat_forward(leat_context *ctx, uint32_t output,
                                        const leat_record *record)
 {
@@ -423,7 +415,5 @@ static inline const void *leat_extension(leat_context *ctx, const char *id)
 /*
  * Change log of the ABI
  *   0.1  first version
- *   0.2  leat_forward: timestamp_ms 0 is the time of what is handled, no longer 1970; < 0 is none,
- *        no longer a bad record. leat_store_spec has `format`.
  */
 #endif
