@@ -199,7 +199,7 @@ typedef struct leat_port {
 } leat_port;
 
 /** `format` numbers the layout of keys and values, and is kept with them. The run stops if a store
- *  holds data of another number than the operator declares (docs/upgrading-operators.md). */
+ *  holds data of another number than the operator declares (docs/writing-operators.md). */
 typedef struct leat_store_spec {
     const char *name, *summary;
     uint32_t format; /**< 0 if not given */

@@ -18,14 +18,15 @@ if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # a project of one's own cannot link
         leat_add_script_test(example_${example}_installed LABEL engine
             COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${example} --install)
     endforeach()
-    foreach(document upgrading-operators write-an-operator write-an-outlet)
+    foreach(document upgrading-operators writing-operators writing-sinks)
         leat_add_script_test(document_${document} LABEL engine
             COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document} --install)
     endforeach()
 endif()
-leat_add_script_test(document_running LABEL engine
-    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" running --install)
-foreach(document readme getting-started cases event-time from-kafka-streams bad-records databases)
+leat_add_script_test(document_deployment LABEL engine
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" deployment --install)
+foreach(document readme getting-started testing-topologies windows-and-joins from-kafka-streams
+        error-handling database-sinks)
     leat_add_script_test(document_${document} LABEL engine
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document})
 endforeach()

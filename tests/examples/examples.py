@@ -7,7 +7,7 @@ compares the result with a recomputation from its input, and with its expected.t
     tests/examples/examples.py readme
     tests/examples/examples.py PAGE             a page of docs/, without its .md
     tests/examples/examples.py fraud|cpp_operator|rust_operator|file_outlet --install
-    tests/examples/examples.py running|upgrading-operators|write-an-operator|write-an-outlet --install
+    tests/examples/examples.py deployment|upgrading-operators|writing-operators|writing-sinks --install
 
 These run the commands of README.md (the tour) and of pages of the manual the same way. A page also brings the files
 that it shows and the changes of code, and must show what its commands print.
@@ -302,7 +302,8 @@ def check_page(name, work, binary):
 
 
 def check_write_an_operator(work, binary):
-    page = (ROOT / "docs" / "write-an-operator.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "writing-operators.md").read_text(encoding="utf-8")
+    page = page.split("\n## Operator API\n")[0]
     follow(page.replace("/usr/local", str(binary.parent)), work, binary)
     # What new-operator writes about itself is right too.
     new = f"{binary.parent}/share/leat/new-operator"
@@ -314,7 +315,7 @@ def check_write_an_outlet(work, binary):
     """In a copy of the example, whose code the page shows."""
     example = work / "file_outlet"
     shutil.copytree(ROOT / "examples" / "file_outlet", example)
-    page = (ROOT / "docs" / "write-an-outlet.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "writing-sinks.md").read_text(encoding="utf-8")
     code = (example / "lines.c").read_text(encoding="utf-8")
     for block in re.findall(r"^```c\n(.*?)^```", page, re.S | re.M):
         assert block in code, f"lines.c does not hold what the page shows:\n{block}"
@@ -323,7 +324,7 @@ def check_write_an_outlet(work, binary):
 
 def check_running(work, binary):
     """With two programs in the place of sudo and systemctl: they run what the unit says, as the one who tests."""
-    page = (ROOT / "docs" / "running.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "deployment.md").read_text(encoding="utf-8")
     unit = (binary.parent / "lib" / "systemd" / "system" / "leat@.service").read_text(encoding="utf-8")
     command = re.search(r"^ExecStart=\S+/(topology .*)$", unit, re.M)[1].replace("%i", "orders")
     with socket.socket() as probe:
@@ -365,8 +366,8 @@ def check_upgrading(work, binary):
     example, begin = work / "hello_operator", work / "begin"
     shutil.copytree(ROOT / "examples" / "hello_operator", example)
     run_shell(readme_commands(example / "README.md"), example, binary)
-    page = (ROOT / "docs" / "upgrading-operators.md").read_text(encoding="utf-8")
-    sections = page.split("\n## ")[1:]
+    page = (ROOT / "docs" / "writing-operators.md").read_text(encoding="utf-8")
+    sections = page.split("\n## Upgrading an operator\n")[1].split("\n### ")[1:]
     assert [section.split("\n")[0] for section in sections] == [
         "The example", "Read both layouts", "A new store", "A new format number"]
     for section in sections:
@@ -394,11 +395,11 @@ def main():
             check(name, binary, work)
         elif name == "upgrading-operators":
             check_upgrading(work, binary)
-        elif name == "running":
+        elif name == "deployment":
             check_running(work, binary)
-        elif name == "write-an-operator":
+        elif name == "writing-operators":
             check_write_an_operator(work, binary)
-        elif name == "write-an-outlet":
+        elif name == "writing-sinks":
             check_write_an_outlet(work, binary)
         elif name.endswith("_outlet"):
             shutil.copytree(ROOT / "examples" / name, work / name)

@@ -31,7 +31,7 @@ enum { KAFKA_VALUE_IN_BATCH_VERSION = 0x020002ff };
 /* Whether the record has no headers, seen without rd_kafka_message_headers(), which allocates 512
    bytes to learn that (a tenth of a pass-through's CPU). In librdkafka 2.0.2 a non-empty value
    points into the fetched batch, and in record format v2 the number of headers follows it there:
-   docs/decisions/0009. */
+   docs/architecture.md. */
 static bool surely_no_headers(const rd_kafka_message_t *from)
 {
     return rd_kafka_version() == KAFKA_VALUE_IN_BATCH_VERSION && from->payload != NULL &&

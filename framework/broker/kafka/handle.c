@@ -262,7 +262,7 @@ static void note_partitions(struct kafka_handle *handle)
 
 /* librdkafka fetches again as soon as it has an answer. With a live input that is a request for
    every few records, and those during a commit only slow the commit down. So a small answer waits
-   until somebody asks for records: docs/decisions/0024. */
+   until somebody asks for records: docs/architecture.md. */
 static void hold_fetch(const struct kafka_handle *handle, size_t size)
 {
     enum { SMALL_SIZE = 64 << 10, LONGEST_MS = 10 };

@@ -3,7 +3,7 @@
  * Used: the records of a handle that their reader is done with. Each node of the cluster has a
  * thread that fetches from it. That thread frees its records, just before it allocates the next
  * ones. If another thread did, the two would wait for one lock of the allocator, record by record:
- * docs/decisions/0026.
+ * docs/architecture.md.
  *
  * Invariants
  *  - The records from a node never take more memory than they did right after its last answer.
