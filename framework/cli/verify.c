@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Command verify: proves from the changelogs, the committed offsets and the stores of this machine
- * that nothing was lost or counted twice, and says what it has not looked at.
+ * that each input counts once in state, timers and offsets. Outputs and stateless tasks are not
+ * covered, and the command says so.
  */
 #include "base/clock.h"
 #include "cli/cli.h"
@@ -392,7 +393,7 @@ static int run_verify(const struct command_line *line)
 const struct command command_verify = {
     .name = "verify",
     .arguments = "FILE",
-    .summary = "Proves from the data that nothing was lost or counted twice, also while it runs.",
+    .summary = "Checks that state, changelogs and committed offsets agree; outputs are not read.",
     .options = options,
     .argument_min = 1,
     .argument_max = 1,
