@@ -79,6 +79,7 @@ void outlets_open(struct outlets *outlets, const struct program *program, struct
             .plugin = program_outlet(program, sink),
             .parameters = program_outlet_parameters(program, sink),
             .broker = broker,
+            .warnings = program->warnings,
             .clock = clock_system(),
             .go_on = from == CONTINUE_OFFSETS ? WRITER_FROM_OFFSETS
                      : from == CONTINUE_EMPTY ? WRITER_FROM_START
@@ -116,6 +117,7 @@ static enum status check_outlet(const struct program *program, size_t index, str
         .directory = program->config->directory,
         .timeout_ms = sink->timeout_ms,
         .clock = clock_system(),
+        .warnings = program->warnings,
     };
     struct outlet *outlet = NULL;
     struct error why;

@@ -103,6 +103,7 @@ static enum status test_case(const struct command_line *line, const char *file, 
         status = run.driver->open ? case_check(&run, error) : error->status;
         if (status == STATUS_OK) {
             case_run(&run);
+            leat_driver_end(run.driver);
             *good = !run.stopped && (run.bless || !run.different);
             if (*good && run.different) {
                 status = write_case(file, &run.blessed, error);

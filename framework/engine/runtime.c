@@ -246,6 +246,9 @@ static enum status run_members(const struct program *program, struct broker *bro
             *error = members[i].error;
         }
     }
+    if (status == STATUS_OK && options->until_end && atomic_load(&stop) == 0) {
+        warnings_end(program->warnings);
+    }
     print_statistics(options->board, -1);
     for (size_t i = 0; i < count; i++) {
         worker_destroy(members[i].worker);

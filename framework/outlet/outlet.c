@@ -92,6 +92,26 @@ static const void *host_extension(leat_context *context, const char *id)
     return NULL;
 }
 
+static void host_warn_once(leat_context *context, const char *id, const char *text)
+{
+    const struct outlet_options *options = context->options;
+    if (options->warnings != NULL) {
+        warnings_once(options->warnings, options->sink, id, "%s", text);
+    }
+}
+static bool host_expect(leat_context *context, const char *id, bool met)
+{
+    const struct outlet_options *options = context->options;
+    return options->warnings != NULL && warnings_expect(options->warnings, options->sink, id, met);
+}
+static void host_expect_text(leat_context *context, const char *id, const char *text)
+{
+    const struct outlet_options *options = context->options;
+    if (options->warnings != NULL) {
+        warnings_expect_text(options->warnings, options->sink, id, text);
+    }
+}
+
 /* What is missing here is for operators alone: leat/outlet.h lists what works. */
 static const leat_host host = {
     .struct_size = sizeof host,
@@ -109,6 +129,9 @@ static const leat_host host = {
     .count = host_count,
     .node = host_node,
     .extension = host_extension,
+    .warn_once = host_warn_once,
+    .expect = host_expect,
+    .expect_text = host_expect_text,
 };
 
 /* ---- Its calls ---- */

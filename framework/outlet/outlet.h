@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/status.h"
+#include "base/warnings.h"
 #include "plugin/plugin.h"
 
 /** What an instance is made of; all of it outlives the instance. */
@@ -21,6 +22,7 @@ struct outlet_options {
     /** Adds to a count of the outlet; NULL = nobody counts. */
     void (*count)(void *opaque, const char *name, int64_t delta);
     void *opaque;
+    struct warnings *warnings; /* NULL = warnings are dropped */
 };
 
 struct outlet;

@@ -424,6 +424,7 @@ static enum status start_reading(struct writer *writer, struct error *error)
             .clock = writer->options.clock,
             .count = count,
             .opaque = writer->options.report,
+            .warnings = writer->options.warnings,
         };
         status = outlet_open(&options, &writer->outlet, error);
     }

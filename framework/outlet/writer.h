@@ -45,6 +45,7 @@ struct writer_options {
     uint32_t index; /* among the writers of this sink in this process */
     enum writer_go_on go_on;
     struct writer_report *report;
+    struct warnings *warnings;
 };
 
 struct writer;

@@ -374,6 +374,39 @@ static const void *host_extension(leat_context *context, const char *id)
     return NULL; /* this version offers none */
 }
 
+/* ---- Warnings ---- */
+
+static struct warnings *warnings_of(const leat_context *context)
+{
+    return instance_of(context)->task->program->warnings;
+}
+static void host_warn_once(leat_context *context, const char *id, const char *text)
+{
+    warnings_once(warnings_of(context), host_node(context), id, "%s", text);
+}
+static bool host_expect(leat_context *context, const char *id, bool met)
+{
+    return warnings_expect(warnings_of(context), host_node(context), id, met);
+}
+static void host_expect_text(leat_context *context, const char *id, const char *text)
+{
+    warnings_expect_text(warnings_of(context), host_node(context), id, text);
+}
+
+/* ---- The guard on keys ---- */
+
+static void host_declare_keys(leat_context *context, int64_t ttl_ms)
+{
+    (void)ttl_ms;
+    (void)allowed(instance_of(context), true, false, "leat_declare_keys");
+}
+static void host_report_key(leat_context *context, leat_bytes key, leat_key_use use)
+{
+    (void)key;
+    (void)use;
+    (void)allowed(instance_of(context), false, true, "leat_report_key");
+}
+
 const leat_host context_host = {
     .struct_size = sizeof(leat_host),
     .abi_version = LEAT_ABI_VERSION,
@@ -404,4 +437,9 @@ const leat_host context_host = {
     .partition = host_partition,
     .node = host_node,
     .extension = host_extension,
+    .warn_once = host_warn_once,
+    .expect = host_expect,
+    .expect_text = host_expect_text,
+    .declare_keys = host_declare_keys,
+    .report_key = host_report_key,
 };

@@ -175,6 +175,7 @@ static enum status program_make(const struct config *config, const leat_operator
     made->plugins = memory_allocate((count + 1) * sizeof *made->plugins);
     made->parameters = memory_allocate((count + 1) * sizeof *made->parameters);
     made->warned = memory_allocate((config->operator_count + 1) * sizeof *made->warned);
+    made->warnings = warnings_create();
     enum status status = STATUS_OK;
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
         status = descriptor == NULL || i >= config->operator_count
@@ -267,6 +268,7 @@ void program_destroy(struct program *program)
     }
     free(program->parameters);
     free(program->warned);
+    warnings_destroy(program->warnings);
     free(program->plugins);
     free(program);
 }

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Program: a topology whose plugins are loaded and whose parameters are checked: config, graph
- * and plugins as one whole, which all workers share. Read-only but for `warned`. Runs nothing.
+ * and plugins as one whole, which all workers share. Read-only but for `warned` and `warnings`.
+ * Runs nothing.
  */
 #ifndef LEAT_TASK_PROGRAM_H
 #define LEAT_TASK_PROGRAM_H
 
+#include "base/warnings.h"
 #include "plugin/plugin.h"
 #include "topology/graph.h"
 
@@ -24,6 +26,7 @@ struct program {
                                 config->sinks (NULL: it writes a topic); a file is loaded once */
     struct parameters **parameters; /* the same */
     struct program_warned *warned;  /* by index of config->operators */
+    struct warnings *warnings;
 };
 
 /** Loads every plugin of `config` (each file once), checks the parameters, builds the graph.

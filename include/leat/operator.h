@@ -37,10 +37,10 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/** The operator ABI. Same major needed; at major 0 also the same minor; else the operator's minor
- *  may not be above the host's. A refusal names both versions. */
+/** The plugin ABI. A host runs every plugin of its major whose minor is not above its own, with the
+ *  meaning that the calls had in that minor. A refusal names both versions. */
 #define LEAT_ABI_MAJOR 0
-#define LEAT_ABI_MINOR 2
+#define LEAT_ABI_MINOR 3
 #define LEAT_ABI_VERSION ((LEAT_ABI_MAJOR << 16) | LEAT_ABI_MINOR)
 
 #if defined(__GNUC__) || defined(__clang__)
@@ -121,6 +121,15 @@ typedef struct leat_cursor leat_cursor; /**< valid until leat_cursor_close, or t
 /** Flags of leat_scan. */
 enum { LEAT_REVERSE = 1, LEAT_PREFIX = 2 };
 
+/** What an operator does with a key that it reports: see leat_report_key. */
+typedef int32_t leat_key_use;
+enum {
+    LEAT_KEY_STATE = 0,       /**< it reads or writes the state of this key */
+    LEAT_KEY_ROW = 1,         /**< its lookup table has a row of this key from now on */
+    LEAT_KEY_ROW_REMOVED = 2, /**< that table has no such row from now on */
+    LEAT_KEY_MISSED = 3       /**< a record looked for that row and found none */
+};
+
 /**
  * The host's table. Operators use the inline functions below; the table itself takes finished text
  * and no variable arguments, so that it can be called from other languages. Grows at the tail only:
@@ -158,6 +167,12 @@ typedef struct leat_host {
     int32_t (*partition)(leat_context *);
     const char *(*node)(leat_context *);
     const void *(*extension)(leat_context *, const char *id);
+    /* Since 0.3. */
+    void (*warn_once)(leat_context *, const char *id, const char *text);
+    bool (*expect)(leat_context *, const char *id, bool met);
+    void (*expect_text)(leat_context *, const char *id, const char *text);
+    void (*declare_keys)(leat_context *, int64_t ttl_ms);
+    void (*report_key)(leat_context *, leat_bytes key, leat_key_use use);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -420,6 +435,62 @@ static inline const void *leat_extension(leat_context *ctx, const char *id)
     return LEAT_HOST(ctx)->extension(ctx, id);
 }
 
+/* ---- Warnings: in any callback --------------------------------------------------------------- */
+
+/* A process gives each warning of a node once, over all its tasks: in the log, in a metric and on
+ * the page. `id` tells the warnings of a node apart and is a label of that metric, so it is never
+ * made of data. These calls take a lock: keep a flag, and stop calling when the matter is settled.
+ */
+
+/** Warns, unless the node has given the warning `id` before; 1 KiB at most. */
+LEAT_FORMAT(3, 4)
+static inline void leat_warn_once(leat_context *ctx, const char *id, const char *format, ...)
+{
+    char text[1024];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    LEAT_HOST(ctx)->warn_once(ctx, id, text);
+}
+/** One observation of something that should occur at least once, such as a field. The node warns
+ *  when 1,000 observations never met `id`, or any at the end of --until-end or of a test. False:
+ *  the matter is settled, for it was met or has warned. */
+static inline bool leat_expect(leat_context *ctx, const char *id, bool met)
+{
+    return LEAT_HOST(ctx)->expect(ctx, id, met);
+}
+/** Sets the text that `id` would warn with, 1 KiB at most; the last one counts. Call it before the
+ *  leat_expect that is not met. */
+LEAT_FORMAT(3, 4)
+static inline void leat_expect_text(leat_context *ctx, const char *id, const char *format, ...)
+{
+    char text[1024];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    LEAT_HOST(ctx)->expect_text(ctx, id, text);
+}
+
+/* ---- The guard on keys ----------------------------------------------------------------------- */
+
+/* A key that turns up in two tasks of one node has two partial states. For an operator with a store
+ * the host samples the keys of the records, and warns of such a key. */
+
+/** In init. The operator reports its keys itself, and a key in two tasks stops the run. Uses of a
+ *  key that lie ttl_ms or more apart in stream time do not count; 0 = they always do. */
+static inline void leat_declare_keys(leat_context *ctx, int64_t ttl_ms)
+{
+    LEAT_HOST(ctx)->declare_keys(ctx, ttl_ms);
+}
+/** In process and timer, after leat_declare_keys. A key counts as shared if two tasks report
+ *  LEAT_KEY_STATE, or if one missed a row that only another has. A null or empty key is ignored. */
+static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_use use)
+{
+    LEAT_HOST(ctx)->report_key(ctx, key, use);
+}
+
 #ifdef __cplusplus
 } /* extern "C" */
 #endif
@@ -429,5 +500,6 @@ static inline const void *leat_extension(leat_context *ctx, const char *id)
  *   0.1  first version
  *   0.2  leat_forward: timestamp_ms 0 is the time of what is handled, no longer 1970; < 0 is none,
  *        no longer a bad record. leat_store_spec has `format`, leat_port `first`.
+ *   0.3  leat_warn_once, leat_expect, leat_expect_text, leat_declare_keys, leat_report_key
  */
 #endif

@@ -22,10 +22,10 @@
  * LEAT_ERR_RECORD. Set the text with leat_fail. No call takes longer than the parameter `timeout`.
  *
  * **What of leat/operator.h works here:** leat_param_* (in open only), leat_fail, leat_log,
- * leat_count, leat_scratch, leat_wall_time and leat_node, which is the name of the sink. Three
- * parameters come from the host: `application` (a string), `directory` (a string: that of the
- * topology file, where relative paths begin) and `timeout` (ms). An instance is called by one
- * thread; instances run in parallel.
+ * leat_count, leat_warn_once, leat_expect, leat_expect_text, leat_scratch, leat_wall_time and
+ * leat_node, which is the name of the sink. Three parameters come from the host: `application` (a
+ * string), `directory` (a string: that of the topology file, where relative paths begin) and
+ * `timeout` (ms). An instance is called by one thread; instances run in parallel.
  *
  * leat_outlet_prove (leat/testing.h) tries an outlet on its real destination.
  */

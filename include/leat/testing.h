@@ -85,6 +85,10 @@ uint64_t leat_driver_count(leat_driver *driver, const char *store);
 uint64_t leat_driver_timer_count(leat_driver *driver);
 /** What leat_count added up to. */
 int64_t leat_driver_counted(leat_driver *driver, const char *node, const char *name);
+/** The text of the warning `id` (leat_warn_once, leat_expect); NULL if it was not given. */
+const char *leat_driver_warning(leat_driver *driver, const char *node, const char *id);
+/** Says that the input is at its end: what leat_expect has never met warns now. */
+void leat_driver_end(leat_driver *driver);
 
 /** Wall clock in ms; it begins at 0. */
 int64_t leat_driver_wall_time(const leat_driver *driver);

@@ -11,6 +11,7 @@ static leat_status every_init(leat_context *ctx, void **self)
     leat_store *store;
     leat_status status = leat_store_open(ctx, "store", &store);
     *self = store;
+    leat_declare_keys(ctx, 0);
     if (leat_param_string(ctx, "string")[0] != leat_param_item(ctx, "list", 0)[0] ||
         leat_param_count(ctx, "list") > 1 || leat_param_bool(ctx, "bool") ||
         leat_param_double(ctx, "double") > 0.5 || leat_param_int(ctx, "duration") > 1) {
@@ -58,6 +59,11 @@ static leat_status every_process(void *self, leat_context *ctx, const leat_recor
     leat_log(ctx, LEAT_LOG_DEBUG, "%s %d", leat_node(ctx), leat_partition(ctx));
     leat_count(ctx, "seen", 1);
     leat_request_commit(ctx);
+    leat_report_key(ctx, record->key, LEAT_KEY_STATE);
+    leat_expect_text(ctx, "value", "%s has no values", leat_node(ctx));
+    if (!leat_expect(ctx, "value", record->value.data != NULL) && record->key.data == NULL) {
+        leat_warn_once(ctx, "key", "%s has a null key", leat_node(ctx));
+    }
     if (leat_extension(ctx, "leat.none/1") != NULL || record->flags != 0) {
         return LEAT_ERR_RETRY;
     }

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/warnings.h"
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "base/status.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum warning_state { WARNING_OPEN, WARNING_MET, WARNING_RAISED };
+
+struct warning {
+    char *node, *id;
+    char *text; /* NULL until one is given. It does not change once the warning is raised. */
+    enum warning_state state;
+    int observations;
+};
+
+struct warnings {
+    pthread_mutex_t lock;
+    struct warning *items;
+    size_t count;
+};
+
+struct warnings *warnings_create(void)
+{
+    struct warnings *warnings = memory_allocate(sizeof *warnings);
+    ensure(pthread_mutex_init(&warnings->lock, NULL) == 0);
+    return warnings;
+}
+
+void warnings_destroy(struct warnings *warnings)
+{
+    if (warnings == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < warnings->count; i++) {
+        free(warnings->items[i].node);
+        free(warnings->items[i].id);
+        free(warnings->items[i].text);
+    }
+    free(warnings->items);
+    pthread_mutex_destroy(&warnings->lock);
+    free(warnings);
+}
+
+static struct warning *find(struct warnings *warnings, const char *node, const char *id)
+{
+    for (size_t i = 0; i < warnings->count; i++) {
+        struct warning *warning = &warnings->items[i];
+        if (strcmp(warning->id, id) == 0 && strcmp(warning->node, node) == 0) {
+            return warning;
+        }
+    }
+    return NULL;
+}
+
+static struct warning *add(struct warnings *warnings, const char *node, const char *id)
+{
+    warnings->items =
+        memory_resize(warnings->items, (warnings->count + 1) * sizeof *warnings->items);
+    struct warning *warning = &warnings->items[warnings->count++];
+    *warning = (struct warning){.node = memory_text(node), .id = memory_text(id)};
+    return warning;
+}
+
+static void set_text(struct warning *warning, const char *text)
+{
+    free(warning->text);
+    warning->text = memory_text(text);
+}
+
+static void raise_warning(struct warning *warning)
+{
+    if (warning->text == NULL) {
+        warning->text = memory_format("no record met the expectation \"%s\"", warning->id);
+    }
+    warning->state = WARNING_RAISED;
+    log_clean(warning->text);
+    log_warn("node", "node \"%s\": %s", warning->node, warning->text);
+}
+
+/* Returns NULL if the warning is settled, or if there is no room for another. */
+static struct warning *find_open(struct warnings *warnings, const char *node, const char *id)
+{
+    struct warning *warning = find(warnings, node, id);
+    if (warning != NULL) {
+        return warning->state == WARNING_OPEN ? warning : NULL;
+    }
+    if (warnings->count < WARNINGS_ID_LIMIT) {
+        return add(warnings, node, id);
+    }
+    if (warnings->count == WARNINGS_ID_LIMIT) {
+        warning = add(warnings, node, "too_many_ids");
+        warning->text = memory_format("warnings have %d different ids, and further ones are not "
+                                      "shown; an operator must not make ids of its data",
+                                      WARNINGS_ID_LIMIT);
+        raise_warning(warning);
+    }
+    return NULL;
+}
+
+void warnings_once(struct warnings *warnings, const char *node, const char *id, const char *format,
+                   ...)
+{
+    pthread_mutex_lock(&warnings->lock);
+    struct warning *warning = find_open(warnings, node, id);
+    if (warning != NULL) {
+        char text[1024];
+        va_list arguments;
+        va_start(arguments, format);
+        (void)vsnprintf(text, sizeof text, format, arguments);
+        va_end(arguments);
+        set_text(warning, text);
+        raise_warning(warning);
+    }
+    pthread_mutex_unlock(&warnings->lock);
+}
+
+bool warnings_expect(struct warnings *warnings, const char *node, const char *id, bool met)
+{
+    pthread_mutex_lock(&warnings->lock);
+    struct warning *warning = find_open(warnings, node, id);
+    if (warning != NULL && met) {
+        warning->state = WARNING_MET;
+    } else if (warning != NULL && ++warning->observations == WARNINGS_OBSERVATIONS) {
+        raise_warning(warning);
+    }
+    bool open = warning != NULL && warning->state == WARNING_OPEN;
+    pthread_mutex_unlock(&warnings->lock);
+    return open;
+}
+
+void warnings_expect_text(struct warnings *warnings, const char *node, const char *id,
+                          const char *text)
+{
+    pthread_mutex_lock(&warnings->lock);
+    struct warning *warning = find_open(warnings, node, id);
+    if (warning != NULL) {
+        set_text(warning, text);
+    }
+    pthread_mutex_unlock(&warnings->lock);
+}
+
+void warnings_end(struct warnings *warnings)
+{
+    pthread_mutex_lock(&warnings->lock);
+    for (size_t i = 0; i < warnings->count; i++) {
+        struct warning *warning = &warnings->items[i];
+        if (warning->state == WARNING_OPEN && warning->observations > 0) {
+            raise_warning(warning);
+        }
+    }
+    pthread_mutex_unlock(&warnings->lock);
+}
+
+void warnings_each(struct warnings *warnings,
+                   void (*visit)(void *opaque, const char *node, const char *id, const char *text),
+                   void *opaque)
+{
+    pthread_mutex_lock(&warnings->lock);
+    for (size_t i = 0; i < warnings->count; i++) {
+        const struct warning *warning = &warnings->items[i];
+        if (warning->state == WARNING_RAISED) {
+            visit(opaque, warning->node, warning->id, warning->text);
+        }
+    }
+    pthread_mutex_unlock(&warnings->lock);
+}
+
+const char *warnings_find(struct warnings *warnings, const char *node, const char *id)
+{
+    pthread_mutex_lock(&warnings->lock);
+    const struct warning *warning = find(warnings, node, id);
+    const char *text = warning != NULL && warning->state == WARNING_RAISED ? warning->text : NULL;
+    pthread_mutex_unlock(&warnings->lock);
+    return text;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a test can learn of the warnings of its nodes. */
+#include "testing/driver.h"
+
+void leat_driver_end(leat_driver *driver)
+{
+    if (driver->program != NULL) {
+        warnings_end(driver->program->warnings);
+    }
+}
+
+const char *leat_driver_warning(leat_driver *driver, const char *node, const char *id)
+{
+    if (driver->program == NULL || graph_find(driver->program->graph, node) == GRAPH_NONE) {
+        driver_misused(driver, "no node", node);
+    }
+    return warnings_find(driver->program->warnings, node, id);
+}
