@@ -1,6 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-# One plugin a folder, and its test. base/ is what they share; of it leat::json is installed for all.
-add_library(leat_json STATIC base/json.c)
+# One plugin a folder, and its test. base/ is what they share.
+# record/ is the record library, which the framework links too. It is installed as leat::json.
+add_library(leat_json STATIC
+    record/json.c
+    record/number.c
+    record/partitioner.c
+    record/path.c
+    record/utf8.c)
+target_include_directories(leat_json PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}>")
 add_library(leat::json ALIAS leat_json)
 set_target_properties(leat_json PROPERTIES EXPORT_NAME json POSITION_INDEPENDENT_CODE ON
     C_VISIBILITY_PRESET hidden)

@@ -119,6 +119,9 @@ Test(json, refuses_what_is_not_and_says_where)
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         cr_assert_eq(scan(bad[i].text, strlen(bad[i].text), NULL, 0), LEAT_ERR_RECORD, "%s",
                      bad[i].text);
+        char *excerpt = strstr(failure, "; it ");
+        cr_assert_not_null(excerpt, "%s", failure);
+        *excerpt = 0;
         cr_assert_str_eq(failure + strlen("the value is not a JSON object: "), bad[i].why, "%s: %s",
                          bad[i].text, failure);
     }

@@ -2,44 +2,15 @@
 #include "base/hash.h"
 
 #include "base/status.h"
+#include "record/partitioner.h"
 
 #include <string.h>
-
-uint32_t hash_murmur2(const void *data, size_t size)
-{
-    ensure(data != NULL || size == 0);
-    ensure(size <= INT32_MAX);
-    const uint32_t m = 0x5bd1e995;
-    const uint8_t *at = data;
-    uint32_t h = 0x9747b28cu ^ (uint32_t)size;
-    size_t left = size;
-    for (; left >= 4; at += 4, left -= 4) {
-        uint32_t k =
-            (uint32_t)at[0] | (uint32_t)at[1] << 8 | (uint32_t)at[2] << 16 | (uint32_t)at[3] << 24;
-        k *= m;
-        k ^= k >> 24;
-        k *= m;
-        h = (h * m) ^ k;
-    }
-    if (left >= 3) {
-        h ^= (uint32_t)at[2] << 16;
-    }
-    if (left >= 2) {
-        h ^= (uint32_t)at[1] << 8;
-    }
-    if (left >= 1) {
-        h = (h ^ at[0]) * m;
-    }
-    h ^= h >> 13;
-    h *= m;
-    return h ^ (h >> 15);
-}
 
 int32_t hash_partition(const void *key, size_t size, int32_t partition_count)
 {
     ensure(key != NULL || size == 0);
     ensure(partition_count > 0);
-    return (int32_t)((hash_murmur2(key, size) & 0x7fffffffu) % (uint32_t)partition_count);
+    return (int32_t)((leat_murmur2(key, size) & 0x7fffffffu) % (uint32_t)partition_count);
 }
 
 static uint32_t crc32c_bytewise(uint32_t crc, const uint8_t *at, size_t size)

@@ -2,24 +2,10 @@
 #include "cli/text.h"
 
 #include "base/status.h"
+#include "record/utf8.h"
 
 #include <ctype.h>
 #include <string.h>
-
-/* ---- UTF-8 ---- */
-
-static bool is_utf8(struct bytes bytes)
-{
-    const uint8_t *at = bytes.data;
-    uint32_t point;
-    for (size_t left = bytes.size, size; left > 0; at += size, left -= size) {
-        size = text_character_size(at, left, &point);
-        if (size == 0) {
-            return false;
-        }
-    }
-    return true;
-}
 
 /* ---- Text ---- */
 
@@ -72,7 +58,7 @@ void text_print_field(struct buffer *out, const char *name, struct bytes bytes)
     ensure(*name != 0);
     if (bytes.data == NULL) {
         buffer_format(out, "\"%s\":null", name);
-    } else if (is_utf8(bytes)) {
+    } else if (leat_utf8_prefix(bytes.data, bytes.size) == bytes.size) {
         buffer_format(out, "\"%s\":", name);
         text_print_json(out, bytes);
     } else {

@@ -57,6 +57,33 @@ leat_status leat_json_require(leat_context *ctx, leat_bytes value, leat_json_fie
  *  Valid until the callback returns. */
 leat_bytes leat_json_bytes(leat_context *ctx, const leat_json_field *field);
 
+/* ---- Fields as a topology file names them ---- */
+
+/** As leat_json_scan, but each name is read as the shipped operators read it. It names the member
+ *  of exactly that name, and it may be a path: `a.b`, `items[0].sku`, `"first name"` or
+ *  `a."user-id"`, with or without `$.` in front. If a text has both, the member wins, and with
+ *  `path` set the path wins. */
+const char *leat_json_find(leat_bytes text, leat_json_field *fields, size_t count, size_t *at);
+/** As leat_json_object, with the names of leat_json_find. */
+leat_status leat_json_read(leat_context *ctx, leat_bytes value, leat_json_field *fields,
+                           size_t count);
+/** Takes the next member or item of an object or array that has been scanned. `*at` is 0 at first.
+ *  `name` gets a string, or LEAT_JSON_ABSENT in an array. Returns false at the end. */
+bool leat_json_next(leat_bytes container, size_t *at, leat_json_field *name,
+                    leat_json_field *value);
+
+/* ---- Numbers, with any exponent and any count of digits ---- */
+
+/** Whether all of the text is one JSON number. The two functions below also take "007". */
+bool leat_json_is_number(leat_bytes text);
+/** Sets `*order` to -1, 0 or 1 as `a` is less than, equal to or greater than `b` by value. Returns
+ *  false if either is no number. */
+bool leat_json_compare(leat_bytes a, leat_bytes b, int *order);
+/** The number times 10^places, rounded down: "12.345" with 2 places is 1234. `places` may be
+ *  negative. `*exact`, unless NULL, says that nothing was cut off. Returns false if the text is no
+ *  number or the result does not fit. */
+bool leat_json_integer(leat_bytes text, int places, int64_t *integer, bool *exact);
+
 #ifdef __cplusplus
 } /* extern "C" */
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions that a statement has besides those of SQLite. NULL in any argument gives NULL. */
 #include "database.h"
+#include "record/partitioner.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -41,25 +42,8 @@ static void call_hash(sqlite3_context *context, int count, sqlite3_value **argum
     if (any_null(count, arguments)) {
         return;
     }
-    const uint32_t m = 0x5bd1e995;
     leat_bytes bytes = bytes_of(arguments[0]);
-    const unsigned char *at = bytes.data;
-    size_t left = bytes.size;
-    uint32_t hash = 0x9747b28c ^ (uint32_t)left;
-    for (; left >= 4; at += 4, left -= 4) {
-        uint32_t word =
-            at[0] | (uint32_t)at[1] << 8 | (uint32_t)at[2] << 16 | (uint32_t)at[3] << 24;
-        word *= m;
-        hash = (hash * m) ^ ((word ^ (word >> 24)) * m);
-    }
-    if (left > 0) {
-        for (size_t i = 0; i < left; i++) {
-            hash ^= (uint32_t)at[i] << (8 * i);
-        }
-        hash *= m;
-    }
-    hash = (hash ^ (hash >> 13)) * m;
-    sqlite3_result_int64(context, (hash ^ (hash >> 15)) & 0x7fffffff);
+    sqlite3_result_int64(context, leat_murmur2(bytes.data, bytes.size) & 0x7fffffff);
 }
 
 /* The compiled pattern, or NULL and an error in the context. */

@@ -2,8 +2,8 @@
 /* The table `record`: one row, whose columns are made when they are read. */
 #include "database.h"
 #include "leat/json.h"
+#include "record/utf8.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,48 +22,6 @@ struct table {
     bool usual_taken;
 };
 
-/* One character of UTF-8 (RFC 3629) but NUL; 0: it is none. */
-static size_t character_size(const unsigned char *at, size_t left)
-{
-    if (at[0] < 0x80) {
-        return at[0] != 0;
-    }
-    size_t size = at[0] >= 0xf0 ? 4 : at[0] >= 0xe0 ? 3 : 2;
-    if (at[0] < 0xc2 || at[0] > 0xf4 || left < size) {
-        return 0;
-    }
-    unsigned lowest = at[0] == 0xe0 ? 0xa0 : at[0] == 0xf0 ? 0x90 : 0x80;
-    unsigned highest = at[0] == 0xed ? 0x9f : at[0] == 0xf4 ? 0x8f : 0xbf;
-    bool right = at[1] >= lowest && at[1] <= highest;
-    for (size_t i = 2; i < size; i++) {
-        right = right && (at[i] & 0xc0) == 0x80;
-    }
-    return right ? size : 0;
-}
-
-static bool is_text(leat_bytes bytes)
-{
-    const unsigned char *at = bytes.data;
-    const unsigned char *end = at + bytes.size;
-    while (at < end) {
-        uint64_t word = 0;
-        if (end - at >= 8) { /* eight at a time, as long as they are ASCII without NUL */
-            memcpy(&word, at, sizeof word);
-            if (((word | (word - UINT64_C(0x0101010101010101))) & UINT64_C(0x8080808080808080)) ==
-                0) {
-                at += 8;
-                continue;
-            }
-        }
-        size_t size = character_size(at, (size_t)(end - at));
-        if (size == 0) {
-            return false;
-        }
-        at += size;
-    }
-    return true;
-}
-
 leat_bytes record_table_keep(leat_context *ctx, const void *data, size_t size)
 {
     char *kept = leat_scratch(ctx, size + 1);
@@ -78,26 +36,18 @@ void record_table_result(sqlite3_context *context, leat_bytes bytes)
 {
     if (bytes.data == NULL) {
         sqlite3_result_null(context);
-    } else if (is_text(bytes)) {
+    } else if (leat_utf8_is_text(bytes.data, bytes.size)) {
         sqlite3_result_text64(context, bytes.data, bytes.size, SQLITE_STATIC, SQLITE_UTF8);
     } else {
         sqlite3_result_blob64(context, bytes.data, bytes.size, SQLITE_STATIC);
     }
 }
 
-static bool is_number(leat_bytes text)
-{
-    const unsigned char *data = text.data;
-    size_t at;
-    return text.size > 0 && (data[0] == '-' || isdigit(data[0])) && isdigit(data[text.size - 1]) &&
-           leat_json_scan(text, NULL, 0, &at) == NULL;
-}
-
 /* A state is kept as text, and a number again if it is a JSON number. */
 static void result_state(sqlite3_context *context, leat_bytes state)
 {
     const char *text = state.data;
-    if (text == NULL || !is_number(state)) {
+    if (text == NULL || !leat_json_is_number(state)) {
         record_table_result(context, state);
         return;
     }
@@ -115,7 +65,8 @@ static void result_state(sqlite3_context *context, leat_bytes state)
 static void result_value(sqlite3_context *context, struct database_row *row)
 {
     leat_bytes value = row->record->value;
-    if (row->value.data == NULL && value.data != NULL && is_text(value)) {
+    if (row->value.data == NULL && value.data != NULL &&
+        leat_utf8_is_text(value.data, value.size)) {
         row->value = record_table_keep(row->ctx, value.data, value.size);
     }
     if (row->value.data != NULL) {

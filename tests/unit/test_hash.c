@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/hash.h"
+#include "record/partitioner.h"
 
 #include "base/random.h"
 
@@ -19,7 +20,7 @@ Test(hash, murmur2_is_that_of_kafkas_java_client)
                  {"lkjh234lh9fiuh90y23oiuhsafujhadof229phr9h19h89h8", -58897971},
                  {"abc", 479470107}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        cr_expect_eq((int32_t)hash_murmur2(cases[i].text, strlen(cases[i].text)), cases[i].hash,
+        cr_expect_eq((int32_t)leat_murmur2(cases[i].text, strlen(cases[i].text)), cases[i].hash,
                      "%s", cases[i].text);
     }
 }

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "broker/local/log.h"
+#include "record/partitioner.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -69,7 +70,7 @@ static struct newest *table_find(const struct local_compaction *compaction, stru
     ensure(compaction->keys < compaction->slots && key.data != NULL);
     uint64_t first = hash_table(key.data, key.size);
     uint64_t second =
-        (uint64_t)hash_crc32c(0, key.data, key.size) << 32 | hash_murmur2(key.data, key.size);
+        (uint64_t)hash_crc32c(0, key.data, key.size) << 32 | leat_murmur2(key.data, key.size);
     size_t at = first & (compaction->slots - 1);
     while (compaction->table[at].offset >= 0 &&
            (compaction->table[at].first != first || compaction->table[at].second != second)) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/query.h"
 
+#include "record/utf8.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -255,26 +257,7 @@ void query_finish(struct query *query)
 
 bool query_is_text(leat_bytes bytes)
 {
-    const unsigned char *at = bytes.data;
-    const unsigned char *end = at + bytes.size;
-    while (at < end) {
-        size_t more = *at < 0x80 ? 0 : *at >= 0xc2 && *at < 0xe0 ? 1 : (*at & 0xf0) == 0xe0 ? 2 : 3;
-        if (*at == 0 || (*at >= 0x80 && *at < 0xc2) || *at > 0xf4 || (size_t)(end - at) <= more) {
-            return false;
-        }
-        /* Too long a form, a surrogate, beyond the last character. */
-        if ((*at == 0xe0 && at[1] < 0xa0) || (*at == 0xed && at[1] > 0x9f) ||
-            (*at == 0xf0 && at[1] < 0x90) || (*at == 0xf4 && at[1] > 0x8f)) {
-            return false;
-        }
-        for (size_t i = 1; i <= more; i++) {
-            if ((at[i] & 0xc0) != 0x80) {
-                return false;
-            }
-        }
-        at += more + 1;
-    }
-    return true;
+    return leat_utf8_is_text(bytes.data, bytes.size);
 }
 
 static leat_bytes keep(leat_context *ctx, const void *data, size_t size)

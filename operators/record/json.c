@@ -6,7 +6,9 @@
  *  - A field is looked for at one depth at a time. `depth` is 0 when that is over, and negative
  *    while the value that it gets is read.
  */
-#include "leat/json.h"
+#include "record/json.h"
+
+#include "record/utf8.h"
 
 #include <string.h>
 
@@ -131,27 +133,12 @@ static bool scan_escape(struct scan *scan)
     return true;
 }
 
-/* One sequence of two to four bytes: no overlong form, no surrogate, nothing beyond U+10FFFF. */
 static bool scan_utf8(struct scan *scan)
 {
-    const unsigned char *at = (const unsigned char *)scan->at;
-    size_t left = (size_t)(scan->end - scan->at);
-    size_t size = at[0] >= 0xf0 ? 4 : at[0] >= 0xe0 ? 3 : 2;
-    if (at[0] < 0xc2 || at[0] > 0xf4 || left < size) {
-        return scan_wrong(scan, "not UTF-8");
-    }
-    unsigned lowest = at[0] == 0xe0 ? 0xa0 : at[0] == 0xf0 ? 0x90 : 0x80;
-    unsigned highest = at[0] == 0xed ? 0x9f : at[0] == 0xf4 ? 0x8f : 0xbf;
-    if (at[1] < lowest || at[1] > highest) {
-        return scan_wrong(scan, "not UTF-8");
-    }
-    for (size_t i = 2; i < size; i++) {
-        if ((at[i] & 0xc0) != 0x80) {
-            return scan_wrong(scan, "not UTF-8");
-        }
-    }
+    uint32_t point = 0;
+    size_t size = leat_utf8_decode(scan->at, (size_t)(scan->end - scan->at), &point);
     scan->at += size;
-    return true;
+    return size > 0 || scan_wrong(scan, "not UTF-8");
 }
 
 /* From behind the opening quote to behind the closing one. */
@@ -187,67 +174,67 @@ static bool scan_string(struct scan *scan, bool *escaped)
     }
 }
 
-static char *scan_put_utf8(char *to, int32_t point)
-{
-    uint32_t code = (uint32_t)point;
-    if (code < 0x80) {
-        *to++ = (char)code;
-        return to;
-    }
-    int tail = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-    static const unsigned lead[] = {0, 0xc0, 0xe0, 0xf0};
-    *to++ = (char)(lead[tail] | code >> (6 * tail));
-    while (tail-- > 0) {
-        *to++ = (char)(0x80 | (code >> (6 * tail) & 0x3f));
-    }
-    return to;
-}
-
-/* Writes the text of a scanned string, at most `size` bytes; returns how many. */
-static size_t scan_unescape(const char *text, size_t size, char *to)
+/* Writes what the byte or escape at `*at` of a scanned string stands for; returns its size. */
+static size_t scan_piece(const char **at, const char *end, bool escaped, char *to)
 {
     static const char codes[] = "\"\\/bfnrt", bytes[] = "\"\\/\b\f\n\r\t";
-    const char *at = text, *end = text + size;
-    char *start = to;
-    while (at < end) {
-        if (*at != '\\') {
-            *to++ = *at++;
-        } else if (at[1] == 'u') {
-            at += 2;
-            to = scan_put_utf8(to, scan_code_point(&at, end));
-        } else {
-            *to++ = bytes[strchr(codes, at[1]) - codes];
-            at += 2;
-        }
+    *to = *(*at)++;
+    if (*to != '\\' || !escaped) {
+        return 1;
     }
-    return (size_t)(to - start);
+    char code = *(*at)++;
+    if (code == 'u') {
+        return leat_utf8_encode((uint32_t)scan_code_point(at, end), to);
+    }
+    *to = bytes[strchr(codes, code) - codes];
+    return 1;
 }
 
-/* Whether a scanned string is `name`, whatever escapes it is written with. */
+/* A scanned string that is unescaped as it is read. */
+struct unescaping {
+    const char *at, *end;
+    bool escaped;
+    char piece[4];
+    size_t size, taken;
+};
+
+/* The next byte, or -1 at the end. */
+static int unescaping_take(struct unescaping *text)
+{
+    if (text->taken == text->size) {
+        if (text->at == text->end) {
+            return -1;
+        }
+        text->size = scan_piece(&text->at, text->end, text->escaped, text->piece);
+        text->taken = 0;
+    }
+    return (unsigned char)text->piece[text->taken++];
+}
+
+bool leat_json_same(leat_bytes a, bool a_escaped, leat_bytes b, bool b_escaped)
+{
+    if (!a_escaped && !b_escaped) {
+        return a.size == b.size && memcmp(a.data, b.data, a.size) == 0;
+    }
+    struct unescaping left = {a.data, (const char *)a.data + a.size, a_escaped};
+    struct unescaping right = {b.data, (const char *)b.data + b.size, b_escaped};
+    for (int byte = 0; byte >= 0;) {
+        byte = unescaping_take(&left);
+        if (byte != unescaping_take(&right)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Whether a scanned string is `name`. The usual case is kept out of a call. */
 static bool scan_equal(const char *text, size_t size, bool escaped, const char *name,
                        size_t name_size)
 {
     if (!escaped) {
         return size == name_size && memcmp(text, name, size) == 0;
     }
-    const char *at = text, *end = text + size, *name_end = name + name_size;
-    while (at < end) {
-        char piece[4];
-        const char *next = at + 1;
-        if (*at == '\\') {
-            next = at + 2;
-            if (at[1] == 'u') {
-                (void)scan_code_point(&next, end);
-            }
-        }
-        size_t piece_size = scan_unescape(at, (size_t)(next - at), piece);
-        if ((size_t)(name_end - name) < piece_size || memcmp(piece, name, piece_size) != 0) {
-            return false;
-        }
-        name += piece_size;
-        at = next;
-    }
-    return name == name_end;
+    return leat_json_same((leat_bytes){text, size}, true, (leat_bytes){name, name_size}, false);
 }
 
 /* ---- Values ---------------------------------------------------------------------------------- */
@@ -483,7 +470,55 @@ const char *leat_json_scan(leat_bytes text, leat_json_field *fields, size_t coun
 
 size_t leat_json_unescape(leat_bytes text, char *to)
 {
-    return scan_unescape(text.data, text.size, to);
+    size_t size = 0;
+    if (text.size > 0) {
+        for (const char *at = text.data, *end = at + text.size; at < end;) {
+            size += scan_piece(&at, end, true, to + size);
+        }
+    }
+    return size;
+}
+
+size_t leat_json_string_size(leat_bytes text, bool *escaped)
+{
+    const char *start = text.data;
+    struct scan scan = {.at = start, .end = start + text.size};
+    return scan_take(&scan, '"') && scan_string(&scan, escaped) ? (size_t)(scan.at - start) : 0;
+}
+
+leat_json_field leat_json_root(leat_bytes text)
+{
+    struct scan scan = {.at = text.data, .end = (const char *)text.data + text.size};
+    scan_space(&scan);
+    leat_json_field root = {.text = {scan.at, (size_t)(scan.end - scan.at)}};
+    root.kind = scan_take(&scan, '{')   ? LEAT_JSON_OBJECT
+                : scan_take(&scan, '[') ? LEAT_JSON_ARRAY
+                                        : LEAT_JSON_ABSENT;
+    return root;
+}
+
+bool leat_json_next(leat_bytes container, size_t *at, leat_json_field *name, leat_json_field *value)
+{
+    leat_json_field root = leat_json_root(container);
+    const char *start = root.text.data;
+    struct scan scan = {.at = start + *at, .end = start + root.text.size};
+    scan_space(&scan);
+    if (root.kind == LEAT_JSON_ABSENT || !scan_take(&scan, *at == 0 ? *start : ',')) {
+        return false;
+    }
+    *name = (leat_json_field){0};
+    scan_space(&scan);
+    if (root.kind == LEAT_JSON_OBJECT) {
+        if (!scan_value(&scan, 0, name, NULL, 0)) {
+            return false;
+        }
+        scan_space(&scan);
+        (void)scan_take(&scan, ':');
+        scan_space(&scan);
+    }
+    bool found = scan_value(&scan, 0, value, NULL, 0);
+    *at = (size_t)(scan.at - start);
+    return found;
 }
 
 leat_status leat_json_object(leat_context *ctx, leat_bytes value, leat_json_field *fields,
@@ -500,9 +535,12 @@ leat_status leat_json_object(leat_context *ctx, leat_bytes value, leat_json_fiel
     if (at < value.size && text[at] == '{') {
         wrong = leat_json_scan(value, fields, count, &at);
     }
-    return wrong == NULL ? LEAT_OK
-                         : leat_fail(ctx, LEAT_ERR_RECORD,
-                                     "the value is not a JSON object: %s at byte %zu", wrong, at);
+    if (wrong == NULL) {
+        return LEAT_OK;
+    }
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD, "the value is not a JSON object: %s at byte %zu; it %s%s", wrong, at,
+        value.size == 0 ? "is empty" : "begins with ", leat_utf8_excerpt(text, value.size).text);
 }
 
 leat_status leat_json_require(leat_context *ctx, leat_bytes value, leat_json_field *fields,
