@@ -10,7 +10,7 @@ int32_t hash_partition(const void *key, size_t size, int32_t partition_count)
 {
     ensure(key != NULL || size == 0);
     ensure(partition_count > 0);
-    return (int32_t)((leat_murmur2(key, size) & 0x7fffffffu) % (uint32_t)partition_count);
+    return leat_key_partition(LEAT_PARTITIONER_MURMUR2, (leat_bytes){key, size}, partition_count);
 }
 
 static uint32_t crc32c_bytewise(uint32_t crc, const uint8_t *at, size_t size)

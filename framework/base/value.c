@@ -54,8 +54,10 @@ static bool parse_with_unit(const char *text, const struct unit *units, int64_t 
 bool value_parse_duration(const char *text, int64_t *ms)
 {
     ensure(ms != NULL);
-    static const struct unit units[] = {{"", 1},          {"ms", 1},          {"s", 1000},
-                                        {"m", 60 * 1000}, {"h", 3600 * 1000}, {NULL, 0}};
+    static const struct unit units[] = {
+        {"", 1},          {"ms", 1},          {"s", 1000},
+        {"m", 60 * 1000}, {"h", 3600 * 1000}, {"d", 24 * 3600 * 1000},
+        {NULL, 0}};
     return parse_with_unit(text, units, ms);
 }
 

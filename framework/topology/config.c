@@ -79,6 +79,7 @@ static enum status parse(struct config_reader *reader, const char *text, size_t 
         status = config_expect(reader, reader->root, NODE_OBJECT, "an object", error);
     }
     if (status == STATUS_OK) {
+        config_node_drop(reader->root, "$schema"); /* It is meant for editors. */
         status = config_expand(reader, reader->root, error);
     }
     if (status == STATUS_OK) {

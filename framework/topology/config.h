@@ -13,6 +13,7 @@
 
 #include "base/status.h"
 #include "base/value.h"
+#include "record/partitioner.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -25,7 +26,7 @@ enum config_on_error { CONFIG_ON_ERROR_FAIL, CONFIG_ON_ERROR_SKIP, CONFIG_ON_ERR
 
 /** Which partition of a topic a record is written to. */
 enum config_partition {
-    CONFIG_PARTITION_KEY,    /* that of its key, as Java's default partitioner has it */
+    CONFIG_PARTITION_KEY,    /* that of its key, by the node's partitioner */
     CONFIG_PARTITION_SOURCE, /* the number that it came from */
     CONFIG_PARTITION_ALL     /* each */
 };
@@ -72,8 +73,11 @@ struct config_source {
     enum config_start start;
     enum config_offset_lost on_offset_lost;
     int64_t idle_ms;
-    const char *timestamp; /* field of the value, "a.b" a deeper one; NULL = the record's own */
-    int64_t max_ahead_ms;  /* 0 = no limit */
+    const char *timestamp;  /* field of the value, "a.b" a deeper one; NULL = the record's own */
+    int32_t timestamp_unit; /* a leat_time_unit; 0 = not given */
+    const char *timestamp_zone, *timestamp_format; /* NULL = not given */
+    struct leat_zone *zone;                        /* the rules of timestamp_zone */
+    int64_t max_ahead_ms;                          /* 0 = no limit */
     const struct place *place;
 };
 
@@ -86,6 +90,7 @@ struct config_operator {
     size_t param_count;
     enum config_on_error on_error; /* its own or the file's */
     int64_t retries, backoff_ms;
+    bool per_partition; /* a key may have state in several tasks */
     const struct place *place;
 };
 
@@ -95,6 +100,7 @@ struct config_repartition {
     struct config_feeds from;
     int32_t partitions; /* 0 = see enum topic_role */
     enum config_partition partition;
+    enum leat_partitioner partitioner;
     int64_t idle_ms;
     const struct place *place;
 };
@@ -104,6 +110,7 @@ struct config_sink {
     const char *topic; /* with `use` <application>-<name>-repartition: see graph_outlet */
     struct config_feeds from;
     enum config_partition partition;
+    enum leat_partitioner partitioner;
     const struct place *place;
     /* What writes it elsewhere than into a topic; all below is for that. */
     const char *use; /* NULL = nothing does */

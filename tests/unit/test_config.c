@@ -344,3 +344,22 @@ Test(config, destroying_nothing_is_allowed)
     cr_assert_not_null(config);
     config_destroy(config);
 }
+
+Test(config, takes_a_schema_key_partitioners_and_per_partition)
+{
+    struct config *config = config_good(
+        "{ \"$schema\": \"${UNSET}/leat.schema.json\", \"application\": \"a\",\n"
+        "  \"sources\": { \"in\": { \"topic\": \"in\" } },\n"
+        "  \"operators\": { \"o\": { \"use\": \"u\", \"from\": \"in\", \"per_partition\": true },\n"
+        "                   \"p\": { \"use\": \"u\", \"from\": \"in\" } },\n"
+        "  \"repartitions\": { \"r\": { \"from\": \"o\", \"partitioner\": \"crc32\" } },\n"
+        "  \"sinks\": { \"s\": { \"topic\": \"s\", \"from\": \"r\", \"partitioner\": \"fnv1a\" },\n"
+        "               \"t\": { \"topic\": \"t\", \"from\": \"p\" } } }",
+        NULL);
+    cr_expect(config->operators[0].per_partition);
+    cr_expect_not(config->operators[1].per_partition);
+    cr_expect_eq(config->repartitions[0].partitioner, LEAT_PARTITIONER_CRC32);
+    cr_expect_eq(config->sinks[0].partitioner, LEAT_PARTITIONER_FNV1A);
+    cr_expect_eq(config->sinks[1].partitioner, LEAT_PARTITIONER_MURMUR2);
+    config_destroy(config);
+}

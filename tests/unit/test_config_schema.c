@@ -36,7 +36,7 @@ static json_t *schema(void)
  * an outlet. */
 static json_t *place(json_t *document, const char *section, const char *key)
 {
-    static const char *const sink_keys[] = {"topic", "partition", "no_such_key"};
+    static const char *const sink_keys[] = {"topic", "partition", "partitioner", "no_such_key"};
     if (section != NULL && strcmp(section, "sinks") == 0) {
         json_t *sinks = json_object_get(document, "sinks");
         for (size_t i = 0; i < sizeof sink_keys / sizeof *sink_keys; i++) {

@@ -11,7 +11,7 @@ static void expect_duration(const char *text, int64_t expected)
     cr_expect_eq(ms, expected, "%s is %" PRId64, text, ms);
 }
 
-Test(value, durations_have_four_units_and_none)
+Test(value, durations_have_five_units_and_none)
 {
     expect_duration("0", 0);
     expect_duration("250", 250);
@@ -19,6 +19,7 @@ Test(value, durations_have_four_units_and_none)
     expect_duration("10s", 10000);
     expect_duration("5m", 300000);
     expect_duration("1h", 3600000);
+    expect_duration("7d", 604800000);
     expect_duration("0ms", 0);
     expect_duration("007s", 7000);
 }
@@ -34,7 +35,7 @@ Test(value, what_is_no_duration_is_refused)
                                         "1s ",
                                         "1.5s",
                                         "1S",
-                                        "1d",
+                                        "1D",
                                         "1sec",
                                         "0x1",
                                         "1ms2",

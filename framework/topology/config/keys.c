@@ -42,6 +42,11 @@ static const struct config_choice sink_partitions[] = {
     {"key", CONFIG_PARTITION_KEY}, {"source", CONFIG_PARTITION_SOURCE}, {0}};
 static const struct config_choice repartition_partitions[] = {
     {"key", CONFIG_PARTITION_KEY}, {"all", CONFIG_PARTITION_ALL}, {0}};
+static const struct config_choice partitioners[] = {{"murmur2", LEAT_PARTITIONER_MURMUR2},
+                                                    {"crc32", LEAT_PARTITIONER_CRC32},
+                                                    {"fnv1a", LEAT_PARTITIONER_FNV1A},
+                                                    {0}};
+static const struct config_choice time_units[] = {{"s", 1}, {"ms", 2}, {"us", 3}, {"ns", 4}, {0}};
 
 static const struct config_key broker_keys[] = {
     {.name = "kind",
@@ -204,8 +209,23 @@ static const struct config_key source_keys[] = {
      .type = KEY_FIELD,
      MEMBER(struct config_source, timestamp),
      .summary =
-         "field of the JSON value that becomes the record's timestamp, `a.b` a deeper one: ms "
-         "since 1970 or an RFC 3339 date; the record's own when absent"},
+         "field of the JSON value, or a path such as `a.b`, that becomes the record's timestamp: a "
+         "number since 1970 or a date; the record's own when absent"},
+    {.name = "timestamp_unit",
+     .type = KEY_CHOICE,
+     .choices = time_units,
+     MEMBER(struct config_source, timestamp_unit),
+     .summary = "what a number in `timestamp` counts; milliseconds when absent"},
+    {.name = "timestamp_zone",
+     .type = KEY_STRING,
+     MEMBER(struct config_source, timestamp_zone),
+     .summary = "time zone of dates that carry none: `UTC`, an offset such as `+01:00`, or a name "
+                "such as `Europe/Berlin`"},
+    {.name = "timestamp_format",
+     .type = KEY_STRING,
+     MEMBER(struct config_source, timestamp_format),
+     .summary = "pattern of `strptime` for the dates, with `%f` for a fraction of a second; ISO "
+                "8601 and the dates of HTTP, mail and access logs when absent"},
     {.name = "max_ahead",
      .type = KEY_DURATION,
      .minimum = 0,
@@ -250,6 +270,12 @@ static const struct config_key operator_keys[] = {
      .maximum = HOUR_MS,
      MEMBER(struct config_operator, backoff_ms),
      .summary = "pause before each of these retries"},
+    {.name = "per_partition",
+     .type = KEY_BOOLEAN,
+     .default_text = "false",
+     MEMBER(struct config_operator, per_partition),
+     .summary = "`true` says that a key may have state in several partitions, and turns off the "
+                "check for that"},
     {0}};
 
 static const struct config_key repartition_keys[] = {
@@ -273,6 +299,12 @@ static const struct config_key repartition_keys[] = {
      .summary =
          "each record goes to the partition of its key, or to all of them: so every task has "
          "all of a small table"},
+    {.name = "partitioner",
+     .type = KEY_CHOICE,
+     .choices = partitioners,
+     .default_text = "murmur2",
+     MEMBER(struct config_repartition, partitioner),
+     .summary = "hash that gives a key its partition: that of Java, of librdkafka or of Sarama"},
     {.name = "idle",
      .type = KEY_DURATION,
      .default_text = "0ms",
@@ -327,8 +359,14 @@ static const struct config_key sink_keys[] = {
      .choices = sink_partitions,
      .default_text = "key",
      MEMBER(struct config_sink, partition),
-     .summary = "by murmur2 of the key as Java's default partitioner does, or the number that the "
-                "record came from; not with `use`"},
+     .summary =
+         "the partition of the record's key, or the number that it came from; not with `use`"},
+    {.name = "partitioner",
+     .type = KEY_CHOICE,
+     .choices = partitioners,
+     .default_text = "murmur2",
+     MEMBER(struct config_sink, partitioner),
+     .summary = "as in repartitions; not with `use`"},
     {.name = "params",
      .type = KEY_SECRET_PARAMS,
      COUNTED(struct config_sink, params, param_count),

@@ -18,10 +18,12 @@ enum config_key_type {
     KEY_PATH,     /* const char *; relative to the file */
     KEY_USE,      /* const char *; an operator's name, or with a slash a path */
     KEY_FIELD,    /* const char *; a field of a JSON value */
+    KEY_STRING,   /* const char *; any that is not empty */
     KEY_ADDRESS,  /* const char *; see value_parse_address */
     KEY_INTEGER,  /* minimum..maximum; 4 or 8 bytes */
     KEY_DURATION, /* int64_t ms */
     KEY_SIZE,     /* int64_t bytes */
+    KEY_BOOLEAN,  /* bool */
     KEY_CHOICE,   /* one of `choices`; bool or enum */
     KEY_TOPIC,    /* one topic, into const char ** and count */
     KEY_PATHS,    /* list of KEY_PATH; const char ** and count */

@@ -47,18 +47,19 @@ enum status config_read_text(const struct config_reader *reader, const struct co
     bool path = key->type == KEY_PATH || key->type == KEY_PATHS;
     bool use = key->type == KEY_USE;
     bool field = key->type == KEY_FIELD;
+    bool any = key->type == KEY_STRING;
     const char *expected = path    ? "a path"
                            : use   ? "the name or path of an operator"
                            : field ? "the name of a field, or \"a.b\""
                            : key->type == KEY_PARAMS || key->type == KEY_SECRET_PARAMS
                                ? "a string (lists hold strings)"
-                           : key->extra != NULL ? "a string"
-                                                : "the name of a node or \"node.port\"";
+                           : any || key->extra != NULL ? "a string"
+                                                       : "the name of a node or \"node.port\"";
     enum status status = config_expect(reader, node, NODE_TEXT, expected, error);
     if (status != STATUS_OK) {
         return status;
     }
-    if ((path || use || field) && *node->text == 0) {
+    if ((path || use || field || any) && *node->text == 0) {
         return config_node_error(reader, node, error, "expected %s, found \"\"", expected);
     }
     path = path || (use && strchr(node->text, '/') != NULL);
@@ -78,9 +79,10 @@ static enum status number_error(const struct config_reader *reader, const struct
     const char *what = key->type == KEY_INTEGER    ? "an integer"
                        : key->type == KEY_DURATION ? "a duration"
                                                    : "a size";
-    const char *how = key->type == KEY_INTEGER    ? ""
-                      : key->type == KEY_DURATION ? " (\"100ms\", \"10s\", \"5m\", \"1h\" or ms)"
-                                                  : " (\"64KiB\", \"16MiB\", \"1GiB\" or bytes)";
+    const char *how = key->type == KEY_INTEGER ? ""
+                      : key->type == KEY_DURATION
+                          ? " (\"100ms\", \"10s\", \"5m\", \"1h\", \"1d\" or ms)"
+                          : " (\"64KiB\", \"16MiB\", \"1GiB\" or bytes)";
     ensure(key->minimum < key->maximum);
     return config_node_error(reader, node, error, "expected %s from %s to %s%s, found %s", what,
                              from, to, how, config_node_found(reader->arena, node));
@@ -121,6 +123,18 @@ static void write_number(const struct config_key *key, void *base, int64_t numbe
     } else {
         memcpy(at, &number, sizeof number);
     }
+}
+
+static enum status read_boolean(const struct config_reader *reader, const struct config_node *node,
+                                const struct config_key *key, void *base, struct error *error)
+{
+    const char *word = node->kind == NODE_TEXT && node->loose ? node->text : "";
+    if (strcmp(word, "true") == 0 || strcmp(word, "false") == 0) {
+        write_number(key, base, *word == 't');
+        return STATUS_OK;
+    }
+    write_number(key, base, node->boolean);
+    return config_expect(reader, node, NODE_BOOLEAN, "true or false", error);
 }
 
 static enum status read_choice(const struct config_reader *reader, const struct config_node *node,
@@ -207,6 +221,7 @@ static enum status read_key(const struct config_reader *reader, const struct con
     case KEY_PATH:
     case KEY_USE:
     case KEY_FIELD:
+    case KEY_STRING:
     case KEY_ADDRESS:
         status = key->type == KEY_ADDRESS ? read_address(reader, node, &text, error)
                                           : config_read_text(reader, node, key, &text, error);
@@ -223,6 +238,8 @@ static enum status read_key(const struct config_reader *reader, const struct con
             write_number(key, base, number);
         }
         return status;
+    case KEY_BOOLEAN:
+        return read_boolean(reader, node, key, base, error);
     case KEY_CHOICE:
         return read_choice(reader, node, key, base, error);
     case KEY_OBJECT:

@@ -438,6 +438,29 @@ static enum status check_outputs(const struct config_reader *reader, const struc
     return STATUS_OK;
 }
 
+/* A partitioner has an effect only where the key chooses the partition. */
+static enum status check_partitioners(const struct config_reader *reader,
+                                      const struct config *config, struct error *error)
+{
+    static const char *const sections[] = {"repartitions", "sinks"};
+    (void)config;
+    for (size_t i = 0; i < 2; i++) {
+        const struct config_node *section = config_node_child(reader->root, sections[i]);
+        const struct config_node *node = section == NULL ? NULL : section->first;
+        for (; node != NULL; node = node->next) {
+            const struct config_node *partition = config_node_child(node, "partition");
+            const struct config_node *partitioner = config_node_child(node, "partitioner");
+            if (partition != NULL && partitioner != NULL && strcmp(partition->text, "key") != 0) {
+                return config_node_error(
+                    reader, partitioner, error,
+                    "expected it with \"partition\": \"key\" alone, found it with \"%s\"",
+                    partition->text);
+            }
+        }
+    }
+    return STATUS_OK;
+}
+
 /* The first node of a section that wants dead letters. */
 static const struct config_node *wants_letters(const struct config_reader *reader,
                                                const struct config *config, const char *section)
@@ -489,7 +512,8 @@ enum status config_check_rules(const struct config_reader *reader, struct config
 {
     static enum status (*const rules[])(const struct config_reader *reader,
                                         const struct config *config, struct error *error) = {
-        check_times, check_kafka, check_topics, check_outputs, check_dead_letter};
+        check_times,   check_kafka,        check_topics,
+        check_outputs, check_partitioners, check_dead_letter};
     enum status status = check_names(reader, config, error);
     status = status == STATUS_OK ? check_sources(reader, error) : status;
     status = status == STATUS_OK ? config_check_sinks(reader, config, error) : status;

@@ -151,6 +151,7 @@ static json_t *key_schema(const struct config_key *key)
     case KEY_PATH:
     case KEY_USE:
     case KEY_FIELD:
+    case KEY_STRING:
         return reference("path");
     case KEY_ADDRESS:
         return or_variable(reference("address"));
@@ -158,6 +159,8 @@ static json_t *key_schema(const struct config_key *key)
     case KEY_DURATION:
     case KEY_SIZE:
         return number_schema(key);
+    case KEY_BOOLEAN:
+        return or_variable(json_pack("{s:s}", "type", "boolean"));
     case KEY_CHOICE:
         return choice_schema(key);
     case KEY_OBJECT:
@@ -186,13 +189,16 @@ static json_t *key_schema(const struct config_key *key)
     ensure_failed("a key type without a schema", __FILE__, __LINE__, __func__);
 }
 
-/* The default as JSON: a number where the key is one. */
+/* The default as JSON: a number or a boolean where the key is one. */
 static json_t *default_value(const struct config_key *key)
 {
     long long number;
     ensure(key->default_text != NULL);
     if (key->type == KEY_INTEGER && sscanf(key->default_text, "%lld", &number) == 1) {
         return json_integer(number);
+    }
+    if (key->type == KEY_BOOLEAN) {
+        return json_boolean(strcmp(key->default_text, "true") == 0);
     }
     return json_string(key->default_text);
 }
@@ -256,7 +262,7 @@ static json_t *definitions(void)
     json_t *all = json_object();
     ensure(all != NULL);
     put(all, "variable", string_with("pattern", "\\$\\{"));
-    put(all, "duration", string_with("pattern", "^[0-9]+(ms|s|m|h)?$"));
+    put(all, "duration", string_with("pattern", "^[0-9]+(ms|s|m|h|d)?$"));
     put(all, "size", string_with("pattern", "^[0-9]+(B|KiB|MiB|GiB)?$"));
     put(all, "topic", text_schema("._-", CONFIG_TOPIC_SIZE));
     json_t *port = json_object();
@@ -296,6 +302,8 @@ char *config_schema(void)
     ensure(json_object_get(schema, "required") != NULL);
     put_choice(schema, "sources", "topic", "topics");
     put_choice(schema, "sinks", "topic", "use");
+    put(json_object_get(schema, "patternProperties"), "^[$]schema$",
+        string_with("description", "where editors find this schema; Leat ignores it"));
     put(schema, "$schema", json_string("https://json-schema.org/draft/2020-12/schema"));
     put(schema, "title", json_string("Leat topology file"));
     put(schema, "$defs", definitions());

@@ -20,6 +20,9 @@ static enum status check_sink(const struct config_reader *reader, const struct c
     const struct config_node *topic = config_node_child(sink, "topic");
     const struct config_node *use = config_node_child(sink, "use");
     const struct config_node *partition = config_node_child(sink, "partition");
+    if (partition == NULL) {
+        partition = config_node_child(sink, "partitioner");
+    }
     if (topic == NULL && use == NULL) {
         return config_node_error(reader, sink, error,
                                  "expected the key \"topic\" or \"use\", found none");
