@@ -1,14 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-# leat_add_test(NAME [LABEL unit] [SOURCES ...] [LINK ...] [TIMEOUT s] [PLAIN]): a test program built
-# from test_NAME.c. With Criterion, or PLAIN with an own main. This call is the only list of tests.
+# leat_add_test(NAME [LABEL unit ...] [SOURCES ...] [LINK ...] [TIMEOUT s] [PLAIN] [TIMED]): a test program
+# built from test_NAME.c. With Criterion, or PLAIN with an own main. This call is the only list of tests.
+#
+# The label `prove` leaves a test to scripts/prove; all others are part of the gate, scripts/test --full.
+# TIMED is for a program with checks that a busy machine can fail: the bounds of tests/unit/time_bound.h,
+# and suites named timed_*. The test NAME runs without these, and NAME_timed, for scripts/prove, with them.
+
+# A limit only ends a hang, so it leaves room for a sanitizer on a busy machine.
+set(LEAT_TEST_TIMEOUT 600)
 
 function(leat_add_test name)
-    cmake_parse_arguments(T "PLAIN" "LABEL;TIMEOUT" "SOURCES;LINK" ${ARGN})
+    cmake_parse_arguments(T "PLAIN;TIMED" "TIMEOUT" "LABEL;SOURCES;LINK" ${ARGN})
     if(NOT T_LABEL)
         set(T_LABEL unit)
     endif()
-    if(NOT T_TIMEOUT)
-        set(T_TIMEOUT 120)
+    if(NOT T_TIMEOUT GREATER LEAT_TEST_TIMEOUT)
+        set(T_TIMEOUT ${LEAT_TEST_TIMEOUT})
     endif()
     add_executable(test_${name} test_${name}.c ${T_SOURCES})
     target_link_libraries(test_${name} PRIVATE leat_flags ${T_LINK})
@@ -19,24 +26,50 @@ function(leat_add_test name)
         RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
     target_compile_definitions(test_${name} PRIVATE
         LEAT_SOURCE_DIR="${PROJECT_SOURCE_DIR}" LEAT_BINARY_DIR="${CMAKE_BINARY_DIR}")
-    if(T_PLAIN OR NOT LEAT_SANITIZE STREQUAL "thread")
-        add_test(NAME ${name} COMMAND test_${name})
+    set(tests ${name})
+    if(T_TIMED)
+        list(APPEND tests ${name}_timed)
+    endif()
+    foreach(test ${tests})
+        add_test(NAME ${test} COMMAND test_${name})
         # A leaking Criterion program exits 0 under ASan unless it aborts.
-        set_tests_properties(${name} PROPERTIES LABELS "${T_LABEL}" TIMEOUT ${T_TIMEOUT}
+        set_tests_properties(${test} PROPERTIES LABELS "${T_LABEL}" TIMEOUT ${T_TIMEOUT}
             ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1;UBSAN_OPTIONS=print_stacktrace=1")
+    endforeach()
+    if(T_TIMED)
+        set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT "CRITERION_TEST_PATTERN=!(timed_*)/*")
+        set_property(TEST ${name}_timed APPEND PROPERTY ENVIRONMENT LEAT_TIME_BOUNDS=1)
+        set_tests_properties(${name}_timed PROPERTIES LABELS "${T_LABEL};prove;timed" RUN_SERIAL TRUE)
+    endif()
+    if(NOT T_PLAIN AND LEAT_SANITIZE STREQUAL "thread") # Criterion dies under it.
+        set_tests_properties(${tests} PROPERTIES DISABLED TRUE)
     endif()
 endfunction()
 
 # leat_add_script_test(NAME LABEL l COMMAND ... [TIMEOUT s]): a script as a test.
 function(leat_add_script_test name)
-    cmake_parse_arguments(T "" "LABEL;TIMEOUT" "COMMAND" ${ARGN})
-    if(NOT T_TIMEOUT)
-        set(T_TIMEOUT 120)
+    cmake_parse_arguments(T "" "TIMEOUT" "LABEL;COMMAND" ${ARGN})
+    if(NOT T_TIMEOUT GREATER LEAT_TEST_TIMEOUT)
+        set(T_TIMEOUT ${LEAT_TEST_TIMEOUT})
     endif()
     add_test(NAME ${name} COMMAND ${T_COMMAND} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(${name} PROPERTIES LABELS "${T_LABEL}" TIMEOUT ${T_TIMEOUT}
         ENVIRONMENT "LEAT_BUILD=${CMAKE_BINARY_DIR}"
         ENVIRONMENT_MODIFICATION "PATH=path_list_append:${PROJECT_SOURCE_DIR}/build/tools")
+endfunction()
+
+# leat_needs_fixture(NAME FIXTURE): the test, and its timed variant, run while the fixture is up.
+function(leat_needs_fixture name fixture)
+    foreach(test ${name} ${name}_timed)
+        if(TEST ${test})
+            set_property(TEST ${test} APPEND PROPERTY FIXTURES_REQUIRED ${fixture})
+        endif()
+    endforeach()
+endfunction()
+
+# leat_prove_only(NAME...): adds the label `prove` to tests.
+function(leat_prove_only)
+    set_property(TEST ${ARGN} APPEND PROPERTY LABELS prove)
 endfunction()
 
 # Where the databases of the tests listen. It follows from the build directory, so that builds side by side
@@ -51,7 +84,5 @@ set(LEAT_DATABASES_PORT ${databases_port} CACHE STRING "The first of eight ports
 function(leat_needs_databases name)
     target_compile_definitions(test_${name} PRIVATE LEAT_DATABASES_PORT=${LEAT_DATABASES_PORT}
         LEAT_DATABASES="${CMAKE_BINARY_DIR}/databases")
-    if(TEST ${name})
-        set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED databases)
-    endif()
+    leat_needs_fixture(${name} databases)
 endfunction()

@@ -348,6 +348,25 @@ class Application:
             code = instance.wait(seconds)
             expect(code == 0, f"run --until-end of {instance.name}: exit code {code}\n{instance.tail()}")
 
+    def drain_killed(self, dice, kills, *arguments, names="abc"):
+        """Drains the input like drain(). As long as there is work, up to `kills` instances are killed soon after they
+        have begun it, and some lose their state. Returns the number of kills."""
+        def start(name):
+            return self.start(name, "--until-end", *arguments)
+        running, done = {name: start(name) for name in names}, 0
+        while done < kills and all(instance.alive() for instance in running.values()):
+            victim = running[dice.choice(names)]
+            wait_until(lambda: "task running" in victim.text() or not victim.alive(), 120, f"{victim.name} works")
+            time.sleep(dice.uniform(0, 0.03))
+            if victim.alive():
+                victim.kill()
+                if dice.random() < 0.3:
+                    self.delete_state(victim.name)
+                running[victim.name], done = start(victim.name), done + 1
+        for instance in running.values():
+            expect(instance.wait(300) == 0, f"{instance.name} did not end well:\n{instance.tail()}")
+        return done
+
     def run_to_failure(self, code, *arguments, seconds=90, name="a"):
         """A run that must end by itself with `code`; what it wrote."""
         instance = self.start(name, *arguments)

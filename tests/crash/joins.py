@@ -11,10 +11,9 @@ import heapq
 import json
 import random
 import sys
-import time
 
 sys.dont_write_bytecode = True  # the clone stays as it is
-from application import Application, expect, wait_until
+from application import Application, expect
 
 PARTITIONS, KEYS, START = 3, 300, 1781200000000
 STEP, NEAR, GRACE, TTL = 100, 10000, 5000, 60000  # ms
@@ -84,25 +83,6 @@ def read(application):
             yield (output, value["id"]) if "id" in value else (output, *(value[side] and value[side]["id"] for side in SIDES))
 
 
-def drain(application, dice, kills):
-    """Each is killed soon after it has begun to work, as long as there is work; how many were."""
-    def start(name):
-        return application.start(name, "--until-end")
-    running, done = {name: start(name) for name in "abc"}, 0
-    while done < kills and all(instance.alive() for instance in running.values()):
-        victim = running[dice.choice("abc")]
-        wait_until(lambda: "task running" in victim.text() or not victim.alive(), 120, f"{victim.name} works")
-        time.sleep(dice.uniform(0, 0.03))
-        if victim.alive():
-            victim.kill()
-            if dice.random() < 0.3:
-                application.delete_state(victim.name)
-            running[victim.name], done = start(victim.name), done + 1
-    for instance in running.values():
-        expect(instance.wait(200) == 0, f"{instance.name} did not end well:\n{instance.tail()}")
-    return done
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=1)
@@ -123,7 +103,7 @@ def main():
             application.produce(application.topic(side), form="json", lines=(
                 json.dumps({"partition": number, "timestamp_ms": record.time, "key": record.key, "value": json.dumps({"id": record.id})})
                 for number, both in enumerate(partitions) for record in both[index % 2]))
-        kills = drain(application, dice, options.kills)
+        kills = application.drain_killed(dice, options.kills)
         right = collections.Counter(result for both in partitions for result in recompute(*both))
         found = collections.Counter(read(application))
         missing, more = right - found, found - right
