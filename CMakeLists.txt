@@ -41,6 +41,28 @@ if(LEAT_TESTS)
 endif()
 add_subdirectory(framework)
 add_subdirectory(operators)
+
+set(commit_source "${CMAKE_CURRENT_BINARY_DIR}/commit.c")
+add_custom_target(leat_commit BYPRODUCTS "${commit_source}"
+    COMMAND ${CMAKE_COMMAND} -D "SOURCE=${PROJECT_SOURCE_DIR}" -D "OUTPUT=${commit_source}"
+        -P "${PROJECT_SOURCE_DIR}/cmake/LeatCommit.cmake"
+    COMMENT "Looking up the commit" VERBATIM)
+target_sources(topology PRIVATE "${commit_source}")
+add_dependencies(topology leat_commit)
+
+# A project that takes Leat in through FetchContent gets the same leat::testing as find_package gives.
+if(NOT PROJECT_IS_TOP_LEVEL)
+    set(testing leat_testing) # An instrumented build has no bundle.
+    if(TARGET leat_testing_bundle)
+        set(testing leat_testing_bundle)
+        target_compile_definitions(${testing} INTERFACE
+            "$<BUILD_INTERFACE:LEAT_OPERATORS=\"${LEAT_OPERATOR_OUTPUT_DIRECTORY}\">")
+    endif()
+    add_library(leat::testing ALIAS ${testing})
+    get_property(shipped GLOBAL PROPERTY LEAT_PLUGINS)
+    add_dependencies(${testing} ${shipped}) # A test of a whole topology loads them.
+endif()
+
 if(LEAT_TESTS)
     add_subdirectory(tests)
 endif()

@@ -26,7 +26,8 @@ install(EXPORT leat-targets NAMESPACE leat:: DESTINATION ${leat_cmake_dir})
 install(FILES cmake/LeatOperator.cmake DESTINATION ${leat_cmake_dir})
 configure_package_config_file(cmake/leat-config.cmake.in leat-config.cmake
     INSTALL_DESTINATION ${leat_cmake_dir})
-write_basic_package_version_file(leat-config-version.cmake COMPATIBILITY SameMinorVersion
+# A project that asks for an earlier release builds with this one.
+write_basic_package_version_file(leat-config-version.cmake COMPATIBILITY AnyNewerVersion
     ARCH_INDEPENDENT)
 install(FILES "${CMAKE_CURRENT_BINARY_DIR}/leat-config.cmake"
     "${CMAKE_CURRENT_BINARY_DIR}/leat-config-version.cmake" DESTINATION ${leat_cmake_dir})

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Version: own version, ABI version, and those of the libraries at build and run time. */
+/* Version: own version and commit, ABI version, and those of the libraries at build and run time. */
 #include "leat/version.h"
 #include "cli/cli.h"
 #include "leat/operator.h"
@@ -7,6 +7,10 @@
 #include <librdkafka/rdkafka.h>
 #include <lmdb.h>
 #include <stdio.h>
+
+/* cmake/LeatCommit.cmake defines these. The commit is "unknown" in a plain copy of the sources. */
+extern const char leat_build_commit[];
+extern const bool leat_build_modified;
 
 static int run_version(const struct command_line *line)
 {
@@ -36,9 +40,11 @@ static int run_version(const struct command_line *line)
             (void)printf("%s %s (built with %s)\n", libraries[i].name, libraries[i].running,
                          libraries[i].built);
         }
+        (void)printf("commit %s%s\n", leat_build_commit, leat_build_modified ? " (modified)" : "");
         return EXIT_DONE;
     }
-    json_t *all = json_pack("{s:s, s:{s:i, s:i}}", "version", LEAT_VERSION, "abi", "major",
+    json_t *all = json_pack("{s:s, s:s, s:b, s:{s:i, s:i}}", "version", LEAT_VERSION, "commit",
+                            leat_build_commit, "modified", leat_build_modified, "abi", "major",
                             LEAT_ABI_MAJOR, "minor", LEAT_ABI_MINOR);
     for (size_t i = 0; i < count; i++) {
         (void)json_object_set_new(
@@ -52,6 +58,6 @@ static int run_version(const struct command_line *line)
 const struct command command_version = {
     .name = "version",
     .arguments = "",
-    .summary = "Prints the version of topology, of its operator ABI and of the libraries it uses.",
+    .summary = "Prints the version and commit of topology, its plugin ABI and its libraries.",
     .run = run_version,
 };

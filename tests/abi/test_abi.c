@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Plugins of every age on hosts of every age. This file is built once per host: framework/plugin
- * compiled against the header of that host. HOST is its version (0 for today's), HOST_GROWN whether its structs
- * have longer tails.
+ * compiled against the header of that host. HOST is its version (0 for today's), HOST_GROWN
+ * whether its structs have longer tails.
  *
  *   plugin:             released  today's  next minor  1.0    1.1 (longer tails)
  *   today's host        loads     loads    no          no     no
