@@ -97,6 +97,22 @@ static void describe_layout(const struct task *task, struct buffer *layout)
     }
 }
 
+/* Whether the nodes are the same, and some have further stores behind their old ones. A new version
+   of an operator does that, and nothing that the user had is affected. */
+static bool only_gained_stores(struct bytes stored, const char *layout)
+{
+    const char *old = (const char *)stored.data;
+    for (size_t i = 0; i < stored.size; i++, layout++) {
+        if (old[i] == ' ' && *layout == '/') {
+            layout += strcspn(layout, " ");
+        }
+        if (*layout == 0 || *layout != old[i]) {
+            return false;
+        }
+    }
+    return *layout == 0;
+}
+
 /* STATUS_NOT_FOUND: the layout is to be written. ERROR_CORRUPT: it changed, and the store lacks
    what the changelog holds of a node that may have come back. */
 static enum status compare_layout(const struct task *task, struct buffer *layout,
@@ -109,11 +125,13 @@ static enum status compare_layout(const struct task *task, struct buffer *layout
     if (status != STATUS_OK || bytes_equal(stored, (struct bytes){layout->data, layout->size})) {
         return status;
     }
-    log_warn(
-        "recovery",
-        "the stateful nodes changed from \"%.*s\" to \"%s\": new ones start empty, the data of "
-        "those gone stay unused task=%s",
-        (int)stored.size, (const char *)stored.data, buffer_text(layout), task->name);
+    if (!only_gained_stores(stored, buffer_text(layout))) {
+        log_warn(
+            "recovery",
+            "the stateful nodes changed from \"%.*s\" to \"%s\": new ones start empty, the data of "
+            "those gone stay unused task=%s",
+            (int)stored.size, (const char *)stored.data, buffer_text(layout), task->name);
+    }
     status = store_meta_get(task->store, GRANT_INCOMPLETE, &incomplete, error);
     return status == STATUS_OK
                ? error_set(error, STATUS_RETRY, ERROR_CORRUPT,

@@ -57,6 +57,10 @@ static const char *host_param_item(leat_context *context, const char *name, size
 {
     return parameters_item(context->options->parameters, name, index);
 }
+static bool host_param_given(leat_context *context, const char *name)
+{
+    return parameters_is_given(context->options->parameters, name);
+}
 static int64_t host_wall_time(leat_context *context)
 {
     return clock_wall_ms(context->options->clock);
@@ -132,6 +136,7 @@ static const leat_host host = {
     .warn_once = host_warn_once,
     .expect = host_expect,
     .expect_text = host_expect_text,
+    .param_given = host_param_given,
 };
 
 /* ---- Its calls ---- */

@@ -18,6 +18,7 @@ struct parameter_value {
     bool boolean;    /* BOOL */
     char **items;    /* LIST; NULL when empty */
     size_t item_count;
+    bool given; /* by the topology, not by the default */
 };
 
 /** False, with `value` zeroed, when `text` is not of the type of `param`. */

@@ -212,6 +212,7 @@ static enum status check_value(const struct check *check, const struct named_val
     if ((given->secret && !secret) || !take_value(param, &given->value, &values[i])) {
         return refuse_value(check, param, given);
     }
+    values[i].given = true;
     if (secret) { /* written out in the file it is still one */
         log_redact(values[i].text);
     }
@@ -330,6 +331,11 @@ bool parameters_bool(const struct parameters *parameters, const char *name)
 size_t parameters_count(const struct parameters *parameters, const char *name)
 {
     return find(parameters, name, 1U << LEAT_PARAM_LIST)->item_count;
+}
+
+bool parameters_is_given(const struct parameters *parameters, const char *name)
+{
+    return find(parameters, name, ~0U)->given;
 }
 
 const char *parameters_item(const struct parameters *parameters, const char *name, size_t index)

@@ -86,6 +86,8 @@ double parameters_double(const struct parameters *parameters, const char *name);
 bool parameters_bool(const struct parameters *parameters, const char *name);
 size_t parameters_count(const struct parameters *parameters, const char *name);
 const char *parameters_item(const struct parameters *parameters, const char *name, size_t index);
+/** Whether the topology sets it, even if to its default. */
+bool parameters_is_given(const struct parameters *parameters, const char *name);
 const char *parameter_type_name(leat_param_type type);
 
 #endif

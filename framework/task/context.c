@@ -53,6 +53,12 @@ static struct instance *instance_of(const leat_context *context)
     return context->instance;
 }
 
+/* ABI 0.2 changed the meaning of two calls. A plugin built before that keeps the old one. */
+static bool has_abi_0_1(const struct instance *instance)
+{
+    return instance->plugin->descriptor.abi_version == 1;
+}
+
 /* What an operator gives is null if its data are NULL, whatever its size says. */
 static struct bytes given(leat_bytes bytes)
 {
@@ -84,6 +90,10 @@ static size_t host_param_count(leat_context *context, const char *name)
 static const char *host_param_item(leat_context *context, const char *name, size_t index)
 {
     return parameters_item(instance_of(context)->parameters, name, index);
+}
+static bool host_param_given(leat_context *context, const char *name)
+{
+    return parameters_is_given(instance_of(context)->parameters, name);
 }
 
 /* ---- Set-up ---- */
@@ -146,7 +156,14 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
                                 instance->graph_node->output_count));
     }
     leat_record passed = *record;
-    passed.timestamp_ms = record->timestamp_ms == 0 ? instance->time_ms : record->timestamp_ms;
+    if (record->timestamp_ms <= 0 && has_abi_0_1(instance)) { /* There 0 is 1970. */
+        if (record->timestamp_ms < 0) {
+            return answer(task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
+                                    "forwards a record with a timestamp below 0"));
+        }
+    } else if (record->timestamp_ms == 0) {
+        passed.timestamp_ms = instance->time_ms;
+    }
     passed.flags = 0;
     passed.topic = NULL;
     passed.partition = task->partition;
@@ -311,7 +328,11 @@ static leat_status host_timer_cancel(leat_context *context, leat_time_kind kind,
 
 static int64_t host_stream_time(leat_context *context)
 {
-    return instance_of(context)->task->now_ms;
+    const struct instance *instance = instance_of(context);
+    const struct task *task = instance->task;
+    /* In ABI 0.1 a timer sees a stream time that has reached it, and may close windows by that. */
+    return has_abi_0_1(instance) && task->stream_time > task->now_ms ? task->stream_time
+                                                                     : task->now_ms;
 }
 static int64_t host_wall_time(leat_context *context)
 {
@@ -442,4 +463,5 @@ const leat_host context_host = {
     .expect_text = host_expect_text,
     .declare_keys = host_declare_keys,
     .report_key = host_report_key,
+    .param_given = host_param_given,
 };

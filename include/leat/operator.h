@@ -173,6 +173,7 @@ typedef struct leat_host {
     void (*expect_text)(leat_context *, const char *id, const char *text);
     void (*declare_keys)(leat_context *, int64_t ttl_ms);
     void (*report_key)(leat_context *, leat_bytes key, leat_key_use use);
+    bool (*param_given)(leat_context *, const char *name);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -276,6 +277,11 @@ static inline size_t leat_param_count(leat_context *ctx, const char *name)
 static inline const char *leat_param_item(leat_context *ctx, const char *name, size_t i)
 {
     return LEAT_HOST(ctx)->param_item(ctx, name, i);
+}
+/** Whether the topology sets a parameter of the descriptor, even if to its default. */
+static inline bool leat_param_given(leat_context *ctx, const char *name)
+{
+    return LEAT_HOST(ctx)->param_given(ctx, name);
 }
 
 /* ---- Set-up: in init only -------------------------------------------------------------------- */
@@ -500,6 +506,8 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *   0.1  first version
  *   0.2  leat_forward: timestamp_ms 0 is the time of what is handled, no longer 1970; < 0 is none,
  *        no longer a bad record. leat_store_spec has `format`, leat_port `first`.
- *   0.3  leat_warn_once, leat_expect, leat_expect_text, leat_declare_keys, leat_report_key
+ *        leat_stream_time in a timer is the time just before it, no longer the largest timestamp.
+ *   0.3  leat_warn_once, leat_expect, leat_expect_text, leat_declare_keys, leat_report_key,
+ *        leat_param_given
  */
 #endif

@@ -13,8 +13,9 @@ static leat_status every_init(leat_context *ctx, void **self)
     *self = store;
     leat_declare_keys(ctx, 0);
     if (leat_param_string(ctx, "string")[0] != leat_param_item(ctx, "list", 0)[0] ||
-        leat_param_count(ctx, "list") > 1 || leat_param_bool(ctx, "bool") ||
-        leat_param_double(ctx, "double") > 0.5 || leat_param_int(ctx, "duration") > 1) {
+        leat_param_count(ctx, "list") > 1 || leat_param_given(ctx, "list") ||
+        leat_param_bool(ctx, "bool") || leat_param_double(ctx, "double") > 0.5 ||
+        leat_param_int(ctx, "duration") > 1) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "%s", "cannot be");
     }
     return status == LEAT_OK ? leat_schedule(ctx, LEAT_WALL_TIME, 1000, 1) : status;
