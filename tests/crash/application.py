@@ -9,6 +9,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -19,7 +20,9 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 # Java's second compiler would take a core for most of the life of a test's Kafka.
-SHORT_LIFE = {"KAFKA_HEAP_OPTS": "-Xms128m -Xmx512m -XX:TieredStopAtLevel=1"}
+# A single node of Kafka 4.3 loses transaction markers when it is killed (docs/kafka.md); 4.2 does not.
+SINGLE_NODE = {"KAFKA_HEAP_OPTS": "-Xms128m -Xmx512m -XX:TieredStopAtLevel=1", "LEAT_KAFKA_VERSION": "4.2.0"}
+SANITIZER_REPORT = re.compile(r"(ERROR|WARNING): \w+Sanitizer|: runtime error: ")
 
 
 class Failure(Exception):
@@ -74,9 +77,10 @@ class Kafka:
         self.up()
 
     @staticmethod
-    def fetch():
+    def fetch(cluster):
         """What needs a network of the outside: its jars, once."""
-        subprocess.run([str(ROOT / "scripts" / "kafka"), "fetch"], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([str(ROOT / "scripts" / "kafka"), "fetch"], check=True, stdout=subprocess.DEVNULL,
+                       env={**({} if cluster else SINGLE_NODE), **os.environ})
 
     @staticmethod
     def free_port(host):
@@ -95,7 +99,7 @@ class Kafka:
     def script(self, *arguments):
         subprocess.run([str(ROOT / "scripts" / "kafka"), *arguments, "--port", str(self.port),
                         "--directory", self.directory], check=True, stdout=subprocess.DEVNULL,
-                       timeout=180, env={**(SHORT_LIFE if len(self.nodes) == 1 else {}), **os.environ})
+                       timeout=180, env={**(SINGLE_NODE if len(self.nodes) == 1 else {}), **os.environ})
 
     def up(self):
         """Starts what does not run; returns when every replica is in sync again."""
@@ -373,6 +377,13 @@ class Application:
         got = instance.wait(seconds)
         expect(got == code, f"exit code {got}, not {code}:\n{instance.tail()}")
         return instance.text()
+
+    def check_sanitizers(self):
+        """An instance that was killed after a sanitizer's report has no exit code to show for it."""
+        for log in self.directory.glob("*.log"):
+            text = log.read_text(errors="replace")
+            report = SANITIZER_REPORT.search(text)
+            expect(not report, report and f"{log.name}: {text[report.start():][:6000]}")
 
     def read(self, topic):
         reader = Reader(self, topic)

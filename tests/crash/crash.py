@@ -15,7 +15,7 @@ own the broker is killed, restarted and stopped too, and cables between an insta
 all input is drained and compared: the output with a recomputation from the input, per key and in order; the state;
 the reader's view with a second read; and check-history judges the same. --seed and --trial repeat a plan (not how
 the system's processes interleave). With --minutes and no --kills it goes on for that long.
-The last line is for machines: crash: kills=N zombies=N cuts=N broker_kills=N records=N trials=N void=N wrong=N
+The last line is for machines: crash: kills=N zombies=N cuts=N broker_kills=N records=N trials=N wrong=N
 """
 import argparse
 import collections
@@ -28,9 +28,8 @@ import time
 import traceback
 
 sys.dont_write_bytecode = True  # the clone stays as it is
-from application import Failure, Kafka, Stuck, build_directory
+from application import Failure, Kafka, build_directory
 from isolation import BROKER_ADDRESS, Network, confine, inside
-from kafka_log import examine
 from topologies import TOPOLOGIES
 from trial import Trial
 
@@ -75,31 +74,22 @@ class Campaign:
         return self.chosen[number % len(self.chosen)], budget
 
     def attempt(self, number, kafka, network):
-        """One trial; (exact, wrong or void; text, done, hits, records)."""
+        """One trial; (exact or wrong, text, done, hits, records)."""
         kind, budget = self.plan(number)
-        trial, outcome, text, stuck, content = None, "exact", "", False, False
+        trial, outcome, text = None, "exact", ""
         try:
             trial = self.trial(self.options, number, kind, budget, self.deadline, kafka, network)
             text = trial.run()
         except Failure as failure:
             outcome, text = "wrong", str(failure)
-            stuck = isinstance(failure, Stuck) or "missing: " in text or "exit code 3" in text
-            content = "exit code" not in text
         except Exception:  # pylint: disable=broad-except
             outcome, text = "wrong", traceback.format_exc()
         if trial is None:
             return "wrong", text, {}, {}, 0
         trial.close(self.options.keep or outcome == "wrong")
         if outcome == "wrong":
-            directory = trial.application.directory
-            hanging, swallowed = examine(kafka, trial.application.name, directory) if kafka else ([], [])
             text = (f"FAILED ({kind}, --seed {self.options.seed} --trial {number}): {text}\n"
-                    f"    everything is left in {directory}")
-            # A marker that is lost hides a tail; one that another stands for changes what is read, or stored.
-            hurt = any(trial.done[f"broker {what}"] for what in ("kills", "restarts", "pauses"))
-            if hurt and ((hanging and stuck) or (swallowed and (stuck or content))):
-                outcome = "void" if len(kafka.nodes) == 1 else "wrong"  # two replicas in sync lose none
-                text += f"\n    {outcome}: the broker lost markers of decided transactions: {'; '.join(hanging + swallowed)}"
+                    f"    everything is left in {trial.application.directory}")
         return outcome, text, dict(trial.done), dict(trial.hits), trial.records
 
     def lane(self, counter, results):
@@ -150,22 +140,16 @@ class Campaign:
             outcome, text, what, where, count = result
             print(f"crash: {text}", file=sys.stdout if outcome == "exact" else sys.stderr, flush=True)
             outcomes[outcome] += 1
-            if outcome != "void":
-                done.update(what)
-                hits.update(where)
-                records += count
+            done.update(what)
+            hits.update(where)
+            records += count
         for lane in lanes:
             lane.join()
         for title, counts in (("done", done), ("hits", hits)):
             print(f"crash: {title}: " + ", ".join(f"{n} {name}" for name, n in counts.most_common()), flush=True)
-        if outcomes["void"]:
-            print(f"crash: {outcomes['void']} trials are VOID and not counted: the broker lost markers", flush=True)
         trials, wrong = outcomes["exact"] + outcomes["wrong"], outcomes["wrong"]
         counts = " ".join(f"{name}={done[name.replace('_', ' ')]}" for name in self.defaults)
-        print(f"crash: {counts} records={records} trials={trials} void={outcomes['void']} wrong={wrong}", flush=True)
-        if outcomes["void"] > trials:
-            print("crash: too many trials are VOID to say anything", file=sys.stderr, flush=True)
-            return 1
+        print(f"crash: {counts} records={records} trials={trials} wrong={wrong}", flush=True)
         return 1 if wrong or trials == 0 else 0
 
 
@@ -193,11 +177,11 @@ def main(campaign=Campaign, text=__doc__):
     if not inside():
         print(f"crash: {build_directory()}/topology, --seed {options.seed}", flush=True)
         if options.broker in OWN:
-            Kafka.fetch()
+            Kafka.fetch(options.broker == "cluster")
         argv = [word for word in sys.argv[1:]] + ["--seed", str(options.seed)]
         os.environ["LEAT_BUILD"] = str(build_directory())
         if options.broker in ("local", *OWN):
-            return confine([sys.executable, os.path.abspath(sys.argv[0]), *argv], options.keep)
+            return confine([sys.executable, os.path.abspath(sys.argv[0]), *argv], options.keep, bool(options.cuts))
     return campaign(options).run()
 
 

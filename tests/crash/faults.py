@@ -23,7 +23,6 @@ import time
 
 sys.dont_write_bytecode = True  # the clone stays as it is
 from application import (Application, Failure, Kafka, build_directory, expect, wait_until)
-from kafka_log import examine
 
 FAULTS = {}
 
@@ -231,7 +230,7 @@ def an_empty_store_file_is_restored(test):
 
 @fault("local")
 def a_garbage_store_is_restored(test):
-    damaged_store(test, lambda file: file.write_bytes(os.urandom(file.stat().st_size)))
+    damaged_store(test, lambda file: file.write_bytes(random.randbytes(file.stat().st_size)))
 
 
 @fault("local", "kafka")
@@ -373,7 +372,7 @@ def a_changelog_made_anew_while_it_runs_loses_no_state(test):
     application.drain()
     changelog = f"{application.name}-in-changelog"
     process = application.start("a")
-    time.sleep(3)
+    wait_until(lambda: process.text().count("task running") == 2, 60, "both tasks run")
     application.run_command("topics", "delete", changelog)
     application.create_topic(changelog, 2, "cleanup.policy=compact")
     counting.feed(5000, keys=10)  # more than the old changelog held, and not of every key
@@ -800,36 +799,23 @@ def in_own_mount_namespace():
 
 
 def run_one(name, broker, kafka, keep):
-    """passed, FAILED, or VOID: the broker, ill-treated by this fault, lost a marker (docs/kafka.md)."""
-    brokers, function = FAULTS[name]
+    """Whether it passed."""
+    _, function = FAULTS[name]
     test = Test(broker, kafka)
     begin = time.monotonic()
-    failure, outcome, lost = None, "passed", []
+    failure = None
+    random.seed(name)
     try:
         function(test)
     except Failure as error:
-        failure, outcome = error, "FAILED"
+        failure = error
     finally:
         for application in test.applications:
             application.close(keep or failure is not None)
-    if failure and "kafka-own" in brokers:
-        for application in test.applications:
-            lost += sum(examine(kafka, application.name, application.directory), [])
-        outcome = "VOID" if lost else "FAILED"
-    print(f"{outcome}  {name} ({time.monotonic() - begin:.1f} s)", flush=True)
+    print(f"{'FAILED' if failure else 'passed'}  {name} ({time.monotonic() - begin:.1f} s)", flush=True)
     if failure:
         print(f"    {failure}\n    left in {', '.join(str(a.directory) for a in test.applications)}")
-        print("".join(f"    lost marker: {text}\n" for text in lost), end="", flush=True)
-    return outcome
-
-
-def run_until_told(name, broker, kafka, keep):
-    """A VOID run says nothing: it is done again, four times at most."""
-    for _ in range(5):
-        outcome = run_one(name, broker, kafka, keep)
-        if outcome != "VOID":
-            break
-    return outcome == "passed"
+    return failure is None
 
 
 def main():
@@ -857,7 +843,7 @@ def main():
     kafka = Kafka(["log.retention.check.interval.ms=500"]) if own else None
     try:
         broker = kafka.spec if own else options.broker
-        results = [run_until_told(name, broker, kafka, options.keep) for name in names]
+        results = [run_one(name, broker, kafka, options.keep) for name in names]
     finally:
         if kafka is not None:
             kafka.close()

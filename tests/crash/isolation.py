@@ -38,13 +38,15 @@ def inside():
     return os.environ.get(INSIDE)
 
 
-def confine(argv, keep):
+def confine(argv, keep, cuts):
     """Runs argv in namespaces and a temporary directory of its own; its exit code. What it leaves in the
-    directory when it fails stays, or always if `keep`."""
+    directory when it fails stays, or always if `keep`. `cuts` were asked for, so it fails without namespaces."""
     os.environ["PATH"] += ":/usr/sbin:/sbin"
     reason = obstacle()
     if reason:
-        print(f"crash: SKIPPED network cuts: no namespaces of our own here: {reason}", flush=True)
+        print(f"crash: {'FAILED' if cuts else 'SKIPPED'} network cuts: no namespaces of our own here: {reason}", flush=True)
+        if cuts:
+            return 1
     base = tempfile.mkdtemp(prefix="leat-crash.")
     os.chmod(base, 0o755)
     environment = {**os.environ, INSIDE: "no" if reason else "yes", "TMPDIR": base}

@@ -17,7 +17,7 @@ import time
 
 sys.dont_write_bytecode = True  # the clone stays as it is
 import crash
-from application import build_directory, expect, wait_until
+from application import expect, wait_until
 from databases import DATABASES, chain
 from topologies import Topology
 from trial import Trial
@@ -137,9 +137,8 @@ class DatabaseTrial(Trial):
 
 
 class Outlets(crash.Campaign):
-    """Its trials are about databases: those whose outlet was built, for which their client must be here."""
-    trial, kind_name = DatabaseTrial, "database"
-    kinds = {name: kind for name, kind in DATABASES.items() if (build_directory() / "operators" / f"{name}.so").exists()}
+    """Its trials are about databases."""
+    trial, kinds, kind_name = DatabaseTrial, DATABASES, "database"
     defaults = {**crash.Campaign.defaults, "outages": 6, "restores": 2}
     per_trial = {**crash.Campaign.per_trial, "outages": 2, "restores": 1}
 

@@ -115,9 +115,8 @@ class Trial:
                 self.producer.wait()
         return "ok" if self.producer.returncode == 0 else "unknown"
 
-    def feed(self):
+    def feed(self, source):
         """A backlog first, then batches, until told to end."""
-        source = random.Random(f"{self.random.random()}")
         sizes = [source.choice([100, 3000])]
         while self.feeding.is_set():
             size = sizes.pop() if sizes else source.choice([1, 20, 200, 400, 800])
@@ -530,11 +529,13 @@ class Trial:
         for topic in self.sinks.values():
             self.application.create_topic(topic, 2)
         readers = {output: self.application.read(topic) for output, topic in self.sinks.items()}
-        self.in_background(self.feed)
+        source = random.Random(self.random.random())  # The thread has its own, so that the seed decides both.
+        self.in_background(lambda: self.feed(source))
         self.faults()
         self.check_alive()
         healed = time.monotonic()
         self.prove(readers)
+        self.application.check_sanitizers()
         config = self.application.config
         what = ", ".join(f"{number} {name}" for name, number in self.done.items())
         return (f"{self.topology.name} on {self.options.broker.split(':')[0]}, {len(self.names)} instances, "
