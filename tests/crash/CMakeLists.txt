@@ -1,40 +1,42 @@
 # SPDX-License-Identifier: Apache-2.0
 # The real binary under SIGKILL, SIGSTOP, cut cables and single faults. `tests/crash/crash.py --help` for more
-# of it. The budgets of a whole test run: 500 kills on the embedded broker, 30 on Kafka, 30 zombies; a few on three nodes.
+# of it. The gate has a few kills with fixed seeds, and scripts/prove all that has the label `crash`.
 if(NOT TARGET topology)
     return()
 endif()
 add_subdirectory(operators)
 set(crash "${CMAKE_CURRENT_SOURCE_DIR}/crash.py")
+set(outlets "${CMAKE_CURRENT_SOURCE_DIR}/outlets.py")
 set(faults "${CMAKE_CURRENT_SOURCE_DIR}/faults.py")
 
 leat_add_script_test(crash_oracle LABEL unit COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_oracle.py")
 leat_add_script_test(drain_windows LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py")
 leat_add_script_test(drain_windows_live LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --live)
-leat_add_script_test(drain_windows_killed LABEL crash TIMEOUT 600
+leat_add_script_test(kills_local LABEL kills COMMAND ${crash} --seed 1 --kills 20 --zombies 2 --parallel 2)
+leat_add_script_test(kills_databases LABEL kills COMMAND ${outlets} --seed 1 --kills 8 --zombies 2 --parallel 2)
+leat_add_script_test(drain_windows_killed LABEL crash prove TIMEOUT 600
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --records 400000 --kills 30)
-leat_add_script_test(joins_killed LABEL crash TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/joins.py")
-leat_add_script_test(crash_local LABEL crash TIMEOUT 1200
+leat_add_script_test(joins_killed LABEL crash prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/joins.py")
+leat_add_script_test(crash_local LABEL crash prove TIMEOUT 1200
     COMMAND ${crash} --kills 500 --zombies 26 --parallel 4)
-leat_add_script_test(crash_kafka LABEL crash TIMEOUT 1200
+leat_add_script_test(crash_kafka LABEL crash prove TIMEOUT 1200
     COMMAND ${crash} --broker kafka --kills 46 --zombies 7 --cuts 8 --broker-kills 2 --parallel 2)
-leat_add_script_test(crash_cluster LABEL crash TIMEOUT 600
+leat_add_script_test(crash_cluster LABEL crash prove TIMEOUT 600
     COMMAND ${crash} --broker cluster --topology count --kills 5 --broker-kills 2)
-leat_add_script_test(faults_local LABEL crash TIMEOUT 600 COMMAND ${faults} all)
-leat_add_script_test(faults_kafka LABEL crash TIMEOUT 900 COMMAND ${faults} --broker kafka all)
-leat_add_script_test(deliveries LABEL crash TIMEOUT 300
+leat_add_script_test(faults_local LABEL crash prove TIMEOUT 600 COMMAND ${faults} all)
+leat_add_script_test(faults_kafka LABEL crash prove TIMEOUT 900 COMMAND ${faults} --broker kafka all)
+leat_add_script_test(deliveries LABEL crash prove TIMEOUT 300
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/deliveries.py")
-set(outlets "${CMAKE_CURRENT_SOURCE_DIR}/outlets.py")
 set(outlet_faults "${CMAKE_CURRENT_SOURCE_DIR}/outlet_faults.py")
-leat_add_script_test(outlets_local LABEL crash TIMEOUT 1200
+leat_add_script_test(outlets_local LABEL crash prove TIMEOUT 1200
     COMMAND ${outlets} --kills 48 --zombies 12 --outages 12 --restores 4 --parallel 2)
-leat_add_script_test(outlets_kafka LABEL crash TIMEOUT 1200
+leat_add_script_test(outlets_kafka LABEL crash prove TIMEOUT 1200
     COMMAND ${outlets} --broker kafka --kills 28 --zombies 8 --cuts 2 --broker-kills 1 --outages 8 --restores 4)
-leat_add_script_test(outlets_control LABEL crash TIMEOUT 600
+leat_add_script_test(outlets_control LABEL crash prove TIMEOUT 600
     COMMAND ${outlets} --control --kills 8 --zombies 24 --restores 4)
-leat_add_script_test(outlet_faults_local LABEL crash TIMEOUT 600 COMMAND ${outlet_faults} all)
-leat_add_script_test(outlet_faults_kafka LABEL crash TIMEOUT 900 COMMAND ${outlet_faults} --broker kafka all)
+leat_add_script_test(outlet_faults_local LABEL crash prove TIMEOUT 600 COMMAND ${outlet_faults} all)
+leat_add_script_test(outlet_faults_kafka LABEL crash prove TIMEOUT 900 COMMAND ${outlet_faults} --broker kafka all)
 set(nexmark "${PROJECT_SOURCE_DIR}/bench/nexmark.py")
-leat_add_script_test(nexmark_killed_local LABEL crash TIMEOUT 300 COMMAND ${nexmark} --kills 10)
-leat_add_script_test(nexmark_killed_kafka LABEL crash TIMEOUT 300
+leat_add_script_test(nexmark_killed_local LABEL crash prove TIMEOUT 300 COMMAND ${nexmark} --kills 10)
+leat_add_script_test(nexmark_killed_kafka LABEL crash prove TIMEOUT 300
     COMMAND ${nexmark} --kills 10 --broker kafka --only q5 --only q9 --only q16)

@@ -11,6 +11,6 @@ set_tests_properties(databases_up PROPERTIES FIXTURES_SETUP databases)
 set_tests_properties(databases_down PROPERTIES FIXTURES_CLEANUP databases)
 
 math(EXPR databases_script_port "${LEAT_DATABASES_PORT} + 4")
-leat_add_script_test(databases_script LABEL database
+leat_add_script_test(databases_script LABEL database prove
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_script" ${databases_script_port}
     "${CMAKE_BINARY_DIR}/databases_script")

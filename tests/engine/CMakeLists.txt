@@ -15,8 +15,10 @@ target_sources(engine_faulty PRIVATE faulty.c)
 target_compile_definitions(engine_pure PRIVATE PURE)
 target_compile_definitions(engine_newer PRIVATE FORMAT=1)
 
+set(slow_options prove timed) # Its sessions and transactions last 100 to 500 ms.
+set(units_options TIMED)
 foreach(part stores timers units slow graph restart lost formats letters inputs)
-    leat_add_test(engine_${part} LABEL engine SOURCES engine_run.c ../unit/test_folder.c LINK leat_broker)
+    leat_add_test(engine_${part} LABEL engine ${${part}_options} SOURCES engine_run.c ../unit/test_folder.c LINK leat_broker)
     add_dependencies(test_engine_${part} topology engine_script engine_pure engine_newer
         aggregate distinct extract filter split)
 endforeach()
@@ -33,7 +35,7 @@ find_program(LEAT_VALGRIND valgrind)
 if(LEAT_VALGRIND AND NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE)
     foreach(part stores timers units slow graph restart lost formats letters inputs)
         add_test(NAME valgrind_engine_${part} COMMAND test_engine_${part})
-        set_tests_properties(valgrind_engine_${part} PROPERTIES LABELS "valgrind;slow" TIMEOUT 900 ENVIRONMENT
+        set_tests_properties(valgrind_engine_${part} PROPERTIES LABELS "valgrind;prove" TIMEOUT 900 ENVIRONMENT
             "LEAT_RUN_UNDER=${LEAT_VALGRIND} -q --error-exitcode=99 --leak-check=full --show-leak-kinds=definite --errors-for-leak-kinds=definite")
     endforeach()
 endif()

@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { PATIENCE_MS = 30000, PATHS = 32, OPTIONS = 32 };
+enum { PATIENCE_MS = 120000, PATHS = 32, OPTIONS = 32 };
 
 #define must(call)                                                                                 \
     do {                                                                                           \

@@ -448,6 +448,8 @@ Test(engine_units, that_are_refused_in_several_partitions_do_not_hinder_each_oth
 
 /* ---- Transactions ---- */
 
+TestSuite(timed_engine_units, .init = set_up, .fini = clean_up, .timeout = 300);
+
 static int transactions_of(const char *options)
 {
     char all[128];
@@ -456,7 +458,7 @@ static int transactions_of(const char *options)
     return run_count_log(&run, "committed units=");
 }
 
-Test(engine_units, come_in_longer_transactions_while_more_are_waiting)
+Test(timed_engine_units, come_in_longer_transactions_while_more_are_waiting)
 {
     for (int i = 0; i < 100; i++) {
         say("sleep 10");

@@ -9,15 +9,12 @@ foreach(example word_count payments orders sensors payments_hourly clickstream i
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${example} --install)
 endforeach()
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # a project of one's own cannot link an instrumented test driver
-    set(operators fraud cpp_operator file_outlet)
-    find_program(CARGO cargo)
-    if(CARGO)
-        list(APPEND operators rust_operator)
-    endif()
+    set(operators fraud cpp_operator file_outlet rust_operator)
     foreach(example ${operators})
         leat_add_script_test(example_${example}_installed LABEL engine
             COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${example} --install)
     endforeach()
+    leat_prove_only(example_rust_operator_installed)
     foreach(document upgrading-operators writing-operators writing-sinks)
         leat_add_script_test(document_${document} LABEL engine
             COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document} --install)

@@ -10,7 +10,7 @@ add_executable(check-history check_history.c)
 target_link_libraries(check-history PRIVATE leat_flags leat_history)
 set_target_properties(check-history PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 
-leat_add_test(history_mutations LABEL history SOURCES mutation.c history_maker.c
+leat_add_test(history_mutations TIMED LABEL history SOURCES mutation.c history_maker.c
     LINK leat_history Jansson::Jansson)
 leat_add_test(history_files LABEL history SOURCES ../unit/case_file.c LINK leat_history)
 target_include_directories(test_history_files PRIVATE ../unit)
@@ -23,6 +23,6 @@ endif()
 if(TARGET topology)
     leat_add_script_test(history_from_local LABEL history
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_from_kafka.py" local)
-    leat_add_script_test(history_from_kafka LABEL kafka TIMEOUT 300
+    leat_add_script_test(history_from_kafka LABEL kafka prove TIMEOUT 300
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_from_kafka.py" kafka)
 endif()

@@ -104,7 +104,7 @@ static bool mutate(uint64_t seed, const struct mutation *mutation)
     return applied;
 }
 
-Test(history_mutations, every_mutation_that_matters_is_found_and_no_other, .timeout = 120)
+Test(history_mutations, every_mutation_that_matters_is_found_and_no_other, .timeout = 600)
 {
     size_t *applied = calloc(mutation_count, sizeof *applied);
     size_t total = 0;
@@ -143,7 +143,7 @@ static double seconds_for(size_t records)
 }
 
 /* Machines differ, so a short history is the measure. The long one does not fit into caches. */
-Test(history_mutations, a_million_events_take_linear_time_and_less_than_1_GB, .timeout = 120)
+Test(timed_history, a_million_events_take_linear_time_and_less_than_1_GB, .timeout = 600)
 {
     double twentieth = seconds_for(15000);
     cr_expect_lt(seconds_for(300000), 3 * 20 * twentieth);

@@ -8,7 +8,7 @@ set(kafka_directory "${CMAKE_BINARY_DIR}/kafka_broker")
 
 leat_add_script_test(kafka_up LABEL kafka TIMEOUT 300
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/fixture" up ${kafka_port} "${kafka_directory}")
-leat_add_script_test(kafka_down LABEL kafka TIMEOUT 60
+leat_add_script_test(kafka_down LABEL kafka
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/fixture" down ${kafka_port} "${kafka_directory}")
 set_tests_properties(kafka_up PROPERTIES FIXTURES_SETUP kafka)
 set_tests_properties(kafka_down PROPERTIES FIXTURES_CLEANUP kafka)
@@ -18,11 +18,16 @@ set(kafka_contract_sources ../unit/broker_contract.c ../unit/broker_contract_cas
 set(kafka_slow_sources ../engine/engine_run.c ../unit/test_folder.c)
 set(kafka_expired_sources ${kafka_slow_sources})
 set(kafka_time_sources ${kafka_slow_sources})
+set(kafka_slow_options prove timed) # Its transactions last a second.
+foreach(name kafka_log kafka_group kafka_producer)
+    set(${name}_options TIMED)
+endforeach()
 foreach(name kafka_log kafka_group kafka_producer kafka_contract kafka_slow kafka_expired kafka_time)
-    leat_add_test(${name} LABEL kafka SOURCES kafka_cluster.c ${${name}_sources} LINK leat_broker)
+    leat_add_test(${name} LABEL kafka ${${name}_options}
+        SOURCES kafka_cluster.c ${${name}_sources} LINK leat_broker)
     target_include_directories(test_${name} PRIVATE ../unit)
     target_compile_definitions(test_${name} PRIVATE LEAT_KAFKA_ADDRESS="127.0.0.1:${kafka_port}")
-    set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED kafka)
+    leat_needs_fixture(${name} kafka)
 endforeach()
 
 add_dependencies(test_kafka_slow topology engine_script)
@@ -35,25 +40,31 @@ foreach(example word_count payments orders sensors payments_hourly clickstream i
         --kafka "127.0.0.1:${kafka_port}")
     set_tests_properties(kafka_example_${example} PROPERTIES FIXTURES_REQUIRED kafka
         RESOURCE_LOCK kafka_example_topics)
+    if(NOT example MATCHES "^(payments_hourly|ledger)$")
+        leat_prove_only(kafka_example_${example})
+    endif()
 endforeach()
 
-leat_add_script_test(kafka_drain_windows LABEL kafka TIMEOUT 300
+leat_add_script_test(kills_kafka LABEL kafka kills
+    COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/crash.py" --seed 1 --topology regroup --kills 5
+    --broker "kafka:127.0.0.1:${kafka_port}")
+leat_add_script_test(kafka_drain_windows LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/drain.py" --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
-leat_add_script_test(kafka_joins LABEL kafka TIMEOUT 300
+leat_add_script_test(kafka_joins LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/joins.py" --records 8000 --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
-set_tests_properties(kafka_drain_windows kafka_joins PROPERTIES FIXTURES_REQUIRED kafka)
+set_tests_properties(kills_kafka kafka_drain_windows kafka_joins PROPERTIES FIXTURES_REQUIRED kafka)
 
 # Three nodes with TLS, passwords and ACLs.
-leat_add_script_test(kafka_cluster LABEL "kafka" TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cluster.py")
+leat_add_script_test(kafka_cluster LABEL kafka prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cluster.py")
 set_tests_properties(kafka_cluster PROPERTIES FIXTURES_REQUIRED kafka RUN_SERIAL TRUE)
 
 # These start brokers of their own, to stop, kill and lock them.
 math(EXPR kafka_own_port "${kafka_port} + 5000")
 foreach(name kafka_outage kafka_denied)
-    leat_add_test(${name} LABEL "kafka;slow" TIMEOUT 300 SOURCES kafka_cluster.c kafka_own.c
+    leat_add_test(${name} LABEL kafka prove SOURCES kafka_cluster.c kafka_own.c
         LINK leat_broker)
     target_compile_definitions(test_${name} PRIVATE LEAT_KAFKA_ADDRESS=""
         LEAT_KAFKA_OWN_PORT=${kafka_own_port})
-    # The fixture has fetched the jars; time-outs want a quiet machine.
-    set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED kafka RUN_SERIAL TRUE)
+    # Time-outs want a quiet machine.
+    set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
 endforeach()

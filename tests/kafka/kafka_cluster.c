@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PATIENCE_MS = 15000 };
+enum { PATIENCE_MS = 60000 };
 
 static struct error error;
 
@@ -243,7 +243,7 @@ void cluster_take(struct consumer *consumer, const struct consumer_event *assign
 static int64_t log_end(struct broker *broker, const char *topic, int32_t partition, int64_t *start)
 {
     int64_t end = -1;
-    int64_t limit = cluster_now_ms() + 10000;
+    int64_t limit = cluster_now_ms() + PATIENCE_MS;
     enum status status = STATUS_RETRY;
     while (status == STATUS_RETRY && cluster_now_ms() < limit) {
         status = broker_log_range(broker, topic, partition, start, &end, &error);

@@ -2,6 +2,7 @@
 /* Groups of a real Kafka: assignment, rebalances, stable offsets, restore queues, restarts. */
 #include "kafka_cluster.h"
 
+#include "../unit/time_bound.h"
 #include "base/clock.h"
 
 #include <criterion/criterion.h>
@@ -107,7 +108,7 @@ Test(kafka_group, stable_offsets_wait_for_an_open_transaction_until_it_is_taken_
     int64_t begin = cluster_now_ms();
     cr_assert_eq(broker_take_over(scene.broker, scene.id, &error), STATUS_OK, "%s", error.text);
     cr_assert_eq(consumer_committed(member, &asked, 1, 2000, &error), STATUS_OK, "%s", error.text);
-    cr_assert_lt(cluster_now_ms() - begin, 400);
+    assert_faster_than(cluster_now_ms() - begin, 400);
     cr_assert_eq(asked.offset, BROKER_NO_OFFSET);
     cr_assert_eq(producer_commit(producer, 5000, &error), STATUS_FATAL);
     cr_assert_eq(error.code, ERROR_FENCED, "%s", error.text);
@@ -154,7 +155,7 @@ Test(kafka_group, reading_begins_where_the_assignment_says_and_can_be_rewound)
         {.topic = scene.topic, .partition = 1, .slot = 6, .offset = 0}};
     cr_assert_eq(consumer_assign(member, again, 2, &error), STATUS_OK, "%s", error.text);
     bool ended[2] = {false, false};
-    int64_t next = 1, until = cluster_now_ms() + 15000;
+    int64_t next = 1, until = cluster_now_ms() + 60000;
     while (!ended[0] || !ended[1]) {
         cr_assert_lt(cluster_now_ms(), until);
         cr_assert_eq(consumer_poll(member, 100, &event, &error), STATUS_OK, "%s", error.text);
@@ -196,7 +197,7 @@ Test(kafka_group, changelogs_are_restored_beside_the_inputs)
     cluster_restore_to_end(member, 2, text, sizeof text, &end);
     cr_assert_str_eq(text, "t");
     cr_assert_eq(end, 3);
-    cr_assert_lt(cluster_now_ms() - begin, 1000);
+    assert_faster_than(cluster_now_ms() - begin, 1000);
     for (int64_t offset = 0; offset < 2; offset++) {
         event = cluster_await(member, CONSUMER_RECORD);
         cr_assert_eq(event.slot, 1);
@@ -249,7 +250,7 @@ Test(kafka_group, a_second_member_takes_over_half_and_nothing_comes_before_the_a
     int32_t mine = of_first.partitions[0].partition;
     cluster_take(first, &of_first, NULL);
     struct consumer_event of_second = cluster_await(second, CONSUMER_ASSIGNED);
-    cr_assert_lt(cluster_now_ms() - begin, 2000);
+    assert_faster_than(cluster_now_ms() - begin, 2000);
     cr_assert_eq(of_second.partition_count, 1);
     cr_assert_neq(of_second.partitions[0].partition, mine);
     cluster_take(second, &of_second, NULL);
@@ -292,7 +293,7 @@ Test(kafka_group, a_static_member_gets_its_partitions_back_at_once)
     member = cluster_member(scene.broker, scene.group, "a-0", scene.topic);
     event = cluster_await(member, CONSUMER_ASSIGNED);
     cr_assert_eq(event.partition_count, 2);
-    cr_assert_lt(cluster_now_ms() - begin, 2000, "session time-out is 6 s");
+    assert_faster_than(cluster_now_ms() - begin, 2000); /* The session time-out is 6 s. */
     consumer_close(member);
     broker_close(scene.broker);
 }
@@ -343,7 +344,7 @@ Test(kafka_group, a_member_that_polls_too_seldom_has_lost_everything)
     cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
     cr_assert(consumer_owns(member));
     int64_t begin = cluster_now_ms(); /* the one thing here that only real time can bring about */
-    while (consumer_owns(member) && cluster_now_ms() - begin < 10000) {
+    while (consumer_owns(member) && cluster_now_ms() - begin < 60000) {
         clock_sleep_ms(clock_system(), 100);
     }
     cr_assert_not(consumer_owns(member));

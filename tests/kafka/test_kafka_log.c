@@ -2,6 +2,7 @@
 /* Topics and logs of a real Kafka: what readers see of transactions, ends, ranges, lost offsets. */
 #include "kafka_cluster.h"
 
+#include "../unit/time_bound.h"
 #include "base/clock.h"
 
 #include <criterion/criterion.h>
@@ -301,7 +302,7 @@ static void read_through_a_small_queue(int64_t prefetch, int records, const char
             seen++;
             consumer_release(consumer, &event.record);
         }
-        cr_assert_lt(cluster_now_ms() - begin, 10000, "%lld records in 10 s", (long long)seen);
+        assert_faster_than(cluster_now_ms() - begin, 10000);
     }
     cr_assert_eq(seen, records);
     consumer_close(consumer);

@@ -2,6 +2,7 @@
 /* Producers on a real Kafka: fencing, refused records, limits, connecting. */
 #include "kafka_cluster.h"
 
+#include "../unit/time_bound.h"
 #include "base/clock.h"
 
 #include <criterion/criterion.h>
@@ -20,7 +21,7 @@ static uint32_t topic_of(struct producer *producer, const char *name)
     return number;
 }
 
-Test(kafka_producer, an_abandoned_transaction_is_ended_in_less_than_200_ms)
+Test(timed_kafka_producer, an_abandoned_transaction_is_ended_in_less_than_200_ms)
 {
     struct broker *broker = cluster_open();
     char topic[NAME_SIZE], id[NAME_SIZE];
@@ -42,7 +43,7 @@ Test(kafka_producer, an_abandoned_transaction_is_ended_in_less_than_200_ms)
         best = took < best ? took : best;
         producer_close(producer);
     }
-    cr_assert_lt(best, 200, "%lld ms", (long long)best);
+    assert_faster_than(best, 200);
     broker_close(broker);
 }
 
@@ -57,7 +58,7 @@ static int64_t learned_us(struct producer *producer, const char *topic, int64_t 
     return producer->gap_us - before_us;
 }
 
-Test(kafka_producer, the_gap_after_a_commit_is_learned)
+Test(timed_kafka_producer, the_gap_after_a_commit_is_learned)
 {
     struct broker *broker = cluster_open();
     char topic[NAME_SIZE], id[NAME_SIZE];
@@ -77,7 +78,7 @@ Test(kafka_producer, the_gap_after_a_commit_is_learned)
     broker_close(broker);
 }
 
-Test(kafka_producer, nothing_is_ready_before_the_fencing_is_answered)
+Test(timed_kafka_producer, nothing_is_ready_before_the_fencing_is_answered)
 {
     struct broker *broker = cluster_open();
     char id[NAME_SIZE];
@@ -282,7 +283,8 @@ Test(kafka_producer, nobody_there_is_said_in_time_and_with_the_reason)
     cr_assert(strstr(error.text, "127.0.0.1:1") != NULL && strstr(error.text, "refused") != NULL,
               "%s", error.text);
     int64_t took = cluster_now_ms() - begin;
-    cr_assert(took >= 600 && took < 3000, "%lld ms", (long long)took);
+    cr_assert_geq(took, 600);
+    assert_faster_than(took, 3000);
 }
 
 Test(kafka_producer, a_property_that_librdkafka_refuses_is_named_without_a_secret_value)

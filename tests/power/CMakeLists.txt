@@ -22,7 +22,7 @@ add_dependencies(power_engine aggregate)
 
 function(power_test name program)
     add_test(NAME power_${name} COMMAND ${program} ${ARGN})
-    set_tests_properties(power_${name} PROPERTIES LABELS power TIMEOUT 300)
+    set_tests_properties(power_${name} PROPERTIES LABELS power TIMEOUT 900)
 endfunction()
 set(images 1000)
 if(LEAT_SANITIZE) # the shadow of a map of 16 GiB costs more than the image

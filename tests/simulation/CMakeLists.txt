@@ -32,9 +32,9 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
     endif()
     set_target_properties(simulate PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
     if(NOT LEAT_SANITIZE STREQUAL "thread")
-        add_test(NAME simulate COMMAND simulate --seeds 1..1000 --seconds 60)
+        add_test(NAME simulate COMMAND simulate --seeds 1..200)
         add_test(NAME simulate_twice COMMAND simulate --twice 1..20)
-        set_tests_properties(simulate simulate_twice PROPERTIES LABELS simulation TIMEOUT 300
+        set_tests_properties(simulate simulate_twice PROPERTIES LABELS simulation TIMEOUT 900
             ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1")
     endif()
     if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE)

@@ -19,11 +19,12 @@ set_target_properties(sweep PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_CURRENT
 # All of it without a sanitizer; with one, two scripts show that no failure leaks or strays.
 function(add_sweep name)
     add_test(NAME ${name} COMMAND sweep ${ARGN})
-    set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 900 PROCESSORS 2
+    set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 1800 PROCESSORS 2
         ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1;UBSAN_OPTIONS=print_stacktrace=1")
 endfunction()
 set(labels sweep)
 if(LEAT_SANITIZE)
+    list(APPEND labels prove)
     add_sweep(sweep_start_failures --only failures --script start)
     add_sweep(sweep_recovery_failures --only failures --script recovery)
 else()

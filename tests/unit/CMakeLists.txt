@@ -3,7 +3,7 @@
 # The rules that a machine holds.
 if(NOT LEAT_SANITIZE)
     foreach(rule includes tidy format)
-        leat_add_script_test(check_${rule} LABEL unit
+        leat_add_script_test(check_${rule} LABEL unit style
             COMMAND "${PROJECT_SOURCE_DIR}/scripts/check-${rule}")
     endforeach()
 endif()
@@ -23,7 +23,7 @@ leat_add_test(parameters LINK leat_plugin)
 leat_add_test(store_lmdb SOURCES test_folder.c LINK leat_state)
 leat_add_test(store_lmdb_damage SOURCES test_folder.c LINK leat_state)
 leat_add_test(kafka_properties LINK leat_broker)
-leat_add_test(kafka_leader LINK leat_broker)
+leat_add_test(kafka_leader TIMED LINK leat_broker)
 leat_add_test(kafka_error LINK leat_broker)
 
 # testing/
@@ -82,14 +82,18 @@ leat_add_test(broker_local SOURCES broker_contract.c broker_contract_cases.c bro
 add_executable(local_actor local_actor.c)
 target_link_libraries(local_actor PRIVATE leat_flags leat_broker)
 set_target_properties(local_actor PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
-foreach(name broker_local_process broker_local_group broker_local_log broker_local_damage)
+foreach(name broker_local_process broker_local_group)
+    leat_add_test(${name} TIMED SOURCES broker_steps.c local_process.c test_folder.c LINK leat_broker)
+    add_dependencies(test_${name} local_actor)
+endforeach()
+foreach(name broker_local_log broker_local_damage)
     leat_add_test(${name} SOURCES broker_steps.c local_process.c test_folder.c LINK leat_broker)
     add_dependencies(test_${name} local_actor)
 endforeach()
 leat_add_test(record_format SOURCES ${cli}/record_format.c ${cli}/text.c
     LINK leat_base Jansson::Jansson)
 target_include_directories(test_record_format PRIVATE "${PROJECT_SOURCE_DIR}/framework")
-leat_add_test(record_commands SOURCES config_case.c local_process.c test_folder.c
+leat_add_test(record_commands TIMED SOURCES config_case.c local_process.c test_folder.c
     LINK leat_topology leat_broker)
 add_dependencies(test_record_commands topology local_actor)
 leat_add_test(position_commands SOURCES config_case.c test_folder.c LINK leat_topology)

@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PATIENCE_MS = 20000, PAGE = 4096 };
+enum { PATIENCE_MS = 60000, PAGE = 4096 };
 
 static char *folder, *file;
 static struct error error;

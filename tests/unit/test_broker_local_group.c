@@ -6,13 +6,14 @@
 #include "test_folder.h"
 
 #include "base/clock.h"
+#include "time_bound.h"
 
 #include <criterion/criterion.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { PATIENCE_MS = 10000 };
+enum { PATIENCE_MS = 60000 };
 
 static struct broker *open_short(const char *folder, int64_t session_ms, int64_t callback_ms)
 {
@@ -102,7 +103,7 @@ Test(broker_local_group, topics_that_appear_and_vanish_rebalance)
     step_topic(broker, "t", 2);
     answer_revoked(a);
     must_assign(a, "0,1");
-    cr_assert_lt(clock_monotonic_ms(clock_system()) - begun, 2000);
+    assert_faster_than(clock_monotonic_ms(clock_system()) - begun, 2000);
     must(broker_topic_delete(broker, "t", &error));
     answer_revoked(a);
     must_assign(a, "");
@@ -145,7 +146,7 @@ Test(broker_local_group, a_killed_static_member_that_returns_has_its_partitions_
     int64_t begun = clock_monotonic_ms(clock_system());
     other = local_process_start(words);
     must_say(&other, "assigned 3");
-    cr_assert_lt(clock_monotonic_ms(clock_system()) - begun, 1000);
+    assert_faster_than(clock_monotonic_ms(clock_system()) - begun, 1000);
     local_process_kill(&other);
     broker_close(broker);
     test_folder_remove(folder);

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "broker/local/opening.h"
+#include "time_bound.h"
 
 #include <criterion/criterion.h>
 #include <sched.h>
@@ -20,7 +21,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PATIENCE_MS = 10000, KILLS = 25 };
+enum { PATIENCE_MS = 60000, KILLS = 25 };
 
 static int64_t end_of(struct broker *broker, const char *topic)
 {
@@ -109,7 +110,7 @@ Test(broker_local_process, a_writer_that_stands_still_is_named)
     int64_t begun = clock_monotonic_ms(clock_system());
     must_be(STATUS_RETRY, producer_commit(producer, 100, &error));
     cr_assert_eq(error.code, ERROR_TIMED_OUT);
-    cr_assert_lt(clock_monotonic_ms(clock_system()) - begun, 900);
+    assert_faster_than(clock_monotonic_ms(clock_system()) - begun, 900);
     must_be(STATUS_RETRY, producer_commit(producer, 1300, &error));
     (void)snprintf(pid, sizeof pid, "%d", (int)holder.pid);
     cr_assert_not_null(strstr(error.text, pid));

@@ -5,6 +5,7 @@
  */
 #include "base/clock.h"
 #include "broker/broker.h"
+#include "time_bound.h"
 
 #include <criterion/criterion.h>
 #include <librdkafka/rdkafka.h>
@@ -81,7 +82,7 @@ Test(kafka_leader, a_range_of_a_broker_that_hangs_is_given_up_in_time)
     cr_assert_eq(rd_kafka_mock_broker_set_down(cluster.mock, 1), 0);
     int64_t began_ms = clock_monotonic_ms(clock_system());
     cr_assert_eq(range(&cluster, 0), STATUS_RETRY, "%d: %s", error.status, error.text);
-    cr_assert_lt(clock_monotonic_ms(clock_system()) - began_ms, 20000);
+    assert_faster_than(clock_monotonic_ms(clock_system()) - began_ms, 20000);
     cr_assert_eq(rd_kafka_mock_broker_set_up(cluster.mock, 1), 0);
     end(&cluster);
 }

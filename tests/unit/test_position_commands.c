@@ -18,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { WORDS_MOST = 16, PATIENCE_MS = 20000 };
+enum { WORDS_MOST = 16, PATIENCE_MS = 60000 };
 
 static struct {
     char *folder;

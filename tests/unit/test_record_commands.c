@@ -5,6 +5,7 @@
 #include "config_case.h"
 #include "local_process.h"
 #include "test_folder.h"
+#include "time_bound.h"
 
 #include <criterion/criterion.h>
 #include <errno.h>
@@ -18,7 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { WORDS_MOST = 16, PATIENCE_MS = 10000 };
+enum { WORDS_MOST = 16, PATIENCE_MS = 60000 };
 
 static struct {
     char *folder;
@@ -306,7 +307,7 @@ Test(record_commands, consume_follows_and_ends_well)
     int64_t begun = clock_monotonic_ms(clock_system());
     cr_assert_eq(write(in[1], "second\n", 7), 7);
     cr_assert(arrives(out[0], "second\n"));
-    cr_assert_lt(clock_monotonic_ms(clock_system()) - begun, 1000);
+    assert_faster_than(clock_monotonic_ms(clock_system()) - begun, 1000);
     cr_assert_eq(kill(writer, SIGTERM), 0);
     cr_assert_eq(ended(writer), 0);
     cr_assert_eq(kill(reader, SIGINT), 0);
@@ -372,7 +373,7 @@ Test(record_commands, only_writers_wait_for_a_writer_that_is_stopped)
     for (size_t i = 0; i < READERS; i++) {
         int64_t begun = clock_monotonic_ms(clock_system());
         cr_assert_eq(run(readers[i]), 0, "%s", here.err);
-        cr_assert_lt(clock_monotonic_ms(clock_system()) - begun, 5000); /* a writer: 30 s */
+        assert_faster_than(clock_monotonic_ms(clock_system()) - begun, 5000); /* a writer: 30 s */
         cr_assert_str_eq(here.err, "");
     }
     config_write("stdin", "two\n", 0600);

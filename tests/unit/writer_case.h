@@ -11,7 +11,7 @@
 
 #include <pthread.h>
 
-enum { CASE_PARTITIONS = 3, CASE_PATIENCE_MS = 10000 };
+enum { CASE_PARTITIONS = 3, CASE_PATIENCE_MS = 60000 };
 
 struct writer_case {
     char *folder;

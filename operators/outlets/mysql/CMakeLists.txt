@@ -3,7 +3,7 @@ set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME mysql) # the package leat-mysql
 leat_add_operator(mysql mysql.c session.c)
 target_link_libraries(mysql PRIVATE outlets_sql outlets_network MariaDB::MariaDB)
 if(LEAT_TESTS)
-    leat_add_test(mysql LABEL database SOURCES mysql.c session.c ../testing_trial.c
+    leat_add_test(mysql TIMED LABEL database SOURCES mysql.c session.c ../testing_trial.c
         LINK leat_testing outlets_sql outlets_network MariaDB::MariaDB)
     leat_needs_databases(mysql)
 endif()

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/testing_trial.h"
 
+#include "../../../tests/unit/time_bound.h"
 #include "base/clock.h"
 
 #include <criterion/criterion.h>
@@ -305,7 +306,7 @@ Test(mysql, a_lock_or_a_slow_statement_ends_in_time_and_leaves_nothing)
     mysql_close(other);
     trial_add(&trial, "a", "9");
     cr_assert_eq(trial_write(&trial), STATUS_RETRY, "%s", trial.error.text);
-    cr_assert_lt(clock_monotonic_ms(clock_system()) - began_ms, 4500);
+    assert_faster_than(clock_monotonic_ms(clock_system()) - began_ms, 4500);
     cr_assert_eq(trial_stored(&trial), 0);
     cr_assert_str_eq(ask("SELECT n FROM t"), "0");
     trial_close(&trial);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lost connections and answers, stopped writers, and pgbouncer between. */
+#include "../../../tests/unit/time_bound.h"
 #include "base/clock.h"
 #include "test_database.h"
 
@@ -17,6 +18,7 @@
 #include <unistd.h>
 
 TestSuite(postgresql_trouble, .init = database_set_up, .fini = database_clean_up);
+TestSuite(timed_postgresql, .init = database_set_up, .fini = database_clean_up);
 
 /* ---- Trouble ---- */
 
@@ -26,7 +28,7 @@ static void expect_retry(struct trial *trial, const char *part)
     cr_assert_eq(trial_write(trial), STATUS_RETRY, "%s", trial->error.text);
     trial_expect_text(trial, part);
     int64_t took_ms = clock_monotonic_ms(clock_system()) - began_ms;
-    cr_assert(took_ms < trial->timeout_ms + 300, "%d ms", (int)took_ms);
+    assert_faster_than(took_ms, trial->timeout_ms + 300);
 }
 
 Test(postgresql_trouble, a_session_that_is_ended_in_the_middle_writes_nothing)
@@ -48,7 +50,7 @@ Test(postgresql_trouble, a_session_that_is_ended_in_the_middle_writes_nothing)
     trial_close(&trial);
 }
 
-Test(postgresql_trouble, no_call_takes_longer_than_the_timeout)
+Test(timed_postgresql, no_call_takes_longer_than_the_timeout)
 {
     struct trial trial = TRIAL;
     trial.timeout_ms = 400;
@@ -75,7 +77,7 @@ Test(postgresql_trouble, positions_that_are_gone_are_asked_for_again)
 }
 
 /* Its process is stopped, or its network away, and the server knows nothing of that. */
-Test(postgresql_trouble, a_writer_that_keeps_its_locks_is_ended)
+Test(timed_postgresql, a_writer_that_keeps_its_locks_is_ended)
 {
     struct trial trial = TRIAL;
     trial.timeout_ms = 600;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "../../../tests/unit/time_bound.h"
 #include "base/clock.h"
 #include "outlets/testing_trial.h"
 
@@ -65,6 +66,7 @@ static void clean_up(void)
 }
 
 TestSuite(redis, .init = set_up, .fini = clean_up);
+TestSuite(timed_redis, .init = set_up, .fini = clean_up);
 
 /* ---- What all outlets promise ---- */
 
@@ -324,7 +326,7 @@ Test(redis, mistakes_are_found_when_it_opens)
     trial_expect_refused(&trial, PARAMS("write", "x()", "connection", text), "DB index");
 }
 
-Test(redis, a_server_that_answers_nothing_is_given_up_in_time)
+Test(timed_redis, a_server_that_answers_nothing_is_given_up_in_time)
 {
     struct trial trial = {.usual = usual, .timeout_ms = 500};
     use(11);
@@ -333,7 +335,7 @@ Test(redis, a_server_that_answers_nothing_is_given_up_in_time)
     (void)ask("CLIENT PAUSE 3000 WRITE");
     int64_t began_ms = clock_monotonic_ms(clock_system());
     cr_assert_eq(trial_write(&trial), STATUS_RETRY, "%s", trial.error.text);
-    cr_assert_lt(clock_monotonic_ms(clock_system()) - began_ms, 1500);
+    assert_faster_than(clock_monotonic_ms(clock_system()) - began_ms, 1500);
     trial_expect_text(&trial, "no answer within");
     (void)ask("CLIENT UNPAUSE");
     cr_assert_eq(trial_stored(&trial) * 5, strtoll(ask("GET a"), NULL, 10));
@@ -376,7 +378,7 @@ static pid_t start_server(const char *option, const char *value)
         _exit(127);
     }
     for (int tries = 0; access(path, F_OK) != 0; tries++) {
-        cr_assert_lt(tries, 1000, "redis-server does not start");
+        cr_assert_lt(tries, 6000, "redis-server does not start");
         clock_sleep_ms(clock_system(), 10);
     }
     return pid;
