@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Writes what a trial saw as a history (docs/history.md), and has it judged by check-history, which shares
+"""Writes what a trial saw as a history (tests/history/README.md), and has it judged by check-history, which shares
 nothing with the oracle of topologies.py."""
 import json
 import os

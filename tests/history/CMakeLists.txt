@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The offline checker of histories, independent of the engine: docs/history.md.
+# The offline checker of histories, independent of the engine: tests/history/README.md.
 add_library(leat_history STATIC history.c history_read.c text_table.c findings.c slots.c
     examine_log.c inputs.c content_case.c content_copy.c content_count.c content_append.c content_chain.c)
 target_include_directories(leat_history PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * check-history [--kind KIND] FILE...: decides the anomalies of a history (docs/history.md).
+ * check-history [--kind KIND] FILE...: decides the anomalies of a history (tests/history/README.md).
  * Exit 0: none. 1: some; a table with witnesses. 2: not a history, or it says too little.
  */
 #include "examine.h"
@@ -10,7 +10,7 @@
 
 static const char usage[] =
     "usage: check-history [--kind any|copy|count|regroup|append|chain|transfer] FILE...\n"
-    "\"-\" is the standard input. The format: docs/history.md.\n";
+    "\"-\" is the standard input. The format: tests/history/README.md.\n";
 
 static int judge(const struct history *history)
 {

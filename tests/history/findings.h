@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
-/** docs/history.md says what each is. */
+/** tests/history/README.md says what each is. */
 enum anomaly {
     ANOMALY_ABORTED_READ,
     ANOMALY_LOST,
