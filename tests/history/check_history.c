@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * check-history [--kind KIND] FILE...: decides the anomalies of a history (tests/history/README.md).
+ * check-history [--kind KIND] FILE...: finds the anomalies of a history (tests/history/README.md).
  * Exit 0: none. 1: some; a table with witnesses. 2: not a history, or it says too little.
  */
 #include "examine.h"

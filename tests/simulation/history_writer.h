@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * History writer: what a seed looked like from outside, for check-history (tests/history/README.md): what
+ * History writer: what a seed looked like from outside, for check-history (tests/history): what
  * was fed, what every transaction wrote and how it ended, what a reader saw while faults struck,
  * and what one sees at the end. It draws nothing from the seed and touches nothing, so that the
  * trace stays the same.
