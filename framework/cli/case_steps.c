@@ -156,6 +156,10 @@ static enum status line_take(struct case_steps *steps, struct bytes text, struct
         .text = {arena_copy(&steps->arena, text.data, text.size), text.size},
     };
     const char *at = line->text.data;
+    if (text.size >= 2 && (memcmp(at, "\xff\xfe", 2) == 0 || memcmp(at, "\xfe\xff", 2) == 0)) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "found the byte order mark of UTF-16; save the file as UTF-8");
+    }
     size_t blanks = 0;
     while (blanks < text.size && (at[blanks] == ' ' || at[blanks] == '\t' || at[blanks] == '\r')) {
         blanks++;
@@ -189,7 +193,9 @@ enum status case_steps_read(const char *file, struct case_steps *steps, struct e
     while (stream != NULL && status == STATUS_OK &&
            (size = getline(&text, &capacity, stream)) >= 0) {
         size -= size > 0 && text[size - 1] == '\n' ? 1 : 0;
-        status = line_take(steps, (struct bytes){text, (size_t)size}, error);
+        size -= size > 0 && text[size - 1] == '\r' ? 1 : 0;
+        size_t mark = size >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+        status = line_take(steps, (struct bytes){text + mark, (size_t)size - mark}, error);
         if (status != STATUS_OK) {
             (void)error_prefix(error, "%s:%zu", file, steps->count);
             error->status = status = STATUS_BAD_CONFIG;

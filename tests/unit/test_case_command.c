@@ -274,3 +274,13 @@ Test(case_command, names_the_line_that_is_no_step)
     cr_expect_eq(run_case("\n", ""), 2);
     cr_expect_eq(strncmp(err, "topology: a.jsonl: expected a step like ", 40), 0, "%s", err);
 }
+
+Test(case_command, a_case_may_have_a_byte_order_mark_and_cr_lf)
+{
+    cr_expect_eq(run_case("\xef\xbb\xbf{\"to\": \"orders\", \"value\": \"x\"}\r\n\r\n"
+                          "{\"from\": \"totals\", \"value\": \"x\"}\r\n",
+                          ""),
+                 0, "%s%s", out, err);
+    cr_expect_eq(run_case("\xff\xfe{", ""), 2);
+    cr_expect_not_null(strstr(err, "a.jsonl:1: found the byte order mark of UTF-16"), "%s", err);
+}

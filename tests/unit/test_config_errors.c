@@ -121,12 +121,11 @@ Test(config_errors, every_bad_file_gives_its_error)
     cr_assert_geq(count, CASES_LEAST);
 }
 
-Test(config_errors, an_empty_file_and_a_byte_order_mark_are_no_json)
+Test(config_errors, an_empty_file_and_a_byte_order_mark_alone_are_no_json)
 {
     const char *expected = "topology.json:1: $: expected JSON, found a mistake at";
     cr_assert(strncmp(config_bad("", NULL), expected, strlen(expected)) == 0);
-    cr_assert(
-        strncmp(config_bad("\xef\xbb\xbf" CONFIG_WITH(""), NULL), expected, strlen(expected)) == 0);
+    cr_assert(strncmp(config_bad("\xef\xbb\xbf", NULL), expected, strlen(expected)) == 0);
 }
 
 Test(config_errors, a_missing_file_and_a_folder_are_named)

@@ -188,3 +188,42 @@ Test(config_text, lines_are_counted_over_all_kinds_of_space)
         "on_error, dead_letter, internal_topics, http, sources, operators, repartitions or sinks, "
         "found an unknown key");
 }
+
+Test(config_text, a_mark_comments_and_last_commas_are_read_and_keep_the_lines)
+{
+    struct config *config =
+        config_good("\xef\xbb\xbf// A \"quote, and /* no block\r\n"
+                    "{ /* two\n lines, ] */ \"application\": \"app\", /**/\n"
+                    "  \"sources\": { \"in\": { \"topics\": [\"a\", \"b\", /* \"c\" */ ], }, },\n"
+                    "  \"operators\": { \"o\": { \"use\": \"u\", \"from\": \"in\",\n"
+                    "    \"params\": { \"s\": \"http://x/*\\\",]*/\" } } }, // ${UNSET}\n"
+                    "  \"sinks\": { \"out\": { \"topic\": \"b\", \"from\": \"o\" } },\n"
+                    "} // no newline",
+                    NULL);
+    cr_expect_eq(config->sources[0].topic_count, 2);
+    cr_expect_eq(config->sources[0].place->line, 4);
+    cr_expect_eq(config->sinks[0].place->line, 7);
+    cr_expect_str_eq(config->operators[0].params[0].value.text, "http://x/*\",]*/");
+    config_destroy(config);
+}
+
+Test(config_text, mistakes_among_comments_have_their_line_and_column)
+{
+    static const char *const bad[][2] = {
+        {"{\n/* open\n}", "topology.json:2: $: expected JSON, found a comment that no */ closes"},
+        {"{\n/*/ }", "topology.json:2: $: expected JSON, found a comment that no */ closes"},
+        {"{ /*\n\xc3\xa9*/ ? }", "topology.json:2: $: expected JSON, found a mistake at column 5:"},
+        {"{\n,}", "topology.json:2: $: expected JSON"},
+        {"{\"x-a\": [1,\n,]}", "topology.json:2: $: expected JSON"},
+        {"{\"x-a\": 1/**/2}", "topology.json:1: $: expected JSON"},
+        {"{\"workers\": 1, // a\n/* b\n*/ \"workers\": 2,}",
+         "topology.json:3: $.workers: expected every key once, found it again (first on line 1)"},
+    };
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        const char *text = config_bad(bad[i][0], NULL);
+        cr_expect_eq(strncmp(text, bad[i][1], strlen(bad[i][1])), 0, "%zu: %s", i, text);
+    }
+    struct error error = {0};
+    cr_assert_eq(parse("\xff\xfe{\0}\0", 6, &error), STATUS_BAD_CONFIG);
+    cr_expect_not_null(strstr(error.text, "UTF-16; save the file as UTF-8"), "%s", error.text);
+}

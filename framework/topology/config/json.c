@@ -3,6 +3,9 @@
  * Config JSON: the only config unit that reads JSON (by jansson). The parser keeps no lines. But
  * its tree has the order of the text, and the text is known to be good by then; so a look at its
  * brackets, commas and line ends is enough to tell the line of each value.
+ *
+ * The topology file may have a byte order mark, comments, and a comma after the last item. Blanks
+ * replace the comments and those commas before the parser runs, so lines and columns stay right.
  */
 #include "topology/config/tree.h"
 
@@ -159,33 +162,98 @@ static json_t *parse_twins(const char *text, size_t size)
     return json;
 }
 
+static enum status refuse_at(const char *source, const char *text, const char *found,
+                             const char *what, struct error *error)
+{
+    struct place place = {source, 1, "$"};
+    for (const char *at = text; at < found; at++) {
+        place.line += *at == '\n' ? 1 : 0;
+    }
+    return place_error(&place, error, "expected JSON, found %s", what);
+}
+
 /* The parser reads over a NUL behind a number as if the file went on without it. */
 static enum status refuse_nul(const char *source, const char *text, size_t size,
                               struct error *error)
 {
     const char *found = size == 0 ? NULL : memchr(text, 0, size);
-    struct place place = {source, 1, "$"};
     if (found == NULL) {
         return STATUS_OK;
     }
-    for (const char *at = text; at < found; at++) {
-        place.line += *at == '\n' ? 1 : 0;
-    }
-    return place_error(&place, error, "expected JSON, found a NUL byte");
+    bool marked =
+        size >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0);
+    return refuse_at(
+        source, text, found,
+        marked ? "the byte order mark of UTF-16; save the file as UTF-8" : "a NUL byte", error);
 }
 
-enum status config_read_json(const struct config_reader *reader, const char *text, size_t size,
-                             const char *source, struct config_node *root, struct error *error)
+/* The size of the string or comment that begins at `at`, else 1; 0 for a comment without end. The
+ * text has not been parsed yet, so a string may lack its end too. */
+static size_t token_size(const char *at, size_t left)
 {
-    ensure(text != NULL && root->parent == NULL);
-    if (size > CONFIG_SIZE) {
-        return place_error(&(struct place){source, 1, "$"}, error,
-                           "expected at most 1 MiB, found more");
+    if (*at == '"') {
+        size_t size = 1;
+        while (size < left && at[size] != '"') {
+            size += at[size] == '\\' ? 2 : 1;
+        }
+        return size < left ? size + 1 : left;
     }
-    enum status status = refuse_nul(source, text, size, error);
-    if (status != STATUS_OK) {
-        return status;
+    if (left >= 2 && memcmp(at, "/*", 2) == 0) {
+        const char *end = memmem(at + 2, left - 2, "*/", 2);
+        return end == NULL ? 0 : (size_t)(end - at) + 2;
     }
+    size_t size = 1;
+    if (left >= 2 && memcmp(at, "//", 2) == 0) {
+        while (size < left && at[size] != '\n' && at[size] != '\r') {
+            size++;
+        }
+    }
+    return size;
+}
+
+/* One blank for each character, because the parser counts columns in characters. */
+static void append_blanks(struct buffer *strict, const char *comment, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        if (((uint8_t)comment[i] & 0xc0) != 0x80) {
+            buffer_append(strict, comment[i] == '\n' ? "\n" : " ", 1);
+        }
+    }
+}
+
+/* Copies the text of a topology file as strict JSON. */
+static enum status make_strict(const char *source, const char *text, size_t size,
+                               struct buffer *strict, struct error *error)
+{
+    size_t at = size >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    size_t comma = 0; /* in `strict`: a comma after an item, with only blanks behind it; 0 = none */
+    char last = ',';
+    for (size_t token = 0; at < size; at += token) {
+        char c = text[at];
+        token = token_size(text + at, size - at);
+        if (token == 0) {
+            return refuse_at(source, text, text + at, "a comment that no */ closes", error);
+        }
+        if (c == '/' && token > 1) {
+            append_blanks(strict, text + at, token);
+            continue;
+        }
+        buffer_append(strict, text + at, token);
+        if (strchr(" \t\r\n", c) != NULL) {
+            continue;
+        }
+        if (comma > 0 && (c == '}' || c == ']')) {
+            strict->data[comma] = ' ';
+        }
+        comma = c == ',' && strchr("{[,:", last) == NULL ? strict->size - 1 : 0;
+        last = c;
+    }
+    return STATUS_OK;
+}
+
+static enum status read_strict(const struct config_reader *reader, const char *text, size_t size,
+                               const char *source, struct config_node *root, struct error *error)
+{
     json_error_t reason;
     /* Where its buffer cannot grow the parser drops a letter and goes on: another application. */
     json_set_alloc_funcs(memory_allocate, free);
@@ -204,8 +272,33 @@ enum status config_read_json(const struct config_reader *reader, const char *tex
                            "expected JSON, found a mistake at column %d: %s", reason.column,
                            reason.text);
     }
-    status = read_value(&reading, json, root, 1);
+    enum status status = read_value(&reading, json, root, 1);
     ensure(reading.again == 0 || status != STATUS_OK);
     json_decref(json);
+    return status;
+}
+
+enum status config_read_json(const struct config_reader *reader, const char *text, size_t size,
+                             const char *source, struct config_node *root, struct error *error)
+{
+    ensure(text != NULL && root->parent == NULL);
+    if (size > CONFIG_SIZE) {
+        return place_error(&(struct place){source, 1, "$"}, error,
+                           "expected at most 1 MiB, found more");
+    }
+    enum status status = refuse_nul(source, text, size, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    /* A value of --set stays strict: there, what is no JSON may be a text, such as a pattern. */
+    if (source != reader->file) {
+        return read_strict(reader, text, size, source, root, error);
+    }
+    struct buffer strict = {0};
+    status = make_strict(source, text, size, &strict, error);
+    if (status == STATUS_OK) {
+        status = read_strict(reader, buffer_text(&strict), strict.size, source, root, error);
+    }
+    buffer_finish(&strict);
     return status;
 }
