@@ -4,6 +4,7 @@
  * the file, as everywhere. With create it may also name a property of the topic: no such property
  * begins like a key of the file.
  */
+#include "base/log.h"
 #include "base/value.h"
 #include "cli/cli.h"
 
@@ -12,7 +13,7 @@
 #include <string.h>
 
 static const struct option_spec options[] = {
-    {"partitions", "N", "create: how many", NULL},
+    {"partitions", "N", "create: how many (default 1)", NULL},
     {"set", "NAME=VALUE",
      "create: a property of the topic, as in retention.ms=3600000; else a key of the file; "
      "repeatable",
@@ -156,18 +157,22 @@ static enum status topic_delete(struct broker *broker, const char *name, struct 
 
 enum act { ACT_LIST, ACT_CREATE, ACT_DELETE }; /* in the order of the command's actions */
 
+enum { FIRST_NAME = 2 }; /* among the arguments */
+
 /* Which of the three, with what else it needs. */
 static int act_read(const struct command_line *line, enum act *act, int64_t *partitions)
 {
     const char *count = command_option(line, "partitions");
-    bool named = command_argument(line, 2) != NULL;
+    size_t names = command_argument_count(line) - FIRST_NAME;
     *act = (enum act)command_action(line);
-    if (named != (*act != ACT_LIST)) {
-        return command_usage(line, named ? "list takes no topic" : "%s needs a topic's name",
-                             command_argument(line, 1));
+    if (*act == ACT_LIST && names > 0) {
+        return command_usage(line, "list takes no topic");
     }
-    if ((count != NULL) != (*act == ACT_CREATE)) {
-        return command_usage(line, "--partitions N is needed by create and for it only");
+    if (*act == ACT_DELETE && names != 1) {
+        return command_usage(line, "delete needs the name of one topic");
+    }
+    if (count != NULL && *act != ACT_CREATE) {
+        return command_usage(line, "--partitions N is for create only");
     }
     if (count != NULL &&
         (!value_parse_integer(count, partitions) || *partitions < 1 || *partitions > INT32_MAX)) {
@@ -177,29 +182,106 @@ static int act_read(const struct command_line *line, enum act *act, int64_t *par
     return EXIT_DONE;
 }
 
+struct creation {
+    struct broker *broker;
+    int32_t partitions;
+    const struct sets *sets;
+};
+
+static enum status create(const struct creation *creation, const char *name, struct error *error)
+{
+    return broker_topic_create(creation->broker, name, creation->partitions, -1,
+                               creation->sets->topic, creation->sets->topic_count, error);
+}
+
+/* A topic that exists already fails the command, but the other topics are still created. */
+static enum status create_named(const struct creation *creation, const struct command_line *line,
+                                struct error *error)
+{
+    enum status result = STATUS_OK;
+    for (size_t i = FIRST_NAME; i < command_argument_count(line); i++) {
+        struct error failure = {0};
+        enum status status = create(creation, command_argument(line, i), &failure);
+        if (status == STATUS_OK) {
+            continue;
+        }
+        if (result != STATUS_OK) {
+            (void)command_failed(error); /* The caller prints only the last failure. */
+        }
+        *error = failure;
+        result = status;
+        if (failure.code != ERROR_TOPIC_EXISTS) {
+            break;
+        }
+    }
+    return result;
+}
+
+/* Asks before it creates, because a user who may only describe a topic is denied its creation. */
+static enum status create_if_missing(const struct creation *creation, const char *name,
+                                     struct error *error)
+{
+    struct broker_topic topic;
+    enum status status = broker_topic_get(creation->broker, name, &topic, error);
+    if (status != STATUS_NOT_FOUND) {
+        return status;
+    }
+    status = create(creation, name, error);
+    if (status != STATUS_OK) {
+        return error->code == ERROR_TOPIC_EXISTS ? STATUS_OK : status;
+    }
+    log_info("topics", "created topic=%s partitions=%d", name, (int)creation->partitions);
+    return STATUS_OK;
+}
+
+/* The topic of a sink plugin is internal, like repartitions and changelogs: `run` creates those. */
+static enum status create_missing(const struct creation *creation, const struct config *config,
+                                  struct error *error)
+{
+    for (size_t i = 0; i < config->source_count; i++) {
+        for (size_t t = 0; t < config->sources[i].topic_count; t++) {
+            enum status status = create_if_missing(creation, config->sources[i].topics[t], error);
+            if (status != STATUS_OK) {
+                return status;
+            }
+        }
+    }
+    for (size_t i = 0; i < config->sink_count; i++) {
+        if (config->sinks[i].use != NULL) {
+            continue;
+        }
+        enum status status = create_if_missing(creation, config->sinks[i].topic, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+    }
+    return config->dead_letter == NULL ? STATUS_OK
+                                       : create_if_missing(creation, config->dead_letter, error);
+}
+
 static enum status topics_act(const struct command_line *line, enum act act, int64_t partitions,
                               const struct sets *sets, struct error *error)
 {
-    ensure(act == ACT_LIST || command_argument(line, 2) != NULL);
     struct config_overrides overrides = {.broker = command_option(line, "broker"),
                                          .sets = sets->file,
                                          .set_count = sets->file_count};
     struct config *config = NULL;
     struct broker *broker = NULL;
-    const char *name = command_argument(line, 2);
+    const char *name = command_argument(line, FIRST_NAME);
     enum status status = config_load(command_argument(line, 0), &overrides, &config, error);
     if (status == STATUS_OK) {
         enum settings_use use = act == ACT_LIST ? SETTINGS_READ : SETTINGS_WRITE;
         status = command_broker(config, use, &broker, error);
     }
     if (status == STATUS_OK) {
+        const struct creation creation = {broker, (int32_t)partitions, sets};
         switch (act) {
         case ACT_LIST:
             status = topics_list(broker, command_json(line), error);
             break;
         case ACT_CREATE:
-            status = broker_topic_create(broker, name, (int32_t)partitions, -1, sets->topic,
-                                         sets->topic_count, error);
+            status = name == NULL ? create_missing(&creation, config, error)
+                                  : create_named(&creation, line, error);
             break;
         case ACT_DELETE:
             status = topic_delete(broker, name, error);
@@ -214,7 +296,7 @@ static enum status topics_act(const struct command_line *line, enum act act, int
 static int run_topics(const struct command_line *line)
 {
     enum act act = ACT_LIST;
-    int64_t partitions = 0;
+    int64_t partitions = 1;
     struct sets sets = {0};
     struct error error = {0};
     int code = act_read(line, &act, &partitions);
@@ -231,11 +313,13 @@ static int run_topics(const struct command_line *line)
 
 const struct command command_topics = {
     .name = "topics",
-    .arguments = "FILE list|create|delete [NAME]",
-    .summary = "Lists, creates and deletes topics on the file's broker.",
+    .arguments = "FILE list|create|delete [NAME...]",
+    .summary =
+        "Lists, creates and deletes topics on the file's broker. Without a name, create makes "
+        "the missing topics of the file's sources, sinks and dead letters.",
     .options = options,
     .argument_min = 2,
-    .argument_max = 3,
+    .argument_max = SIZE_MAX,
     .run = run_topics,
     .actions = "list,create,delete",
 };

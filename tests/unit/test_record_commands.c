@@ -124,6 +124,36 @@ Test(record_commands, topics_are_created_listed_and_deleted)
     cr_assert_str_eq(here.out, "b\n");
 }
 
+Test(record_commands, create_takes_several_names_and_goes_on_past_one_that_exists)
+{
+    cr_assert_eq(RUN("topics", "t.json", "create", "x", "y", "--partitions", "3"), 0);
+    cr_assert_eq(RUN("topics", "t.json", "create", "x", "z"), 1);
+    cr_assert_not_null(strstr(here.err, "exists"));
+    cr_assert_eq(RUN("topics", "t.json", "list", "--json"), 0);
+    cr_assert_not_null(strstr(here.out, "\"x\",\"partitions\":3,"));
+    cr_assert_not_null(strstr(here.out, "\"y\",\"partitions\":3,"));
+    cr_assert_not_null(strstr(here.out, "\"z\",\"partitions\":1,"));
+}
+
+Test(record_commands, create_without_a_name_makes_the_missing_topics_of_the_file)
+{
+    config_write("t.json",
+                 "{ \"application\": \"app\", \"dead_letter\": \"dead\",\n"
+                 "  \"sources\": { \"in\": { \"topics\": [\"a\", \"a2\"] } },\n"
+                 "  \"repartitions\": { \"again\": { \"from\": \"in\" } },\n"
+                 "  \"sinks\": { \"out\": { \"topic\": \"b\", \"from\": \"again\" },\n"
+                 "    \"db\": { \"use\": \"sqlite\", \"from\": \"in\" } } }\n",
+                 0600);
+    cr_assert_eq(RUN("topics", "t.json", "create", "a"), 0, "%s", here.err);
+    cr_assert_eq(RUN("topics", "t.json", "create", "--partitions", "2"), 0);
+    cr_assert_eq(RUN("topics", "t.json", "create"), 0);
+    cr_assert_eq(RUN("topics", "t.json", "list"), 0);
+    cr_assert_str_eq(here.out, "a\na2\nb\ndead\n");
+    cr_assert_eq(RUN("topics", "t.json", "list", "--json"), 0);
+    cr_assert_not_null(strstr(here.out, "\"a\",\"partitions\":1,"));
+    cr_assert_not_null(strstr(here.out, "\"dead\",\"partitions\":2,"));
+}
+
 Test(record_commands, set_goes_to_the_topic_or_to_the_file)
 {
     cr_assert_eq(RUN("topics", "t.json", "create", "a", "--partitions", "1", "--set",
@@ -139,8 +169,9 @@ Test(record_commands, set_goes_to_the_topic_or_to_the_file)
 
 Test(record_commands, wrong_usage_is_exit_2)
 {
-    cr_assert_eq(RUN("topics", "t.json", "create", "a"), 2);
-    cr_assert_eq(RUN("topics", "t.json", "create", "--partitions", "1"), 2);
+    cr_assert_eq(RUN("topics", "t.json", "delete"), 2);
+    cr_assert_eq(RUN("topics", "t.json", "delete", "a", "b"), 2);
+    cr_assert_eq(RUN("topics", "t.json", "list", "--partitions", "1"), 2);
     cr_assert_eq(RUN("topics", "t.json", "list", "a"), 2);
     cr_assert_eq(RUN("topics", "t.json", "lst"), 2);
     cr_assert_not_null(strstr(here.err, "did you mean \"list\""));
