@@ -27,5 +27,6 @@ foreach(document readme getting-started testing-topologies windows-and-joins fro
     leat_add_script_test(document_${document} LABEL engine
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document})
 endforeach()
+leat_add_script_test(document_anchors LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/anchors.py")
 leat_add_script_test(nexmark LABEL engine TIMEOUT 300 COMMAND "${PROJECT_SOURCE_DIR}/bench/nexmark.py")
 set_property(TEST nexmark APPEND PROPERTY ENVIRONMENT "ASAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/asan.supp")

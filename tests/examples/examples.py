@@ -9,7 +9,7 @@ compares the result with a recomputation from its input, and with its expected.t
     tests/examples/examples.py fraud|cpp_operator|rust_operator|file_outlet --install
     tests/examples/examples.py deployment|upgrading-operators|writing-operators|writing-sinks --install
 
-These run the commands of README.md (the tour) and of pages of the manual the same way. A page also brings the files
+These run the commands of README.md and of pages of the manual the same way. A page also brings the files
 that it shows and the changes of code, and must show what its commands print.
 --install: with the binary and the operators of an install tree, made for the test in a directory of
 its own, instead of those of the build tree. --kafka: on that broker instead of the embedded one.
@@ -246,22 +246,16 @@ def check_on_kafka(name, build, address, work):
 
 
 def check_readme(work):
-    """The tour as it stands, in a tree that looks like a clone with a release build."""
+    """Runs its commands in a tree that looks like a clone with a release build."""
     page = (ROOT / "README.md").read_text(encoding="utf-8")
     shown = json.loads("{" + re.search(r"^```json\n(.*?)^```", page, re.S | re.M)[1] + "}")
     topology = json.loads((ROOT / "examples" / "payments_hourly" / "topology.json").read_text(encoding="utf-8"))
     for kind, nodes in shown.items():
         assert nodes.items() <= topology[kind].items(), f"README.md: {kind} are not those of examples/payments_hourly"
-    tour = page.split("## Five minutes with it")[1]
-    commands = "".join(re.findall(r"^```sh\n(.*?)^```", tour, re.S | re.M))
     shutil.copytree(ROOT / "examples", work / "examples")
-    # The state follows the output by a moment, and a script is faster than a reader of the tour.
-    get = next(line for line in commands.split("\n") if " state topology.json get " in line)
-    patient = f"for i in $(seq 100); do {get} && break; sleep 0.05; done"
-    assert "kill -9 %1" in commands
-    out = run_shell(commands.replace(get, patient), work)
-    assert "\nbe\t2\n" in out, f"README.md: the state does not show 2 for be:\n{out}"
-    assert "\nbe\t3\n" in out, f"README.md: the state does not show 3 for be:\n{out}"
+    out = run_shell(readme_commands(ROOT / "README.md"), work)
+    counts = table("\n".join(line for line in out.splitlines() if "\t" in line))
+    assert counts == word_count("to be or not to be"), f"README.md: its commands print\n{out}"
 
 
 def apply_change(file, change):
