@@ -31,7 +31,7 @@
 
 enum {
     BROKER_TOPIC_SIZE = 250,    /* longest topic name + NUL */
-    BROKER_METADATA_SIZE = 273, /* longest offset metadata we write + NUL */
+    BROKER_METADATA_SIZE = 291, /* longest offset metadata we write + NUL */
     BROKER_NO_OFFSET = -1,      /* nothing committed */
     BROKER_NO_TIMESTAMP = -1
 };

@@ -31,7 +31,13 @@ static enum status prepare_state(struct worker *worker, struct grant *grant, boo
         return formats;
     }
     task_begin_unit(grant->task, now_wall_ms(&worker->now));
-    enum status status = replacement_step(worker, grant, error);
+    enum status status = STATUS_OK;
+    if (replacement_stamp(grant->replacement) == NULL) {
+        status = key_watch_forget(grant->keys, directory_path(grant->directory), error);
+    }
+    if (status == STATUS_OK) {
+        status = replacement_step(worker, grant, error);
+    }
     task_end_unit(grant->task);
     return status;
 }
@@ -85,6 +91,10 @@ enum status claim_commit(struct worker *worker, struct error *error)
             continue;
         }
         status = task_open_instances(grant->task, now_wall_ms(&worker->now), error);
+        if (status == STATUS_OK && grant->keys != NULL) {
+            status = key_watch_start(grant->keys, directory_path(grant->directory),
+                                     grant->sequence - 1, error);
+        }
         if (status == STATUS_OK) {
             if (grant->published != OWNER_NO_TIME) {
                 grant->task->fired_ms = grant->published; /* its timers have fired that far */

@@ -141,6 +141,10 @@ void grant_destroy(struct grant *grant)
 {
     ensure(grant->restore == NULL);
     atomic_store_explicit(&grant->row->state, REPORT_AWAY, memory_order_relaxed);
+    if (grant->state == GRANT_RUNNING || grant->state == GRANT_SUSPENDED) {
+        key_watch_save(grant->keys, grant->sequence);
+    }
+    key_watch_destroy(grant->keys);
     task_close_instances(grant->task);
     rest_store(grant);
     task_destroy(grant->task);
@@ -162,6 +166,22 @@ bool grant_was_reset(const struct grant *grant)
         i++;
     }
     return i < grant->input_count;
+}
+
+bool grant_caught_up(const struct grant *grant)
+{
+    bool has_tables = false;
+    bool tables = true;
+    bool all = true;
+    for (size_t i = 0; i < grant->input_count; i++) {
+        const struct input *input = &grant->inputs[i];
+        bool table = grant->task->program->graph->topics[input->index].first;
+        bool at_end = input->end >= 0 && input->buffer_count == 0;
+        has_tables = has_tables || table;
+        tables = tables && (at_end || !table);
+        all = all && at_end;
+    }
+    return has_tables ? tables : all;
 }
 
 void grant_abort(struct grant *grant)

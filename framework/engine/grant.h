@@ -16,6 +16,7 @@
 
 #include "broker/broker.h"
 #include "engine/changelog.h"
+#include "engine/key_watch.h"
 #include "engine/owner.h"
 #include "state/directory.h"
 #include "task/task.h"
@@ -102,6 +103,7 @@ struct grant {
 
     /* The state of a stateful task, and its proof. */
     struct directory *directory;
+    struct key_watch *keys;  /* NULL: there is nothing to watch */
     int64_t locked_since_us; /* when R1 first met another holder; 0 = not */
     int64_t lock_next_us;    /* and when it is tried again */
     bool whole;              /* when loaded, the store held all of the state that its stamp names */
@@ -150,6 +152,10 @@ bool grant_was_reset(const struct grant *grant);
 /** Sets the state; asserts that the table of legal changes has it. */
 void grant_set_state(struct grant *grant, enum grant_state state);
 const char *grant_state_name(enum grant_state state);
+
+/** Whether the task has run all records that its lookup tables have at present. If no input is to
+ * be read first, all inputs count. */
+bool grant_caught_up(const struct grant *grant);
 
 /** Tells others how far the committed offsets are. */
 void grant_tell(struct grant *grant);

@@ -137,9 +137,8 @@ enum status group_assigned(struct worker *worker, const struct broker_partition 
                                              worker->outputs.partitions, &worker->random,
                                              &worker->report->meters),
                                  report_task(worker->report, sub, partitions[i].partition));
-            if (worker->options.topics[topic].partition_count > 1) {
-                task_watch_keys(grant->task);
-            }
+            grant->keys = key_watch_create(worker->options.key_guard, grant->task,
+                                           worker->options.topics[topic].partition_count);
             grant->next = worker->grants;
             worker->grants = grant;
         }

@@ -78,6 +78,12 @@ static inline bool worker_has(const struct worker *worker, enum grant_state stat
     return grant != NULL;
 }
 
+/* ---- worker.c ---- */
+
+/** Before a commit, and when no record came: saves and compares the samples of keys if that is due.
+ * STATUS_FATAL: a key lives in two tasks. */
+enum status worker_guard_keys(struct worker *worker, struct error *error);
+
 /* ---- unit.c ---- */
 
 /** Runs one record to its end: timers it makes due, the record, its policy if it is bad, a commit

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "engine/owner.h"
+#include "engine/partitioners.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -429,6 +430,11 @@ static enum status read_offsets(const struct look *look, bool *foreign, struct e
             of[i]->committed = true;
             topics->begun = topics->begun || owner.known || owner.reset;
             *foreign = *foreign || !(owner.known || owner.reset);
+            if (owner.known) {
+                status =
+                    partitioners_check(look->graph, &look->graph->topics[of[i] - topics->items],
+                                       &offsets[i], look->broker, error);
+            }
         }
     }
     free(offsets);

@@ -212,6 +212,7 @@ static enum status run_members(const struct program *program, struct broker *bro
     struct worker_options worker = {
         .program = program,
         .broker = broker,
+        .key_guard = key_guard_create(program),
         .clock = clock_system(),
         .until_end = options->until_end,
         .continue_from = options->continue_from,
@@ -246,13 +247,18 @@ static enum status run_members(const struct program *program, struct broker *bro
             *error = members[i].error;
         }
     }
-    if (status == STATUS_OK && options->until_end && atomic_load(&stop) == 0) {
+    bool complete = options->until_end && atomic_load(&stop) == 0;
+    if (status == STATUS_OK) {
+        status = key_guard_finish(worker.key_guard, complete, error);
+    }
+    if (status == STATUS_OK && complete) {
         warnings_end(program->warnings);
     }
     print_statistics(options->board, -1);
     for (size_t i = 0; i < count; i++) {
         worker_destroy(members[i].worker);
     }
+    key_guard_destroy(worker.key_guard);
     free(members);
     return status;
 }

@@ -30,6 +30,7 @@
  * the last, and is sent also when no store changed.
  */
 #include "base/log.h"
+#include "engine/partitioners.h"
 #include "engine/parts.h"
 
 #include <inttypes.h>
@@ -141,7 +142,8 @@ static enum status publish_changes(struct worker *worker, struct grant *grant, s
     uint32_t count = 0;
     uint32_t checksum = 0;
     struct buffer key = {0};
-    enum status status = STATUS_OK;
+    enum status status =
+        grant->state == GRANT_RUNNING ? key_watch_mark(grant->keys, error) : STATUS_OK;
     for (size_t i = 0; i < task->changes.count && status == STATUS_OK; i++) {
         const struct change *change = &task->changes.items[i];
         if (!change->dirty) {
@@ -209,6 +211,7 @@ static enum status send_offsets(struct worker *worker, struct error *error)
             } else {
                 owner_write(offsets[count].metadata, worker->transactional_id, next_sequence(grant),
                             grant->published, input->record_time);
+                partitioners_note(&worker->graph->topics[input->index], offsets[count].metadata);
             }
             count += 1;
         }
@@ -483,7 +486,11 @@ enum status transaction_commit(struct worker *worker, struct error *error)
     int before = meters_turn_to(&worker->report->meters, BUSY_COMMIT);
     now_tick(&worker->now);
     int64_t began_us = worker->now.us;
-    enum status status = transaction_flush_stores(worker, false, error);
+    enum status status = worker_guard_keys(worker, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    status = transaction_flush_stores(worker, false, error);
     status = status == STATUS_OK ? commit_at_broker(worker, error) : status;
     if (status != STATUS_OK) {
         return status;

@@ -317,6 +317,19 @@ static void delete_read_records(struct worker *worker)
     now_tick(&worker->now);
 }
 
+enum status worker_guard_keys(struct worker *worker, struct error *error)
+{
+    bool watched = false;
+    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
+        if (grant->keys != NULL && grant->state == GRANT_RUNNING) {
+            key_watch_step(grant->keys, grant->sequence, grant_caught_up(grant), worker->now.us);
+            watched = true;
+        }
+    }
+    return watched ? key_guard_compare(worker->options.key_guard, worker->now.us, error)
+                   : STATUS_OK;
+}
+
 /* ---- The loop ---- */
 
 /* Commits what is due although no record came. */
@@ -329,6 +342,8 @@ static enum status commit_idle(struct worker *worker, struct error *error)
         (idle_commit_due(worker) || transaction_due(worker) || transaction_old(worker))) {
         status = transaction_commit(worker, error);
         worker->outputs.growth = 1;
+    } else if (worker->outputs.transaction.state == TRANSACTION_IDLE) {
+        status = worker_guard_keys(worker, error);
     }
     if (status == STATUS_OK) {
         status = transaction_flush_stores(worker, false, error);

@@ -5,8 +5,8 @@
  *
  * Everything it learns from outside comes through broker.h, store.h, the clock and the random
  * source, and only calls of these may wait. It shares nothing mutable with other workers but
- * `stop`, and others see its report. worker_run is the only entry: a simulator may give each
- * instance its own stack and switch inside those calls.
+ * `stop`, the key guard and the warnings, and others see its report. worker_run is the only entry:
+ * a simulator may give each instance its own stack and switch inside those calls.
  */
 #ifndef LEAT_ENGINE_WORKER_H
 #define LEAT_ENGINE_WORKER_H
@@ -15,6 +15,7 @@
 #include "base/random.h"
 #include "base/status.h"
 #include "broker/broker.h"
+#include "engine/key_guard.h"
 #include "engine/report.h"
 #include "state/store.h"
 #include "task/program.h"
@@ -35,7 +36,8 @@ enum continue_from { CONTINUE_NOTHING, CONTINUE_STATE, CONTINUE_OFFSETS, CONTINU
 struct worker_options {
     const struct program *program;
     struct broker *broker;
-    struct report *report; /* where it tells of itself */
+    struct report *report;       /* where it tells of itself */
+    struct key_guard *key_guard; /* of the process; NULL = keys are not compared */
     struct clock *clock;
     uint64_t seed;
     uint32_t index; /* of this worker in its process */

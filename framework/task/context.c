@@ -418,14 +418,18 @@ static void host_expect_text(leat_context *context, const char *id, const char *
 
 static void host_declare_keys(leat_context *context, int64_t ttl_ms)
 {
-    (void)ttl_ms;
-    (void)allowed(instance_of(context), true, false, "leat_declare_keys");
+    struct instance *instance = instance_of(context);
+    if (allowed(instance, true, false, "leat_declare_keys")) {
+        instance->keys.declared = true;
+        instance->keys.ttl_ms = ttl_ms > 0 ? ttl_ms : 0;
+    }
 }
 static void host_report_key(leat_context *context, leat_bytes key, leat_key_use use)
 {
-    (void)key;
-    (void)use;
-    (void)allowed(instance_of(context), false, true, "leat_report_key");
+    const struct instance *instance = context->instance;
+    if (instance->keys.reported != NULL) {
+        key_sample_add(instance->keys.reported, key, use, instance->input, instance->time_ms);
+    }
 }
 
 const leat_host context_host = {

@@ -15,7 +15,6 @@
 
 /** What was said of a node already. */
 struct program_warned {
-    atomic_bool rekeyed; /* it has a store, and records with new keys: task_watch_keys */
     atomic_bool redated; /* it makes records older that go to a timed repartition */
 };
 

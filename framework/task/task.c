@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/task.h"
 
-#include "base/hash.h"
-#include "base/log.h"
 #include "task/crash.h"
 #include "task/timer.h"
 
@@ -83,11 +81,10 @@ struct task *task_create(const struct program *program, uint32_t sub_topology, i
     return task;
 }
 
-void task_watch_keys(struct task *task)
+void task_sample_keys(struct instance *instance, struct key_sample *sample)
 {
-    for (size_t i = 0; i < task->instance_count; i++) {
-        task->instances[i].watched = task->instances[i].plugin->store_count > 0;
-    }
+    instance->keys.reported = instance->keys.declared ? sample : NULL;
+    instance->keys.of_records = instance->keys.declared ? NULL : sample;
 }
 
 void task_destroy(struct task *task)
@@ -145,6 +142,7 @@ static enum status instance_open(struct instance *instance, struct error *error)
     leat_status returned = LEAT_OK;
     instance->phase = INSTANCE_INIT;
     instance->self = NULL;
+    instance->keys = (struct instance_keys){0};
     instance->fail_text[0] = 0;
     if (instance->plugin->descriptor.init != NULL) {
         returned = instance->plugin->descriptor.init(&instance->context, &instance->self);
@@ -277,7 +275,7 @@ static int32_t output_partition(struct task *task, uint32_t topic, leat_bytes ke
     if (key.data == NULL) {
         return (int32_t)random_below(task->random, (uint64_t)count);
     }
-    return hash_partition(key.data, key.size, count);
+    return leat_key_partition(task->program->graph->topics[topic].partitioner, key, count);
 }
 
 static leat_bytes copy_bytes(struct arena *arena, leat_bytes bytes)
@@ -334,31 +332,6 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
     }
 }
 
-static void watch_key(struct instance *instance, const leat_record *record)
-{
-    const leat_record *origin = instance->task->origin;
-    if (origin == NULL || record->key.data == origin->key.data) {
-        return; /* as nearly all */
-    }
-    bool same = record->key.data != NULL && origin->key.data != NULL &&
-                record->key.size == origin->key.size &&
-                memcmp(record->key.data, origin->key.data, origin->key.size) == 0;
-    if (same) {
-        return;
-    }
-    instance->watched = false;
-    struct program_warned *warned =
-        &instance->task->program->warned[instance->graph_node->config_index];
-    if (!atomic_exchange(&warned->rekeyed, true)) {
-        log_warn(
-            "task",
-            "node \"%s\" has a store, but its records have other keys than in topic %s: those of "
-            "one key may be in several partitions, each with a state of its own; put a "
-            "repartition in front of it",
-            instance->graph_node->name, origin->topic);
-    }
-}
-
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record)
 {
@@ -371,8 +344,9 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         }
         leat_record given = *record;
         given.input = output->edges[i].input;
-        if (instance->watched) {
-            watch_key(instance, record);
+        instance->input = given.input;
+        if (instance->keys.of_records != NULL) {
+            key_sample_add(instance->keys.of_records, given.key, LEAT_KEY_STATE, given.input, 0);
         }
         meters_add(task->meters, meter_slot(node, METER_IN), 1);
         task_enter(instance, given.timestamp_ms);

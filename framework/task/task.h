@@ -24,6 +24,7 @@
 #include "base/random.h"
 #include "state/store.h"
 #include "task/changes.h"
+#include "task/key_sample.h"
 #include "task/meters.h"
 #include "task/program.h"
 
@@ -63,6 +64,14 @@ struct schedule {
     int64_t interval_ms, next_ms; /* next_ms INT64_MIN: not counted from yet (stream time) */
 };
 
+/** An instance's part in the guard on keys. At most one of the samples is not NULL. */
+struct instance_keys {
+    bool declared;                 /* by leat_declare_keys */
+    int64_t ttl_ms;                /* as given there */
+    struct key_sample *reported;   /* takes the keys of leat_report_key */
+    struct key_sample *of_records; /* takes the keys of its records */
+};
+
 struct instance {
     struct leat_context context;
     struct task *task;
@@ -73,7 +82,8 @@ struct instance {
     const struct parameters *parameters;
     void *self;
     enum instance_phase phase;
-    bool watched;              /* see task_watch_keys */
+    uint32_t input; /* of the record that it handles, or handled last */
+    struct instance_keys keys;
     int busy_before;           /* what the worker did before the running callback */
     int64_t time_ms;           /* of what the running callback handles; < 0 = it has none */
     struct leat_store *stores; /* by index of plugin->stores */
@@ -170,9 +180,8 @@ enum { TASK_KEY_LIMIT = 64 * 1024 };
 /** Nothing of the new task is open yet. */
 struct task *task_create(const struct program *program, uint32_t sub_topology, int32_t partition,
                          const int32_t *partitions, struct random *random, struct meters *meters);
-/** For a task that is one of several partitions: warns, once a node, when an operator with a store
- * gets a record whose key is not the one it came with. Then a repartition was forgotten. */
-void task_watch_keys(struct task *task);
+/** Gives an open instance the sample for its keys; NULL = none. The sample outlives the task. */
+void task_sample_keys(struct instance *instance, struct key_sample *sample);
 /** Closes instances and store, frees. */
 void task_destroy(struct task *task);
 

@@ -45,7 +45,8 @@ struct graph_topic {
     uint32_t sub_topology; /* that reads it; of a sink: that writes it; GRAPH_NONE: dead letters */
     int32_t partitions;    /* as the file says; 0: see enum topic_role */
     enum config_partition partition; /* that a record is written to */
-    bool first;                      /* it leads to an input that wants to be read first */
+    enum leat_partitioner partitioner;
+    bool first;  /* it leads to an input that wants to be read first */
     bool timed;  /* a repartition that leads to a node with timers, also through others; it is read
                    by looks (engine/look.c) */
     bool looped; /* it would be, but what reads it also leads back to it: its time is that of its

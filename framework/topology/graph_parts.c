@@ -155,6 +155,7 @@ static void add_repartitions(struct graph *graph, enum config_partition partitio
                 add_topic(graph, TOPIC_REPARTITION, given->topic, graph->order[i]);
             topic->partitions = given->partitions;
             topic->partition = partition;
+            topic->partitioner = given->partitioner;
         }
     }
 }
@@ -198,6 +199,7 @@ static void add_topics(struct graph *graph)
             struct graph_topic *topic =
                 add_topic(graph, sink->use == NULL ? TOPIC_SINK : TOPIC_OUTLET, sink->topic, i);
             topic->partition = sink->partition;
+            topic->partitioner = sink->partitioner;
             topic->partitions = sink->partitions;
         }
     }

@@ -485,7 +485,7 @@ static inline void leat_expect_text(leat_context *ctx, const char *id, const cha
  * the host samples the keys of the records, and warns of such a key. */
 
 /** In init. The operator reports its keys itself, and a key in two tasks stops the run. Uses of a
- *  key that lie ttl_ms or more apart in stream time do not count; 0 = they always do. */
+ *  key that lie ttl_ms or more apart in event time do not count; 0 = they always do. */
 static inline void leat_declare_keys(leat_context *ctx, int64_t ttl_ms)
 {
     LEAT_HOST(ctx)->declare_keys(ctx, ttl_ms);

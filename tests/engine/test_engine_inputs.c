@@ -302,12 +302,11 @@ Test(engine_inputs, with_new_keys_before_a_store_are_warned_of_once)
                  "'params': {'do': 'pass'}}}, 'sinks': {'k': {'topic': 'out', 'from': "
                  "['n', 'm']}}");
     for (int i = 0; i < 6; i++) {
-        run_send(&run, "in", i % 2, 100, "k", "x");
+        run_send(&run, "in", i % 2, 100, i % 2 == 0 ? "k0" : "k1", "x");
     }
     run_all(&run, "--set workers=2");
     cr_expect_eq(run_count_log(&run, "level=warn"), 1, "%s", run.log);
-    run_expect_log(&run,
-                   "node \"n\" has a store, but its records have other keys than in topic in");
+    run_expect_log(&run, "node \"n\": key \"new\" is in partition 0 and in partition 1");
 }
 
 Test(engine_inputs, of_one_partition_may_have_any_keys)

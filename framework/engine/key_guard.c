@@ -1,0 +1,451 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/key_guard.h"
+
+#include "record/utf8.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { NOT_CAUGHT_UP = -1 };
+
+struct guarded_task {
+    struct key_sample *sample; /* NULL: the task has not run in this process */
+    int64_t caught_up_us;      /* when it last said so, or NOT_CAUGHT_UP */
+};
+
+/* A key in two tasks. If the key was missed, `partition` missed it and `other` has the row. */
+struct shared_key {
+    struct sampled_key key;
+    int32_t partition, other;
+};
+
+struct guarded_node {
+    const struct graph_node *graph_node;
+    const struct plugin *plugin;
+    bool sampled;
+    bool merged_later; /* its results go on to where the parts of a key may be put together */
+
+    struct guarded_task *tasks; /* by partition */
+    int32_t task_count;
+    bool declared, old_state;
+    int64_t ttl_ms;
+
+    uint64_t compared_version; /* the sum over the samples at the last comparison */
+    bool warned;
+    /* A missed row counts only if it is still missing after its task has caught up again. */
+    bool has_suspect;
+    struct shared_key suspect;
+    int64_t suspected_us;
+};
+
+struct key_guard {
+    const struct program *program;
+    pthread_mutex_t lock;       /* taken before the lock of a sample */
+    struct guarded_node *nodes; /* by index of graph->nodes */
+    int64_t next_us;
+    struct error failure; /* STATUS_OK until a shared key stops the run */
+};
+
+/* ---- What the topology says ---- */
+
+/* Behind a repartition to all partitions, every task has every record until a join takes them. */
+static void find_sampled(struct key_guard *guard)
+{
+    const struct program *program = guard->program;
+    const struct graph *graph = program->graph;
+    bool *copies = memory_allocate(graph->node_count * sizeof *copies);
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        uint32_t index = graph->order[i];
+        const struct graph_node *node = &graph->nodes[index];
+        bool passes = node->kind == GRAPH_REPARTITION &&
+                      graph->topics[node->topic].partition == CONFIG_PARTITION_ALL;
+        if (node->kind == GRAPH_OPERATOR) {
+            struct guarded_node *guarded = &guard->nodes[index];
+            guarded->graph_node = node;
+            guarded->plugin = program->plugins[node->config_index];
+            guarded->sampled = guarded->plugin->store_count > 0 && !copies[index] &&
+                               !program->config->operators[node->config_index].per_partition;
+            passes = copies[index] && guarded->plugin->input_count == 1;
+        }
+        for (uint32_t o = 0; passes && o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                copies[node->outputs[o].edges[e].node] = true;
+            }
+        }
+    }
+    free(copies);
+}
+
+static void find_merged_later(struct key_guard *guard)
+{
+    const struct graph *graph = guard->program->graph;
+    for (uint32_t i = graph->node_count; i-- > 0;) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        bool merged =
+            node->kind == GRAPH_REPARTITION ||
+            (node->kind == GRAPH_SINK &&
+             graph->config->sinks[node->config_index].partition == CONFIG_PARTITION_SOURCE);
+        for (uint32_t o = 0; node->kind == GRAPH_OPERATOR && o < node->output_count; o++) {
+            const struct graph_output *output = &node->outputs[o];
+            bool results = strcmp(output->name, "late") != 0;
+            for (uint32_t e = 0; results && e < output->edge_count; e++) {
+                merged = merged || guard->nodes[output->edges[e].node].merged_later;
+            }
+        }
+        guard->nodes[graph->order[i]].merged_later = merged;
+    }
+}
+
+static bool is_join(const struct guarded_node *node)
+{
+    return node->plugin->input_count > 1;
+}
+
+static bool only_warns(const struct guarded_node *node)
+{
+    return !node->declared || node->old_state || (!is_join(node) && node->merged_later);
+}
+
+/* ---- The guard and its tasks ---- */
+
+struct key_guard *key_guard_create(const struct program *program)
+{
+    struct key_guard *guard = memory_allocate(sizeof *guard);
+    guard->program = program;
+    guard->nodes = memory_allocate(program->graph->node_count * sizeof *guard->nodes);
+    ensure(pthread_mutex_init(&guard->lock, NULL) == 0);
+    find_sampled(guard);
+    find_merged_later(guard);
+    return guard;
+}
+
+void key_guard_destroy(struct key_guard *guard)
+{
+    if (guard == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < guard->program->graph->node_count; i++) {
+        for (int32_t p = 0; p < guard->nodes[i].task_count; p++) {
+            key_sample_destroy(guard->nodes[i].tasks[p].sample);
+        }
+        free(guard->nodes[i].tasks);
+    }
+    pthread_mutex_destroy(&guard->lock);
+    free(guard->nodes);
+    free(guard);
+}
+
+struct key_sample *key_guard_sample(struct key_guard *guard, const struct key_guard_task *task)
+{
+    struct guarded_node *node = &guard->nodes[task->node];
+    if (!node->sampled) {
+        return NULL;
+    }
+    pthread_mutex_lock(&guard->lock);
+    if (node->tasks == NULL) {
+        node->tasks = memory_allocate((size_t)task->partition_count * sizeof *node->tasks);
+        node->task_count = task->partition_count;
+    }
+    ensure(task->partition < node->task_count);
+    node->declared = task->declared;
+    node->ttl_ms = task->ttl_ms;
+    node->old_state = node->old_state || task->old_state;
+    struct guarded_task *guarded = &node->tasks[task->partition];
+    if (guarded->sample == NULL) {
+        guarded->sample = key_sample_create(task->partition, task->partition_count);
+    }
+    guarded->caught_up_us = NOT_CAUGHT_UP;
+    struct key_sample *sample = guarded->sample;
+    pthread_mutex_unlock(&guard->lock);
+    return sample;
+}
+
+void key_guard_caught_up(struct key_guard *guard, uint32_t node, int32_t partition, bool caught_up,
+                         int64_t now_us)
+{
+    pthread_mutex_lock(&guard->lock);
+    ensure(partition < guard->nodes[node].task_count);
+    guard->nodes[node].tasks[partition].caught_up_us = caught_up ? now_us : NOT_CAUGHT_UP;
+    pthread_mutex_unlock(&guard->lock);
+}
+
+/* ---- Finding a shared key ---- */
+
+/* The states and rows of all samples of a node, so that a comparison is linear in their size. */
+struct holders {
+    struct holder {
+        uint64_t hash;
+        int64_t first_ms, last_ms;
+        int32_t partition;
+        bool used, row;
+    } * slots; /* open addressing */
+    size_t mask;
+};
+
+static bool within(int64_t a_ms, int64_t b_ms, int64_t ttl_ms)
+{
+    uint64_t apart =
+        a_ms > b_ms ? (uint64_t)a_ms - (uint64_t)b_ms : (uint64_t)b_ms - (uint64_t)a_ms;
+    return apart < (uint64_t)ttl_ms;
+}
+
+static bool collides(const struct holder *holder, const struct sampled_key *key, int64_t ttl_ms)
+{
+    if (holder->hash != key->hash || holder->row != (key->use != LEAT_KEY_STATE)) {
+        return false;
+    }
+    return holder->row || ttl_ms == 0 || within(holder->first_ms, key->first_ms, ttl_ms) ||
+           within(holder->first_ms, key->last_ms, ttl_ms) ||
+           within(holder->last_ms, key->first_ms, ttl_ms) ||
+           within(holder->last_ms, key->last_ms, ttl_ms);
+}
+
+/* The holder that the key collides with, or the free slot where the key belongs. */
+static struct holder *find_holder(const struct holders *holders, const struct sampled_key *key,
+                                  int64_t ttl_ms)
+{
+    size_t at = key->hash & holders->mask;
+    while (holders->slots[at].used && !collides(&holders->slots[at], key, ttl_ms)) {
+        at = (at + 1) & holders->mask;
+    }
+    return &holders->slots[at];
+}
+
+/* Adds the states and rows of one task. True: another task holds one of these states. */
+static bool add_holders(const struct guarded_node *node, int32_t partition, struct holders *holders,
+                        struct shared_key *shared)
+{
+    size_t count = 0;
+    const struct sampled_key *keys = key_sample_lock(node->tasks[partition].sample, &count);
+    bool found = false;
+    for (size_t i = 0; i < count && !found; i++) {
+        const struct sampled_key *key = &keys[i];
+        if (key->use != LEAT_KEY_STATE && key->use != LEAT_KEY_ROW) {
+            continue;
+        }
+        struct holder *holder = find_holder(holders, key, node->ttl_ms);
+        if (!holder->used) {
+            *holder = (struct holder){key->hash, key->first_ms, key->last_ms,
+                                      partition, true,          key->use == LEAT_KEY_ROW};
+        } else if (key->use == LEAT_KEY_STATE) {
+            *shared = (struct shared_key){*key, holder->partition, partition};
+            found = true;
+        }
+    }
+    key_sample_unlock(node->tasks[partition].sample);
+    return found;
+}
+
+/* Whether the task has missed a row that another task has: any row, or that of `wanted`. */
+static bool find_miss(const struct guarded_node *node, int32_t partition,
+                      const struct holders *holders, const struct sampled_key *wanted,
+                      struct shared_key *shared)
+{
+    size_t count = 0;
+    const struct sampled_key *keys = key_sample_lock(node->tasks[partition].sample, &count);
+    bool found = false;
+    for (size_t i = 0; i < count && !found; i++) {
+        if (keys[i].use == LEAT_KEY_MISSED && (wanted == NULL || wanted->hash == keys[i].hash)) {
+            const struct holder *holder = find_holder(holders, &keys[i], 0);
+            /* The task may have lost its own row since its rows were added. */
+            found = holder->used && holder->partition != partition;
+            *shared = (struct shared_key){keys[i], partition, holder->partition};
+        }
+    }
+    key_sample_unlock(node->tasks[partition].sample);
+    return found;
+}
+
+enum comparison { COMPARE_RUNNING, COMPARE_STOPPED, COMPARE_COMPLETE };
+
+static bool find_final_miss(const struct guarded_node *node, const struct holders *holders,
+                            enum comparison comparison, struct shared_key *shared)
+{
+    for (int32_t p = 0; p < node->task_count; p++) {
+        const struct guarded_task *task = &node->tasks[p];
+        if (task->sample != NULL &&
+            (comparison == COMPARE_COMPLETE || task->caught_up_us != NOT_CAUGHT_UP) &&
+            find_miss(node, p, holders, NULL, shared)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool find_lasting_miss(struct guarded_node *node, const struct holders *holders,
+                              int64_t now_us, struct shared_key *shared)
+{
+    if (node->has_suspect &&
+        find_miss(node, node->suspect.partition, holders, &node->suspect.key, shared)) {
+        return node->tasks[shared->partition].caught_up_us >=
+               node->suspected_us + KEY_GUARD_INTERVAL_US / 2;
+    }
+    node->has_suspect = find_final_miss(node, holders, COMPARE_COMPLETE, &node->suspect);
+    node->suspected_us = now_us;
+    return false;
+}
+
+static bool find_shared(struct guarded_node *node, enum comparison comparison, int64_t now_us,
+                        struct shared_key *shared)
+{
+    /* The samples may grow meanwhile, so the table has room for full ones. */
+    size_t most = 0;
+    for (int32_t p = 0; p < node->task_count; p++) {
+        most += node->tasks[p].sample != NULL ? KEY_SAMPLE_CAPACITY : 0;
+    }
+    size_t size = 1;
+    while (size <= most + most / 4) {
+        size *= 2;
+    }
+    struct holders holders = {memory_allocate(size * sizeof *holders.slots), size - 1};
+    bool found = false;
+    for (int32_t p = 0; p < node->task_count && !found; p++) {
+        found = node->tasks[p].sample != NULL && add_holders(node, p, &holders, shared);
+    }
+    if (!found) {
+        found = comparison == COMPARE_RUNNING ? find_lasting_miss(node, &holders, now_us, shared)
+                                              : find_final_miss(node, &holders, comparison, shared);
+    }
+    free(holders.slots);
+    return found;
+}
+
+/* ---- The message ---- */
+
+/* Whether all keys of one side that are not where murmur2 puts them are where this partitioner
+   does, and there are too many of them for that to be chance. */
+static bool side_follows(const struct guarded_node *node, unsigned side,
+                         enum leat_partitioner partitioner)
+{
+    enum { ODDS = 1000 };
+    int64_t odds = 1;
+    bool all = true;
+    for (int32_t p = 0; p < node->task_count && all; p++) {
+        struct key_sample *sample = node->tasks[p].sample;
+        if (sample == NULL) {
+            continue;
+        }
+        size_t count = 0;
+        const struct sampled_key *keys = key_sample_lock(sample, &count);
+        for (size_t i = 0; i < count && all; i++) {
+            if ((keys[i].sides >> side & 1) != 0 &&
+                !key_sample_follows(sample, &keys[i], LEAT_PARTITIONER_MURMUR2)) {
+                all = key_sample_follows(sample, &keys[i], partitioner);
+                odds = odds < ODDS ? odds * node->task_count : odds;
+            }
+        }
+        key_sample_unlock(sample);
+    }
+    return all && odds >= ODDS;
+}
+
+static void append_hint(const struct guarded_node *node, struct buffer *text)
+{
+    static const struct {
+        enum leat_partitioner partitioner;
+        const char *name;
+    } others[] = {{LEAT_PARTITIONER_CRC32, "CRC32, as librdkafka writes them"},
+                  {LEAT_PARTITIONER_FNV1A, "FNV-1a, as Sarama writes them"}};
+    for (unsigned side = 0; side < (is_join(node) ? 2U : 1U); side++) {
+        for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+            if (side_follows(node, side, others[i].partitioner)) {
+                buffer_format(text, ". Keys of input \"%s\" follow %s (\"partitioner\": \"%s\")",
+                              node->plugin->inputs[side].name, others[i].name,
+                              leat_partitioner_names[others[i].partitioner]);
+                return;
+            }
+        }
+    }
+}
+
+static void describe(const struct guarded_node *node, const struct shared_key *shared,
+                     struct buffer *text)
+{
+    const struct sampled_key *key = &shared->key;
+    bool cut = key->size > KEY_SAMPLE_PREFIX;
+    struct leat_excerpt shown = leat_utf8_excerpt(key->prefix, cut ? KEY_SAMPLE_PREFIX : key->size);
+    /* An error has 512 bytes, and the cure at its end must fit. */
+    cut = cut || strlen(shown.text) > 64;
+    buffer_format(text, "key \"%.64s%s\" ", shown.text, cut ? "..." : "");
+    bool missed = key->use == LEAT_KEY_MISSED;
+    buffer_format(text,
+                  missed ? "found no row in partition %" PRId32
+                           ", but has one in partition %" PRId32
+                         : "is in partition %" PRId32 " and in partition %" PRId32,
+                  shared->partition, shared->other);
+    buffer_append_text(text, "; earlier results may be partial");
+    append_hint(node, text);
+    buffer_format(text,
+                  ". Put a repartition by this key in front of %s%s, then run topology reset. If "
+                  "this is on purpose, set \"per_partition\": true",
+                  is_join(node) ? "each input" : "the node",
+                  missed ? ", or one with \"partition\": \"all\" in front of the table" : "");
+}
+
+static void report(struct key_guard *guard, struct guarded_node *node,
+                   const struct shared_key *shared)
+{
+    struct buffer text = {0};
+    describe(node, shared, &text);
+    if (only_warns(node)) {
+        node->warned = true;
+        warnings_once(guard->program->warnings, node->graph_node->name, "shared_key", "%s",
+                      buffer_text(&text));
+    } else {
+        (void)error_set(&guard->failure, STATUS_FATAL, ERROR_MISMATCH, "node \"%s\": %s",
+                        node->graph_node->name, buffer_text(&text));
+    }
+    buffer_finish(&text);
+}
+
+/* ---- Comparing ---- */
+
+/* False: there was nothing new to compare. */
+static bool compare_node(struct key_guard *guard, struct guarded_node *node,
+                         enum comparison comparison, int64_t now_us)
+{
+    uint64_t version = 0;
+    for (int32_t p = 0; p < node->task_count; p++) {
+        version += node->tasks[p].sample != NULL ? key_sample_version(node->tasks[p].sample) : 0;
+    }
+    if (node->warned || (version == node->compared_version && !node->has_suspect)) {
+        return false;
+    }
+    node->compared_version = version;
+    struct shared_key shared;
+    if (find_shared(node, comparison, now_us, &shared)) {
+        report(guard, node, &shared);
+    }
+    return true;
+}
+
+static enum status compare(struct key_guard *guard, enum comparison comparison, int64_t now_us,
+                           struct error *error)
+{
+    pthread_mutex_lock(&guard->lock);
+    bool due = comparison != COMPARE_RUNNING || now_us >= guard->next_us;
+    uint32_t count = guard->program->graph->node_count;
+    for (uint32_t i = 0; due && i < count && guard->failure.status == STATUS_OK; i++) {
+        if (compare_node(guard, &guard->nodes[i], comparison, now_us)) {
+            guard->next_us = now_us + KEY_GUARD_INTERVAL_US;
+        }
+    }
+    enum status status = guard->failure.status;
+    if (status != STATUS_OK) {
+        *error = guard->failure;
+    }
+    pthread_mutex_unlock(&guard->lock);
+    return status;
+}
+
+enum status key_guard_compare(struct key_guard *guard, int64_t now_us, struct error *error)
+{
+    return compare(guard, COMPARE_RUNNING, now_us, error);
+}
+
+enum status key_guard_finish(struct key_guard *guard, bool complete, struct error *error)
+{
+    return compare(guard, complete ? COMPARE_COMPLETE : COMPARE_STOPPED, 0, error);
+}

@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/key_watch.h"
+
+#include "base/hash.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum {
+    MARK_SIZE = 9, /* the generation, and 1 for an old state */
+    FILE_FORMAT = 1
+};
+
+/* A file has this header and then the sample, both in the byte order of the machine. */
+struct file_header {
+    uint32_t checksum; /* CRC-32C of all that follows */
+    uint32_t format;
+    uint64_t generation;
+    uint64_t sequence; /* of the task's state when the file was written */
+};
+
+enum { FILE_LIMIT = sizeof(struct file_header) + KEY_SAMPLE_CAPACITY * sizeof(struct sampled_key) };
+
+struct watched_node {
+    struct instance *instance;
+    char *mark_key;
+    uint64_t generation; /* 0: the operator does not declare its keys, so it has no mark */
+    bool old_state;
+    bool unmarked;             /* the mark is still to be written */
+    struct key_sample *sample; /* NULL: not started, or not sampled */
+    char *path;                /* of the sample's file */
+    uint64_t saved_version;
+};
+
+struct key_watch {
+    struct key_guard *guard;
+    struct task *task;
+    int32_t partition_count;
+    struct watched_node *nodes; /* those with a store */
+    size_t node_count;
+    int64_t next_save_us;
+};
+
+struct key_watch *key_watch_create(struct key_guard *guard, struct task *task,
+                                   int32_t partition_count)
+{
+    if (guard == NULL || !task->stateful || partition_count < 2) {
+        return NULL;
+    }
+    struct key_watch *watch = memory_allocate(sizeof *watch);
+    *watch = (struct key_watch){.guard = guard, .task = task, .partition_count = partition_count};
+    watch->nodes = memory_allocate(task->instance_count * sizeof *watch->nodes);
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        if (instance->plugin->store_count > 0) {
+            watch->nodes[watch->node_count++] = (struct watched_node){
+                .instance = instance,
+                .mark_key = memory_format("=keys/%s", instance->graph_node->name)};
+        }
+    }
+    return watch;
+}
+
+void key_watch_destroy(struct key_watch *watch)
+{
+    if (watch == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < watch->node_count; i++) {
+        free(watch->nodes[i].mark_key);
+        free(watch->nodes[i].path);
+    }
+    free(watch->nodes);
+    free(watch);
+}
+
+/* ---- The file ---- */
+
+static void set_path(struct watched_node *node, const char *directory)
+{
+    if (node->path == NULL) {
+        node->path = memory_format("%s/keys-%s", directory, node->instance->graph_node->name);
+    }
+}
+
+static uint32_t checksum_of(const uint8_t *file, size_t size)
+{
+    return hash_crc32c(0, file + sizeof(uint32_t), size - sizeof(uint32_t));
+}
+
+/* A missed row may have come after the file was written, here before a kill or on another machine.
+   So misses are kept only if the state has not moved since. */
+static void load(struct watched_node *node, uint64_t sequence)
+{
+    int file = open(node->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (file < 0) {
+        return;
+    }
+    uint8_t *content = memory_allocate(FILE_LIMIT);
+    ssize_t size = read(file, content, FILE_LIMIT);
+    (void)close(file);
+    struct file_header header;
+    memcpy(&header, content, sizeof header);
+    if (size >= (ssize_t)sizeof header && header.checksum == checksum_of(content, (size_t)size) &&
+        header.format == FILE_FORMAT && header.generation == node->generation) {
+        struct bytes encoded = {content + sizeof header, (size_t)size - sizeof header};
+        (void)key_sample_decode(node->sample, encoded, header.sequence == sequence);
+    }
+    free(content);
+}
+
+/* Returns 0 or an errno. Nothing is synced, since the checksum tells a torn file. */
+static int replace_file(const char *path, const struct buffer *content)
+{
+    char *temporary = memory_format("%s~", path);
+    int file = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int code = file < 0 ? errno : 0;
+    if (file >= 0) {
+        ssize_t written = write(file, content->data, content->size);
+        code = written < 0 ? errno : (size_t)written < content->size ? ENOSPC : 0;
+        (void)close(file);
+    }
+    if (code == 0 && rename(temporary, path) != 0) {
+        code = errno;
+    }
+    if (code != 0) {
+        (void)unlink(temporary);
+    }
+    free(temporary);
+    return code;
+}
+
+static void save(struct watched_node *node, uint64_t sequence)
+{
+    struct file_header header = {0, FILE_FORMAT, node->generation, sequence};
+    struct buffer content = {0};
+    buffer_append(&content, &header, sizeof header);
+    key_sample_encode(node->sample, &content);
+    header.checksum = checksum_of(content.data, content.size);
+    memcpy(content.data, &header, sizeof header);
+    node->saved_version = key_sample_version(node->sample);
+    int code = replace_file(node->path, &content);
+    if (code != 0) {
+        warnings_once(node->instance->task->program->warnings, node->instance->graph_node->name,
+                      "keys_not_saved",
+                      "writing %s: %s; after a restart, a key in two partitions may go unnoticed",
+                      node->path, strerror(code));
+    }
+    buffer_finish(&content);
+}
+
+void key_watch_step(struct key_watch *watch, uint64_t sequence, bool caught_up, int64_t now_us)
+{
+    bool due = watch != NULL && now_us >= watch->next_save_us;
+    for (size_t i = 0; watch != NULL && i < watch->node_count; i++) {
+        struct watched_node *node = &watch->nodes[i];
+        if (node->sample == NULL) {
+            continue;
+        }
+        key_guard_caught_up(watch->guard, node->instance->node, watch->task->partition, caught_up,
+                            now_us);
+        if (due && key_sample_version(node->sample) != node->saved_version) {
+            save(node, sequence);
+            watch->next_save_us = now_us + KEY_GUARD_INTERVAL_US;
+        }
+    }
+}
+
+void key_watch_save(struct key_watch *watch, uint64_t sequence)
+{
+    for (size_t i = 0; watch != NULL && i < watch->node_count; i++) {
+        struct watched_node *node = &watch->nodes[i];
+        if (node->sample != NULL && key_sample_version(node->sample) > 0) {
+            save(node, sequence);
+        }
+    }
+}
+
+/* ---- The mark ---- */
+
+static enum status get_mark(const struct watched_node *node, struct bytes *mark,
+                            struct error *error)
+{
+    struct store_table *formats = node->instance->task->tables[FORMAT_TABLE].table;
+    return store_get(formats, bytes_of(node->mark_key), mark, error);
+}
+
+static enum status put_mark(const struct watched_node *node, struct bytes mark, struct error *error)
+{
+    struct task *task = node->instance->task;
+    enum status status = task_write(task, FORMAT_TABLE, bytes_of(node->mark_key), mark);
+    if (status != STATUS_OK) {
+        *error = task->failure;
+    }
+    return status;
+}
+
+/* Reads the node's mark, or makes the one that its first commit will write. */
+static enum status find_mark(struct watched_node *node, struct error *error)
+{
+    const struct instance *instance = node->instance;
+    struct bytes mark;
+    enum status status = get_mark(node, &mark, error);
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+        return status;
+    }
+    node->unmarked = status == STATUS_NOT_FOUND || mark.size != MARK_SIZE;
+    if (!node->unmarked) {
+        node->generation = get_u64(mark.data);
+        node->old_state = ((const uint8_t *)mark.data)[8] != 0;
+        return STATUS_OK;
+    }
+    node->generation = (uint64_t)instance->task->wall_ms;
+    node->old_state = false;
+    for (uint32_t s = 0; s < instance->plugin->store_count; s++) {
+        uint64_t count = 0;
+        status =
+            store_count(instance->task->tables[instance->stores[s].table].table, &count, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        node->old_state = node->old_state || count > 0;
+    }
+    return STATUS_OK;
+}
+
+enum status key_watch_mark(struct key_watch *watch, struct error *error)
+{
+    for (size_t i = 0; watch != NULL && i < watch->node_count; i++) {
+        struct watched_node *node = &watch->nodes[i];
+        if (!node->unmarked) {
+            continue;
+        }
+        uint8_t mark[MARK_SIZE];
+        put_u64(mark, node->generation);
+        mark[8] = node->old_state;
+        enum status status = put_mark(node, (struct bytes){mark, sizeof mark}, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        node->unmarked = false; /* After an abort the task starts again, and finds no mark. */
+    }
+    return STATUS_OK;
+}
+
+/* ---- Starting and forgetting ---- */
+
+static enum status start_node(struct key_watch *watch, struct watched_node *node, uint64_t sequence,
+                              struct error *error)
+{
+    struct instance *instance = node->instance;
+    uint64_t generation = node->generation;
+    if (instance->keys.declared && find_mark(node, error) != STATUS_OK) {
+        return task_store_failed(watch->task, error);
+    }
+    /* After an abort the sample in memory knows more than its file. */
+    bool continues = node->sample != NULL && node->generation == generation;
+    const struct key_guard_task task = {.node = instance->node,
+                                        .partition = watch->task->partition,
+                                        .partition_count = watch->partition_count,
+                                        .declared = instance->keys.declared,
+                                        .ttl_ms = instance->keys.ttl_ms,
+                                        .old_state = node->old_state};
+    node->sample = key_guard_sample(watch->guard, &task);
+    if (node->sample != NULL && !continues) {
+        key_sample_reset(node->sample, task.ttl_ms > 0);
+        load(node, sequence);
+        node->saved_version = key_sample_version(node->sample);
+    }
+    task_sample_keys(instance, node->sample);
+    return STATUS_OK;
+}
+
+enum status key_watch_start(struct key_watch *watch, const char *directory, uint64_t sequence,
+                            struct error *error)
+{
+    for (size_t i = 0; watch != NULL && i < watch->node_count; i++) {
+        set_path(&watch->nodes[i], directory);
+        enum status status = start_node(watch, &watch->nodes[i], sequence, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+    }
+    return STATUS_OK;
+}
+
+enum status key_watch_forget(struct key_watch *watch, const char *directory, struct error *error)
+{
+    for (size_t i = 0; watch != NULL && i < watch->node_count; i++) {
+        struct watched_node *node = &watch->nodes[i];
+        if (node->sample != NULL) {
+            key_sample_reset(node->sample, false);
+            node->sample = NULL;
+        }
+        set_path(node, directory);
+        (void)unlink(node->path);
+        struct bytes mark;
+        enum status status = get_mark(node, &mark, error);
+        if (status == STATUS_NOT_FOUND) {
+            continue;
+        }
+        if (status != STATUS_OK) {
+            return task_store_failed(watch->task, error);
+        }
+        status = put_mark(node, (struct bytes){0}, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+    }
+    return STATUS_OK;
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Key sample: the keys with the smallest hashes that one task has used in one node. Every task
+ * chooses by the same hash, so a key that two tasks share is in both samples or in neither, unless
+ * one of them has seen far more keys. engine/key_guard.h compares the samples.
+ *
+ * A sample holds every key whose hash is at most its limit. When it is full, the limit falls by a
+ * quarter. So it has the 1,024 smallest hashes and some more, and nothing needs to be sorted.
+ *
+ * One thread, the owner, changes a sample. Other threads read it between lock and unlock.
+ */
+#ifndef LEAT_TASK_KEY_SAMPLE_H
+#define LEAT_TASK_KEY_SAMPLE_H
+
+#include "base/bytes.h"
+#include "leat/operator.h"
+#include "record/partitioner.h"
+
+enum { KEY_SAMPLE_CAPACITY = 1536, KEY_SAMPLE_PREFIX = 40 };
+
+/** Samples are saved in this layout, which has no padding. */
+struct sampled_key {
+    uint64_t hash;
+    int64_t first_ms,
+        last_ms;      /* timestamps of the first and the last use, if the sample is timed */
+    uint32_t size;    /* of the whole key */
+    uint8_t use;      /* the last leat_key_use */
+    uint8_t sides;    /* bit 0: the first input had it, bit 1: another input */
+    uint16_t follows; /* of a key longer than the prefix: see key_sample_follows */
+    uint8_t prefix[KEY_SAMPLE_PREFIX];
+};
+
+struct key_sample;
+
+struct key_sample *key_sample_create(int32_t partition, int32_t partition_count);
+/** Takes NULL. */
+void key_sample_destroy(struct key_sample *sample);
+
+/* ---- The owner ---- */
+
+/** Forgets all keys. `timed`: from now on the times of their uses are kept. */
+void key_sample_reset(struct key_sample *sample, bool timed);
+/** Notes a use of a key by a record of that input. A null or empty key is ignored. */
+void key_sample_add(struct key_sample *sample, leat_bytes key, leat_key_use use, uint32_t input,
+                    int64_t time_ms);
+/** Appends the keys, in the byte order of this machine. */
+void key_sample_encode(const struct key_sample *sample, struct buffer *out);
+/** Fills an empty sample, with or without the keys that were missed. False, and the sample stays
+ * empty, if `encoded` is malformed. */
+bool key_sample_decode(struct key_sample *sample, struct bytes encoded, bool with_misses);
+
+/* ---- Any thread ---- */
+
+/** A number that grows with every change. */
+uint64_t key_sample_version(const struct key_sample *sample);
+/** The keys stay as they are until key_sample_unlock. */
+const struct sampled_key *key_sample_lock(struct key_sample *sample, size_t *count);
+void key_sample_unlock(struct key_sample *sample);
+/** Whether the partitioner would have written this key of the sample to the sample's partition. */
+bool key_sample_follows(const struct key_sample *sample, const struct sampled_key *key,
+                        enum leat_partitioner partitioner);
+
+#endif
