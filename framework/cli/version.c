@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Version: own version and commit, ABI version, and those of the libraries at build and run time. */
+/* Version: own version and commit, that of the ABI, and those of the libraries. */
 #include "leat/version.h"
 #include "cli/cli.h"
 #include "leat/operator.h"

@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: Apache-2.0
+# The two promises as tests. Each folder here is a release, made by scripts/record-release.
+set(unbuilt)
+foreach(plugin mysql postgresql redis)
+    if(NOT TARGET ${plugin})
+        list(APPEND unbuilt ${plugin})
+    endif()
+endforeach()
+set(checks stopped killed restored interface plugins examples)
+if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # A project of one's own cannot link an instrumented test driver.
+    list(APPEND checks projects)
+endif()
+
+add_custom_target(probes)
+file(GLOB releases CONFIGURE_DEPENDS "*/include")
+foreach(include ${releases})
+    cmake_path(GET include PARENT_PATH release)
+    cmake_path(GET release FILENAME release)
+    set(probes probe)
+    if(EXISTS "${include}/leat/outlet.h")
+        list(APPEND probes probe_sink)
+    endif()
+    foreach(probe ${probes})
+        add_library(${probe}_${release} MODULE ${probe}.c)
+        target_include_directories(${probe}_${release} PRIVATE "${include}")
+        target_link_libraries(${probe}_${release} PRIVATE leat_flags)
+        set_target_properties(${probe}_${release} PROPERTIES PREFIX "" OUTPUT_NAME ${probe}
+            LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/release_probes/${release}")
+        add_dependencies(probes ${probe}_${release})
+    endforeach()
+    foreach(check ${checks})
+        leat_add_script_test(release_${release}_${check} LABEL abi
+            COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/check" ${release} ${check} ${unbuilt})
+    endforeach()
+endforeach()
