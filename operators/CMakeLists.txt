@@ -6,7 +6,13 @@ add_library(leat_json STATIC
     record/number.c
     record/partitioner.c
     record/path.c
-    record/utf8.c)
+    record/time.c
+    record/time_format.c
+    record/time_standard.c
+    record/time_text.c
+    record/utf8.c
+    record/zone.c
+    record/zone_file.c)
 target_include_directories(leat_json PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}>")
 add_library(leat::json ALIAS leat_json)
 set_target_properties(leat_json PROPERTIES EXPORT_NAME json POSITION_INDEPENDENT_CODE ON

@@ -44,7 +44,8 @@ struct named_value {
 enum status place_error(const struct place *place, struct error *error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/** "100ms" "10s" "5m" "1h" "7d" or a bare number of ms. A day is 24 hours. False if malformed, negative or too large. */
+/** "100ms" "10s" "5m" "1h" "7d" or a bare number of ms. A day is 24 hours. False if malformed,
+ * negative or too large. */
 bool value_parse_duration(const char *text, int64_t *ms);
 /** "64KiB" "16MiB" "1GiB" "10B" or a bare number of bytes. */
 bool value_parse_size(const char *text, int64_t *size);

@@ -98,7 +98,9 @@ static void note_record(struct advice *advice, uint32_t topic, bool dates,
     if (dates && node->kind == GRAPH_SOURCE) {
         const struct config_source *source = &advice->program->config->sources[node->config_index];
         if ((!source_time_used(source) ||
-             source_time(source, advice->now_ms, &record, &ignored) == STATUS_OK) &&
+             source_time(source,
+                         (struct source_reading){.now_ms = advice->now_ms, .has_time = true},
+                         &record, &ignored) == STATUS_OK) &&
             record.timestamp_ms >= 0 && record.timestamp_ms < advice->event_ms) {
             advice->event_ms = record.timestamp_ms;
         }

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "cli/positions.h"
 #include "engine/owner.h"
+#include "leat/json.h"
 
 #include <fts.h>
 #include <inttypes.h>
@@ -41,13 +42,21 @@ struct reset {
 
 /* ---- What is asked for ---- */
 
-static bool read_time(const char *text, int64_t *time_ms)
+/* A number counts as a time only where neither a duration nor another unit is likely: as
+   milliseconds of the years 1973 to 2286. */
+static bool read_time(const char *when, int64_t *time_ms)
 {
-    struct tm parts = {0};
-    const char *end = strptime(text, "%Y-%m-%dT%H:%M:%SZ", &parts);
-    int day = parts.tm_mday; /* timegm makes a day of March of February 31 */
-    *time_ms = (int64_t)timegm(&parts) * 1000;
-    return end != NULL && *end == 0 && *time_ms >= 0 && parts.tm_mday == day;
+    /* Scripts may rely on this form, whose numbers need no leading zeros. */
+    static const leat_time_options unpadded = {.format = "%Y-%m-%dT%H:%M:%S%z"};
+    leat_bytes text = {when, strlen(when)};
+    leat_time_result result = leat_time_parse(text, &(leat_time_options){0}, time_ms);
+    if (result == LEAT_TIME_INVALID) {
+        result = leat_time_parse(text, &unpadded, time_ms);
+    }
+    if (result == LEAT_TIME_NUMBER) {
+        return *time_ms >= INT64_C(100000000000) && *time_ms < INT64_C(10000000000000);
+    }
+    return result == LEAT_TIME_DATE && *time_ms >= 0;
 }
 
 static int read_when(struct reset *reset)
@@ -63,10 +72,11 @@ static int read_when(struct reset *reset)
         return EXIT_DONE;
     }
     if (!value_parse_duration(when, &ago_ms) || strspn(when, "0123456789") == strlen(when)) {
-        return command_usage(reset->line,
-                             "--to expects beginning, end, a time like 2026-12-17T06:00:00Z or a "
-                             "duration like 2h, found \"%s\"",
-                             when);
+        return command_usage(
+            reset->line,
+            "--to expects beginning, end, a time with its zone like 2026-12-17T06:00:00Z or "
+            "2026-12-17T07:00+01:00, ms since 1970, or a duration like 2h or 7d, found \"%s\"",
+            when);
     }
     int64_t now_ms = clock_wall_ms(clock_system());
     reset->time_ms = ago_ms < now_ms ? now_ms - ago_ms : 0;

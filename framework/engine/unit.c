@@ -413,8 +413,11 @@ static enum status run_timers_before(struct worker *worker, struct grant *grant,
 static bool date(struct worker *worker, const struct input *input, int64_t dated_ms,
                  leat_record *record, struct error *why)
 {
-    if (dated_ms == INT64_MIN) {
-        return source_time(input->dated, now_wall_ms(&worker->now), record, why) == STATUS_OK;
+    bool has_time = input->record_time != OWNER_NO_TIME;
+    if (dated_ms == INT64_MIN || !has_time) {
+        struct source_reading reading = {now_wall_ms(&worker->now), has_time,
+                                         worker->options.program->warnings};
+        return source_time(input->dated, reading, record, why) == STATUS_OK;
     }
     record->timestamp_ms = dated_ms;
     return true;

@@ -64,8 +64,12 @@ static enum status take_record(struct worker *worker, struct consumer_event *eve
         leat_record given = {.value = {record->value.data, record->value.size},
                              .timestamp_ms = time_ms};
         struct error undated; /* it is bad, so it need not wait, and nothing waits behind it */
-        bool good =
-            source_time(input->dated, now_wall_ms(&worker->now), &given, &undated) == STATUS_OK;
+        /* A buffered record may yet give the partition a time; unit_run_record checks that. */
+        struct source_reading reading = {now_wall_ms(&worker->now),
+                                         input->record_time != OWNER_NO_TIME ||
+                                             input->buffer_count > 0,
+                                         worker->options.program->warnings};
+        bool good = source_time(input->dated, reading, &given, &undated) == STATUS_OK;
         time_ms = good ? given.timestamp_ms : INT64_MIN;
     }
     enum status status = inputs_push(&worker->inputs, input, record, time_ms, error);

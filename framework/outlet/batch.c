@@ -94,6 +94,17 @@ static enum status refuse(struct writer *writer, struct input *input, size_t ind
 
 /* ---- A batch ---- */
 
+static bool date(const struct writer *writer, struct input *input, leat_record *record)
+{
+    struct source_reading reading = {clock_wall_ms(writer->options.clock), input->has_time,
+                                     writer->options.warnings};
+    if (source_time(writer->source, reading, record, &input->bad) != STATUS_OK) {
+        return false;
+    }
+    input->has_time = input->has_time || record->value.data != NULL;
+    return true;
+}
+
 /* Takes the good ones of the first `count` held records; returns how many of all it covers, fewer
    if a date is bad. */
 static size_t collect(struct writer *writer, struct input *input, size_t count, leat_batch *batch)
@@ -121,8 +132,7 @@ static size_t collect(struct writer *writer, struct input *input, size_t count, 
                                 .topic = input->topic,
                                 .partition = input->partition,
                                 .offset = from->offset};
-        if (dated && source_time(writer->source, clock_wall_ms(writer->options.clock), record,
-                                 &input->bad) != STATUS_OK) {
+        if (dated && !date(writer, input, record)) {
             input->before = i;
             return i;
         }

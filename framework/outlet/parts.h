@@ -26,6 +26,7 @@ struct input {
     struct writer_place *place; /* where others see how far it is */
     leat_position position;     /* as the database last told */
     bool unproved;              /* the record before it was not compared yet */
+    bool has_time;              /* see struct source_reading */
     int64_t claimed;            /* at_most_once: up to here the group has committed it already */
     struct held *held;          /* in order, from `first` on */
     size_t first, count, capacity;

@@ -370,6 +370,8 @@ static enum status place_input(struct writer *writer, struct input *input,
     *settled(writer, input->topic) = *settled(writer, input->topic) || status == STATUS_OK;
     int64_t offset = input->position.offset;
     input->unproved = input->position.hash != 0 && offset > start;
+    /* A sink stores no time, so any record that it has passed before counts as having had one. */
+    input->has_time = input->unproved || (offset > start && !is_exact(writer));
     input->claimed = offset;
     input->before = SIZE_MAX;
     input->ended = -1;

@@ -36,6 +36,7 @@ struct leat_driver {
     struct task **tasks; /* by sub-topology; NULL = not made */
     int32_t *partitions; /* by index of graph->topics: 1 */
     int64_t *offsets;    /* the same, of inputs: the next */
+    int64_t *timed_from; /* the same: the offset from which it has a time; 0 = it has none */
     struct random random;
     struct meters meters;
     struct arena arena;

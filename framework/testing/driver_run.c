@@ -165,13 +165,26 @@ static enum status run_timers(leat_driver *driver, struct task *task)
 }
 
 /* Whether the record has a good time, as its source sees it. The clock of a driver begins at 0, so
-   that no timestamp is too far ahead of it. */
-static bool date_record(const leat_driver *driver, uint32_t node, leat_record *record,
+   that no timestamp is too far ahead of it. Tests may use small times without a warning. */
+static bool date_record(const leat_driver *driver, uint32_t index, leat_record *record,
                         struct error *error)
 {
-    const struct graph_node *from = &driver->program->graph->nodes[node];
-    return from->kind != GRAPH_SOURCE || source_time(&driver->config->sources[from->config_index],
-                                                     INT64_MAX, record, error) == STATUS_OK;
+    const struct graph *graph = driver->program->graph;
+    const struct graph_node *from = &graph->nodes[graph->topics[index].node];
+    if (from->kind != GRAPH_SOURCE) {
+        return true;
+    }
+    int64_t *timed_from = &driver->timed_from[index];
+    struct source_reading reading = {.now_ms = INT64_MAX,
+                                     .has_time = *timed_from > 0 && record->offset >= *timed_from};
+    if (source_time(&driver->config->sources[from->config_index], reading, record, error) !=
+        STATUS_OK) {
+        return false;
+    }
+    if (!reading.has_time && record->value.data != NULL) {
+        *timed_from = record->offset + 1;
+    }
+    return true;
 }
 
 static enum status run_record(leat_driver *driver, uint32_t index, const leat_record *given)
@@ -186,7 +199,7 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     record.offset = driver->offsets[index]++;
     struct error error;
     struct error why;
-    bool dated = date_record(driver, topic->node, &record, &why);
+    bool dated = date_record(driver, index, &record, &why);
     if (dated) {
         task_take_time(task, record.timestamp_ms);
     }

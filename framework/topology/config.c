@@ -37,6 +37,7 @@ void config_destroy(struct config *config)
     wipe(&config->broker.common);
     wipe(&config->broker.consumer);
     wipe(&config->broker.producer);
+    config_close_times(config);
     arena_finish(&owned->arena);
     free(owned);
 }

@@ -6,14 +6,24 @@
 #ifndef LEAT_TOPOLOGY_SOURCE_TIME_H
 #define LEAT_TOPOLOGY_SOURCE_TIME_H
 
+#include "base/warnings.h"
 #include "leat/operator.h"
 #include "topology/config.h"
+
+/** What is known where a record is read. */
+struct source_reading {
+    int64_t now_ms;
+    /* An earlier record has given the partition a time. Until then, a number without a unit that
+       looks like seconds is refused. Afterwards it may be a clock that began near 0. */
+    bool has_time;
+    struct warnings *warnings; /* NULL = small numbers cause no warning */
+};
 
 /** Whether the source dates or refuses records: for all others source_time does nothing. */
 bool source_time_used(const struct config_source *source);
 /** Sets the timestamp of a record. STATUS_BAD_RECORD: the field holds none, or it is too far ahead
- * of `now_ms`; then the record keeps its own. */
-enum status source_time(const struct config_source *source, int64_t now_ms, leat_record *record,
-                        struct error *error);
+ * of the clock; then the record keeps its own. */
+enum status source_time(const struct config_source *source, struct source_reading reading,
+                        leat_record *record, struct error *error);
 
 #endif

@@ -84,6 +84,60 @@ bool leat_json_compare(leat_bytes a, leat_bytes b, int *order);
  *  number or the result does not fit. */
 bool leat_json_integer(leat_bytes text, int places, int64_t *integer, bool *exact);
 
+/* ---- Times, as milliseconds since 1970 ---- */
+
+/** The rules of a time zone. It never changes, so any thread may use it. */
+typedef struct leat_zone leat_zone;
+
+/** Opens "UTC", an offset such as "+01:00", or a name of tzdata such as "Europe/Berlin", which is
+ *  read from $TZDIR or /usr/share/zoneinfo. Returns NULL, or what is wrong and its cure. */
+const char *leat_zone_open(const char *name, leat_zone **zone);
+/** Takes NULL. */
+void leat_zone_close(leat_zone *zone);
+/** What the zone's clocks show at the instant `ms`, counted from 1970-01-01T00:00 on those clocks.
+ *  Times are within 2^62 ms of 1970, here and below. */
+int64_t leat_zone_to_local(const leat_zone *zone, int64_t ms);
+/** The instant at which the zone's clocks show `local_ms`. Of a time that occurs twice it is the
+ *  earlier one. A time that is skipped is moved forward by the gap. */
+int64_t leat_zone_to_utc(const leat_zone *zone, int64_t local_ms);
+
+typedef int32_t leat_time_unit;
+enum {
+    LEAT_TIME_NO_UNIT = 0,
+    LEAT_TIME_S = 1,
+    LEAT_TIME_MS = 2,
+    LEAT_TIME_US = 3,
+    LEAT_TIME_NS = 4
+};
+
+/** How times are written: `timestamp_unit`, `timestamp_zone` and `timestamp_format` of a source.
+ *  Each may be zero. */
+typedef struct leat_time_options {
+    leat_time_unit unit;   /**< of numbers; milliseconds without one */
+    const leat_zone *zone; /**< of dates that carry none */
+    /** A pattern of strptime in the C locale, with %f for a fraction of a second. It applies to
+     *  numbers too; one that does not match is read as a number only if there is a `unit`. */
+    const char *format;
+} leat_time_options;
+
+typedef int32_t leat_time_result;
+enum {
+    LEAT_TIME_OUT_OF_RANGE = -3, /**< a number whose milliseconds do not fit 64 bits */
+    LEAT_TIME_NEEDS_ZONE = -2,   /**< a date without a zone, or with an unknown abbreviation */
+    LEAT_TIME_INVALID = -1,
+    LEAT_TIME_NUMBER = 1,
+    LEAT_TIME_DATE = 2
+};
+
+/** Reads a number or a date. Without a format, dates are those of ISO 8601, HTTP, mail and access
+ *  logs. `*ms` is set if the result is above 0. It is rounded down, and negative before 1970. */
+leat_time_result leat_time_parse(leat_bytes text, const leat_time_options *options, int64_t *ms);
+/** The same for a scanned field. All but numbers and strings are invalid. */
+leat_time_result leat_json_time(const leat_json_field *field, const leat_time_options *options,
+                                int64_t *ms);
+/** Returns NULL if dates can be read by the pattern, or else what is wrong with it. */
+const char *leat_time_check_format(const char *format);
+
 #ifdef __cplusplus
 } /* extern "C" */
 #endif

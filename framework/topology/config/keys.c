@@ -2,6 +2,7 @@
 #include "topology/config/keys.h"
 
 #include "base/status.h"
+#include "leat/json.h"
 #include "topology/config.h"
 
 #include <inttypes.h>
@@ -46,7 +47,8 @@ static const struct config_choice partitioners[] = {{"murmur2", LEAT_PARTITIONER
                                                     {"crc32", LEAT_PARTITIONER_CRC32},
                                                     {"fnv1a", LEAT_PARTITIONER_FNV1A},
                                                     {0}};
-static const struct config_choice time_units[] = {{"s", 1}, {"ms", 2}, {"us", 3}, {"ns", 4}, {0}};
+static const struct config_choice time_units[] = {
+    {"s", LEAT_TIME_S}, {"ms", LEAT_TIME_MS}, {"us", LEAT_TIME_US}, {"ns", LEAT_TIME_NS}, {0}};
 
 static const struct config_key broker_keys[] = {
     {.name = "kind",

@@ -52,6 +52,12 @@ enum status config_apply(const struct config_reader *reader,
 enum status config_check_rules(const struct config_reader *reader, struct config *config,
                                struct error *error);
 
+/* config/times.c */
+/** Checks how each source's times are written, and opens its zone. */
+enum status config_open_times(const struct config_reader *reader, struct config *config,
+                              struct error *error);
+void config_close_times(struct config *config);
+
 /* config/sinks.c */
 /** Whether each sink says where it writes, and says nothing that belongs to the other kind. */
 enum status config_check_sinks(const struct config_reader *reader, const struct config *config,
