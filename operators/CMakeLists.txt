@@ -6,6 +6,7 @@ add_library(leat_json STATIC
     record/number.c
     record/partitioner.c
     record/path.c
+    record/similar.c
     record/time.c
     record/time_format.c
     record/time_standard.c
@@ -18,7 +19,8 @@ add_library(leat::json ALIAS leat_json)
 set_target_properties(leat_json PROPERTIES EXPORT_NAME json POSITION_INDEPENDENT_CODE ON
     C_VISIBILITY_PRESET hidden)
 target_link_libraries(leat_json PUBLIC leat::operator PRIVATE $<BUILD_INTERFACE:leat_flags>)
-add_library(operators_base STATIC base/decimal.c base/joined.c base/stored.c)
+add_library(operators_base STATIC base/decimal.c base/fields.c base/joined.c base/matching.c
+    base/stored.c)
 set_target_properties(operators_base PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_include_directories(operators_base PUBLIC base)
 target_link_libraries(operators_base PUBLIC leat::json PRIVATE leat_flags)

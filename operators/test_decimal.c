@@ -10,14 +10,15 @@
 static decimal number_of(const char *text)
 {
     decimal number = 0;
-    cr_assert(decimal_read((leat_bytes){text, strlen(text)}, &number), "\"%s\"", text);
+    cr_assert(leat_number_round((leat_bytes){text, strlen(text)}, 9, &number) == LEAT_NUMBER_EXACT,
+              "\"%s\"", text);
     return number;
 }
 
 static void expect_text(decimal number, const char *wanted)
 {
     char text[DECIMAL_SIZE];
-    size_t size = decimal_write(number, text);
+    size_t size = decimal_write(number, 9, text);
     cr_assert(size == strlen(wanted) && memcmp(text, wanted, size) == 0,
               "expected \"%s\", found \"%.*s\"", wanted, (int)size, text);
 }
@@ -40,12 +41,12 @@ Test(decimal, comes_back_without_needless_zeros)
 Test(decimal, refuses_what_is_none)
 {
     static const char *const wrong[] = {
-        "",      "-",   "+1",   " 1",  "1 ",   ".5",           "5.",           "1e3",
-        "1.5.2", "--1", "0x10", "1,5", "1.-5", ("1" NINES_29), "0.1234567890", "NaN"};
+        "",      "-",   "+1",   " 1",  "1 ",   ".5",           "5.",   "1e",
+        "1.5.2", "--1", "0x10", "1,5", "1.-5", ("1" NINES_29), "1e29", "NaN"};
     decimal number = 42;
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        cr_assert_not(decimal_read((leat_bytes){wrong[i], strlen(wrong[i])}, &number), "\"%s\"",
-                      wrong[i]);
+        cr_assert_geq(leat_number_round((leat_bytes){wrong[i], strlen(wrong[i])}, 9, &number),
+                      LEAT_NUMBER_TOO_LONG, "\"%s\"", wrong[i]);
     }
     cr_assert(number == 42);
 }

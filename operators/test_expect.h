@@ -76,6 +76,18 @@ static inline void expect_bad_record(leat_driver *driver, const char *key, const
     expect_nothing(driver);
 }
 
+/* The node has given the warning `id` with a text that holds `part`. NULL: it has not given it. */
+static inline void expect_warning(leat_driver *driver, const char *id, const char *part)
+{
+    const char *text = leat_driver_warning(driver, "test", id);
+    if (part == NULL) {
+        cr_assert_null(text, "it warned: %s", text);
+        return;
+    }
+    cr_assert_not_null(text, "there is no warning \"%s\"", id);
+    cr_assert_not_null(strstr(text, part), "\"%s\" lacks \"%s\"", text, part);
+}
+
 static inline void expect_stored(leat_driver *driver, const char *store, const char *key,
                                  const char *value)
 {

@@ -14,7 +14,8 @@ enum { NUMBER_SIZE = 20 /* "-9223372036854775808" */ };
 
 struct aggregate {
     bool sum;
-    leat_store *state; /* NULL = by windows */
+    struct numbers numbers; /* of the running sum */
+    leat_store *state;      /* NULL = by windows */
     struct windows windows;
 };
 
@@ -68,9 +69,13 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
     aggregate->sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
     bool running = leat_param_count(ctx, "columns") == 0 &&
                    strcmp(leat_param_string(ctx, "window"), "none") == 0;
+    leat_declare_keys(ctx, 0);
     leat_status status = LEAT_OK;
     if (running) {
         status = windows_check_durations(ctx, "none");
+        if (status == LEAT_OK) {
+            status = numbers_open(&aggregate->numbers, ctx, "sum", NULL);
+        }
         status = status == LEAT_OK ? leat_store_open(ctx, "state", &aggregate->state) : status;
     } else if (aggregate->sum) {
         status =
@@ -95,59 +100,84 @@ static void aggregate_close(void *self)
     free(aggregate);
 }
 
-/* What this record adds. */
-static leat_status take_number(const struct aggregate *aggregate, leat_context *ctx,
-                               const leat_record *record, int64_t *number)
+/* Whole numbers of 64 bits, which nearly all are, are added without a division of 128 bits. */
+static bool add_whole(leat_bytes before, leat_bytes more, char *text, leat_bytes *result)
 {
-    *number = 1;
-    if (!aggregate->sum || parse_number(record->value, number)) {
-        return LEAT_OK;
+    int64_t total = 0, number = 1;
+    if ((before.data != NULL && !parse_number(before, &total)) ||
+        (more.data != NULL && !parse_number(more, &number)) ||
+        __builtin_add_overflow(total, number, &total)) {
+        return false;
     }
-    if (record->value.data == NULL) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "the value is null; sum needs a number");
-    }
-    return leat_fail(ctx, LEAT_ERR_RECORD,
-                     "the value \"%.*s\"%s is not a whole number of 64 bits; sum needs one",
-                     (int)(record->value.size < 40 ? record->value.size : 40),
-                     (const char *)record->value.data, record->value.size < 40 ? "" : "...");
+    *result = format_number(total, text);
+    return true;
 }
 
-static leat_status aggregate_process(void *self, leat_context *ctx, const leat_record *record)
+static leat_status add_decimal(struct numbers *numbers, leat_context *ctx, leat_bytes before,
+                               leat_bytes more, char *text, leat_bytes *result)
 {
-    const struct aggregate *aggregate = self;
-    if (aggregate->state == NULL) {
-        return windows_process(&aggregate->windows, ctx, record);
-    }
-    int64_t number = 0;
-    int64_t total = 0;
-    leat_bytes before;
-    leat_status status = stored_check_key(ctx, record->key, "aggregate works per key");
-    if (status == LEAT_OK) {
-        status = take_number(aggregate, ctx, record, &number);
-    }
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = leat_get(aggregate->state, record->key, &before);
-    if (status != LEAT_OK && status != LEAT_NOT_FOUND) {
-        return status;
-    }
-    if (status == LEAT_OK && !parse_number(before, &total)) {
+    decimal total = 0, number = 0;
+    enum leat_number_result stored = before.data == NULL
+                                         ? LEAT_NUMBER_EXACT
+                                         : leat_number_round(before, numbers->places, &total);
+    if (stored == LEAT_NUMBER_MALFORMED) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "the stored result of a key is not a number; was the store written by "
                          "another operator?");
     }
-    int64_t result = 0;
-    if (__builtin_add_overflow(total, number, &result)) {
-        return leat_fail(ctx, LEAT_ERR_RECORD,
-                         "the result would leave the range of 64 bits: %lld + %lld",
-                         (long long)total, (long long)number);
+    if (stored != LEAT_NUMBER_EXACT) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "a stored sum does not fit `places`, so its parameters changed; give the "
+                         "node a new name or restore them");
     }
-    char text[NUMBER_SIZE];
+    leat_status status =
+        numbers_read(numbers, ctx, more.data == NULL ? (leat_bytes){"1", 1} : more, &number);
+    if (status == LEAT_OK) {
+        status = numbers_add(numbers, ctx, &total, number);
+    }
+    *result = (leat_bytes){text, decimal_write(total, numbers->places, text)};
+    return status;
+}
+
+static leat_status running_process(struct aggregate *aggregate, leat_context *ctx,
+                                   const leat_record *record)
+{
+    leat_status status = stored_check_key(ctx, record->key, "aggregate works per key");
+    if (status != LEAT_OK) {
+        return status;
+    }
+    if (aggregate->sum && record->value.data == NULL) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "the value is null; sum needs a number");
+    }
+    leat_bytes before, more = aggregate->sum ? record->value : (leat_bytes){0}; /* null adds 1 */
+    status = leat_get(aggregate->state, record->key, &before);
+    if (status == LEAT_NOT_FOUND) {
+        before = (leat_bytes){0};
+    } else if (status != LEAT_OK) {
+        return status;
+    }
+    char text[DECIMAL_SIZE];
     leat_record out = *record;
-    out.value = format_number(result, text);
+    if (!add_whole(before, more, text, &out.value)) {
+        status = add_decimal(&aggregate->numbers, ctx, before, more, text, &out.value);
+        if (status != LEAT_OK) {
+            return status;
+        }
+    }
     status = leat_put(aggregate->state, record->key, out.value);
     return status == LEAT_OK ? leat_forward(ctx, 0, &out) : status;
+}
+
+static leat_status aggregate_process(void *self, leat_context *ctx, const leat_record *record)
+{
+    struct aggregate *aggregate = self;
+    leat_status status = aggregate->state == NULL
+                             ? windows_process(&aggregate->windows, ctx, record)
+                             : running_process(aggregate, ctx, record);
+    if (status == LEAT_OK) {
+        leat_report_key(ctx, record->key, LEAT_KEY_STATE);
+    }
+    return status;
 }
 
 static leat_status aggregate_timer(void *self, leat_context *ctx, const leat_timer *timer)
@@ -174,6 +204,9 @@ static const leat_param params[] = {
     {"grace", LEAT_PARAM_DURATION, "0ms", "how much later than its end a window closes"},
     {"emit", LEAT_PARAM_ENUM, "close",
      "close|update: one result a window when it closes, or one a record with the result so far"},
+    {"places", LEAT_PARAM_INT, "9",
+     "digits behind the point to which numbers are rounded, 0 to 18"},
+    {"list_limit", LEAT_PARAM_INT, "1000", "how many items a column list keeps at most"},
     {0},
 };
 

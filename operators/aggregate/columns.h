@@ -3,7 +3,8 @@
 #ifndef LEAT_AGGREGATE_COLUMNS_H
 #define LEAT_AGGREGATE_COLUMNS_H
 
-#include "leat/json.h"
+#include "../base/fields.h"
+#include "numbers.h"
 
 enum column_function {
     COLUMN_COUNT,
@@ -19,14 +20,19 @@ enum column_function {
 struct column {
     char *text; /* owns field and name */
     enum column_function function;
-    const char *field, *name; /* field "" = the record itself */
+    const char *field, *name; /* The field is the argument as it is written. */
+    bool by_record;           /* count(), count(*), count(1) and sum(1) read no field. */
+    struct numbers numbers;
+    struct field_watch watch;
+    size_t list_limit;
+    bool warned_of_cut;
 };
 
 struct columns {
     struct column *column;
     leat_json_field *fields; /* to look for in a value: one a column */
     size_t count;
-    bool by_record, by_field, by_time; /* whether any is count(), needs a field, the timestamp */
+    bool by_record, by_field, by_time; /* whether any counts records, reads a field, or time */
 };
 
 /** Reads the parameter; `instead` when it is empty. After a failure there is nothing to close. */

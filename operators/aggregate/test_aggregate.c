@@ -52,34 +52,52 @@ Test(aggregate, sums_exactly_up_to_the_ends_of_64_bits)
     leat_driver_destroy(driver);
 }
 
-Test(aggregate, refuses_an_overflow_and_keeps_the_result)
+Test(aggregate, sums_every_json_number)
 {
+    static const char *const steps[][2] = {
+        {"1e3", "1000"},
+        {"0.30000000000000004", "1000.3"},
+        {"0.7", "1001"},
+        {"9223372036854775807", "9223372036854776808"},
+        {"-9223372036854775809", "999"},
+        {"1", "1000"},
+    };
     leat_driver *driver = open_driver(PARAMS("function", "sum"));
-    send_text(driver, "a", "9223372036854775807");
-    expect_output(driver, "a", "9223372036854775807");
-    expect_bad_record(driver, "a", "1", "9223372036854775807 + 1");
-    expect_stored(driver, "state", "a", "9223372036854775807");
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        send_text(driver, "a", steps[i][0]);
+        expect_output(driver, "a", steps[i][1]);
+    }
+    expect_warning(driver, "places", NULL);
     leat_driver_destroy(driver);
 }
 
-Test(aggregate, refuses_what_is_no_whole_number)
+Test(aggregate, refuses_an_overflow_and_keeps_the_result)
+{
+    leat_driver *driver = open_driver(PARAMS("function", "sum", "places", "18"));
+    send_text(driver, "a", "99999999999999999999");
+    expect_output(driver, "a", "99999999999999999999");
+    expect_bad_record(driver, "a", "1", "more than 20 digits before the point");
+    expect_stored(driver, "state", "a", "99999999999999999999");
+    leat_driver_destroy(driver);
+}
+
+Test(aggregate, does_not_round_a_stored_sum_to_fewer_places)
+{
+    leat_driver *driver = open_driver(PARAMS("function", "sum", "places", "1"));
+    leat_driver_put(driver, "state", (leat_bytes){"a", 1}, (leat_bytes){"1.25", 4});
+    cr_assert_eq(leat_driver_send_text(driver, NULL, "a", "1", 1), LEAT_ERR_FATAL);
+    cr_assert_not_null(strstr(leat_driver_error(driver), "its parameters changed"));
+    leat_driver_destroy(driver);
+}
+
+Test(aggregate, refuses_what_is_no_number)
 {
     leat_driver *driver = open_driver(PARAMS("function", "sum"));
-    const char *const wrong[] = {"",
-                                 "-",
-                                 "+1",
-                                 " 1",
-                                 "1 ",
-                                 "1.0",
-                                 "1e3",
-                                 "0x1",
-                                 "abc",
-                                 "--1",
-                                 "9223372036854775808",
-                                 "-9223372036854775809"};
+    const char *const wrong[] = {"", "-", "+1", " 1", "1 ", "1.", "1e", "0x1", "abc", "--1"};
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        expect_bad_record(driver, "a", wrong[i], "is not a whole number of 64 bits");
+        expect_bad_record(driver, "a", wrong[i], "sum needs a number");
     }
+    expect_bad_record(driver, "a", "5\r", "the value is \"5\\x0d\"");
     expect_bad_record(driver, "a", NULL, "the value is null");
     expect_stored(driver, "state", "a", NULL);
     leat_driver_destroy(driver);

@@ -112,13 +112,12 @@ Test(columns, refuse_what_they_cannot_take)
 {
     leat_driver *driver = open_driver(PARAMS("columns", "avg(amount) AS a"));
     static const char *const wrong[][2] = {
-        {"{\"amount\":1e3}", "the field \"amount\" is \"1e3\"; avg needs a number"},
+        {"{\"amount\":1e29}", "the field \"amount\" is \"1e29\"; avg needs a number"},
         {"{\"amount\":\"x\"}", "is \"x\""},
         {"{\"amount\":\"\"}", "is \"\""},
         {"{\"amount\":true}", "is \"true\""},
         {"{\"amount\":[1]}", "is \"[1]\""},
-        {"{\"amount\":0.0000000001}", "9 behind the point"},
-        {"{\"amount\":100000000000000000000000000000}", "29 digits before"},
+        {"{\"amount\":100000000000000000000000000000}", "29 before the point"},
         {"[1]", "not a JSON object"},
     };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
@@ -389,6 +388,7 @@ Test(windows, refuse_a_store_of_other_parameters)
         {"columns", "sum(v) AS s", "window", "hopping", "size", "10ms", "advance", "10ms"},
         {"columns", "sum(v) AS s", "window", "session", "gap", "10ms"},
         {"columns", "sum(v) AS s"},
+        {"columns", "sum(v) AS s", "window", "tumbling", "size", "10ms", "places", "8"},
     };
     const char *const *params =
         PARAMS("columns", "sum(v) AS s", "window", "tumbling", "size", "10ms");

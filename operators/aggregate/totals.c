@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "totals.h"
 
-#include "../base/decimal.h"
 #include "../base/stored.h"
 
 #include <string.h>
 
-enum { LIST_LIMIT = 1000, FIXED_SIZE = 25 /* of a stored total, without its text, at most */ };
+enum { FIXED_SIZE = 25 /* of a stored total, without its text, at most */ };
 
 /* All zero = there was no value. */
 struct total {
@@ -27,24 +26,7 @@ struct total *totals_none(leat_context *ctx, const struct columns *columns)
 
 /* ---- Of a record ---- */
 
-static leat_status take_number(leat_context *ctx, const struct column *column,
-                               const leat_json_field *field, struct total *total)
-{
-    bool may_be = field->kind == LEAT_JSON_NUMBER || field->kind == LEAT_JSON_STRING;
-    if (may_be && decimal_read(leat_json_bytes(ctx, field), &total->number)) {
-        total->set = true;
-        return LEAT_OK;
-    }
-    size_t size = field->text.size;
-    return leat_fail(
-        ctx, LEAT_ERR_RECORD,
-        "the field \"%s\" is \"%.*s\"%s; %s needs a number of at most 29 digits before "
-        "and 9 behind the point, without exponent",
-        column->field, (int)(size < 60 ? size : 60), (const char *)field->text.data,
-        size < 60 ? "" : "...", column_function_name(column->function));
-}
-
-static leat_status take_field(leat_context *ctx, const struct column *column,
+static leat_status take_field(leat_context *ctx, struct column *column,
                               const leat_json_field *field, struct total *total)
 {
     switch (column->function) {
@@ -54,7 +36,8 @@ static leat_status take_field(leat_context *ctx, const struct column *column,
     case COLUMN_MIN:
     case COLUMN_MAX:
     case COLUMN_AVG:
-        return take_number(ctx, column, field, total);
+        total->set = true;
+        return numbers_read(&column->numbers, ctx, leat_json_bytes(ctx, field), &total->number);
     case COLUMN_FIRST:
     case COLUMN_LAST:
     case COLUMN_LIST:
@@ -110,19 +93,43 @@ static leat_bytes list_begin(leat_bytes list, size_t limit, size_t *count)
     return list;
 }
 
-static void add_list(leat_context *ctx, struct total *total, leat_bytes later)
+static void report_cut(leat_context *ctx, struct column *column, size_t left_out)
 {
+    leat_count(ctx, "truncated", (int64_t)left_out);
+    if (!column->warned_of_cut) {
+        leat_warn_once(ctx, "list_limit",
+                       "a list of the column \"%s\" was cut at `list_limit` (%zu items); raise it "
+                       "to keep more. The metric truncated counts the items left out",
+                       column->name, column->list_limit);
+        column->warned_of_cut = true;
+    }
+}
+
+/* What of `later` fits behind `list`. */
+static leat_bytes cut_list(leat_context *ctx, struct column *column, leat_bytes list,
+                           leat_bytes later)
+{
+    /* A value and its comma take two bytes at least: short lists need no counting. */
+    if ((list.size + later.size) / 2 < column->list_limit) {
+        return later;
+    }
+    size_t count = 0, more = 0;
+    (void)list_begin(list, SIZE_MAX, &count);
+    (void)list_begin(later, SIZE_MAX, &more);
+    size_t room = column->list_limit - count;
+    if (more <= room) {
+        return later;
+    }
+    report_cut(ctx, column, more - room);
+    return room == 0 ? (leat_bytes){0} : list_begin(later, room, &more);
+}
+
+static void add_list(leat_context *ctx, struct column *column, struct total *total,
+                     leat_bytes later)
+{
+    later = cut_list(ctx, column, total->text, later);
     if (later.size == 0) {
         return;
-    }
-    /* A value and its comma take two bytes at least: short lists need no counting. */
-    if (total->text.size + later.size >= (size_t)2 * LIST_LIMIT) {
-        size_t count = 0, more = 0;
-        (void)list_begin(total->text, LIST_LIMIT, &count);
-        if (count == LIST_LIMIT) {
-            return;
-        }
-        later = list_begin(later, LIST_LIMIT - count, &more);
     }
     if (total->text.size > 0) {
         append_text(ctx, total, (leat_bytes){",", 1});
@@ -137,20 +144,20 @@ static void replace(leat_context *ctx, struct total *total, const struct total *
     append_text(ctx, total, by->text);
 }
 
-/* False: the number leaves the range. */
-static bool add(leat_context *ctx, enum column_function function, struct total *total,
-                const struct total *later)
+static leat_status add_later(leat_context *ctx, struct column *column, struct total *total,
+                             const struct total *later)
 {
+    enum column_function function = column->function;
     bool none = total->text.size == 0;
     switch (function) {
     case COLUMN_COUNT:
         total->count += later->count;
-        return true;
+        return LEAT_OK;
     case COLUMN_SUM:
     case COLUMN_AVG:
         total->count += later->count;
         total->set = total->set || later->set;
-        return decimal_add(&total->number, later->number);
+        return numbers_add(&column->numbers, ctx, &total->number, later->number);
     case COLUMN_MIN:
     case COLUMN_MAX:
         if (later->set &&
@@ -159,33 +166,22 @@ static bool add(leat_context *ctx, enum column_function function, struct total *
             total->number = later->number;
             total->set = true;
         }
-        return true;
+        return LEAT_OK;
     case COLUMN_FIRST:
         if (later->text.size > 0 && (none || later->time < total->time)) {
             replace(ctx, total, later);
         }
-        return true;
+        return LEAT_OK;
     case COLUMN_LAST:
         if (later->text.size > 0 && (none || later->time >= total->time)) {
             replace(ctx, total, later);
         }
-        return true;
+        return LEAT_OK;
     case COLUMN_LIST:
-        add_list(ctx, total, later->text);
-        return true;
+        add_list(ctx, column, total, later->text);
+        return LEAT_OK;
     }
-    return false;
-}
-
-static leat_status add_later(leat_context *ctx, const struct column *column, struct total *total,
-                             const struct total *later)
-{
-    return add(ctx, column->function, total, later)
-               ? LEAT_OK
-               : leat_fail(ctx, LEAT_ERR_RECORD,
-                           "the sum of the field \"%s\" would have more than 29 digits before the "
-                           "point",
-                           column->field);
+    return LEAT_ERR_FATAL;
 }
 
 leat_status totals_add_record(leat_context *ctx, const struct columns *columns,
@@ -196,12 +192,18 @@ leat_status totals_add_record(leat_context *ctx, const struct columns *columns,
     leat_json_field *fields = memcpy(leat_scratch(ctx, size), columns->fields, size);
     bool bare = record->value.data == NULL && columns->by_record; /* count() counts it */
     if (columns->by_field && !bare) {
-        status = leat_json_object(ctx, record->value, fields, columns->count);
+        status = leat_json_read(ctx, record->value, fields, columns->count);
     }
     for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
-        const struct column *column = &columns->column[i];
+        struct column *column = &columns->column[i];
         struct total one = {.count = 1, .time = record->timestamp_ms};
-        if (column->field[0] != 0) {
+        if (column->by_record && column->function == COLUMN_SUM) {
+            leat_json_field constant = {.kind = LEAT_JSON_NUMBER, .text = {"1", 1}};
+            status = take_field(ctx, column, &constant, &one);
+        } else if (!column->by_record) {
+            if (!bare) {
+                fields_observe(ctx, &column->watch, record->value, &fields[i]);
+            }
             if (fields[i].kind == LEAT_JSON_ABSENT || fields[i].kind == LEAT_JSON_NULL) {
                 continue;
             }
@@ -294,7 +296,7 @@ leat_status totals_add_stored(leat_context *ctx, const struct columns *columns,
     leat_status status = LEAT_OK;
     for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
         struct total later = {0};
-        const struct column *column = &columns->column[i];
+        struct column *column = &columns->column[i];
         status = load(&parts_of[column->function], &stored, &later)
                      ? add_later(ctx, column, &totals[i], &later)
                      : leat_fail(ctx, LEAT_ERR_FATAL, "a stored value ends too early");
@@ -310,8 +312,9 @@ static char *write_text(char *at, const char *text, size_t size)
     return at + size;
 }
 
-static char *write_value(char *at, enum column_function function, const struct total *total)
+static char *write_value(char *at, const struct column *column, const struct total *total)
 {
+    enum column_function function = column->function;
     const struct parts *parts = &parts_of[function];
     if (parts->text ? total->text.size == 0 : parts->number && !total->set) {
         return write_text(at, "null", 4);
@@ -322,10 +325,12 @@ static char *write_value(char *at, enum column_function function, const struct t
         at = write_text(at, total->text.data, total->text.size);
         return write_text(at, "]", list);
     }
-    decimal number = function == COLUMN_COUNT ? (decimal)total->count * DECIMAL_ONE
-                     : function == COLUMN_AVG ? decimal_divide(total->number, total->count)
-                                              : total->number;
-    return at + decimal_write(number, at);
+    if (function == COLUMN_COUNT) {
+        return at + decimal_write(total->count, 0, at);
+    }
+    decimal number =
+        function == COLUMN_AVG ? decimal_divide(total->number, total->count) : total->number;
+    return at + decimal_write(number, column->numbers.places, at);
 }
 
 leat_bytes totals_json(leat_context *ctx, const struct columns *columns, const struct total *totals,
@@ -344,7 +349,7 @@ leat_bytes totals_json(leat_context *ctx, const struct columns *columns, const s
         at = i == 0 ? write_text(at, "\"", 1) : write_text(at, ",\"", 2);
         at = write_text(at, name, strlen(name));
         at = write_text(at, "\":", 2);
-        at = write_value(at, columns->column[i].function, &totals[i]);
+        at = write_value(at, &columns->column[i], &totals[i]);
     }
     at = write_text(at, "}", 1);
     return (leat_bytes){made, (size_t)(at - made)};

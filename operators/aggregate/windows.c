@@ -87,7 +87,7 @@ static uint32_t add_hash(uint32_t hash, const char *text)
     return hash;
 }
 
-/* Of all that says what a stored value means; `grace` and `emit` do not. */
+/* Of all that says what a stored value means; `grace`, `emit` and `list_limit` do not. */
 static uint32_t hash_of(const struct windows *windows)
 {
     char text[128];
@@ -100,6 +100,11 @@ static uint32_t hash_of(const struct windows *windows)
         hash = add_hash(hash, column_function_name(column->function));
         hash = add_hash(hash, column->field);
         hash = add_hash(hash, column->name);
+    }
+    int places = windows->columns.column[0].numbers.places;
+    if (places != NUMBERS_DEFAULT_PLACES) { /* Stores from before the parameter have the default. */
+        (void)snprintf(text, sizeof text, "places %d", places);
+        hash = add_hash(hash, text);
     }
     return hash;
 }

@@ -1,25 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Decimal: an exact number of at most 29 digits before the point and 9 behind it. It is kept as a
- * whole number of billionths, so sums do not depend on the order of what is added.
+ * Decimal: an exact number of at most 38 digits, of which `places` are behind the point. It is kept
+ * as a whole number of its last place, so sums do not depend on the order of what is added.
  */
 #ifndef LEAT_OPERATORS_DECIMAL_H
 #define LEAT_OPERATORS_DECIMAL_H
 
-#include "leat/operator.h"
+#include "record/number.h"
 
-/** Billionths, less than 10^38 either way: compare them with < and ==. */
+/** The number times 10^places, less than 10^38 either way. Compare them with < and ==. */
 typedef __int128 decimal;
 
-enum { DECIMAL_ONE = 1000000000, DECIMAL_SIZE = 40 /* sign, 29 digits, point, 9 digits */ };
+enum { DECIMAL_SIZE = LEAT_NUMBER_DIGITS + 2 /* with sign and point */ };
 
-/** Reads all of `text`: digits, with `-` in front and a fraction if there is one. False: it is no
- *  such number, or has too many digits. `text` is not null. */
-bool decimal_read(leat_bytes text, decimal *number);
-/** Writes it without needless zeros; returns the size. */
-size_t decimal_write(decimal number, char text[DECIMAL_SIZE]);
+/** Writes it without needless zeros and returns the size. leat_number_round reads it. */
+size_t decimal_write(decimal number, int places, char text[DECIMAL_SIZE]);
 
-/** False: the sum has more than 29 digits before the point; then `*sum` stays as it was. */
+/** False: the sum has more than 38 digits; then `*sum` stays as it was. */
 bool decimal_add(decimal *sum, decimal more);
 /** The nearest number, half to even. `by` is not 0. */
 decimal decimal_divide(decimal number, uint64_t by);

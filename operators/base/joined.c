@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "joined.h"
 
-#include "leat/json.h"
+#include "record/utf8.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-enum { TIME_SIZE = 8, NUMBER_SIZE = 4, TEXT_SHOWN = 40 };
+enum { TIME_SIZE = 8, NUMBER_SIZE = 4 };
 
 /* No sum of a timestamp and three durations leaves 64 bits. */
 static const int64_t time_limit = INT64_C(1) << 60;
@@ -31,7 +31,7 @@ int64_t joined_duration(leat_context *ctx, const char *name)
     return ms < time_limit ? ms : time_limit;
 }
 
-static leat_status check_json(leat_context *ctx, leat_bytes value)
+leat_status joined_check_json(leat_context *ctx, leat_bytes value)
 {
     size_t at = 0;
     if (value.data == NULL) {
@@ -42,28 +42,32 @@ static leat_status check_json(leat_context *ctx, leat_bytes value)
     if (wrong == NULL) {
         return LEAT_OK;
     }
-    bool cut = value.size > TEXT_SHOWN;
-    return leat_fail(ctx, LEAT_ERR_RECORD, "the value \"%.*s\"%s is not JSON: %s at byte %zu",
-                     cut ? TEXT_SHOWN : (int)value.size, (const char *)value.data, cut ? "..." : "",
-                     wrong, at);
+    return leat_fail(ctx, LEAT_ERR_RECORD, "the value \"%s\" is not JSON: %s at byte %zu",
+                     leat_utf8_excerpt(value.data, value.size).text, wrong, at);
 }
 
-leat_status joined_partner(leat_context *ctx, const char *field, const leat_record *record,
-                           leat_bytes *partner)
+leat_status joined_partner(leat_context *ctx, const char *field, struct field_watch *watch,
+                           const leat_record *record, leat_bytes *partner)
 {
+    *partner = record->key;
     if (field[0] == 0) {
-        *partner = record->key;
-        return check_json(ctx, record->value);
+        return joined_check_json(ctx, record->value);
     }
     leat_json_field found = {.name = field};
-    leat_status status = leat_json_object(ctx, record->value, &found, 1);
-    *partner = status == LEAT_OK ? leat_json_bytes(ctx, &found) : (leat_bytes){0};
-    return status;
+    leat_status status = leat_json_read(ctx, record->value, &found, 1);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    if (watch != NULL) {
+        fields_observe(ctx, watch, record->value, &found);
+    }
+    *partner = leat_json_bytes(ctx, &found);
+    return LEAT_OK;
 }
 
 leat_status joined_row(leat_store *table, leat_bytes key, leat_bytes *row)
 {
-    leat_status status = leat_get(table, key, row);
+    leat_status status = key.size == 0 ? LEAT_NOT_FOUND : leat_get(table, key, row);
     if (status == LEAT_NOT_FOUND) {
         *row = (leat_bytes){0};
         return LEAT_OK;
@@ -89,7 +93,7 @@ leat_bytes joined_bytes(leat_context *ctx, leat_bytes first, leat_bytes second)
 leat_status joined_place(leat_context *ctx, leat_store *store, const leat_record *record,
                          leat_bytes *place)
 {
-    struct stored_key key = stored_key_begin(ctx, record->key, TIME_SIZE + NUMBER_SIZE);
+    struct stored_key key = stored_key_begin(ctx, record->key, TIME_SIZE + NUMBER_SIZE + 1);
     stored_key_add_time(&key, record->timestamp_ms);
     leat_cursor *cursor = NULL;
     leat_bytes last, value;
@@ -104,6 +108,9 @@ leat_status joined_place(leat_context *ctx, leat_store *store, const leat_record
     }
     leat_cursor_close(cursor);
     stored_key_add_number(&key, number);
+    if (record->key.data == NULL) {
+        key.data[key.size++] = 0;
+    }
     *place = stored_key_bytes(&key);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
@@ -114,6 +121,9 @@ leat_status joined_held(leat_context *ctx, leat_bytes place, leat_bytes stored, 
     if (stored_key_take(ctx, &place, &record->key) &&
         stored_take_time(&place, &record->timestamp_ms) &&
         stored_record_take(ctx, stored, record)) {
+        if (place.size > NUMBER_SIZE) {
+            record->key = (leat_bytes){0};
+        }
         return LEAT_OK;
     }
     return leat_fail(ctx, LEAT_ERR_FATAL,

@@ -5,6 +5,8 @@
 #ifndef LEAT_OPERATORS_JOINED_H
 #define LEAT_OPERATORS_JOINED_H
 
+#include "fields.h"
+#include "matching.h"
 #include "stored.h"
 
 /** Input and side of a join. */
@@ -15,16 +17,20 @@ leat_status joined_check_time(leat_context *ctx, const leat_record *record);
 /** A parameter. It may be cut, but no time that passed joined_check_time is that far away. */
 int64_t joined_duration(leat_context *ctx, const char *name);
 
-/** LEAT_ERR_RECORD unless the value is JSON. Finds the key of its partner: the record's own if
- *  `field` is "", else that field of the value; null if it is null or absent. */
-leat_status joined_partner(leat_context *ctx, const char *field, const leat_record *record,
-                           leat_bytes *partner);
-/** The row with that key; null if there is none. Lives until the next write to `table`. */
+/** LEAT_ERR_RECORD unless the value is JSON. */
+leat_status joined_check_json(leat_context *ctx, leat_bytes value);
+/** The same, and finds the key of the record's partner: its own if `field` is "", else that field
+ *  of the value, or null if that is null or absent. `watch` is NULL for a record read before. */
+leat_status joined_partner(leat_context *ctx, const char *field, struct field_watch *watch,
+                           const leat_record *record, leat_bytes *partner);
+/** The row with that key, or null. A null or empty key has none. The row lives until the next write
+ *  to `table`. */
 leat_status joined_row(leat_store *table, leat_bytes key, leat_bytes *row);
 
 /** One behind the other, in scratch memory. */
 leat_bytes joined_bytes(leat_context *ctx, leat_bytes first, leat_bytes second);
-/** A free store key K T N for the record; in scratch memory. */
+/** A free store key K T N for the record, in scratch memory. A null key has the K of an empty one
+ *  and a byte 00 behind N. */
 leat_status joined_place(leat_context *ctx, leat_store *store, const leat_record *record,
                          leat_bytes *place);
 /** The record that is held at K T N as R. It lives as long as both views. */

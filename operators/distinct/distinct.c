@@ -5,8 +5,8 @@
  * With a ttl the ids lie in buckets, by the stream time at which they were passed. So a whole
  * bucket is over at once, and one timer removes it.
  */
+#include "../base/fields.h"
 #include "../base/stored.h"
-#include "leat/json.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +16,7 @@ enum { KEY_LIMIT = 64 * 1024, TIME_SIZE = 8, REMOVED_AT_ONCE = 1000 };
 struct distinct {
     leat_json_field field; /* name "" = the record key */
     int64_t ttl;           /* 0 = for ever */
+    struct field_watch watch;
     leat_store *seen, *recent;
 };
 
@@ -28,6 +29,7 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     }
     distinct->field = (leat_json_field){.name = field};
     distinct->ttl = leat_param_int(ctx, "ttl");
+    leat_declare_keys(ctx, distinct->ttl);
     leat_status status = leat_store_open(ctx, "seen", &distinct->seen);
     if (status == LEAT_OK) {
         status = leat_store_open(ctx, "recent", &distinct->recent);
@@ -41,14 +43,14 @@ static leat_status distinct_init(leat_context *ctx, void **self)
 }
 
 /* What two records must share to be the same. */
-static leat_status identity_of(const struct distinct *distinct, leat_context *ctx,
+static leat_status identity_of(struct distinct *distinct, leat_context *ctx,
                                const leat_record *record, leat_bytes *identity)
 {
     *identity = record->key;
     leat_json_field field = distinct->field;
     bool by_field = field.name[0] != 0;
     if (by_field) {
-        leat_status status = leat_json_require(ctx, record->value, &field, 1);
+        leat_status status = fields_require(ctx, record->value, &field, &distinct->watch, 1);
         if (status != LEAT_OK) {
             return status;
         }
@@ -152,13 +154,14 @@ static leat_status distinct_timer(void *self, leat_context *ctx, const leat_time
 
 static leat_status distinct_process(void *self, leat_context *ctx, const leat_record *record)
 {
-    const struct distinct *distinct = self;
+    struct distinct *distinct = self;
     leat_bytes identity;
     leat_bytes before;
     leat_status status = identity_of(distinct, ctx, record, &identity);
     if (status != LEAT_OK) {
         return status;
     }
+    leat_report_key(ctx, identity, LEAT_KEY_STATE);
     if (distinct->ttl > 0) {
         return pass_recent(distinct, ctx, record, identity);
     }
@@ -172,7 +175,7 @@ static leat_status distinct_process(void *self, leat_context *ctx, const leat_re
 
 static const leat_param params[] = {
     {"field", LEAT_PARAM_STRING, "",
-     "top-level field of the JSON value that tells records apart; \"\" is the record key"},
+     "field of the JSON value that tells records apart; \"\" is the record key"},
     {"ttl", LEAT_PARAM_DURATION, "0ms",
      "how long a record is remembered once it was passed, in stream time; 0ms = for ever"},
     {0},

@@ -158,3 +158,13 @@ Test(distinct, passes_what_a_plain_table_passes)
         leat_driver_destroy(driver);
     }
 }
+
+Test(distinct, takes_a_path_and_needs_no_key_then)
+{
+    leat_driver *driver = open_driver(PARAMS("field", "order.id"));
+    send_text(driver, NULL, "{\"order\":{\"id\":1}}");
+    send_text(driver, NULL, "{\"order\":{\"\\u0069d\":1}}");
+    expect_output(driver, NULL, "{\"order\":{\"id\":1}}");
+    expect_nothing(driver);
+    leat_driver_destroy(driver);
+}

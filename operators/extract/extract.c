@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* extract: makes fields of a JSON value the key, the value, or both. See README.md. */
-#include "leat/json.h"
+#include "../base/fields.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 struct extract {
     leat_json_field fields[2]; /* those that are named, key first */
+    struct field_watch watches[2];
     size_t count;
     bool key, value;
 };
@@ -38,11 +39,12 @@ static leat_status extract_init(leat_context *ctx, void **self)
 
 static leat_status extract_process(void *self, leat_context *ctx, const leat_record *record)
 {
-    const struct extract *extract = self;
+    struct extract *extract = self;
     leat_json_field fields[2] = {extract->fields[0], extract->fields[1]};
     leat_record out = *record;
     if (extract->count > 0) {
-        leat_status status = leat_json_require(ctx, record->value, fields, extract->count);
+        leat_status status =
+            fields_require(ctx, record->value, fields, extract->watches, extract->count);
         if (status != LEAT_OK) {
             return status;
         }
@@ -67,7 +69,7 @@ static const leat_operator extract_operator = {
     LEAT_OPERATOR_SIZES,
     .name = "extract",
     .version = "0.1.0",
-    .summary = "makes top-level fields of a JSON value the key, the value, or both",
+    .summary = "makes fields of a JSON value the key, the value, or both",
     .params = params,
     .init = extract_init,
     .process = extract_process,

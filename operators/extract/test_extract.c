@@ -79,3 +79,22 @@ Test(extract, refuses_a_missing_field_and_what_is_no_object)
     expect_bad_record(driver, "a", "{\"k\":1} x", "something behind the value at byte 8");
     leat_driver_destroy(driver);
 }
+
+Test(extract, takes_paths)
+{
+    leat_driver *driver = open_driver(PARAMS("key", "$.items[1].sku", "value", "a.\"user-id\""));
+    send_text(driver, NULL, "{\"items\":[0,{\"sku\":\"s2\"}],\"a\":{\"user-id\":1.50}}");
+    expect_output(driver, "s2", "1.50");
+    leat_driver_destroy(driver);
+}
+
+/* A node that skips bad records would else drop every record for a typo. */
+Test(extract, warns_of_a_field_that_no_record_has)
+{
+    leat_driver *driver = open_driver(PARAMS("key", "custmer", "value", "id"));
+    expect_bad_record(driver, "k", "{\"id\":1,\"customer\":2}", "most similar name is customer");
+    leat_driver_end(driver);
+    expect_warning(driver, "field:custmer", "\"custmer\"; the most similar name is customer");
+    expect_warning(driver, "field:id", NULL);
+    leat_driver_destroy(driver);
+}

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 leat_add_operator(filter filter.c)
+target_link_libraries(filter PRIVATE operators_base)
 if(LEAT_TESTS)
-    leat_add_test(filter LABEL operator SOURCES filter.c LINK leat_testing leat::json)
+    leat_add_test(filter LABEL operator SOURCES filter.c LINK leat_testing operators_base)
 endif()

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* filter: passes the records whose key or value matches a pattern, or whose JSON value has a field
  * that holds a given value, unchanged. See README.md. */
-#include "leat/json.h"
+#include "../base/fields.h"
+#include "record/json.h"
 
 #include <regex.h>
 #include <stdlib.h>
@@ -15,7 +16,8 @@ struct filter {
     const char *pattern; /* MATCH_FIELD: what the field must hold */
     size_t pattern_size;
     const char *field; /* MATCH_FIELD */
-    regex_t regex;     /* MATCH_REGEX */
+    struct field_watch watch;
+    regex_t regex; /* MATCH_REGEX */
 };
 
 static enum match match_of(const char *name)
@@ -36,7 +38,8 @@ static bool params_fit(leat_context *ctx, const struct filter *filter)
     if (field) {
         return !pattern && !filter->on_key && filter->match == MATCH_CONTAINS;
     }
-    return pattern && strcmp(leat_param_string(ctx, "equals"), "true") == 0;
+    return leat_param_given(ctx, "pattern") &&
+           strcmp(leat_param_string(ctx, "equals"), "true") == 0;
 }
 
 static leat_status filter_init(leat_context *ctx, void **self)
@@ -114,42 +117,27 @@ static bool match_text(const struct filter *filter, leat_bytes text)
     return memmem(data, text.size, pattern, size) != NULL;
 }
 
-/* A number without the zeros behind its point: 5, 5.0 and 5.00 are one. */
-static size_t number_size(const char *text, size_t size)
-{
-    if (memchr(text, '.', size) == NULL || memchr(text, 'e', size) != NULL ||
-        memchr(text, 'E', size) != NULL) {
-        return size;
-    }
-    while (text[size - 1] == '0') {
-        size--;
-    }
-    return text[size - 1] == '.' ? size - 1 : size;
-}
-
-static leat_status match_field(const struct filter *filter, leat_context *ctx, leat_bytes value,
+static leat_status match_field(struct filter *filter, leat_context *ctx, leat_bytes value,
                                bool *matches)
 {
     leat_json_field field = {.name = filter->field};
-    leat_status status = leat_json_require(ctx, value, &field, 1);
+    leat_status status = fields_require(ctx, value, &field, &filter->watch, 1);
     if (status != LEAT_OK) {
         return status;
     }
-    leat_bytes found = leat_json_bytes(ctx, &field);
-    size_t size = filter->pattern_size;
-    if (field.kind == LEAT_JSON_NULL) {
-        found = field.text;
-    } else if (field.kind == LEAT_JSON_NUMBER) {
-        found.size = number_size(found.data, found.size);
-        size = number_size(filter->pattern, size);
+    leat_bytes wanted = {filter->pattern, filter->pattern_size};
+    if (field.kind == LEAT_JSON_NUMBER) {
+        int order = 0;
+        *matches = leat_json_compare(field.text, wanted, &order) && order == 0;
+    } else {
+        *matches = leat_json_same(field.text, field.escaped, wanted, false);
     }
-    *matches = found.size == size && memcmp(found.data, filter->pattern, size) == 0;
     return LEAT_OK;
 }
 
 static leat_status filter_process(void *self, leat_context *ctx, const leat_record *record)
 {
-    const struct filter *filter = self;
+    struct filter *filter = self;
     leat_bytes text = filter->on_key ? record->key : record->value;
     bool matches = false;
     leat_status status = LEAT_OK;
@@ -178,7 +166,7 @@ static void filter_close(void *self)
 }
 
 static const leat_param params[] = {
-    {"field", LEAT_PARAM_STRING, "", "top-level field of the JSON value"},
+    {"field", LEAT_PARAM_STRING, "", "field of the JSON value: a name or a path"},
     {"equals", LEAT_PARAM_STRING, "true", "what the field must hold"},
     {"pattern", LEAT_PARAM_STRING, "",
      "instead of a field: the text, or the regular expression, to look for"},

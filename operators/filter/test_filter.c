@@ -127,7 +127,14 @@ Test(filter, compares_numbers_by_their_value)
     leat_driver_destroy(driver);
     driver = open_driver(PARAMS("field", "n", "equals", "1.50e10"));
     expect_pass(driver, "k", "{\"n\":1.50e10}", true);
+    expect_pass(driver, "k", "{\"n\":15000000000}", true);
+    expect_pass(driver, "k", "{\"n\":0.15E+11}", true);
     expect_pass(driver, "k", "{\"n\":1.5e1}", false);
+    leat_driver_destroy(driver);
+    driver = open_driver(PARAMS("field", "n", "equals", "0"));
+    expect_pass(driver, "k", "{\"n\":-0.0}", true);
+    expect_pass(driver, "k", "{\"n\":0E-8}", true);
+    expect_pass(driver, "k", "{\"n\":1e-400}", false);
     leat_driver_destroy(driver);
 }
 
@@ -157,9 +164,27 @@ Test(filter, refuses_a_bad_pattern_and_parameters_without_effect)
     expect_refused(PARAMS("match", "regex", "pattern", "a(b"), "pattern \"a(b\" is not a POSIX");
     const char *either = "expected either \"field\", perhaps with \"equals\", or \"pattern\"";
     expect_refused(NULL, either);
-    expect_refused(PARAMS("pattern", ""), either);
     expect_refused(PARAMS("pattern", "a", "equals", "b"), either);
     expect_refused(PARAMS("field", "a", "pattern", "b"), either);
     expect_refused(PARAMS("field", "a", "match", "regex"), either);
     expect_refused(PARAMS("field", "a", "on", "key"), either);
+}
+
+Test(filter, takes_a_path_and_prefers_the_member_of_that_name)
+{
+    leat_driver *driver = open_driver(PARAMS("field", "a.b", "equals", "ü"));
+    expect_pass(driver, "k", "{\"a\":{\"b\":\"\\u00fc\"}}", true);
+    expect_pass(driver, "k", "{\"a\":{\"b\":\"ü\"},\"a.b\":null}", false);
+    expect_bad_record(driver, "k", "{\"a\":{\"B\":1}}",
+                      "no field \"a.b\"; the most similar name is a.B");
+    leat_driver_destroy(driver);
+}
+
+Test(filter, matches_all_but_null_with_an_empty_pattern)
+{
+    leat_driver *driver = open_driver(PARAMS("pattern", ""));
+    expect_pass(driver, "k", "x", true);
+    expect_pass(driver, "k", "", true);
+    expect_pass(driver, "k", NULL, false);
+    leat_driver_destroy(driver);
 }

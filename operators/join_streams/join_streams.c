@@ -21,6 +21,7 @@ struct side {
 struct join_streams {
     struct side sides[2]; /* by input */
     int64_t grace;
+    struct matching matching;
 };
 
 static leat_status streams_init(leat_context *ctx, void **self)
@@ -32,6 +33,7 @@ static leat_status streams_init(leat_context *ctx, void **self)
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     join->grace = joined_duration(ctx, "grace");
+    leat_declare_keys(ctx, 0);
     join->sides[JOINED_LEFT] =
         (struct side){.back = before, .ahead = after, .reported = strcmp(type, "inner") != 0};
     join->sides[JOINED_RIGHT] =
@@ -134,37 +136,79 @@ static leat_status wait_for_partners(const struct join_streams *join, leat_conte
                              : status;
 }
 
-static leat_status streams_process(void *self, leat_context *ctx, const leat_record *record)
+static leat_status forward_alone(leat_context *ctx, const leat_record *record, bool is_left)
 {
-    const struct join_streams *join = self;
-    leat_bytes partner;
+    leat_bytes none = {0};
+    return joined_forward(ctx, record, is_left ? record->value : none,
+                          is_left ? none : record->value);
+}
+
+/* A null or empty key matches nothing, so the record neither waits nor comes too late. */
+static leat_status take_keyless(struct join_streams *join, leat_context *ctx,
+                                const leat_record *record)
+{
+    leat_status status = joined_check_json(ctx, record->value);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    bool is_left = record->input == JOINED_LEFT;
+    (is_left ? matching_missed : matching_right)(&join->matching, ctx, record->key);
+    leat_count(ctx, "keyless", 1);
+    return join->sides[record->input].reported ? forward_alone(ctx, record, is_left) : LEAT_OK;
+}
+
+static leat_status take_keyed(struct join_streams *join, leat_context *ctx,
+                              const leat_record *record)
+{
     bool joined = false;
-    leat_status status = stored_check_key(ctx, record->key, "a join needs one");
-    if (status == LEAT_OK) {
-        status = joined_check_time(ctx, record);
-    }
-    if (status == LEAT_OK && deadline(join, record) <= leat_stream_time(ctx)) {
-        leat_count(ctx, "late", 1);
-        return leat_forward(ctx, 1, record);
-    }
-    if (status == LEAT_OK) {
-        status = joined_partner(ctx, "", record, &partner);
-    }
+    leat_status status = joined_check_json(ctx, record->value);
     if (status == LEAT_OK) {
         status = join_all(join, ctx, record, &joined);
     }
-    return status == LEAT_OK ? wait_for_partners(join, ctx, record, joined) : status;
+    if (status != LEAT_OK) {
+        return status;
+    }
+    leat_report_key(ctx, record->key, LEAT_KEY_STATE);
+    if (joined) {
+        matching_found(&join->matching, ctx);
+    } else if (record->input == JOINED_LEFT) {
+        matching_defer(&join->matching, ctx, record->key);
+    } else {
+        matching_right(&join->matching, ctx, record->key);
+    }
+    return wait_for_partners(join, ctx, record, joined);
+}
+
+static leat_status streams_process(void *self, leat_context *ctx, const leat_record *record)
+{
+    struct join_streams *join = self;
+    leat_status status = joined_check_time(ctx, record);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    if (record->key.size == 0) {
+        return take_keyless(join, ctx, record);
+    }
+    status = stored_check_key(ctx, record->key, "a join needs one");
+    if (status != LEAT_OK) {
+        return status;
+    }
+    if (deadline(join, record) <= leat_stream_time(ctx)) {
+        leat_count(ctx, "late", 1);
+        return leat_forward(ctx, 1, record);
+    }
+    return take_keyed(join, ctx, record);
 }
 
 static leat_status streams_timer(void *self, leat_context *ctx, const leat_timer *timer)
 {
-    const struct join_streams *join = self;
+    struct join_streams *join = self;
     const unsigned char *input = timer->key.data;
     if (timer->key.size == 0 || *input > JOINED_RIGHT) {
         return LEAT_OK; /* one of an operator that the node had before */
     }
     const struct side *side = &join->sides[*input];
-    leat_bytes place = {input + 1, timer->key.size - 1}, stored, none = {0};
+    leat_bytes place = {input + 1, timer->key.size - 1}, stored;
     leat_record record;
     bool joined = false, is_left = *input == JOINED_LEFT;
     leat_status status = leat_get(side->held, place, &stored);
@@ -172,9 +216,11 @@ static leat_status streams_timer(void *self, leat_context *ctx, const leat_timer
         return status == LEAT_NOT_FOUND ? LEAT_OK : status;
     }
     status = take_held(ctx, place, &stored, &joined, &record);
+    if (is_left) {
+        matching_give_up(&join->matching, ctx);
+    }
     if (status == LEAT_OK && side->reported && !joined) {
-        status = joined_forward(ctx, &record, is_left ? record.value : none,
-                                is_left ? none : record.value);
+        status = forward_alone(ctx, &record, is_left);
     }
     return status == LEAT_OK ? leat_remove(side->held, place) : status;
 }

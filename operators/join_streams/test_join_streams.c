@@ -143,8 +143,7 @@ Test(join_streams, holds_records_by_key_time_and_number)
 Test(join_streams, refuses_what_it_cannot_join)
 {
     leat_driver *driver = open_driver(NULL);
-    expect_bad(driver, "left", 1000, NULL, "1", "the key is null");
-    expect_bad(driver, "right", 1000, "", "1", "the key has 0 bytes");
+    expect_bad(driver, "left", 1000, NULL, "x", "is not JSON");
     expect_bad(driver, "left", -1, "a", "1", "no timestamp");
     expect_bad(driver, "left", INT64_MAX, "a", "1", "too far in the future");
     leat_driver_destroy(driver);
@@ -295,4 +294,53 @@ Test(join_streams, equals_brute_force_over_records_out_of_order)
         }
     }
     cr_assert(late > 100 && unmatched > 100, "late %d, unmatched %d", late, unmatched);
+}
+
+Test(join_streams, matches_nothing_with_a_null_or_empty_key)
+{
+    static const char *const types[] = {"inner", "left", "outer"};
+    for (int type = 0; type < 3; type++) {
+        leat_driver *driver = open_driver(PARAMS("type", types[type], "after", "1s"));
+        for (int empty = 0; empty < 2; empty++) {
+            const char *key = empty ? "" : NULL;
+            send_at(driver, "left", 5, key, "1");
+            send_at(driver, "right", 5, key, "2");
+            if (type > 0) {
+                expect_at(driver, 5, key, "{\"left\":1,\"right\":null}");
+            }
+            if (type > 1) {
+                expect_at(driver, 5, key, "{\"left\":null,\"right\":2}");
+            }
+            expect_nothing(driver);
+        }
+        cr_assert_eq(leat_driver_counted(driver, "test", "keyless"), 4);
+        cr_assert_eq(leat_driver_timer_count(driver), 0);
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(join_streams, warns_of_no_match_only_once_the_records_have_stopped_waiting)
+{
+    for (int matches = 0; matches < 2; matches++) {
+        leat_driver *driver = open_driver(PARAMS("after", "1h"));
+        for (int i = 0; i < 1100; i++) {
+            send_at(driver, "left", 1 + i, i == 0 ? "7" : "8", "1");
+        }
+        send_at(driver, "right", 2000, matches ? "7" : "\"7\"", "2");
+        expect_warning(driver, "no_match", NULL);
+        send_at(driver, "right", INT64_C(2) * 3600 * 1000, "9", "2");
+        expect_warning(driver, "no_match",
+                       matches ? NULL : "a left key is '7', and a right key is '\"7\"'");
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(join_streams, warns_of_no_match_at_the_end)
+{
+    leat_driver *driver = open_driver(PARAMS("after", "1h"));
+    send_at(driver, "left", 1, "a", "1");
+    send_at(driver, "right", 2, "A", "2");
+    leat_driver_end(driver);
+    expect_warning(driver, "no_match", "a left key is 'a', and a right key is 'A'");
+    leat_driver_destroy(driver);
 }

@@ -10,6 +10,8 @@ struct join_table {
     const char *key; /* field of the left value that names the row; "" = the record key */
     int64_t wait;
     bool inner;
+    struct field_watch watch;
+    struct matching matching;
 };
 
 static leat_status table_init(leat_context *ctx, void **self)
@@ -21,9 +23,13 @@ static leat_status table_init(leat_context *ctx, void **self)
     join->key = leat_param_string(ctx, "key");
     join->wait = joined_duration(ctx, "wait");
     join->inner = strcmp(leat_param_string(ctx, "type"), "inner") == 0;
+    leat_declare_keys(ctx, 0);
     leat_status status = leat_store_open(ctx, "table", &join->table);
     if (status == LEAT_OK) {
         status = leat_store_open(ctx, "waiting", &join->waiting);
+    }
+    if (status == LEAT_OK) {
+        status = matching_restore(&join->matching, join->table);
     }
     if (status != LEAT_OK) {
         free(join);
@@ -33,24 +39,36 @@ static leat_status table_init(leat_context *ctx, void **self)
     return LEAT_OK;
 }
 
-static leat_status change_row(const struct join_table *join, leat_context *ctx,
-                              const leat_record *record)
+static leat_status change_row(struct join_table *join, leat_context *ctx, const leat_record *record)
 {
-    leat_bytes key;
-    leat_status status =
-        record->value.data == NULL ? LEAT_OK : joined_partner(ctx, "", record, &key);
-    return status == LEAT_OK ? leat_put(join->table, record->key, record->value) : status;
+    bool removes = record->value.data == NULL;
+    leat_status status = stored_check_key(ctx, record->key, "a row of a table needs one");
+    if (status == LEAT_OK && !removes) {
+        status = joined_check_json(ctx, record->value);
+    }
+    if (status != LEAT_OK) {
+        return status;
+    }
+    leat_report_key(ctx, record->key, removes ? LEAT_KEY_ROW_REMOVED : LEAT_KEY_ROW);
+    matching_right(&join->matching, ctx, record->key);
+    return leat_put(join->table, record->key, record->value);
 }
 
-static leat_status join_row(const struct join_table *join, leat_context *ctx,
-                            const leat_record *record, leat_bytes key)
+static leat_status join_row(struct join_table *join, leat_context *ctx, const leat_record *record,
+                            leat_bytes key)
 {
     leat_bytes row;
     leat_status status = joined_row(join->table, key, &row);
     if (status != LEAT_OK) {
         return status;
     }
-    if (row.data == NULL && join->inner) {
+    if (row.data != NULL) {
+        matching_found(&join->matching, ctx);
+        return joined_forward(ctx, record, record->value, row);
+    }
+    leat_report_key(ctx, key, LEAT_KEY_MISSED);
+    matching_missed(&join->matching, ctx, key);
+    if (join->inner) {
         leat_count(ctx, "unmatched", 1);
         return LEAT_OK;
     }
@@ -72,17 +90,17 @@ static leat_status wait_for_rows(const struct join_table *join, leat_context *ct
 
 static leat_status table_process(void *self, leat_context *ctx, const leat_record *record)
 {
-    const struct join_table *join = self;
-    leat_bytes key;
-    leat_status status = stored_check_key(ctx, record->key, "a join needs one");
-    if (status == LEAT_OK && record->input == JOINED_RIGHT) {
+    struct join_table *join = self;
+    if (record->input == JOINED_RIGHT) {
         return change_row(join, ctx, record);
+    }
+    leat_bytes key;
+    leat_status status = joined_partner(ctx, join->key, &join->watch, record, &key);
+    if (status == LEAT_OK && join->key[0] == 0 && key.size > 0) {
+        status = stored_check_key(ctx, key, "a join needs one");
     }
     if (status == LEAT_OK && join->wait > 0) {
         status = joined_check_time(ctx, record);
-    }
-    if (status == LEAT_OK) {
-        status = joined_partner(ctx, join->key, record, &key);
     }
     if (status != LEAT_OK) {
         return status;
@@ -93,7 +111,7 @@ static leat_status table_process(void *self, leat_context *ctx, const leat_recor
 
 static leat_status table_timer(void *self, leat_context *ctx, const leat_timer *timer)
 {
-    const struct join_table *join = self;
+    struct join_table *join = self;
     leat_bytes stored, key;
     leat_record record;
     leat_status status = leat_get(join->waiting, timer->key, &stored);
@@ -102,7 +120,7 @@ static leat_status table_timer(void *self, leat_context *ctx, const leat_timer *
     }
     status = joined_held(ctx, timer->key, stored, &record);
     if (status == LEAT_OK) {
-        status = joined_partner(ctx, join->key, &record, &key);
+        status = joined_partner(ctx, join->key, NULL, &record, &key);
     }
     if (status == LEAT_OK) {
         status = join_row(join, ctx, &record, key);
@@ -114,7 +132,7 @@ static const leat_param params[] = {
     {"type", LEAT_PARAM_ENUM, "inner",
      "inner|left: a left record without a row gives nothing, or \"right\":null"},
     {"key", LEAT_PARAM_STRING, "",
-     "top-level field of the left value that names the row; \"\" is the record key"},
+     "field of the left value that names the row; \"\" is the record key"},
     {"wait", LEAT_PARAM_DURATION, "0ms",
      "how long a left record is held for rows that come late, in stream time"},
     {0},

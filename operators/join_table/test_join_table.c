@@ -86,7 +86,7 @@ Test(join_table, holds_left_records_for_late_rows)
 Test(join_table, refuses_what_it_cannot_join)
 {
     leat_driver *driver = open_driver(NULL);
-    expect_bad(driver, "left", 1, NULL, "1", "the key is null");
+    expect_bad(driver, "right", 1, "", "1", "the key has 0 bytes");
     expect_bad(driver, "right", 1, NULL, "1", "the key is null");
     expect_bad(driver, "left", 1, "a", NULL, "the value is null");
     expect_bad(driver, "left", 1, "a", "x", "the value \"x\" is not JSON");
@@ -95,5 +95,64 @@ Test(join_table, refuses_what_it_cannot_join)
     driver = open_driver(PARAMS("wait", "1ms"));
     expect_bad(driver, "left", -1, "a", "1", "no timestamp");
     send_at(driver, "right", -1, "a", "1");
+    leat_driver_destroy(driver);
+}
+
+Test(join_table, matches_nothing_with_a_null_or_empty_key)
+{
+    leat_driver *driver = open_driver(PARAMS("type", "left"));
+    send_at(driver, "left", 1, NULL, "1");
+    send_at(driver, "left", 2, "", "2");
+    expect_at(driver, 1, NULL, "{\"left\":1,\"right\":null}");
+    expect_at(driver, 2, "", "{\"left\":2,\"right\":null}");
+    leat_driver_destroy(driver);
+    driver = open_driver(NULL);
+    send_at(driver, "left", 1, NULL, "1");
+    expect_nothing(driver);
+    cr_assert_eq(leat_driver_counted(driver, "test", "unmatched"), 1);
+    leat_driver_destroy(driver);
+}
+
+Test(join_table, by_a_path_keeps_null_and_empty_keys_apart_while_they_wait)
+{
+    leat_driver *driver = open_driver(PARAMS("type", "left", "key", "a.id", "wait", "10ms"));
+    send_at(driver, "left", 1, NULL, "{\"a\":{\"id\":7}}");
+    send_at(driver, "left", 1, "", "{\"a\":{\"id\":\"\"}}");
+    send_at(driver, "left", 1, NULL, "{}");
+    send_at(driver, "right", 2, "7", "true");
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    send_at(driver, "left", 20, "k", "{}");
+    expect_at(driver, 1, NULL, "{\"left\":{\"a\":{\"id\":7}},\"right\":true}");
+    expect_at(driver, 1, "", "{\"left\":{\"a\":{\"id\":\"\"}},\"right\":null}");
+    expect_at(driver, 1, NULL, "{\"left\":{},\"right\":null}");
+    leat_driver_end(driver);
+    expect_warning(driver, "no_match", NULL);
+    expect_warning(driver, "field:a.id", NULL);
+    leat_driver_destroy(driver);
+}
+
+Test(join_table, warns_when_a_thousand_records_found_no_row)
+{
+    leat_driver *driver = open_driver(PARAMS("key", "customer"));
+    const leat_record row = {.key = {"\0\0\0\x07", 4}, .value = {"1", 1}, .timestamp_ms = 1};
+    cr_assert_eq(leat_driver_send(driver, "right", &row), LEAT_OK);
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    send_at(driver, "left", 2, "k", "{\"customer\":null}");
+    for (int i = 1; i < 1000; i++) {
+        expect_warning(driver, "no_match", NULL);
+        send_at(driver, "left", 2, "k", "{\"customer\":7}");
+    }
+    expect_warning(driver, "no_match",
+                   "left key is '7', and a right key is '\\x00\\x00\\x00\\x07'");
+    leat_driver_destroy(driver);
+}
+
+Test(join_table, warns_at_the_end_of_an_empty_table_and_a_misspelt_field)
+{
+    leat_driver *driver = open_driver(PARAMS("key", "Customer"));
+    send_at(driver, "left", 2, "k", "{\"customer\":7}");
+    leat_driver_end(driver);
+    expect_warning(driver, "no_match", "a left key is null, and its task has seen no right key");
+    expect_warning(driver, "field:Customer", "the most similar name is customer");
     leat_driver_destroy(driver);
 }

@@ -20,6 +20,8 @@ struct join_tables {
     leat_store *by_key;
     bool needed[2];  /* the sides without which there is no result */
     const char *key; /* field of the left value that names the right row; "" = the record key */
+    struct field_watch watch;
+    struct matching matching;
 };
 
 static leat_status tables_init(leat_context *ctx, void **self)
@@ -35,6 +37,7 @@ static leat_status tables_init(leat_context *ctx, void **self)
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     join->key = key;
+    leat_declare_keys(ctx, 0);
     join->needed[JOINED_LEFT] = !outer;
     join->needed[JOINED_RIGHT] = strcmp(type, "inner") == 0;
     leat_status status = leat_store_open(ctx, "left", &join->tables[JOINED_LEFT]);
@@ -43,6 +46,9 @@ static leat_status tables_init(leat_context *ctx, void **self)
     }
     if (status == LEAT_OK) {
         status = leat_store_open(ctx, "by_key", &join->by_key);
+    }
+    if (status == LEAT_OK) {
+        status = matching_restore(&join->matching, join->tables[JOINED_RIGHT]);
     }
     if (status != LEAT_OK) {
         free(join);
@@ -62,9 +68,12 @@ static bool exists(const struct join_tables *join, leat_bytes left, leat_bytes r
 }
 
 /* Forwards the result with key, headers and timestamp of `record`; null if it ceases to exist. */
-static leat_status report(const struct join_tables *join, leat_context *ctx,
-                          const leat_record *record, bool before, leat_bytes left, leat_bytes right)
+static leat_status report(struct join_tables *join, leat_context *ctx, const leat_record *record,
+                          bool before, leat_bytes left, leat_bytes right)
 {
+    if (left.data != NULL && right.data != NULL) {
+        matching_found(&join->matching, ctx);
+    }
     if (exists(join, left, right)) {
         return joined_forward(ctx, record, left, right);
     }
@@ -73,9 +82,24 @@ static leat_status report(const struct join_tables *join, leat_context *ctx,
     return before ? leat_forward(ctx, 0, &none) : LEAT_OK;
 }
 
+/* A new row has no partner. While the right table is empty it may only be loaded later than the
+ * left one, so then each of its rows counts for one left row. */
+static void note_unmatched(struct join_tables *join, leat_context *ctx, uint32_t input,
+                           leat_bytes key)
+{
+    if (input == JOINED_RIGHT) {
+        matching_right(&join->matching, ctx, key);
+        matching_give_up(&join->matching, ctx);
+    } else if (join->matching.right.kind == MATCHING_KEY) {
+        matching_missed(&join->matching, ctx, key);
+    } else {
+        matching_defer(&join->matching, ctx, key);
+    }
+}
+
 /* ---- By key ---- */
 
-static leat_status change_row(const struct join_tables *join, leat_context *ctx,
+static leat_status change_row(struct join_tables *join, leat_context *ctx,
                               const leat_record *record)
 {
     leat_bytes rows[2];
@@ -88,6 +112,10 @@ static leat_status change_row(const struct join_tables *join, leat_context *ctx,
     }
     bool before = exists(join, rows[JOINED_LEFT], rows[JOINED_RIGHT]);
     rows[record->input] = record->value;
+    leat_report_key(ctx, record->key, LEAT_KEY_STATE);
+    if (record->value.data != NULL && rows[1 - record->input].data == NULL) {
+        note_unmatched(join, ctx, record->input, record->key);
+    }
     status = leat_put(join->tables[record->input], record->key, record->value);
     return status == LEAT_OK
                ? report(join, ctx, record, before, rows[JOINED_LEFT], rows[JOINED_RIGHT])
@@ -96,29 +124,31 @@ static leat_status change_row(const struct join_tables *join, leat_context *ctx,
 
 /* ---- By a foreign key ---- */
 
-/* What a left row names: the right row, and its own entry in by_key. Null if there is none. */
+/* A left row's foreign key, the right row of that key, and the left row's entry in by_key. Each is
+ * null if there is none. */
 struct link {
-    leat_bytes right, entry;
+    leat_bytes foreign, right, entry;
 };
 
 static leat_status find_link(const struct join_tables *join, leat_context *ctx,
-                             const leat_record *left, struct link *link)
+                             struct field_watch *watch, const leat_record *left, struct link *link)
 {
     *link = (struct link){0};
-    leat_bytes foreign = {0};
-    leat_status status =
-        left->value.data == NULL ? LEAT_OK : joined_partner(ctx, join->key, left, &foreign);
-    if (status != LEAT_OK || foreign.data == NULL) {
+    if (left->value.data == NULL) {
+        return LEAT_OK;
+    }
+    leat_status status = joined_partner(ctx, join->key, watch, left, &link->foreign);
+    if (status != LEAT_OK || link->foreign.data == NULL) {
         return status;
     }
-    struct stored_key begin = stored_key_begin(ctx, foreign, 0);
+    struct stored_key begin = stored_key_begin(ctx, link->foreign, 0);
     link->entry = joined_bytes(ctx, stored_key_bytes(&begin), left->key);
     if (link->entry.size + HEAD_SIZE > STORED_KEY_LIMIT) {
         return leat_fail(ctx, LEAT_ERR_RECORD,
                          "the key and the field \"%s\" have %zu bytes together; a store takes %d",
                          join->key, link->entry.size, STORED_KEY_LIMIT - HEAD_SIZE);
     }
-    return joined_row(join->tables[JOINED_RIGHT], foreign, &link->right);
+    return joined_row(join->tables[JOINED_RIGHT], link->foreign, &link->right);
 }
 
 static bool same(leat_bytes a, leat_bytes b)
@@ -139,20 +169,24 @@ static leat_status move_entry(const struct join_tables *join, leat_bytes from, l
                                                 : status;
 }
 
-static leat_status change_left(const struct join_tables *join, leat_context *ctx,
+static leat_status change_left(struct join_tables *join, leat_context *ctx,
                                const leat_record *record)
 {
     struct link link, old_link;
     leat_record old = {.key = record->key};
-    leat_status status = find_link(join, ctx, record, &link);
+    leat_status status = find_link(join, ctx, &join->watch, record, &link);
     if (status == LEAT_OK) {
         status = joined_row(join->tables[JOINED_LEFT], record->key, &old.value);
     }
     if (status == LEAT_OK) {
-        status = find_link(join, ctx, &old, &old_link);
+        status = find_link(join, ctx, NULL, &old, &old_link);
     }
     if (status != LEAT_OK) {
         return status;
+    }
+    if (record->value.data != NULL && link.right.data == NULL) {
+        leat_report_key(ctx, link.foreign, LEAT_KEY_MISSED);
+        note_unmatched(join, ctx, JOINED_LEFT, link.foreign);
     }
     bool before = exists(join, old.value, old_link.right);
     status = move_entry(join, old_link.entry, link.entry);
@@ -188,13 +222,18 @@ static leat_status set_reports(const struct join_tables *join, leat_context *ctx
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
-static leat_status change_right(const struct join_tables *join, leat_context *ctx,
+static leat_status change_right(struct join_tables *join, leat_context *ctx,
                                 const leat_record *record)
 {
     leat_bytes old;
     leat_status status = joined_row(join->tables[JOINED_RIGHT], record->key, &old);
     if (status != LEAT_OK || (old.data == NULL && record->value.data == NULL)) {
         return status;
+    }
+    bool removes = record->value.data == NULL;
+    leat_report_key(ctx, record->key, removes ? LEAT_KEY_ROW_REMOVED : LEAT_KEY_ROW);
+    if (old.data == NULL) { /* If a left row names it, the report of that row says so. */
+        note_unmatched(join, ctx, JOINED_RIGHT, record->key);
     }
     struct stored_key head = {leat_scratch(ctx, HEAD_SIZE), 0};
     stored_key_add_time(&head, record->timestamp_ms);
@@ -207,7 +246,7 @@ static leat_status change_right(const struct join_tables *join, leat_context *ct
 }
 
 /* Reports what a change of the right row made of one left row. `result` has the left key. */
-static leat_status report_left(const struct join_tables *join, leat_context *ctx,
+static leat_status report_left(struct join_tables *join, leat_context *ctx,
                                const leat_record *result, leat_bytes entry, leat_bytes right_key,
                                bool before)
 {
@@ -215,7 +254,7 @@ static leat_status report_left(const struct join_tables *join, leat_context *ctx
     struct link link;
     leat_status status = joined_row(join->tables[JOINED_LEFT], left.key, &left.value);
     if (status == LEAT_OK) {
-        status = find_link(join, ctx, &left, &link);
+        status = find_link(join, ctx, NULL, &left, &link);
     }
     if (status != LEAT_OK || same(link.entry, entry)) {
         return status == LEAT_OK ? report(join, ctx, result, before, left.value, link.right)
@@ -234,7 +273,7 @@ static leat_status report_left(const struct join_tables *join, leat_context *ctx
 
 static leat_status tables_timer(void *self, leat_context *ctx, const leat_timer *timer)
 {
-    const struct join_tables *join = self;
+    struct join_tables *join = self;
     leat_record result = {0};
     leat_bytes head = {timer->key.data, HEAD_SIZE}, rest = timer->key, right_key;
     if (!stored_take_time(&rest, &result.timestamp_ms) || rest.size == 0) {
@@ -252,12 +291,11 @@ static leat_status tables_timer(void *self, leat_context *ctx, const leat_timer 
 
 static leat_status tables_process(void *self, leat_context *ctx, const leat_record *record)
 {
-    const struct join_tables *join = self;
+    struct join_tables *join = self;
     bool foreign = join->key[0] != 0, is_left = record->input == JOINED_LEFT;
-    leat_bytes key;
-    leat_status status = stored_check_key(ctx, record->key, "a join needs one");
+    leat_status status = stored_check_key(ctx, record->key, "a row of a table needs one");
     if (status == LEAT_OK && record->value.data != NULL && !(foreign && is_left)) {
-        status = joined_partner(ctx, "", record, &key);
+        status = joined_check_json(ctx, record->value);
     }
     if (status != LEAT_OK) {
         return status;
@@ -271,7 +309,7 @@ static const leat_param params[] = {
     {"type", LEAT_PARAM_ENUM, "inner",
      "inner|left|outer: a result exists if both rows do, the left one does, or either"},
     {"key", LEAT_PARAM_STRING, "",
-     "foreign key: top-level field of the left value that names the right row; not with outer"},
+     "foreign key: field of the left value that names the right row; not with outer"},
     {0},
 };
 

@@ -236,3 +236,32 @@ Test(join_tables, equals_a_join_made_anew_after_each_change)
         }
     }
 }
+
+Test(join_tables, does_not_warn_of_a_left_table_that_is_loaded_first)
+{
+    for (int foreign = 0; foreign < 2; foreign++) {
+        leat_driver *driver = open_driver(PARAMS("key", foreign ? "of.id" : ""));
+        for (int i = 0; i < 1100; i++) {
+            send_at(driver, "left", 1, "7", "{\"of\":{\"id\":7}}");
+        }
+        send_at(driver, "right", 2, "7", "1");
+        expect_at(driver, 2, "7", "{\"left\":{\"of\":{\"id\":7}},\"right\":1}");
+        leat_driver_end(driver);
+        expect_warning(driver, "no_match", NULL);
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(join_tables, warns_when_a_thousand_left_rows_have_no_partner)
+{
+    for (int foreign = 0; foreign < 2; foreign++) {
+        leat_driver *driver = open_driver(PARAMS("key", foreign ? "id" : ""));
+        send_at(driver, "right", 1, "{\"id\":7}", "1");
+        for (int i = 0; i < 1000; i++) {
+            expect_warning(driver, "no_match", NULL);
+            send_at(driver, "left", 2, "7", "{\"id\":7}");
+        }
+        expect_warning(driver, "no_match", "a left key is '7', and a right key is '{\"id\":7}'");
+        leat_driver_destroy(driver);
+    }
+}

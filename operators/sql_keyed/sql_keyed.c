@@ -63,6 +63,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
     if (keyed == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
+    leat_declare_keys(ctx, 0);
     leat_status status = database_open(&keyed->database, ctx, true);
     if (status == LEAT_OK) {
         status = prepare_all(keyed, ctx);
@@ -216,6 +217,7 @@ static leat_status keyed_process(void *self, leat_context *ctx, const leat_recor
     if (keyed->until.compiled != NULL && record->timestamp_ms < 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; \"until\" needs one");
     }
+    leat_report_key(ctx, record->key, LEAT_KEY_STATE);
     *row = (struct database_row){.ctx = ctx, .record = record};
     leat_status status = find_before(keyed, ctx, record, &before, &end_ms);
     if (status == LEAT_OK) {

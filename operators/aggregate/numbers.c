@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "numbers.h"
+
+#include "record/utf8.h"
+
+#include <inttypes.h>
+
+struct subject {
+    char text[256];
+};
+
+static struct subject subject_of(const struct numbers *numbers)
+{
+    struct subject subject = {"the value"};
+    if (numbers->field != NULL) {
+        (void)snprintf(subject.text, sizeof subject.text, "the field \"%.200s\"", numbers->field);
+    }
+    return subject;
+}
+
+leat_status numbers_open(struct numbers *numbers, leat_context *ctx, const char *function,
+                         const char *field)
+{
+    int64_t places = leat_param_int(ctx, "places");
+    if (places < 0 || places > NUMBERS_MOST_PLACES) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "`places` is %" PRId64 "; expected 0 to %d", places,
+                         NUMBERS_MOST_PLACES);
+    }
+    *numbers = (struct numbers){.places = (int)places, .function = function, .field = field};
+    return LEAT_OK;
+}
+
+static void warn_of_rounding(struct numbers *numbers, leat_context *ctx, leat_bytes text,
+                             decimal rounded)
+{
+    char result[DECIMAL_SIZE];
+    int size = (int)decimal_write(rounded, numbers->places, result);
+    leat_warn_once(ctx, "places",
+                   "%s is %s, which counts as %.*s, since numbers are rounded to `places` (%d) "
+                   "digits behind the point; `places` may be up to %d",
+                   subject_of(numbers).text, leat_utf8_excerpt(text.data, text.size).text, size,
+                   result, numbers->places, NUMBERS_MOST_PLACES);
+    numbers->warned = true;
+}
+
+leat_status numbers_read(struct numbers *numbers, leat_context *ctx, leat_bytes text,
+                         decimal *number)
+{
+    enum leat_number_result result = leat_number_round(text, numbers->places, number);
+    if (result == LEAT_NUMBER_MALFORMED) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "%s is \"%s\"; %s needs a number",
+                         subject_of(numbers).text, leat_utf8_excerpt(text.data, text.size).text,
+                         numbers->function);
+    }
+    if (result == LEAT_NUMBER_TOO_LONG) {
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "%s is \"%s\"; %s needs a number of at most %d digits: %d before the "
+                         "point, and `places` (%d) behind it",
+                         subject_of(numbers).text, leat_utf8_excerpt(text.data, text.size).text,
+                         numbers->function, LEAT_NUMBER_DIGITS,
+                         LEAT_NUMBER_DIGITS - numbers->places, numbers->places);
+    }
+    if (result == LEAT_NUMBER_COARSE && !numbers->warned) {
+        warn_of_rounding(numbers, ctx, text, *number);
+    }
+    return LEAT_OK;
+}
+
+leat_status numbers_add(const struct numbers *numbers, leat_context *ctx, decimal *sum,
+                        decimal more)
+{
+    if (decimal_add(sum, more)) {
+        return LEAT_OK;
+    }
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "the sum of %s would have more than %d digits before the point, which is "
+                     "what `places` (%d) leaves of %d",
+                     subject_of(numbers).text, LEAT_NUMBER_DIGITS - numbers->places,
+                     numbers->places, LEAT_NUMBER_DIGITS);
+}

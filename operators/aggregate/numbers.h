@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the numbers of records to the parameter `places`, and says when that changes one. */
+#ifndef LEAT_AGGREGATE_NUMBERS_H
+#define LEAT_AGGREGATE_NUMBERS_H
+
+#include "../base/decimal.h"
+
+enum { NUMBERS_DEFAULT_PLACES = 9, NUMBERS_MOST_PLACES = 18 };
+
+/** One reader of numbers: a column, or the running sum. */
+struct numbers {
+    int places;
+    const char *function, *field; /* for messages; `field` is NULL for the whole value */
+    bool warned;
+};
+
+/** In init. Reads and checks the parameter. */
+leat_status numbers_open(struct numbers *numbers, leat_context *ctx, const char *function,
+                         const char *field);
+/** LEAT_ERR_RECORD if the text is no number, or has too many digits once it is rounded. */
+leat_status numbers_read(struct numbers *numbers, leat_context *ctx, leat_bytes text,
+                         decimal *number);
+/** LEAT_ERR_RECORD if the sum would have too many digits. */
+leat_status numbers_add(const struct numbers *numbers, leat_context *ctx, decimal *sum,
+                        decimal more);
+
+#endif

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "fields.h"
+
+struct hint {
+    char text[LEAT_SIMILAR_SIZE + 40];
+};
+
+static struct hint hint_of(const struct leat_similar *similar)
+{
+    struct hint hint = {""};
+    if (similar->path[0] != 0) {
+        (void)snprintf(hint.text, sizeof hint.text, "; the most similar name is %s", similar->path);
+    }
+    return hint;
+}
+
+void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes text,
+                    const leat_json_field *field)
+{
+    if (watch->settled) {
+        return;
+    }
+    char id[256];
+    (void)snprintf(id, sizeof id, "field:%s", field->name);
+    bool found = field->kind != LEAT_JSON_ABSENT;
+    if (!found && (leat_json_similar(text, field->name, &watch->similar) || !watch->described)) {
+        leat_expect_text(ctx, id, "no record had the field \"%s\"%s", field->name,
+                         hint_of(&watch->similar).text);
+        watch->described = true;
+    }
+    watch->settled = !leat_expect(ctx, id, found);
+}
+
+leat_status fields_require(leat_context *ctx, leat_bytes value, leat_json_field *fields,
+                           struct field_watch *watches, size_t count)
+{
+    leat_status status = leat_json_read(ctx, value, fields, count);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    const char *missing = NULL;
+    for (size_t i = 0; i < count; i++) {
+        fields_observe(ctx, &watches[i], value, &fields[i]);
+        if (missing == NULL && fields[i].kind == LEAT_JSON_ABSENT) {
+            missing = fields[i].name;
+        }
+    }
+    if (missing == NULL) {
+        return LEAT_OK;
+    }
+    struct leat_similar similar = {0};
+    (void)leat_json_similar(value, missing, &similar);
+    return leat_fail(ctx, LEAT_ERR_RECORD, "the JSON object has no field \"%s\"%s", missing,
+                     hint_of(&similar).text);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells the user of a field that the node names and no record has. */
+#ifndef LEAT_OPERATORS_FIELDS_H
+#define LEAT_OPERATORS_FIELDS_H
+
+#include "record/similar.h"
+
+/** What one instance knows of one field. All zero at first. */
+struct field_watch {
+    bool settled; /* The node has found the field, or has warned. */
+    bool described;
+    struct leat_similar similar;
+};
+
+/** Observes whether `text`, which leat_json_read has read, had the field. */
+void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes text,
+                    const leat_json_field *field);
+/** Reads and observes fields, each with its watch. A missing one is LEAT_ERR_RECORD. */
+leat_status fields_require(leat_context *ctx, leat_bytes value, leat_json_field *fields,
+                           struct field_watch *watches, size_t count);
+
+#endif

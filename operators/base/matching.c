@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "matching.h"
+
+static const char id[] = "no_match";
+
+struct sentence {
+    char text[sizeof(struct leat_excerpt) + 64];
+};
+
+static struct sentence sentence_of(const char *side, const struct matching_key *key)
+{
+    struct sentence sentence;
+    if (key->kind == MATCHING_KEY) {
+        (void)snprintf(sentence.text, sizeof sentence.text, "a %s key is '%s'", side,
+                       key->excerpt.text);
+    } else if (key->kind == MATCHING_NULL_KEY) {
+        (void)snprintf(sentence.text, sizeof sentence.text, "a %s key is null", side);
+    } else {
+        (void)snprintf(sentence.text, sizeof sentence.text, "its task has seen no %s key", side);
+    }
+    return sentence;
+}
+
+/* The last text of any task counts. So a task that knows one side only speaks once, and leaves the
+ * last word to those that know both. */
+static void describe(struct matching *matching, leat_context *ctx)
+{
+    bool both = matching->left.kind == MATCHING_KEY && matching->right.kind == MATCHING_KEY;
+    if (matching->left.kind == MATCHING_NO_RECORD || (matching->described && !both)) {
+        return;
+    }
+    leat_expect_text(ctx, id,
+                     "the join has matched no left record: %s, and %s. Keys match only if their "
+                     "bytes are equal; check the topics, or give one side the other's form of key",
+                     sentence_of("left", &matching->left).text,
+                     sentence_of("right", &matching->right).text);
+    matching->described = true;
+}
+
+static void sample(struct matching *matching, struct matching_key *kept, leat_bytes key)
+{
+    if (kept->kind == MATCHING_NO_RECORD || (kept->kind == MATCHING_NULL_KEY && key.data != NULL)) {
+        kept->kind = key.data == NULL ? MATCHING_NULL_KEY : MATCHING_KEY;
+        kept->excerpt = leat_utf8_excerpt(key.data, key.size);
+        matching->described = false;
+    }
+}
+
+leat_status matching_restore(struct matching *matching, leat_store *right)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes key, row;
+    leat_status status = leat_scan(right, (leat_bytes){0}, (leat_bytes){0}, 0, &cursor);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    status = leat_next(cursor, &key, &row);
+    if (status == LEAT_OK) {
+        sample(matching, &matching->right, key);
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+void matching_right(struct matching *matching, leat_context *ctx, leat_bytes key)
+{
+    if (!matching->settled && matching->right.kind != MATCHING_KEY) {
+        sample(matching, &matching->right, key);
+        describe(matching, ctx);
+    }
+}
+
+void matching_found(struct matching *matching, leat_context *ctx)
+{
+    if (!matching->settled) {
+        matching->settled = !leat_expect(ctx, id, true);
+    }
+}
+
+static void count_miss(struct matching *matching, leat_context *ctx)
+{
+    describe(matching, ctx);
+    matching->settled = !leat_expect(ctx, id, false);
+}
+
+void matching_missed(struct matching *matching, leat_context *ctx, leat_bytes key)
+{
+    if (!matching->settled) {
+        sample(matching, &matching->left, key);
+        count_miss(matching, ctx);
+    }
+}
+
+void matching_defer(struct matching *matching, leat_context *ctx, leat_bytes key)
+{
+    if (matching->left.kind != MATCHING_KEY) {
+        matching_missed(matching, ctx, key);
+    } else {
+        matching->deferred++;
+    }
+}
+
+void matching_give_up(struct matching *matching, leat_context *ctx)
+{
+    if (!matching->settled && matching->deferred > 0) {
+        matching->deferred--;
+        count_miss(matching, ctx);
+    }
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "record/similar.h"
+
+#include "record/json.h"
+
+#include <ctype.h>
+#include <string.h>
+
+/* These bound the work for one record, however large it is. */
+enum { FIELD_LIMIT = 500, DEPTH_LIMIT = 6 };
+
+struct search {
+    const char *wanted, *wanted_last; /* the whole path, and its last name */
+    struct leat_similar *best;
+    bool improved;
+    int fields;
+    char path[LEAT_SIMILAR_SIZE];
+};
+
+/* Levenshtein's distance, in which an edit costs 4 and a change of case 1. */
+static size_t distance_of(const char *wanted, const char *name)
+{
+    enum { EDIT = 4 };
+    size_t size = strlen(name), row[LEAT_SIMILAR_SIZE];
+    for (size_t j = 0; j <= size; j++) {
+        row[j] = j * EDIT;
+    }
+    for (size_t i = 0; wanted[i] != 0 && i < LEAT_SIMILAR_SIZE; i++) {
+        size_t diagonal = row[0];
+        row[0] += EDIT;
+        for (size_t j = 0; j < size; j++) {
+            bool alike = tolower((unsigned char)wanted[i]) == tolower((unsigned char)name[j]);
+            size_t change = diagonal + (alike ? wanted[i] != name[j] : EDIT);
+            size_t gap = (row[j] < row[j + 1] ? row[j] : row[j + 1]) + EDIT;
+            diagonal = row[j + 1];
+            row[j + 1] = change < gap ? change : gap;
+        }
+    }
+    return row[size];
+}
+
+static const char *last_name(const char *path)
+{
+    const char *dot = strrchr(path, '.');
+    return dot == NULL ? path : dot + 1;
+}
+
+/* The right name at another depth, such as `left.amount` behind a join, is nearer than a typo. */
+static void consider(struct search *search)
+{
+    size_t whole = distance_of(search->wanted, search->path);
+    size_t last = distance_of(search->wanted_last, last_name(search->path)) + 3;
+    size_t distance = whole < last ? whole : last;
+    if (search->best->path[0] == 0 || distance < search->best->distance) {
+        memcpy(search->best->path, search->path, sizeof search->path);
+        search->best->distance = distance;
+        search->improved = true;
+    }
+}
+
+/* Appends the step to a member, or to the first item of an array. False if there is no room. */
+static bool append_step(struct search *search, size_t at, const leat_json_field *name)
+{
+    char plain[LEAT_SIMILAR_SIZE];
+    size_t room = sizeof search->path - at;
+    if (name->kind == LEAT_JSON_ABSENT) {
+        return (size_t)snprintf(search->path + at, room, "[0]") < room;
+    }
+    if (name->text.size >= sizeof plain) {
+        return false;
+    }
+    size_t size = leat_json_unescape(name->text, plain);
+    bool quoted = size == 0;
+    for (size_t i = 0; i < size; i++) {
+        quoted = quoted || (unsigned char)plain[i] < ' ' || strchr(".[\"", plain[i]) != NULL;
+    }
+    leat_bytes text = quoted ? name->text : (leat_bytes){plain, size};
+    const char *quote = quoted ? "\"" : "";
+    return (size_t)snprintf(search->path + at, room, "%s%s%.*s%s", at == 0 ? "" : ".", quote,
+                            (int)text.size, (const char *)text.data, quote) < room;
+}
+
+static void visit(struct search *search, const leat_json_field *container, int depth)
+{
+    size_t size = strlen(search->path), at = 0;
+    leat_json_field name, value;
+    while (search->fields++ < FIELD_LIMIT && leat_json_next(container->text, &at, &name, &value)) {
+        if (append_step(search, size, &name)) {
+            consider(search);
+            bool nested = value.kind == LEAT_JSON_OBJECT || value.kind == LEAT_JSON_ARRAY;
+            if (nested && depth < DEPTH_LIMIT) {
+                visit(search, &value, depth + 1);
+            }
+        }
+        if (container->kind == LEAT_JSON_ARRAY) {
+            return; /* The first item stands for all. */
+        }
+    }
+}
+
+bool leat_json_similar(leat_bytes text, const char *name, struct leat_similar *similar)
+{
+    const char *wanted = strncmp(name, "$.", 2) == 0 ? name + 2 : name;
+    struct search search = {.wanted = wanted, .wanted_last = last_name(wanted), .best = similar};
+    leat_json_field root = leat_json_root(text);
+    visit(&search, &root, 1);
+    return search.improved;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The name that a user may have meant, for messages about a field that is missing. */
+#ifndef LEAT_RECORD_SIMILAR_H
+#define LEAT_RECORD_SIMILAR_H
+
+#include "leat/json.h"
+
+enum { LEAT_SIMILAR_SIZE = 128 };
+
+/** All zero before the first search. */
+struct leat_similar {
+    char path[LEAT_SIMILAR_SIZE]; /* as a topology file names the field; "" if there is none */
+    size_t distance;
+};
+
+/** Looks through the fields of a scanned text, nested ones too. Returns true if one is more similar
+ *  to `name` than the one that `similar` held, and then holds that. */
+bool leat_json_similar(leat_bytes text, const char *name, struct leat_similar *similar);
+
+#endif
