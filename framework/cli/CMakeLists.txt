@@ -1,12 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
+
+# The formats that `produce` reads. The fuzz targets link them too.
+find_package(ZLIB REQUIRED)
+leat_room(input
+    SOURCES input/csv.c input/csv_layout.c input/csv_rows.c input/lines.c input/objects.c input/reader.c
+        input/stream.c json_text.c record_format.c text.c
+    LINK leat_json leat_base Jansson::Jansson ZLIB::ZLIB)
+
 # `topology`: main and one file a command.
 add_executable(topology
-    command_config.c command_help.c command_line.c commands.c main.c record_format.c stop.c
-    case_run.c case_steps.c json_text.c
-    advice.c check.c consume.c describe.c lag.c operators.c outlets.c positions.c
-    produce.c produce_input.c reset.c run.c schema.c state.c state_save.c state_tasks.c test.c text.c topics.c verify.c
+    command_config.c command_help.c command_line.c commands.c main.c stop.c
+    case_run.c case_steps.c
+    advice.c check.c consume.c csv_output.c describe.c lag.c operators.c outlets.c positions.c
+    produce.c produce_input.c reset.c run.c schema.c state.c state_save.c state_tasks.c test.c topics.c verify.c
     verify_store.c verify_task.c version.c)
-target_link_libraries(topology PRIVATE leat_flags leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
+target_link_libraries(topology PRIVATE leat_flags leat_input leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
     leat_topology leat_base Jansson::Jansson)
 target_compile_options(topology PRIVATE ${leat_whole_program})
 target_link_options(topology PRIVATE ${leat_whole_program})

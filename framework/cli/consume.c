@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/value.h"
 #include "cli/cli.h"
+#include "cli/csv_output.h"
 #include "cli/record_format.h"
 #include "cli/stop.h"
 
@@ -26,7 +27,9 @@ enum {
 };
 
 static const struct option_spec options[] = {
-    {"format", "FORMAT", "what a line is", RECORD_FORMATS},
+    {"format", "FORMAT",
+     "what a line is (csv: a JSON object as a row, under the columns of the first)",
+     CONSUME_FORMATS},
     {"key-separator", "TEXT", "what is between key and value (default TAB)", NULL},
     {"partition", "N", "only this partition of the topic", NULL},
     {"from", "WHERE", "beginning (default), end, or an offset", NULL},
@@ -60,6 +63,7 @@ struct consume {
     int32_t partition_count, seen_count, ended_count;
     int64_t moved_ms; /* when nothing came any more (monotonic) */
     bool moved, given_up;
+    struct csv_output *csv; /* of RECORD_CSV */
     struct buffer text;
     bool closed; /* nobody reads stdout any more */
     bool stopped;
@@ -196,8 +200,13 @@ static void record_take(struct consume *consume, struct consumer_event *event)
     ensure(event->kind == CONSUMER_RECORD);
     bool wanted = consume->from != FROM_OFFSET || event->record.offset >= consume->offset;
     if (wanted && consume->count != 0) {
-        record_print(consume->format, consume->separator, consume->topic,
-                     consume->partitions[event->slot].number, &event->record, &consume->text);
+        int32_t partition = consume->partitions[event->slot].number;
+        if (consume->csv != NULL) {
+            csv_output_print(consume->csv, partition, &event->record, &consume->text);
+        } else {
+            record_print(consume->format, consume->separator, consume->topic, partition,
+                         &event->record, &consume->text);
+        }
         consume->count -= consume->count > 0 ? 1 : 0;
     }
     consumer_release(consume->consumer, &event->record);
@@ -315,6 +324,7 @@ static int run_consume(const struct command_line *line)
     if (code != EXIT_DONE) {
         return code;
     }
+    consume.csv = consume.format == RECORD_CSV ? csv_output_create(consume.topic) : NULL;
     stop_at_once(); /* a broker may be waited for */
     bool good = command_config(line, 0, &config, &error) == STATUS_OK &&
                 command_broker(config, SETTINGS_READ, &consume.broker, &error) == STATUS_OK;
@@ -325,6 +335,7 @@ static int run_consume(const struct command_line *line)
     consumer_close(consume.consumer);
     broker_close(consume.broker);
     config_destroy(config);
+    csv_output_destroy(consume.csv);
     buffer_finish(&consume.text);
     free(consume.partitions);
     return code;

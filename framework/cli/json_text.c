@@ -23,12 +23,16 @@ static const char *string_end(const char *at)
 void json_text_compact(struct bytes text, struct buffer *out)
 {
     const char *end = (const char *)text.data + text.size;
-    for (const char *at = text.data, *next; at < end; at = next) {
-        next = *at == '"' ? string_end(at) : at + 1;
-        if (strchr(" \t\r\n", *at) == NULL) {
-            buffer_append(out, at, (size_t)(next - at));
+    const char *run = text.data; /* the tokens since the last blank */
+    for (const char *at = run; at < end;) {
+        if (*at == ' ' || *at == '\t' || *at == '\r' || *at == '\n') {
+            buffer_append(out, run, (size_t)(at - run));
+            run = ++at;
+        } else {
+            at = *at == '"' ? string_end(at) : at + 1;
         }
     }
+    buffer_append(out, run, (size_t)(end - run));
 }
 
 /* A number so that equal ones have one text: its digits without zeros at either end, the power of

@@ -1,142 +1,162 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/produce_input.h"
 
-#include "cli/record_format.h"
-#include "cli/stop.h"
-
 #include <errno.h>
-#include <poll.h>
-#include <stdio.h>
+#include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-enum { READ_SIZE = 256 << 10, WAIT_MS = 100 };
+struct produce_input {
+    const char *path; /* NULL = standard input */
+    struct reader_options options;
+    struct reader *reader; /* during a pass */
+    int file;              /* the named file, during a pass; else -1 */
+    int copy;              /* what the first pass read, if the input is no regular file; else -1 */
+    bool checked;
+    uint64_t checked_size;
+    struct stat checked_file;
+};
 
-void produce_input_init(struct produce_input *input, int file)
+/* Whether the first `*size` bytes of the path end so; then that ending is taken off. */
+static bool take_ending(const char *path, size_t *size, const char *ending)
 {
-    ensure(file >= 0);
-    *input = (struct produce_input){.file = file};
+    size_t length = strlen(ending);
+    bool found = *size >= length && strncasecmp(path + *size - length, ending, length) == 0;
+    *size -= found ? length : 0;
+    return found;
 }
 
-void produce_input_finish(struct produce_input *input)
+struct file_kind file_kind_of(const char *path)
 {
-    buffer_finish(&input->data);
+    size_t size = strlen(path);
+    struct file_kind kind = {.format = RECORD_VALUE, .gzip = take_ending(path, &size, ".gz")};
+    kind.tabs = take_ending(path, &size, ".tsv");
+    if (kind.tabs || take_ending(path, &size, ".csv")) {
+        kind.format = RECORD_CSV;
+    } else if (take_ending(path, &size, ".json") || take_ending(path, &size, ".jsonl") ||
+               take_ending(path, &size, ".ndjson")) {
+        kind.format = RECORD_OBJECTS;
+    }
+    return kind;
 }
 
-static enum status stdin_failed(struct error *error)
+struct produce_input *produce_input_create(const char *path, const struct reader_options *options)
 {
-    ensure(errno != 0);
-    return error_set(error, STATUS_FATAL, ERROR_IO, "stdin: %s", strerror(errno));
+    struct produce_input *input = memory_allocate(sizeof *input);
+    /* /dev/stdin cannot be opened if it is a socket, or a pipe of another user. */
+    bool standard = path == NULL || strcmp(path, "-") == 0 || strcmp(path, "/dev/stdin") == 0;
+    *input = (struct produce_input){
+        .path = standard ? NULL : path, .options = *options, .file = -1, .copy = -1};
+    return input;
 }
 
-/* Makes room by dropping what was given, then reads once. */
-static enum status input_read(struct produce_input *input, int timeout_ms, struct error *error)
+void produce_input_destroy(struct produce_input *input)
 {
-    struct pollfd ready = {.fd = input->file, .events = POLLIN};
-    int found = poll(&ready, 1, timeout_ms);
-    if (found == 0 || (found < 0 && errno == EINTR)) {
-        return STATUS_RETRY;
+    if (input == NULL) {
+        return;
     }
-    struct buffer *data = &input->data;
-    if (input->at > 0) {
-        ensure(data->data != NULL && input->at <= data->size);
-        data->size -= input->at;
-        memmove(data->data, data->data + input->at, data->size);
-        input->scanned -= input->at;
-        input->at = 0;
+    ensure(input->reader == NULL);
+    if (input->copy >= 0) {
+        (void)close(input->copy);
     }
-    size_t before = data->size;
-    uint8_t *at = buffer_extend(data, READ_SIZE);
-    ssize_t size = found < 0 ? -1 : read(input->file, at, READ_SIZE);
-    data->size = before + (size > 0 ? (size_t)size : 0);
-    if (size < 0) {
-        return errno == EINTR || errno == EAGAIN ? STATUS_RETRY : stdin_failed(error);
+    free(input);
+}
+
+static enum status failed(struct error *error)
+{
+    return error_set(error, STATUS_FATAL, ERROR_IO, "%s", strerror(errno));
+}
+
+static enum status open_copy(struct produce_input *input, struct error *error)
+{
+    const char *directory = getenv("TMPDIR");
+    directory = directory != NULL && *directory != 0 ? directory : "/tmp";
+    char *path = memory_format("%s/topology-produce-XXXXXX", directory);
+    enum status status = STATUS_OK;
+    input->copy = mkostemp(path, O_CLOEXEC);
+    if (input->copy < 0 || unlink(path) != 0) {
+        status = error_set(error, STATUS_FATAL, ERROR_IO,
+                           "cannot make a temporary file in %s: %s; TMPDIR names the place",
+                           directory, strerror(errno));
     }
-    input->ended = size == 0;
+    free(path);
+    return status;
+}
+
+/* A file that has grown is taken for a log that was appended to. */
+static bool is_unchanged(const struct stat *before, const struct stat *now)
+{
+    bool same_time = now->st_mtim.tv_sec == before->st_mtim.tv_sec &&
+                     now->st_mtim.tv_nsec == before->st_mtim.tv_nsec;
+    return now->st_dev == before->st_dev && now->st_ino == before->st_ino &&
+           (now->st_size > before->st_size || (now->st_size == before->st_size && same_time));
+}
+
+static enum status open_named(struct produce_input *input, struct error *error)
+{
+    /* Without O_NONBLOCK, opening a FIFO waits for its writer and no signal is seen. */
+    input->file = open(input->path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    struct stat now;
+    if (input->file < 0 || fstat(input->file, &now) != 0) {
+        return failed(error);
+    }
+    if (input->checked && !is_unchanged(&input->checked_file, &now)) {
+        return error_set(error, STATUS_FATAL, ERROR_IO, "it changed after it was checked");
+    }
+    input->checked_file = now;
     return STATUS_OK;
 }
 
-static void line_take(struct produce_input *input, size_t end, struct bytes *line)
+static enum status open_pass(struct produce_input *input, enum pass pass, int *file,
+                             struct error *error)
 {
-    ensure(end >= input->at && end <= input->data.size);
-    *line = (struct bytes){input->data.data + input->at, end - input->at};
-    input->line += 1;
-    input->at = end + 1 < input->data.size ? end + 1 : input->data.size;
-    input->scanned = input->at;
-}
-
-enum status produce_input_line(struct produce_input *input, int timeout_ms, struct bytes *line,
-                               struct error *error)
-{
-    ensure(input->at <= input->scanned && input->scanned <= input->data.size);
-    for (;;) {
-        const struct buffer *data = &input->data;
-        const uint8_t *from = data->data == NULL ? NULL : data->data + input->scanned;
-        const uint8_t *newline =
-            from == NULL ? NULL : memchr(from, '\n', data->size - input->scanned);
-        if (newline != NULL) {
-            line_take(input, (size_t)(newline - data->data), line);
-            return STATUS_OK;
-        }
-        input->scanned = data->size;
-        if (input->ended && input->at == data->size) {
-            return STATUS_NOT_FOUND;
-        }
-        if (input->ended) {
-            line_take(input, data->size, line);
-            return STATUS_OK;
-        }
-        if (data->size - input->at > RECORD_LINE_MOST) {
-            return error_set(error, STATUS_BAD_RECORD, ERROR_TOO_LARGE, "longer than %d bytes",
-                             RECORD_LINE_MOST);
-        }
-        enum status status = input_read(input, timeout_ms, error);
+    if (input->copy >= 0) {
+        *file = input->copy;
+        return lseek(input->copy, 0, SEEK_SET) == 0 ? STATUS_OK : failed(error);
+    }
+    *file = STDIN_FILENO;
+    if (input->path != NULL) {
+        enum status status = open_named(input, error);
         if (status != STATUS_OK) {
             return status;
         }
+        *file = input->file;
     }
+    /* The files of /proc are regular and have the size 0, but differ at each reading. */
+    bool repeatable = S_ISREG(input->checked_file.st_mode) && input->checked_file.st_size > 0;
+    return pass == PASS_CHECK && !repeatable ? open_copy(input, error) : STATUS_OK;
 }
 
-enum status produce_input_spool(int file, int *spooled, struct error *error)
+enum status produce_input_begin(struct produce_input *input, enum pass pass, struct reader **reader,
+                                struct error *error)
 {
-    ensure(file >= 0);
-    FILE *spool = tmpfile();
-    enum status status = STATUS_OK;
-    *spooled = -1;
-    if (spool == NULL) {
-        return error_set(error, STATUS_FATAL, ERROR_IO, "cannot make a temporary file: %s",
-                         strerror(errno));
+    ensure(input->reader == NULL && (pass == PASS_WRITE || !input->checked));
+    int file = -1;
+    enum status status = open_pass(input, pass, &file, error);
+    if (status != STATUS_OK) {
+        return status;
     }
-    static const size_t chunk = 64 << 10;
-    uint8_t *bytes = memory_allocate(chunk);
-    for (bool ended = false; !ended && status == STATUS_OK;) {
-        struct pollfd ready = {.fd = file, .events = POLLIN};
-        int found = poll(&ready, 1, WAIT_MS);
-        if (found <= 0) {
-            status = found < 0 && errno != EINTR ? stdin_failed(error) : STATUS_OK;
-            status = status == STATUS_OK && stop_asked() ? STATUS_RETRY : status;
-            continue;
-        }
-        ssize_t size = read(file, bytes, chunk);
-        ended = size == 0;
-        if (size < 0 && errno != EINTR && errno != EAGAIN) {
-            status = stdin_failed(error);
-        } else if (size > 0 && fwrite(bytes, 1, (size_t)size, spool) != (size_t)size) {
-            status =
-                error_set(error, STATUS_FATAL, ERROR_IO, "temporary file: %s", strerror(errno));
-        }
+    struct reader_options options = input->options;
+    options.name = input->checked ? NULL : options.name;
+    options.stream.size = input->checked ? input->checked_size : UINT64_MAX;
+    options.stream.copy = pass == PASS_CHECK ? input->copy : -1;
+    input->reader = reader_open(file, &options);
+    *reader = input->reader;
+    return STATUS_OK;
+}
+
+void produce_input_end(struct produce_input *input)
+{
+    if (input->reader != NULL) {
+        input->checked = true;
+        input->checked_size = reader_size(input->reader);
+        reader_close(input->reader);
+        input->reader = NULL;
     }
-    free(bytes);
-    if (status == STATUS_OK && fflush(spool) != 0) {
-        status = error_set(error, STATUS_FATAL, ERROR_IO, "temporary file: %s", strerror(errno));
+    if (input->file >= 0) {
+        (void)close(input->file);
+        input->file = -1;
     }
-    if (status == STATUS_OK) {
-        *spooled = dup(fileno(spool));
-        if (*spooled < 0 || lseek(*spooled, 0, SEEK_SET) != 0) {
-            status = stdin_failed(error);
-        }
-    }
-    (void)fclose(spool);
-    return status;
 }

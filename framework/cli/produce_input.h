@@ -1,33 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Produce input: lines of a file descriptor with bounded memory. One owner. Invariant: a line's
- * view lives until the next call.
+ * An input of `produce`: a named file or standard input, which may be read twice, first to check it
+ * and then to write it. The second pass gets exactly the bytes of the first. A regular file is
+ * opened again and read as far as before, so it may grow meanwhile. Anything else, such as a pipe,
+ * is copied to a temporary file during the first pass.
  */
 #ifndef LEAT_CLI_PRODUCE_INPUT_H
 #define LEAT_CLI_PRODUCE_INPUT_H
 
-#include "base/bytes.h"
-#include "base/status.h"
+#include "cli/input/reader.h"
 
-struct produce_input {
-    int file;
-    struct buffer data;
-    size_t at;      /* of the next line */
-    size_t scanned; /* no newline before it */
-    bool ended;
-    uint64_t line; /* number of the last line given, from 1 */
+enum pass { PASS_CHECK, PASS_WRITE };
+
+/** What the ending of a file's name says about its content. */
+struct file_kind {
+    enum record_format format; /* RECORD_VALUE if the ending is unknown */
+    bool tabs, gzip;
 };
 
-void produce_input_init(struct produce_input *input, int file);
-void produce_input_finish(struct produce_input *input);
-/** The next line without its newline; the last one may lack it. STATUS_NOT_FOUND: the input has
- * ended; STATUS_RETRY: none within timeout_ms; STATUS_BAD_RECORD: longer than RECORD_LINE_MOST;
- * STATUS_FATAL/ERROR_IO. */
-enum status produce_input_line(struct produce_input *input, int timeout_ms, struct bytes *line,
-                               struct error *error);
-/** Reads all of `file` into a file without a name, to be read from its start: what is all or
- * nothing must not wait for its input while a transaction is open. STATUS_RETRY: a stop was asked
- * for. */
-enum status produce_input_spool(int file, int *spooled, struct error *error);
+struct produce_input;
+
+struct file_kind file_kind_of(const char *path);
+/** `path` is NULL or "-" for standard input. Of `options.stream`, the size and the copy are set for
+ * each pass. Nothing is opened yet. */
+struct produce_input *produce_input_create(const char *path, const struct reader_options *options);
+void produce_input_destroy(struct produce_input *input);
+/** Begins a pass; PASS_CHECK may be left out. The reader lives until produce_input_end. */
+enum status produce_input_begin(struct produce_input *input, enum pass pass, struct reader **reader,
+                                struct error *error);
+void produce_input_end(struct produce_input *input);
 
 #endif

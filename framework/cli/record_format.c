@@ -58,7 +58,8 @@ void record_print(enum record_format format, const char *separator, const char *
         buffer_append_text(text, separator);
         buffer_append(text, record->value.data, record->value.size);
         break;
-    case RECORD_VALUE:
+    default:
+        ensure(format == RECORD_VALUE);
         buffer_append(text, record->value.data, record->value.size);
         break;
     }

@@ -20,9 +20,12 @@
 
 #include <jansson.h>
 
-enum record_format { RECORD_VALUE, RECORD_KEY_VALUE, RECORD_JSON }; /* as RECORD_FORMATS has them */
+/* In the order of the lists below. The last two do not go line by line, so the functions here do
+ * not take them: see input/csv.h, input/objects.h and csv_output.h. */
+enum record_format { RECORD_VALUE, RECORD_KEY_VALUE, RECORD_JSON, RECORD_CSV, RECORD_OBJECTS };
 
-#define RECORD_FORMATS "value,key-value,json"
+#define CONSUME_FORMATS "value,key-value,json,csv"
+#define PRODUCE_FORMATS CONSUME_FORMATS ",objects"
 
 enum { RECORD_LINE_MOST = 48 << 20 }; /* a 16 MiB value in JSON, every byte escaped to three */
 

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Writes JSON objects as rows of CSV (RFC 4180, with LF). The first object gives the header. What
+ * does not fit that header is left out with a warning.
+ */
+#ifndef LEAT_CLI_CSV_OUTPUT_H
+#define LEAT_CLI_CSV_OUTPUT_H
+
+#include "broker/broker.h"
+
+struct csv_output;
+
+/** The name of the topic, for warnings, stays the caller's. */
+struct csv_output *csv_output_create(const char *topic);
+/** Warns with the count of the records that were left out. Takes NULL. */
+void csv_output_destroy(struct csv_output *output);
+/** Appends the row of a record's value, and the header before the first row. */
+void csv_output_print(struct csv_output *output, int32_t partition,
+                      const struct broker_record *record, struct buffer *text);
+
+#endif

@@ -1,0 +1,431 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/input/csv.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "cli/input/csv_layout.h"
+#include "cli/input/csv_rows.h"
+#include "leat/json.h"
+#include "record/utf8.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <strings.h>
+
+struct column {
+    char *name;       /* as a JSON string, with its quotes */
+    size_t name_size; /* 0 = the header's cell is blank */
+    /* The first lines with numbers like 12,5 and like 1.234; 0 = none so far. */
+    uint64_t comma_line, point_line;
+    uint64_t grouped_line; /* the first with text like 1,234.50 */
+    bool has_number, warned_grouped;
+};
+
+struct csv {
+    struct csv_options options;
+    size_t sampled; /* the size of the window in which the layout was last looked for */
+    struct csv_layout layout;
+    struct csv_rows *rows;  /* NULL until the layout is known */
+    size_t titles;          /* skipped so far */
+    size_t head_size;       /* bytes of the rows up to the header */
+    struct column *columns; /* NULL until the header is read */
+    size_t column_count, unnamed_count;
+    struct buffer header; /* as it was written */
+    bool padded;          /* The header has blanks after its separators, as in "a, b". */
+    bool warned_padded, warned_repeated;
+    uint64_t total_line; /* of the latest row if it looks like a sum of the others; else 0 */
+    struct buffer object, scratch;
+};
+
+#define warn(csv, line, format, ...)                                                               \
+    ((csv)->options.name == NULL ? (void)0                                                         \
+                                 : log_warn("produce", "%s: line %" PRIu64 ": " format,            \
+                                            (csv)->options.name, (line), __VA_ARGS__))
+
+struct csv *csv_create(const struct csv_options *options)
+{
+    struct csv *csv = memory_allocate(sizeof *csv);
+    csv->options = *options;
+    return csv;
+}
+
+void csv_destroy(struct csv *csv)
+{
+    if (csv == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < csv->column_count; i++) {
+        free(csv->columns[i].name);
+    }
+    free(csv->columns);
+    csv_rows_destroy(csv->rows);
+    buffer_finish(&csv->header);
+    buffer_finish(&csv->object);
+    buffer_finish(&csv->scratch);
+    free(csv);
+}
+
+/* ---- Cells ---- */
+
+static bool is_number(struct bytes text)
+{
+    return leat_json_is_number((leat_bytes){text.data, text.size});
+}
+
+static void append_string(struct csv *csv, const struct csv_cell *cell, struct bytes text,
+                          struct buffer *out)
+{
+    if (cell->quoted && cell->has_quote) {
+        const char *at = text.data;
+        csv->scratch.size = 0;
+        uint8_t *to = buffer_extend(&csv->scratch, text.size);
+        size_t size = 0;
+        for (size_t i = 0; i < text.size; i += at[i] == '"' ? 2 : 1) {
+            to[size++] = (uint8_t)at[i];
+        }
+        text = (struct bytes){to, size};
+    }
+    text_print_json(out, text);
+}
+
+/* Where the comma is the decimal sign, the point groups thousands, so 1.234 may mean 1234. */
+static void note_decimal_sign(struct csv *csv, struct column *column, uint64_t *first,
+                              uint64_t line)
+{
+    if (*first != 0) {
+        return;
+    }
+    *first = line;
+    if (column->comma_line != 0 && column->point_line != 0) {
+        warn(csv, line,
+             "column %.80s has a decimal comma on line %" PRIu64 " and a point on line %" PRIu64
+             "; both are read as the decimal sign, so remove points that group thousands",
+             column->name, column->comma_line, column->point_line);
+    }
+}
+
+/* Appends the cell if it is a number. */
+static bool append_number(struct csv *csv, struct column *column, struct bytes text, uint64_t line)
+{
+    bool semicolons = csv->layout.separator == ';';
+    if (is_number(text)) {
+        if (semicolons && memchr(text.data, '.', text.size) != NULL) {
+            note_decimal_sign(csv, column, &column->point_line, line);
+        }
+        buffer_append(&csv->object, text.data, text.size);
+        return true;
+    }
+    const char *comma = semicolons ? memchr(text.data, ',', text.size) : NULL;
+    if (comma == NULL) {
+        return false;
+    }
+    uint8_t *copy = memcpy(buffer_extend(&csv->object, text.size), text.data, text.size);
+    copy[comma - (const char *)text.data] = '.';
+    if (!is_number((struct bytes){copy, text.size})) {
+        csv->object.size -= text.size;
+        return false;
+    }
+    note_decimal_sign(csv, column, &column->comma_line, line);
+    return true;
+}
+
+static size_t count_digits(const char *at, const char *end)
+{
+    const char *begin = at;
+    while (at < end && isdigit((unsigned char)*at) != 0) {
+        at++;
+    }
+    return (size_t)(at - begin);
+}
+
+/* Whether the text begins like 1,234 or 1.234 or 1 234, and has only digits and such signs. */
+static bool is_grouped(struct bytes text)
+{
+    const char *at = text.data;
+    const char *end = at + text.size;
+    at += *at == '-' ? 1 : 0;
+    for (size_t group = 0;; group++) {
+        size_t digits = count_digits(at, end);
+        if (digits == 0 || (group == 0 && digits > 3) || (group == 1 && digits != 3)) {
+            return false;
+        }
+        at += digits;
+        if (at == end) {
+            return group > 0;
+        }
+        bool no_break_space = end - at >= 2 && memcmp(at, "\xc2\xa0", 2) == 0;
+        if (!no_break_space && *at != ',' && *at != '.' && *at != ' ' && *at != '\'') {
+            return false;
+        }
+        at += no_break_space ? 2 : 1;
+    }
+}
+
+/* A spreadsheet that groups thousands turns only the large numbers of a column into text. */
+static void note_grouping(struct csv *csv, struct column *column, struct bytes text, bool number,
+                          uint64_t line)
+{
+    column->has_number = column->has_number || number;
+    if (!number && column->grouped_line == 0 && is_grouped(text)) {
+        column->grouped_line = line;
+    }
+    if (column->has_number && column->grouped_line != 0 && !column->warned_grouped) {
+        column->warned_grouped = true;
+        warn(csv, column->grouped_line,
+             "column %.80s has numbers, but those with grouped thousands stay text; save the file "
+             "without the grouping",
+             column->name);
+    }
+}
+
+static void append_value(struct csv *csv, const struct csv_row *row, size_t index)
+{
+    const struct csv_cell *cell = &row->cells[index];
+    struct bytes text = {row->text + cell->begin, cell->size};
+    struct bytes bare = csv->padded && !cell->quoted ? csv_cell_trimmed(row, index) : text;
+    if (bare.size == 0) {
+        buffer_append_text(&csv->object, "null");
+        return;
+    }
+    bool number = append_number(csv, &csv->columns[index], bare, row->line);
+    note_grouping(csv, &csv->columns[index], bare, number, row->line);
+    if (number) {
+        return;
+    }
+    if (bare.size != text.size && !csv->warned_padded) {
+        csv->warned_padded = true;
+        warn(csv, row->line,
+             "the blanks around \"%s\" stay part of the text, as in all such cells; remove them or "
+             "put the text in quotes",
+             leat_utf8_excerpt(bare.data, bare.size).text);
+    }
+    append_string(csv, cell, text, &csv->object);
+}
+
+/* ---- The header ---- */
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(((const struct column *)a)->name, ((const struct column *)b)->name);
+}
+
+static enum status check_names(const struct csv *csv, uint64_t line, struct error *error)
+{
+    enum status status = STATUS_OK;
+    struct column *sorted = memory_copy(csv->columns, csv->column_count * sizeof *sorted);
+    qsort(sorted, csv->column_count, sizeof *sorted, compare_names);
+    for (size_t i = 1; i < csv->column_count && status == STATUS_OK; i++) {
+        if (sorted[i].name_size > 0 && compare_names(&sorted[i - 1], &sorted[i]) == 0) {
+            status = line_error(error, line,
+                                "the header has the name %s twice; rename one of the columns, or "
+                                "add a header if this row is data",
+                                leat_utf8_excerpt(sorted[i].name, strlen(sorted[i].name)).text);
+        }
+    }
+    free(sorted);
+    return status;
+}
+
+/* Years are common names of later columns, so only some numbers raise the suspicion. */
+static bool looks_like_data(const struct csv_row *row)
+{
+    for (size_t i = 0; i < row->count; i++) {
+        struct bytes name = csv_cell_trimmed(row, i);
+        if (is_number(name) && (i == 0 || memchr(name.data, '.', name.size) != NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum status read_header(struct csv *csv, const struct csv_row *row, struct error *error)
+{
+    csv->columns = memory_allocate(row->count * sizeof *csv->columns);
+    csv->column_count = row->count;
+    for (size_t i = 0; i < row->count; i++) {
+        struct bytes name = csv_cell_trimmed(row, i);
+        csv->object.size = 0;
+        append_string(csv, &row->cells[i], name, &csv->object);
+        csv->columns[i].name = memory_text(buffer_text(&csv->object));
+        csv->columns[i].name_size = name.size;
+        csv->unnamed_count += name.size == 0 ? 1 : 0;
+        size_t begin = i == 0 ? 0 : row->cells[i].begin - (row->cells[i].quoted ? 2 : 0);
+        csv->padded = csv->padded || (i > 0 && name.size > 0 && row->text[begin] == ' ');
+    }
+    buffer_append(&csv->header, row->text, row->size);
+    if (csv->layout.rival != 0) {
+        warn(csv, row->line, "the separator is taken to be %s; if it is %s, give --separator",
+             csv_separator_name(csv->layout.separator).text,
+             csv_separator_name(csv->layout.rival).text);
+    }
+    if (looks_like_data(row)) {
+        warn(csv, row->line, "\"%s\" is taken as the header; if it is data, add a header above it",
+             leat_utf8_excerpt(row->text, row->size).text);
+    }
+    return check_names(csv, row->line, error);
+}
+
+/* ---- Rows ---- */
+
+static enum status check_encoding(const struct csv *csv, const struct csv_row *row,
+                                  struct error *error)
+{
+    size_t good = leat_utf8_prefix(row->text, row->size);
+    /* UTF-16 without a mark passes as UTF-8 with a NUL in every other byte. */
+    if (csv->columns == NULL && memchr(row->text, 0, good) != NULL) {
+        return line_error(error, row->line,
+                          "the text has NUL bytes; name its encoding with --encoding, as in "
+                          "--encoding UTF-16LE");
+    }
+    if (good == row->size) {
+        return STATUS_OK;
+    }
+    struct window text = {.text = row->text, .line = row->line};
+    return line_error(error, window_line_at(&text, good),
+                      "the text is not UTF-8 at \"%s\"; name its encoding with --encoding, as in "
+                      "--encoding windows-1252",
+                      leat_utf8_excerpt(row->text + good, row->size - good).text);
+}
+
+static enum status read_object(struct csv *csv, const struct csv_row *row, struct error *error)
+{
+    if (row->count != csv->column_count) {
+        return line_error(error, row->line,
+                          "the row has %zu cell%s, but the header has %zu; the separator is %s "
+                          "(--separator), and a cell that holds it needs quotes",
+                          row->count, row->count == 1 ? "" : "s", csv->column_count,
+                          csv_separator_name(csv->layout.separator).text);
+    }
+    csv->object.size = 0;
+    for (size_t i = 0; i < row->count; i++) {
+        const struct column *column = &csv->columns[i];
+        /* Spreadsheets add empty columns without a name; pandas adds one for its index. */
+        if (column->name_size == 0 && csv_cell_trimmed(row, i).size == 0) {
+            continue;
+        }
+        if (column->name_size == 0 && csv->unnamed_count > 1) {
+            return line_error(error, row->line,
+                              "cell %zu is filled, but the header gives its column no name", i + 1);
+        }
+        buffer_append(&csv->object, csv->object.size == 0 ? "{" : ",", 1);
+        buffer_append_text(&csv->object, column->name);
+        buffer_append(&csv->object, ":", 1);
+        append_value(csv, row, i);
+    }
+    buffer_append(&csv->object, "}", 1);
+    return STATUS_OK;
+}
+
+static void warn_if_header(struct csv *csv, const struct csv_row *row)
+{
+    size_t mark = mark_size(row->text, row->size);
+    if (!csv->warned_repeated && csv->column_count > 1 &&
+        bytes_equal((struct bytes){row->text + mark, row->size - mark},
+                    (struct bytes){csv->header.data, csv->header.size})) {
+        csv->warned_repeated = true;
+        warn(csv, row->line, "%s",
+             "the row repeats the header and becomes a record; give joined files one by one");
+    }
+}
+
+static bool looks_like_total(const struct csv_row *row)
+{
+    static const char *const words[] = {"total", "totals", "grand total", "sum", "summe", "gesamt"};
+    struct bytes cell = csv_cell_trimmed(row, 0);
+    for (size_t i = 0; i < sizeof words / sizeof *words && row->count > 1; i++) {
+        if (cell.size == strlen(words[i]) && strncasecmp(cell.data, words[i], cell.size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The attempts are spaced by doubling, so a text that trickles in costs linear time. */
+static enum status find_layout(struct csv *csv, const struct window *window, struct error *error)
+{
+    if (window->size < 2 * csv->sampled && window->size <= CSV_HEADER_MOST && !window->ended &&
+        !window->paused) {
+        return STATUS_RETRY;
+    }
+    csv->sampled = window->size;
+    enum status status = csv_layout_find(window, csv->options.separator, csv->options.tabs_expected,
+                                         &csv->layout, error);
+    if (status == STATUS_OK) {
+        csv->rows = csv_rows_create(csv->layout.separator);
+    }
+    return status;
+}
+
+/* Reads up to the end of the header. The limit includes what stands above the header, because the
+ * layout was found within that much text. */
+static enum status read_head(struct csv *csv, struct window *window, struct error *error)
+{
+    while (csv->columns == NULL) {
+        struct csv_row row;
+        size_t before = window->size;
+        enum status status = csv_rows_next(csv->rows, window, &row, error);
+        csv->head_size += before - window->size;
+        size_t size = csv->head_size + (status == STATUS_RETRY ? window->size : 0);
+        if (size > CSV_HEADER_MOST) {
+            return line_error(error, status == STATUS_OK ? row.line : window->line,
+                              "the header does not end within the first %d bytes (%d MiB)",
+                              CSV_HEADER_MOST, CSV_HEADER_MOST >> 20);
+        }
+        if (status != STATUS_OK) {
+            return status;
+        }
+        status = check_encoding(csv, &row, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        if (row.filled > 0 && csv->titles == csv->layout.titles) {
+            return read_header(csv, &row, error);
+        }
+        if (row.filled > 0) {
+            struct bytes title = csv_cell_trimmed(&row, 0);
+            csv->titles++;
+            warn(csv, row.line, "skipped \"%s\" as a title above the header",
+                 leat_utf8_excerpt(title.data, title.size).text);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* With one column, writers quote an empty cell to tell it from a blank line. */
+static bool is_blank(const struct csv *csv, const struct csv_row *row)
+{
+    return row->filled == 0 && !(csv->column_count == 1 && row->count == 1 && row->cells[0].quoted);
+}
+
+enum status csv_next(struct csv *csv, struct window *window, struct parsed *object,
+                     struct error *error)
+{
+    enum status status = csv->rows == NULL ? find_layout(csv, window, error) : STATUS_OK;
+    if (status != STATUS_OK) {
+        return status;
+    }
+    status = read_head(csv, window, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    struct csv_row row;
+    do {
+        status = csv_rows_next(csv->rows, window, &row, error);
+        if (status == STATUS_NOT_FOUND && csv->total_line != 0) {
+            warn(csv, csv->total_line, "%s",
+                 "the last row looks like a total and becomes a record; remove it if it is one");
+        }
+        if (status != STATUS_OK) {
+            return status;
+        }
+    } while (is_blank(csv, &row));
+    status = check_encoding(csv, &row, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    warn_if_header(csv, &row);
+    csv->total_line = looks_like_total(&row) ? row.line : 0;
+    status = read_object(csv, &row, error);
+    *object = (struct parsed){{csv->object.data, csv->object.size}, row.line};
+    return status;
+}

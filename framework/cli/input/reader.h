@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A reader gives the records of one input of `produce`: a stream, and the parser of its format. */
+#ifndef LEAT_CLI_INPUT_READER_H
+#define LEAT_CLI_INPUT_READER_H
+
+#include "cli/input/stream.h"
+#include "cli/record_format.h"
+
+struct reader_options {
+    const char *name; /* of the input, for warnings; NULL = they were given before */
+    enum record_format format;
+    const char *key_separator; /* of RECORD_KEY_VALUE */
+    char separator;            /* of RECORD_CSV; 0 = find it */
+    bool tabs_expected;        /* the file's name ends in .tsv */
+    const char *key_field;     /* of the value; NULL = the key is what the format gives */
+    struct stream_options stream;
+};
+
+struct reader;
+
+/** The descriptor stays the caller's. */
+struct reader *reader_open(int file, const struct reader_options *options);
+void reader_close(struct reader *reader);
+/** The next record, valid until the next call, and the line on which it begins. STATUS_NOT_FOUND:
+ * the input has ended. STATUS_RETRY: no record yet, as when nothing came within timeout_ms.
+ * STATUS_BAD_RECORD names the line. STATUS_FATAL: I/O. */
+enum status reader_next(struct reader *reader, int timeout_ms, struct record_input *record,
+                        uint64_t *line, struct error *error);
+/** How many bytes have been read from the descriptor. */
+uint64_t reader_size(const struct reader *reader);
+
+#endif

@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: Apache-2.0
+# The files that `produce` reads and `consume` writes.
+if(NOT TARGET topology)
+    return()
+endif()
+set(here "${CMAKE_CURRENT_SOURCE_DIR}")
+leat_add_script_test(files_formats LABEL unit COMMAND "${here}/formats.py")
+leat_add_script_test(files_properties LABEL unit COMMAND "${here}/properties.py" 1 25)
+leat_add_script_test(files_properties_long LABEL unit prove COMMAND "${here}/properties.py" 1000 1000)
+leat_add_script_test(files_limits LABEL unit prove COMMAND "${here}/limits.py")
