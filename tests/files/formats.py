@@ -216,7 +216,8 @@ class Inputs(Case):
         good = [self.broker.write("a.csv", "a,b\n1,x\n"), self.broker.write("b.json", '[{"a":2.5,"b":"ü"}]')]
         self.broker.write("large.txt", "x\n" + "x" * 2000000)
         self.broker.write("short.csv", "a,b\n" + "1,2\n" * 5000 + "1\n")
-        for bad, part in (("short.csv", "line 5002"), ("large.txt", "line 2: a record of"), ("none.csv", "No such"), (".", "directory")):
+        for bad, part in (("short.csv", "line 5002"), ("large.txt", "line 2: a record of"),
+                          ("none.csv", "No such"), (".", "directory")):
             done = self.broker.produce(*good, bad)
             self.assertEqual(done.returncode, 1)
             self.assertIn(part, done.stderr)
@@ -284,14 +285,16 @@ class CsvOutput(Case):
         self.broker.produce(stdin='{"a":1.50,"=b":"x, \\"y\\"\\n","c":{"d":[1]}}\n{"c":-1,"\\u0061":"-1","=b":null}\n'
                                   '{"a":"=1+1","=b":"@x,y","c":"+"}\n{"a":true}\n')
         done = self.broker.consume("--format", "csv")
-        self.assertEqual(done.stdout.decode(), 'a,\'=b,c\n1.50,"x, ""y""\n","{""d"":[1]}"\n\'-1,,-1\n\'=1+1,"\'@x,y",\'+\ntrue,,\n')
+        self.assertEqual(done.stdout.decode(),
+                         'a,\'=b,c\n1.50,"x, ""y""\n","{""d"":[1]}"\n\'-1,,-1\n\'=1+1,"\'@x,y",\'+\ntrue,,\n')
         self.assertEqual(done.stderr, "")
 
     def test_what_is_left_out_is_warned_of(self):
         self.broker.produce(stdin='text\n{"a":null}\n{"a":1,"b":2}\n{"b":3}\n[1]\n')
         done = self.broker.consume("--format", "csv")
         self.assertEqual(done.stdout, b'a\n""\n1\n""\n')
-        self.assertRegex(done.stderr, r"^.*offset 0: the record is left out.*\n.*offset 2: the field \W+b\W.*\n.*2 records in all.*\n$")
+        self.assertRegex(done.stderr,
+                         r"^.*offset 0: the record is left out.*\n.*offset 2: the field \W+b\W.*\n.*2 records in all.*\n$")
 
 
 if __name__ == "__main__":

@@ -65,7 +65,8 @@ def check_refusal(format_name, head, filler, limit, message):
 
 def main():
     check_refusal("csv", b"a,b", b"c", MIB, "line 1: the header does not end within the first 1048576 bytes")
-    check_refusal("csv", b'a,b\n1,"', b"\n", 16 * MIB, "line 2: the row is longer than 16777216 bytes (16 MiB); is a closing quote")
+    check_refusal("csv", b'a,b\n1,"', b"\n", 16 * MIB,
+                  "line 2: the row is longer than 16777216 bytes (16 MiB); is a closing quote")
     check_refusal("csv", b"a,b\n1,2\n", b",", MIB, "line 3: the row has more than 16384 cells")
     check_refusal("objects", b'[{},\n{"a":"', b"x", 48 * MIB, "line 2: the JSON object is longer than 50331648 bytes")
     check_refusal("objects", b'{"a":1\n', b"{}\n", 0, "line 2: not JSON")

@@ -55,7 +55,9 @@ def value_of(rng, depth):
     kind = rng.randrange(6 if depth < 4 else 4)
     if kind == 4:
         return [value_of(rng, depth + 1) for _ in range(rng.randrange(4))]
-    return object_of(rng, depth + 1) if kind == 5 else (text_of, text_of, number_of, lambda r: r.choice([None, True, False]))[kind](rng)
+    if kind == 5:
+        return object_of(rng, depth + 1)
+    return (text_of, text_of, number_of, lambda r: r.choice([None, True, False]))[kind](rng)
 
 
 def object_of(rng, depth=0):
