@@ -130,7 +130,8 @@ def check_writing(rng, broker):
         return "" if value is None else dump(value)
 
     names = list(dict.fromkeys(text_of(rng) for _ in range(rng.randint(1, 5))))
-    rows = [{name: value_of(rng, 3) for name in (rng.sample(names, rng.randint(0, len(names))) if i else names)} for i in range(20)]
+    rows = [{name: value_of(rng, 3) for name in (rng.sample(names, rng.randint(0, len(names))) if i else names)}
+            for i in range(20)]
     assert broker.produce(stdin="\n".join(dump(tuple(row.items())) for row in rows)).returncode == 0
     text = broker.consume("--format", "csv", "--from", str(broker.seen)).stdout.decode()
     broker.seen += len(rows)

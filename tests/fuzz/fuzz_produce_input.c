@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The readers of `produce`; the first byte chooses one, and its options. The parsers of CSV, objects
- * and lines give the same records and the same refusal whether the text comes whole or byte by byte,
- * and CSV and objects give only valid JSON. The stream unpacks and converts any bytes or refuses them.
+ * The readers of `produce`; the first byte chooses one, and its options. The parsers of CSV,
+ * objects and lines give the same records and the same refusal whether the text comes whole or
+ * byte by byte, and the first two give only valid JSON. The stream unpacks and converts any bytes
+ * or refuses them.
  */
 #include "cli/input/csv.h"
 #include "cli/input/lines.h"
