@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -75,6 +76,36 @@ static void print_counters(struct page *page)
     for (uint32_t n = 0; n < graph->node_count; n++) {
         seconds(page, "node", graph->nodes[n].name, page->view->nodes[n].spent_us);
     }
+}
+
+struct warning_counts {
+    const struct graph *graph;
+    int64_t *by_node;
+};
+
+static void count_warning(void *opaque, const char *node, const char *id, const char *text)
+{
+    (void)id;
+    (void)text;
+    const struct warning_counts *counts = opaque;
+    uint32_t index = graph_find(counts->graph, node);
+    if (index != GRAPH_NONE) {
+        counts->by_node[index] += 1;
+    }
+}
+
+static void print_warnings(struct page *page)
+{
+    const struct program *program = page->view->board->program;
+    const struct graph *graph = program->graph;
+    struct warning_counts counts = {graph, memory_allocate(graph->node_count * sizeof(int64_t))};
+    warnings_each(program->warnings, count_warning, &counts);
+    family(page, "leat_warnings_total", "counter",
+           "Warnings that a node's results may be wrong or incomplete; each counts once.");
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        integer(page, "node", graph->nodes[n].name, counts.by_node[n]);
+    }
+    free(counts.by_node);
 }
 
 /* Of sinks that outlets write. */
@@ -343,6 +374,7 @@ void answer_metrics(const struct view *view, struct buffer *out)
     family(&page, "leat_ready", "gauge", "1 while /ready answers 200.");
     integer(&page, NULL, NULL, view->state == VIEW_RUNNING);
     print_counters(&page);
+    print_warnings(&page);
     print_operator_names(&page);
     print_times(&page);
     print_lag(&page);

@@ -233,6 +233,28 @@ static void put_errors(struct buffer *out, const struct watch *watch)
     free(all);
 }
 
+/* ---- Warnings ---- */
+
+static void put_warning(void *opaque, const char *node, const char *id, const char *text)
+{
+    struct buffer *out = opaque;
+    comma(out, out->data[out->size - 1] == '[');
+    buffer_append_text(out, "{");
+    put_text(out, "node", node);
+    buffer_append_text(out, ",");
+    put_text(out, "id", id);
+    buffer_append_text(out, ",");
+    put_text(out, "text", text);
+    buffer_append_text(out, "}");
+}
+
+static void put_warnings(struct buffer *out, const struct view *view)
+{
+    buffer_append_text(out, ",\"warnings\":[");
+    warnings_each(view->board->program->warnings, put_warning, out);
+    buffer_append_text(out, "]");
+}
+
 /* ---- History ---- */
 
 static void put_history(struct buffer *out, const struct view *view)
@@ -285,6 +307,7 @@ void answer_status(const struct view *view, struct buffer *out)
     put_nodes(out, view);
     put_tasks(out, view);
     put_errors(out, view->watch);
+    put_warnings(out, view);
     put_history(out, view);
     buffer_append_text(out, "}\n");
 }

@@ -444,9 +444,8 @@ static inline const void *leat_extension(leat_context *ctx, const char *id)
 /* ---- Warnings: in any callback --------------------------------------------------------------- */
 
 /* A process gives each warning of a node once, over all its tasks: in the log, in a metric and on
- * the page. `id` tells the warnings of a node apart and is a label of that metric, so it is never
- * made of data. These calls take a lock: keep a flag, and stop calling when the matter is settled.
- */
+ * the page. `id` tells the warnings of a node apart, and is never made of data. These calls take a
+ * lock: keep a flag, and stop calling when the matter is settled. */
 
 /** Warns, unless the node has given the warning `id` before; 1 KiB at most. */
 LEAT_FORMAT(3, 4)

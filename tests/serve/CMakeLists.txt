@@ -6,6 +6,9 @@ if(TARGET topology)
     leat_add_script_test(serve_port_timed LABEL engine timed prove
         COMMAND env LEAT_TIME_BOUNDS=1 "${CMAKE_CURRENT_SOURCE_DIR}/port.py")
     leat_add_script_test(serve_outlets LABEL browser prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/outlets.py")
+    leat_add_script_test(serve_warnings LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/shown_warnings.py")
+    leat_add_script_test(serve_warnings_page LABEL browser prove
+        COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/shown_warnings.py" --browser)
     leat_add_script_test(serve_signs LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/signs.py")
     leat_add_script_test(serve_page LABEL browser prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/page.py")
     leat_add_script_test(serve_prometheus LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/prometheus.py")
