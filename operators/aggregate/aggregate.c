@@ -200,6 +200,8 @@ static const leat_param params[] = {
     {"advance", LEAT_PARAM_DURATION, "0ms", "how long after a hopping window the next one begins"},
     {"offset", LEAT_PARAM_DURATION, "0ms",
      "moves the starts of the windows; 23h = midnight in UTC+1"},
+    {"time_zone", LEAT_PARAM_STRING, "UTC",
+     "windows of whole days begin at midnight in this zone, such as Europe/Berlin"},
     {"gap", LEAT_PARAM_DURATION, "0ms", "how far the records of a session are apart at most"},
     {"grace", LEAT_PARAM_DURATION, "0ms", "how much later than its end a window closes"},
     {"emit", LEAT_PARAM_ENUM, "close",

@@ -7,6 +7,9 @@
  * The timer NEXT goes from window to window. When panes are left for later windows, it sets itself
  * for the next one and leaves the result to a timer REPORT: if the result is bad, its callback is
  * undone, and the next window must come all the same.
+ *
+ * Starts and ends are local times here, in the store and in timers' keys, so that every day has 24
+ * hours. `instant` converts them where they meet timestamps. In UTC the two are the same.
  */
 #include "../base/stored.h"
 #include "windows.h"
@@ -15,11 +18,26 @@
 
 enum { TIMER_REPORT = 0, TIMER_NEXT = 1 }; /* of one time, the report of a key comes first */
 
+static int64_t instant(const struct windows *windows, int64_t local)
+{
+    return windows->zone == NULL ? local : leat_zone_to_utc(windows->zone, local);
+}
+
 /* Where the pane begins that a time lies in; with an offset it may be before 1970. */
 static int64_t pane_start(const struct windows *windows, int64_t time)
 {
     int64_t into = (time - windows->offset) % windows->advance;
-    return time - (into < 0 ? into + windows->advance : into);
+    int64_t start = time - (into < 0 ? into + windows->advance : into);
+    if (windows->zone == NULL) {
+        return start;
+    }
+    while (instant(windows, start) > time) {
+        start -= windows->advance;
+    }
+    while (instant(windows, start + windows->advance) <= time) {
+        start += windows->advance;
+    }
+    return start;
 }
 
 /* The T of a pane. One that begins before 1970 has 0: then there is none that begins at 0. */
@@ -34,7 +52,7 @@ static leat_status set_timer(const struct windows *windows, leat_context *ctx, u
     unsigned char *made = leat_scratch(ctx, 8 + key.size);
     stored_put(made, (uint64_t)end, 8);
     memcpy(made + 8, key.data, key.size);
-    return leat_timer_set(ctx, LEAT_STREAM_TIME, id, end + windows->grace,
+    return leat_timer_set(ctx, LEAT_STREAM_TIME, id, instant(windows, end) + windows->grace,
                           (leat_bytes){made, 8 + key.size});
 }
 
@@ -43,7 +61,8 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
 {
     bool timed = windows->kind != WINDOW_NONE;
     int64_t start = timed ? pane_start(windows, record->timestamp_ms) : 0;
-    if (timed && start + windows->size + windows->grace <= leat_stream_time(ctx)) {
+    if (timed &&
+        instant(windows, start + windows->size) + windows->grace <= leat_stream_time(ctx)) {
         return windows_late(ctx, record);
     }
     struct total *totals = totals_none(ctx, &windows->columns);
@@ -65,7 +84,8 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
         status = set_timer(windows, ctx, TIMER_NEXT, start + windows->advance, record->key);
     }
     return status == LEAT_OK && windows->update
-               ? windows_forward(windows, ctx, *record, start, start + windows->size, totals)
+               ? windows_forward(windows, ctx, *record, instant(windows, start),
+                                 instant(windows, start + windows->size), totals)
                : status;
 }
 
@@ -122,12 +142,14 @@ leat_status pane_timer(const struct windows *windows, leat_context *ctx, const l
     leat_bytes key = timer->key;
     int64_t end = 0;
     (void)stored_take_time(&key, &end);
-    if (end + windows->grace > timer->time_ms) { /* `grace` was less when it was set */
+    if (instant(windows, end) + windows->grace >
+        timer->time_ms) { /* `grace` was less when it was set */
         return set_timer(windows, ctx, timer->id, end, key);
     }
     int64_t closed = leat_stream_time(ctx) - windows->grace;
-    if (end <= closed) { /* it was closed before the pane began: on to the first that is open */
-        end += ((closed - end) / windows->advance + 1) * windows->advance;
+    if (instant(windows, end) <= closed) {
+        /* It was closed before the pane began: on to the first that is open. */
+        end = pane_start(windows, closed) + windows->advance;
         return set_timer(windows, ctx, timer->id, end, key);
     }
     int64_t start = end - windows->size;
@@ -145,8 +167,9 @@ leat_status pane_timer(const struct windows *windows, leat_context *ctx, const l
     struct total *totals = totals_none(ctx, &windows->columns);
     bool any = false;
     leat_status status = add_panes(windows, ctx, key, end, totals, &any);
-    leat_record result = {.key = key, .timestamp_ms = end - 1};
+    leat_record result = {.key = key, .timestamp_ms = instant(windows, end) - 1};
     return status == LEAT_OK && any && !windows->update
-               ? windows_forward(windows, ctx, result, start, end, totals)
+               ? windows_forward(windows, ctx, result, instant(windows, start),
+                                 instant(windows, end), totals)
                : status;
 }

@@ -500,3 +500,42 @@ Test(windows, a_pane_whose_result_was_bad_goes_with_the_next)
     cr_assert_eq(leat_driver_count(driver, "windows"), 1);
     leat_driver_destroy(driver);
 }
+
+/* ---- Local days ---- */
+
+/* The first and the last moment of a day, then the next day's first. */
+static void expect_day(const char *zone, int64_t start, int64_t end)
+{
+    char value[128];
+    leat_driver *driver =
+        open_driver(PARAMS("window", "tumbling", "size", "1d", "time_zone", zone));
+    send_at(driver, "a", "{}", start);
+    send_at(driver, "a", "{}", end - 1);
+    expect_nothing(driver);
+    send_at(driver, "a", "{}", end);
+    (void)snprintf(value, sizeof value, "{\"window_start\":%lld,\"window_end\":%lld,\"count\":2}",
+                   (long long)start, (long long)end);
+    expect_at(driver, "a", value, end - 1);
+    send_at(driver, "a", "{}", end - 1);
+    expect_late(driver, "{}", end - 1);
+}
+
+Test(local_days, may_have_23_hours)
+{
+    expect_day("Europe/Berlin", 1711839600000, 1711922400000);
+}
+
+Test(local_days, may_have_25_hours)
+{
+    expect_day("Europe/Berlin", 1729980000000, 1730070000000);
+}
+
+Test(local_days, may_have_no_midnight)
+{
+    expect_day("America/Sao_Paulo", 1541300400000, 1541383200000);
+}
+
+Test(local_days, may_precede_a_skipped_day)
+{
+    expect_day("Pacific/Apia", 1325152800000, 1325239200000);
+}

@@ -21,6 +21,34 @@ static const struct duration {
     {"gap", "s", "s"},    {"grace", "", "ths"},  {0},
 };
 
+static bool has_zone(leat_context *ctx)
+{
+    return strcmp(leat_param_string(ctx, "time_zone"), "UTC") != 0;
+}
+
+static leat_status check_whole_days(leat_context *ctx)
+{
+    const int64_t day_ms = 86400000;
+    int64_t size = leat_param_int(ctx, "size");
+    if (has_zone(ctx) &&
+        (size == 0 || size % day_ms != 0 || leat_param_int(ctx, "advance") % day_ms != 0)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "`time_zone` needs windows whose `size` and `advance` are whole days, "
+                         "such as \"1d\"; remove it, or move other windows with `offset`");
+    }
+    return LEAT_OK;
+}
+
+static leat_status open_zone(leat_context *ctx, struct windows *windows)
+{
+    const char *name = leat_param_string(ctx, "time_zone");
+    const char *wrong = has_zone(ctx) ? leat_zone_open(name, &windows->zone) : NULL;
+    if (wrong != NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "`time_zone` is \"%.100s\": %s", name, wrong);
+    }
+    return LEAT_OK;
+}
+
 leat_status windows_check_durations(leat_context *ctx, const char *kind)
 {
     for (const struct duration *duration = durations; duration->name != NULL; duration++) {
@@ -39,7 +67,7 @@ leat_status windows_check_durations(leat_context *ctx, const char *kind)
             return leat_fail(ctx, LEAT_ERR_FATAL, "`%s` is too long", duration->name);
         }
     }
-    return LEAT_OK;
+    return check_whole_days(ctx);
 }
 
 static leat_status read_parameters(leat_context *ctx, struct windows *windows)
@@ -146,7 +174,13 @@ leat_status windows_open(leat_context *ctx, struct windows *windows)
         return status;
     }
     windows->hash = hash_of(windows);
-    status = leat_store_open(ctx, "windows", &windows->store);
+    if (has_zone(ctx)) {
+        windows->hash = add_hash(windows->hash, leat_param_string(ctx, "time_zone"));
+    }
+    status = open_zone(ctx, windows);
+    if (status == LEAT_OK) {
+        status = leat_store_open(ctx, "windows", &windows->store);
+    }
     if (status == LEAT_OK) {
         status = check_store(windows, ctx);
     }
@@ -159,6 +193,7 @@ leat_status windows_open(leat_context *ctx, struct windows *windows)
 void windows_close(struct windows *windows)
 {
     columns_close(&windows->columns);
+    leat_zone_close(windows->zone);
 }
 
 /* ---- Callbacks ---- */

@@ -12,6 +12,7 @@
 #ifndef LEAT_AGGREGATE_WINDOWS_H
 #define LEAT_AGGREGATE_WINDOWS_H
 
+#include "leat/json.h"
 #include "totals.h"
 
 enum window_kind { WINDOW_NONE, WINDOW_TUMBLING, WINDOW_HOPPING, WINDOW_SESSION };
@@ -21,7 +22,8 @@ struct windows {
     int64_t size, advance; /* advance = size: they are tumbling */
     int64_t offset;        /* less than `advance` */
     int64_t gap, grace;
-    bool update; /* a result for each record, none at the close */
+    leat_zone *zone; /* NULL = UTC */
+    bool update;     /* a result for each record, none at the close */
     uint32_t hash;
     struct columns columns;
     leat_store *store;
