@@ -47,6 +47,8 @@ leat_add_fuzz(record_format SOURCES ${cli}/record_format.c ${cli}/text.c LINK le
 leat_add_fuzz(produce_input LINK leat_input RUNS 50000)
 leat_add_fuzz(json LINK leat_base leat::json Jansson::Jansson RUNS 200000)
 leat_add_fuzz(config LINK leat_topology Jansson::Jansson RUNS 30000)
+leat_add_fuzz(date LINK leat_base RUNS 200000)
+leat_add_fuzz(zone LINK leat_base RUNS 50000)
 leat_add_fuzz(local_rows SOURCES ${unit}/test_folder.c LINK leat_broker RUNS 20000)
 leat_add_fuzz(store_image SOURCES ${unit}/test_folder.c LINK leat_state RUNS 2000)
 set(store_model ${unit}/store_steps.c ${unit}/store_model.c ${unit}/test_folder.c)
