@@ -7,6 +7,11 @@
 
 enum { LENGTH_LIMIT = 32 * 1024 * 1024, STEP_LIMIT = 100 * 1000 * 1000 };
 
+/* The library at run time may be newer than the header. One before 3.52 refuses this option. */
+#ifndef SQLITE_DBCONFIG_FP_DIGITS
+#define SQLITE_DBCONFIG_FP_DIGITS 1023
+#endif
+
 /* SQLite counts ms from the begin of the Julian days; this is 1970. */
 #define UNIX_EPOCH INT64_C(210866760000000)
 
@@ -82,9 +87,11 @@ static bool column_allowed(const struct database *database, const char *table, c
 static int authorize(void *self, int action, const char *first, const char *second,
                      const char *schema, const char *trigger)
 {
-    const struct database *database = self;
+    struct database *database = self;
     (void)schema;
     (void)trigger;
+    database->value_reads +=
+        action == SQLITE_READ && strcmp(first, "record") == 0 && strcmp(second, "value") == 0;
     bool allowed = action == SQLITE_SELECT || action == SQLITE_RECURSIVE ||
                    (action == SQLITE_FUNCTION && function_allowed(database, second)) ||
                    (action == SQLITE_READ && column_allowed(database, first, second));
@@ -101,6 +108,9 @@ static int close_in(struct database *database)
     if (code == SQLITE_OK) {
         code = functions_add(database);
     }
+    if (code == SQLITE_OK) {
+        code = escapes_add(database);
+    }
     if (code == SQLITE_OK) { /* no temporary files either */
         code = sqlite3_exec(connection,
                             "PRAGMA temp_store = MEMORY;"
@@ -110,6 +120,8 @@ static int close_in(struct database *database)
     }
     /* Else a misspelt "column" would be a text. */
     (void)sqlite3_db_config(connection, SQLITE_DBCONFIG_DQS_DML, 0, NULL);
+    /* Newer versions write a REAL with 17 digits, which would change keys and results. */
+    (void)sqlite3_db_config(connection, SQLITE_DBCONFIG_FP_DIGITS, 15, NULL);
     (void)sqlite3_limit(connection, SQLITE_LIMIT_LENGTH, LENGTH_LIMIT);
     sqlite3_progress_handler(connection, STEP_LIMIT, end_statement, NULL);
     return code == SQLITE_OK ? sqlite3_set_authorizer(connection, authorize, database) : code;
@@ -131,6 +143,7 @@ leat_status database_open(struct database *database, leat_context *ctx, bool key
 void database_close(struct database *database)
 {
     (void)sqlite3_close(database->connection);
+    named_fields_free(database);
     for (size_t i = 0; i < sizeof database->patterns / sizeof database->patterns[0]; i++) {
         if (database->patterns[i].text != NULL) {
             regfree(&database->patterns[i].regex);

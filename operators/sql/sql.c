@@ -41,6 +41,7 @@ static leat_status sql_process(void *self, leat_context *ctx, const leat_record 
 {
     struct sql *sql = self;
     uint64_t count;
+    named_fields_observe(&sql->database, ctx, record->value);
     sql->database.row = (struct database_row){.ctx = ctx, .record = record};
     leat_status status = statement_forward(&sql->select, ctx, record, &count);
     return status == LEAT_OK && count == 0 ? leat_forward(ctx, REST, record) : status;

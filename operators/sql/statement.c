@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "statement.h"
 
+#include <math.h>
 #include <string.h>
 #include <strings.h>
 
@@ -125,6 +126,11 @@ static leat_status prepare(struct statement *statement, struct database *databas
             status = leat_fail(ctx, LEAT_ERR_FATAL, "%s: %s", statement->name, wrong);
         }
     }
+    statement->plain = statement->compiled;
+    statement->database = database;
+    if (status == LEAT_OK && !named_fields_add(database, text)) {
+        status = leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
     sqlite3_free(text);
     return status;
 }
@@ -147,11 +153,46 @@ leat_status statement_prepare_expression(struct statement *statement, struct dat
 
 void statement_finish(struct statement *statement)
 {
-    (void)sqlite3_finalize(statement->compiled);
+    if (statement->unescaping != statement->plain) {
+        (void)sqlite3_finalize(statement->unescaping);
+    }
+    (void)sqlite3_finalize(statement->plain);
+}
+
+static void prepare_unescaping(struct statement *statement, leat_context *ctx)
+{
+    char *text = escapes_variant(sqlite3_sql(statement->plain), &statement->computes_paths);
+    if (text == NULL ||
+        sqlite3_prepare_v3(statement->database->connection, text, -1, SQLITE_PREPARE_PERSISTENT,
+                           &statement->unescaping, NULL) != SQLITE_OK) {
+        leat_warn_once(ctx, "escaped_names",
+                       "%s: SQLite before 3.45 may miss a field whose name a record writes with "
+                       "escapes; put what stands before each -> and ->> in brackets",
+                       statement->name);
+        statement->unescaping = statement->plain;
+    }
+    sqlite3_free(text);
+}
+
+static void begin_run(struct statement *statement, leat_context *ctx)
+{
+    statement->compiled = statement->plain;
+    if (!escapes_in_row(&statement->database->row)) {
+        return;
+    }
+    if (statement->unescaping == NULL) {
+        prepare_unescaping(statement, ctx);
+    }
+    statement->compiled = statement->unescaping;
+    statement->database->mentions =
+        statement->computes_paths ? NULL : sqlite3_sql(statement->plain);
 }
 
 leat_status statement_next(struct statement *statement, leat_context *ctx)
 {
+    if (!sqlite3_stmt_busy(statement->compiled)) {
+        begin_run(statement, ctx);
+    }
     sqlite3_stmt *compiled = statement->compiled;
     switch (sqlite3_step(compiled)) {
     case SQLITE_ROW:
@@ -185,6 +226,21 @@ static leat_bytes column_bytes(const struct statement *statement, int column)
     }
     bool null = sqlite3_column_type(statement->compiled, column) == SQLITE_NULL;
     return (leat_bytes){null ? NULL : "", 0};
+}
+
+/* ->> makes a REAL of an integer beyond 64 bits, so different ids would become one key. */
+static leat_status read_key(const struct statement *statement, leat_context *ctx, leat_bytes *key)
+{
+    bool lossy = sqlite3_column_type(statement->compiled, statement->key) == SQLITE_FLOAT &&
+                 fabs(sqlite3_column_double(statement->compiled, statement->key)) >= 0x1p63;
+    *key = column_bytes(statement, statement->key);
+    if (!lossy) {
+        return LEAT_OK;
+    }
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "%s: key is the REAL %.*s, so digits were lost; write -> in place of ->> to "
+                     "keep all digits of a number",
+                     statement->name, (int)key->size, (const char *)key->data);
 }
 
 static leat_status read_timestamp(const struct statement *statement, leat_context *ctx,
@@ -245,12 +301,12 @@ leat_status statement_forward(struct statement *statement, leat_context *ctx,
     while ((status = statement_next(statement, ctx)) == LEAT_OK) {
         leat_record out = *own;
         if (statement->key >= 0) {
-            out.key = column_bytes(statement, statement->key);
+            status = read_key(statement, ctx, &out.key);
         }
         if (statement->value >= 0) {
             out.value = column_bytes(statement, statement->value);
         }
-        if (statement->timestamp >= 0) {
+        if (status == LEAT_OK && statement->timestamp >= 0) {
             status = read_timestamp(statement, ctx, &out.timestamp_ms);
         }
         if (headers != NULL) {

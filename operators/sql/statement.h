@@ -9,8 +9,11 @@
 #include "database.h"
 
 struct statement {
-    sqlite3_stmt *compiled; /* NULL = none */
-    const char *name;       /* the parameter that holds it */
+    sqlite3_stmt *compiled;           /* NULL = none. Each run sets it to one of the next two. */
+    sqlite3_stmt *plain, *unescaping; /* The second is made when a row first needs it. */
+    bool computes_paths;
+    struct database *database;
+    const char *name; /* the parameter that holds it */
     /* Where a row has them, -1 = not at all. All other columns are headers. */
     int key, value, timestamp;
     int header_count;

@@ -281,3 +281,45 @@ Test(sql, counts_the_steps_of_each_record_apart)
     }
     leat_driver_destroy(driver);
 }
+
+#define ESCAPED "{\"gr\\u00f6\\u00dfe\" :7,\"a\":{\"km\\/h\":[{\"\\u006e\":3}],\"\\u00e4\":1}}"
+
+Test(sql, compares_names_after_unescaping_and_keeps_the_bytes_of_the_value)
+{
+    expect_row("SELECT value->>'größe' AS key, value FROM record", ESCAPED, "7", ESCAPED);
+    expect_row("SELECT length(value) AS value FROM record WHERE(value)->>'größe' = 7",
+               "{\"gr\\u00f6\\u00dfe\":7}", "k1", "21");
+    expect_row("SELECT json_extract(r.value, '$.größe') AS key, i.value->>'n' AS value "
+               "FROM record r, json_each(r.value /* ) */, '$.a.\"km/h\"') i",
+               ESCAPED, "7", "3");
+    expect_row("SELECT json_remove(value->'a', '$.\"km/h\"') AS value FROM record", ESCAPED, "k1",
+               "{\"\\u00e4\":1}");
+    expect_row("SELECT CAST(value AS TEXT)->>key AS value FROM record", "{\"k\\u0031\":5}", "k1",
+               "5");
+}
+
+Test(sql, warns_of_a_field_of_the_record_that_none_has)
+{
+    leat_driver *driver = open_select(
+        "SELECT r.value->>'custmer' AS key, json_extract(r.value, '$.Amount') AS value, "
+        "(SELECT sum(value->>'n') FROM json_each(r.value, '$.items')) AS \"header.n\" FROM record "
+        "r "
+        "WHERE r.value->'items'->'[0]'->>'sku' = 's1' AND r.value->>'$.items[#-1].n' > 0");
+    send_text(driver, "k1", ORDER);
+    leat_driver_end(driver);
+    expect_warning(driver, "field:custmer", "the most similar name is customer");
+    expect_warning(driver, "field:Amount", "the most similar name is amount");
+    expect_warning(driver, "field:n", NULL);
+    expect_warning(driver, "field:items[0].sku", NULL);
+    expect_warning(driver, "field:items[#-1].n", NULL);
+    leat_driver_destroy(driver);
+}
+
+Test(sql, refuses_a_key_that_has_lost_digits_and_writes_reals_with_15)
+{
+    const char *select = "SELECT value->>'id' AS key, 0.1 + 0.2 AS value FROM record";
+    expect_bad(select, "{\"id\":9223372036854775808}", "digits were lost; write ->");
+    expect_bad(select, "{\"id\":-89445001021983048200}", "digits were lost");
+    expect_row(select, "{\"id\":9223372036854775807}", "9223372036854775807", "0.3");
+    expect_row(select, "{\"id\":0.33333333333333331}", "0.333333333333333", "0.3");
+}

@@ -98,8 +98,8 @@ static leat_bytes keep_number(leat_context *ctx, sqlite3_stmt *row)
 /* What the parameter `state` makes of the record and of the state before; null = none. */
 static leat_status find_state(struct keyed *keyed, leat_context *ctx, leat_bytes *state)
 {
-    sqlite3_stmt *row = keyed->state.compiled;
     leat_status status = statement_next(&keyed->state, ctx);
+    sqlite3_stmt *row = keyed->state.compiled;
     int type = status == LEAT_OK ? sqlite3_column_type(row, 0) : SQLITE_NULL;
     *state = (leat_bytes){0};
     if (type == SQLITE_TEXT) {
@@ -121,14 +121,14 @@ static leat_status find_end(struct keyed *keyed, leat_context *ctx, leat_bytes s
                             int64_t *end_ms)
 {
     struct database *database = &keyed->database;
-    sqlite3_stmt *row = keyed->until.compiled;
     *end_ms = NEVER;
-    if (row == NULL || state.data == NULL) {
+    if (keyed->until.compiled == NULL || state.data == NULL) {
         return LEAT_OK;
     }
     database->row.state = state;
     database->clock_read = false;
     leat_status status = statement_next(&keyed->until, ctx);
+    sqlite3_stmt *row = keyed->until.compiled;
     int type = status == LEAT_OK ? sqlite3_column_type(row, 0) : SQLITE_NULL;
     if (database->clock_read) {
         status =
@@ -217,6 +217,7 @@ static leat_status keyed_process(void *self, leat_context *ctx, const leat_recor
     if (keyed->until.compiled != NULL && record->timestamp_ms < 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; \"until\" needs one");
     }
+    named_fields_observe(&keyed->database, ctx, record->value);
     leat_report_key(ctx, record->key, LEAT_KEY_STATE);
     *row = (struct database_row){.ctx = ctx, .record = record};
     leat_status status = find_before(keyed, ctx, record, &before, &end_ms);

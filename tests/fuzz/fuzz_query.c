@@ -36,8 +36,24 @@ static void *host_scratch(leat_context *ctx, size_t size)
     ensure(block_count < BLOCKS);
     return blocks[block_count++] = memory_resize(NULL, size == 0 ? 1 : size);
 }
-static const leat_host host = {
-    .param_string = host_param_string, .fail = host_fail, .scratch = host_scratch};
+static char expectation[1024];
+static bool host_expect(leat_context *ctx, const char *id, bool met)
+{
+    (void)ctx;
+    (void)id;
+    return !met;
+}
+static void host_expect_text(leat_context *ctx, const char *id, const char *text)
+{
+    (void)ctx;
+    (void)id;
+    (void)snprintf(expectation, sizeof expectation, "%s", text);
+}
+static const leat_host host = {.expect = host_expect,
+                               .expect_text = host_expect_text,
+                               .param_string = host_param_string,
+                               .fail = host_fail,
+                               .scratch = host_scratch};
 static leat_host_object object = {&host};
 static leat_context *const context = (leat_context *)(void *)&object;
 

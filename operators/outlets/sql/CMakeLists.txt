@@ -3,7 +3,7 @@
 add_library(outlets_sql STATIC position.c query.c)
 set_target_properties(outlets_sql PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_include_directories(outlets_sql PUBLIC "${PROJECT_SOURCE_DIR}/operators")
-target_link_libraries(outlets_sql PUBLIC leat::json PRIVATE leat_flags)
+target_link_libraries(outlets_sql PUBLIC operators_base PRIVATE leat_flags)
 if(LEAT_TESTS)
     leat_add_test(query LABEL operator LINK outlets_sql)
 endif()

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/query.h"
 
+#include "record/json.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -158,7 +159,28 @@ static leat_status refuse(leat_context *ctx, const char *name, const char *at, s
                      hint != NULL && *hint == 'h' ? ".NAME" : "", hint == NULL ? "" : "?");
 }
 
-/* :name, :name.a.b */
+/* The size of the step of a path at `at`, or 0: .name, ."name" or [0]. */
+static size_t step_size(const char *at)
+{
+    bool escaped = false;
+    if (at[0] == '[') {
+        size_t digits = strspn(at + 1, "0123456789");
+        return digits > 0 && at[1 + digits] == ']' ? digits + 2 : 0;
+    }
+    if (at[0] != '.') {
+        return 0;
+    }
+    size_t size = leat_json_string_size((leat_bytes){at + 1, strlen(at + 1)}, &escaped);
+    if (size == 0) {
+        size = at[1] == '$' && at[2] == '.';
+        while (is_name(at[1 + size]) || (at[1 + size] & 0x80) != 0) {
+            size++;
+        }
+    }
+    return size == 0 ? 0 : size + 1;
+}
+
+/* :name, :name.a.b, :name.items[0]."unit price" */
 static leat_status take_parameter(struct reading *reading, leat_context *ctx, const char *name)
 {
     const char *at = reading->at + 1;
@@ -168,7 +190,10 @@ static leat_status take_parameter(struct reading *reading, leat_context *ctx, co
     }
     size_t whole = size;
     bool header = size == strlen("header") && strncmp(at, "header", size) == 0;
-    while ((at[whole] == '.' || (header && whole > size && at[whole] == '-')) &&
+    for (size_t step = 0; !header && at[size] == '.' && (step = step_size(at + whole)) > 0;) {
+        whole += step;
+    }
+    while (header && (at[whole] == '.' || (whole > size && at[whole] == '-')) &&
            is_name(at[whole + 1])) { /* :header.trace-id is one name */
         for (whole++; is_name(at[whole]); whole++) {
         }
@@ -320,9 +345,10 @@ static leat_status bind_fields(const struct query *query, leat_context *ctx, enu
     if (count == 0 || json.data == NULL) {
         return LEAT_OK;
     }
-    leat_status status = leat_json_object(ctx, json, fields, count);
+    leat_status status = leat_json_read(ctx, json, fields, count);
     for (size_t i = 0, f = 0; i < query->count && status == LEAT_OK; i++) {
         if (query->parameters[i].part == part && query->parameters[i].path != NULL) {
+            fields_observe(ctx, &query->parameters[i].watch, json, &fields[f]);
             values[i] = field_value(ctx, &fields[f++]);
             leat_bytes text = values[i].bytes;
             if (text.size > 0 && memchr(text.data, 0, text.size) != NULL) {

@@ -10,7 +10,7 @@
 #ifndef LEAT_OUTLETS_QUERY_H
 #define LEAT_OUTLETS_QUERY_H
 
-#include "leat/json.h"
+#include "base/fields.h"
 #include "leat/outlet.h"
 
 enum query_dialect {
@@ -34,6 +34,7 @@ enum query_part {
 struct query_parameter {
     enum query_part part;
     char *path; /* of a field "a.b", or the name of a header; NULL: the whole */
+    struct field_watch watch;
 };
 
 struct query {

@@ -40,8 +40,24 @@ static void free_scratch(void)
 }
 TestSuite(query, .fini = free_scratch);
 
-static const leat_host host = {
-    .param_string = host_param_string, .fail = host_fail, .scratch = host_scratch};
+static char expectation[1024];
+static bool host_expect(leat_context *ctx, const char *id, bool met)
+{
+    (void)ctx;
+    (void)id;
+    return !met;
+}
+static void host_expect_text(leat_context *ctx, const char *id, const char *text)
+{
+    (void)ctx;
+    (void)id;
+    (void)snprintf(expectation, sizeof expectation, "%s", text);
+}
+static const leat_host host = {.expect = host_expect,
+                               .expect_text = host_expect_text,
+                               .param_string = host_param_string,
+                               .fail = host_fail,
+                               .scratch = host_scratch};
 static leat_host_object object = {&host};
 static leat_context *const ctx = (leat_context *)(void *)&object;
 
@@ -303,4 +319,26 @@ Test(query, tells_text_from_other_bytes)
         cr_assert_not(query_is_text((leat_bytes){others[i], strlen(others[i])}), "other %zu", i);
     }
     cr_assert_not(query_is_text((leat_bytes){"a\0b", 3}));
+}
+
+Test(query, takes_every_path_and_prefers_it_to_the_member)
+{
+    static const char json[] = "{\"a.b\":0,\"a\":{\"b\":1,\"user-id\":2},\"items\":[{\"n\":3}],"
+                               "\"c.d\":4,\"first name\":5,\"gr\\u00f6\\u00dfe\":6}";
+    statement = "VALUES (:value.a.b, :value.a.\"user-id\", :value.$.items[0].n, :value.c.d, "
+                ":value.\"first name\"::int, :value.größe, :value.itms)";
+    struct query query;
+    struct query_value values[7];
+    cr_assert_eq(query_read(&query, QUERY_POSTGRESQL, ctx, "write"), LEAT_OK, "%s", failure);
+    cr_assert_str_eq(query.text, "VALUES ($1, $2, $3, $4, $5::int, $6, $7)");
+    const leat_record record = {.value = {json, sizeof json - 1}};
+    cr_assert_eq(query_bind(&query, ctx, &record, values), LEAT_OK, "%s", failure);
+    for (int i = 0; i < 6; i++) {
+        const char digit[] = {(char)('1' + i), 0};
+        cr_assert_str_eq(values[i].bytes.data, digit);
+    }
+    cr_assert_eq(values[6].kind, QUERY_NULL);
+    cr_assert_str_eq(expectation,
+                     "no record had the field \"itms\"; the most similar name is items");
+    query_finish(&query);
 }
