@@ -58,8 +58,11 @@ static void skip_zone_name(struct time_text *text)
 /* AM and PM would pass for abbreviations of zones, but such a clock needs a format. */
 static bool is_half_of_day(leat_bytes word)
 {
+    if (word.size != 2) {
+        return false;
+    }
     struct time_text text = {word.data, (const char *)word.data + word.size};
-    return word.size == 2 && (leat_text_take_word(&text, "am") || leat_text_take_word(&text, "pm"));
+    return leat_text_take_word(&text, "am") || leat_text_take_word(&text, "pm");
 }
 
 /* Reads all that follows the clock. */
