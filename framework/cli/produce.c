@@ -457,8 +457,7 @@ static int run_produce(const struct command_line *line)
 const struct command command_produce = {
     .name = "produce",
     .arguments = "FILE TOPIC [INPUT...]",
-    .summary = "Writes the records of the named files, or of stdin, to a topic. Files may be "
-               "gzipped, and are checked whole before anything is written.",
+    .summary = "Writes the records of files, which may be gzipped, or of stdin to a topic.",
     .options = options,
     .argument_min = 2,
     .argument_max = SIZE_MAX,

@@ -314,9 +314,7 @@ static int run_topics(const struct command_line *line)
 const struct command command_topics = {
     .name = "topics",
     .arguments = "FILE list|create|delete [NAME...]",
-    .summary =
-        "Lists, creates and deletes topics on the file's broker. Without a name, create makes "
-        "the missing topics of the file's sources, sinks and dead letters.",
+    .summary = "Lists, creates and deletes topics; create without a name makes the missing ones.",
     .options = options,
     .argument_min = 2,
     .argument_max = SIZE_MAX,

@@ -85,7 +85,8 @@ def csv_file(rng):
         writer.writerow([rng.choice([text_of, text_of, number_of, lambda r: number_of(r).replace(".", ",")])(rng) for _ in names])
     text = out.getvalue().replace("\r\n", rng.choice(["\r\n", "\n"]))
     text = text.rstrip("\r\n") if rng.random() < 0.3 else text
-    rows = [row for row in csv.reader(io.StringIO(text, newline=""), delimiter=separator, strict=True) if "".join(row).strip(" \t")]
+    rows = [row for row in csv.reader(io.StringIO(text, newline=""), delimiter=separator, strict=True)
+            if "".join(row).strip(" \t")]
     objects = [tuple((name, cell_value(cell, separator)) for name, cell in zip(rows[0], row, strict=True)) for row in rows[1:]]
     return rng.choice(["", "", "\n", "Report\n\n", f"Report{separator * (len(names) - 1)}\n"]) + text, objects
 
