@@ -64,7 +64,7 @@ foreach(part start writer delivery)
 endforeach()
 
 # base/
-foreach(part arena bytes hash log random status value)
+foreach(part arena bytes hash log random status value warnings)
     leat_add_test(${part} LINK leat_base)
 endforeach()
 leat_add_test(topology_command SOURCES config_case.c test_folder.c LINK leat_topology)
