@@ -140,6 +140,18 @@ static char *join_lines(const struct value *from)
     return text;
 }
 
+/* With 15 digits, or with as many more as it takes to mean the same number. */
+static char *text_of_real(double real)
+{
+    for (int digits = 15;; digits++) {
+        char *text = memory_format("%.*g", digits, real);
+        if (digits == 17 || strtod(text, NULL) == real) {
+            return text;
+        }
+        free(text);
+    }
+}
+
 /* What stands for a string: "equals": true is as good as "equals": "true". */
 static char *take_text(const struct value *from)
 {
@@ -149,7 +161,7 @@ static char *take_text(const struct value *from)
     case VALUE_INTEGER:
         return memory_format("%" PRId64, from->integer);
     case VALUE_REAL:
-        return memory_format("%.15g", from->real);
+        return text_of_real(from->real);
     case VALUE_BOOLEAN:
         return memory_text(from->boolean ? "true" : "false");
     case VALUE_LIST:
