@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * SQLite before 3.45 compares the names in JSON byte for byte, so it misses one that is written with
- * escapes. For a record with a backslash a variant of the statement runs, in which each text that a
- * path is applied to first goes through leat_names(). That function unescapes only the names which
- * the statement mentions, so all else keeps its bytes.
+ * SQLite before 3.45 compares the names in JSON byte for byte, so it misses one with escapes. For
+ * a record with a backslash a variant of the statement runs, in which each text that a path is
+ * applied to first goes through leat_names(). That function unescapes only the names which the
+ * statement mentions, so all else keeps its bytes.
  */
 #include "database.h"
 #include "record/json.h"

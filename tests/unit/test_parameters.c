@@ -167,6 +167,8 @@ Test(parameters, take_the_text_of_numbers_and_booleans_for_a_string)
     cr_assert_str_eq(parameters_string(parameters, "string"), "-5");
     take("string", REAL(12.5));
     cr_assert_str_eq(parameters_string(parameters, "string"), "12.5");
+    take("string", REAL(0.30000000000000004));
+    cr_assert_str_eq(parameters_string(parameters, "string"), "0.30000000000000004");
     take("string", BOOLEAN(true));
     cr_assert_str_eq(parameters_string(parameters, "string"), "true");
 }
