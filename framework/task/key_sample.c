@@ -72,7 +72,8 @@ static inline uint64_t hash_key(const uint8_t *key, size_t size)
     } else {
         word = (uint64_t)key[0] << 16 | (uint64_t)key[size / 2] << 8 | key[size - 1];
     }
-    return mix(hash, word) * 0xd6e8feb86659fd93U;
+    /* One round leaves the low bits, which choose the slot, alike for keys that end in a number. */
+    return mix(mix(hash, word), 0);
 }
 
 /* The slot of the key with this hash, or the free one where it belongs. */
