@@ -50,6 +50,9 @@ leat_status fields_require(leat_context *ctx, leat_bytes value, leat_json_field 
     }
     struct leat_similar similar = {0};
     (void)leat_json_similar(value, missing, &similar);
+    if (similar.distance > LEAT_SIMILAR_EDIT) { /* The record lacks it, and no typo is in sight. */
+        similar.path[0] = 0;
+    }
     return leat_fail(ctx, LEAT_ERR_RECORD, "the JSON object has no field \"%s\"%s", missing,
                      hint_of(&similar).text);
 }

@@ -20,7 +20,7 @@ struct search {
 /* Levenshtein's distance, in which an edit costs 4 and a change of case 1. */
 static size_t distance_of(const char *wanted, const char *name)
 {
-    enum { EDIT = 4 };
+    enum { EDIT = LEAT_SIMILAR_EDIT };
     size_t size = strlen(name), row[LEAT_SIMILAR_SIZE];
     for (size_t j = 0; j <= size; j++) {
         row[j] = j * EDIT;

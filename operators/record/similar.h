@@ -5,7 +5,7 @@
 
 #include "leat/json.h"
 
-enum { LEAT_SIMILAR_SIZE = 128 };
+enum { LEAT_SIMILAR_SIZE = 128, LEAT_SIMILAR_EDIT = 4 /* the distance of one edit */ };
 
 /** All zero before the first search. */
 struct leat_similar {
