@@ -3,9 +3,9 @@
  * Field paths, numbers, similar names, and the tokens of the operator sql. The first line of an
  * input is a path, a number or a statement. The rest is JSON.
  */
-#include "database.h"
 #include "record/number.h"
 #include "record/similar.h"
+#include "sql/database.h"
 
 #include "fuzz_input.h"
 
