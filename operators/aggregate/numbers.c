@@ -48,9 +48,13 @@ leat_status numbers_read(struct numbers *numbers, leat_context *ctx, leat_bytes 
 {
     enum leat_number_result result = leat_number_round(text, numbers->places, number);
     if (result == LEAT_NUMBER_MALFORMED) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "%s is \"%s\"; %s needs a number",
+        /* Users' test cases quote the text of a dead letter, so a column that a release could have
+         * keeps the released text, although more numbers are read than it names. */
+        bool released = numbers->field != NULL && numbers->places == NUMBERS_DEFAULT_PLACES;
+        const char *form = " of at most 29 digits before and 9 behind the point, without exponent";
+        return leat_fail(ctx, LEAT_ERR_RECORD, "%s is \"%s\"; %s needs a number%s",
                          subject_of(numbers).text, leat_utf8_excerpt(text.data, text.size).text,
-                         numbers->function);
+                         numbers->function, released ? form : "");
     }
     if (result == LEAT_NUMBER_TOO_LONG) {
         return leat_fail(ctx, LEAT_ERR_RECORD,
