@@ -30,9 +30,9 @@
 #include <stdint.h>
 
 enum {
-    BROKER_TOPIC_SIZE = 250,    /* longest topic name + NUL */
-    BROKER_METADATA_SIZE = 291, /* longest offset metadata we write + NUL */
-    BROKER_NO_OFFSET = -1,      /* nothing committed */
+    BROKER_TOPIC_SIZE = 250,     /* longest topic name + NUL */
+    BROKER_METADATA_SIZE = 4097, /* Kafka's offset.metadata.max.bytes + NUL */
+    BROKER_NO_OFFSET = -1,       /* nothing committed */
     BROKER_NO_TIMESTAMP = -1
 };
 

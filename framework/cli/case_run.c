@@ -291,6 +291,7 @@ static leat_status take_step(const struct case_run *run, const struct case_line 
         .header_count = input->header_count,
         .timestamp_ms = line->has_time ? input->timestamp_ms : leat_driver_wall_time(run->driver),
     };
+    run->driver->undated = !line->has_time;
     leat_status status = line->kind == CASE_TO ? leat_driver_send(run->driver, line->topic, &record)
                          : line->kind == CASE_WAIT ? leat_driver_advance(run->driver, line->wait_ms)
                                                    : leat_driver_restart(run->driver);

@@ -11,6 +11,9 @@
 
 static const struct option_spec run_options[] = {
     {"until-end", NULL, "stop when the group has committed everything that is there now", NULL},
+    {"close-windows", NULL,
+     "with --until-end: the input is complete, so write the results of all open windows and joins",
+     NULL},
     {"continue-from", "WHAT",
      "after a stop because state and offsets differ: go on with the local state and its offsets, "
      "with the committed offsets and the newest state, or with these and an empty state",
@@ -94,6 +97,7 @@ static int run_main(const struct command_line *line)
     struct program *program = NULL;
     struct runtime_options options = {
         .until_end = command_flag(line, "until-end"),
+        .close_windows = command_flag(line, "close-windows"),
         .continue_from = continue_option(line),
         .stats_interval_ms = 60000,
     };
@@ -101,6 +105,9 @@ static int run_main(const struct command_line *line)
                                   .until_end = options.until_end};
     const char *interval = command_option(line, "stats-interval");
     const char *http = command_option(line, "http");
+    if (options.close_windows && !options.until_end) {
+        return command_usage(line, "--close-windows needs --until-end");
+    }
     if (interval != NULL && !value_parse_duration(interval, &options.stats_interval_ms)) {
         return command_usage(line, "--stats-interval expects a duration like \"10s\", found \"%s\"",
                              interval);
@@ -114,6 +121,9 @@ static int run_main(const struct command_line *line)
     stop_at_once(); /* until the runtime takes the signals: a broker may be waited for */
     enum status status = command_config(line, 0, &config, &error);
     status = status == STATUS_OK ? program_load(config, &program, &error) : status;
+    if (status == STATUS_OK) {
+        program_plan_time(program);
+    }
     if (status == STATUS_OK && http == NULL) {
         ensure(value_parse_address(config->http, &shown.http));
     }

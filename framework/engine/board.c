@@ -136,3 +136,58 @@ bool board_count(const struct board *board, uint32_t worker, size_t name, int64_
     }
     return true;
 }
+
+int64_t board_meter(const struct board *board, uint32_t node, enum meter meter)
+{
+    int64_t sum = 0;
+    for (uint32_t w = 0; w < board->report_count; w++) {
+        sum += meters_read(&board->reports[w]->meters, meter_slot(node, meter));
+    }
+    return sum;
+}
+
+int64_t board_watermark(const struct board *board, uint32_t node)
+{
+    uint32_t sub_topology = board->program->graph->nodes[node].sub_topology;
+    int64_t least = INT64_MAX;
+    for (uint32_t w = 0; w < board->report_count; w++) {
+        for (const struct report_task *row = atomic_load(&board->reports[w]->tasks); row != NULL;
+             row = row->next) {
+            int64_t watermark = report_read(&row->nodes[node].watermark_ms);
+            if (row->sub_topology == sub_topology && atomic_load(&row->state) == REPORT_RUNNING &&
+                watermark < least) {
+                least = watermark;
+            }
+        }
+    }
+    return least == INT64_MAX ? -1 : least;
+}
+
+/* A worker that ends leaves its tasks to the others, which may count them again. */
+static const struct report_task *best_row(const struct board *board, const struct report_task *of)
+{
+    const struct report_task *best = NULL;
+    for (uint32_t w = 0; w < board->report_count; w++) {
+        for (const struct report_task *row = atomic_load(&board->reports[w]->tasks); row != NULL;
+             row = row->next) {
+            if (row->sub_topology == of->sub_topology && row->partition == of->partition &&
+                (best == NULL || row->counted > best->counted)) {
+                best = row;
+            }
+        }
+    }
+    return best;
+}
+
+int64_t board_open_timers(const struct board *board, uint32_t node)
+{
+    int64_t sum = 0;
+    for (uint32_t w = 0; w < board->report_count; w++) {
+        for (const struct report_task *row = atomic_load(&board->reports[w]->tasks); row != NULL;
+             row = row->next) {
+            int64_t timers = row->nodes[node].open_timers;
+            sum += timers > 0 && best_row(board, row) == row ? timers : 0;
+        }
+    }
+    return sum;
+}

@@ -60,6 +60,12 @@ void board_fail(struct board *board, const char *text);
 void board_set_tasks(struct board *board, int32_t total);
 struct board_state board_state(struct board *board);
 void board_sum(const struct board *board, struct board_totals *totals);
+/** What all workers have committed of a node's meter. */
+int64_t board_meter(const struct board *board, uint32_t node, enum meter meter);
+/** The smallest watermark of a timed node in the running tasks; < 0 = one of them has none. */
+int64_t board_watermark(const struct board *board, uint32_t node);
+/** The timers that a node had left at the end of until_end. The workers have ended. */
+int64_t board_open_timers(const struct board *board, uint32_t node);
 /** What all workers have counted by the name that is the `name`th of this worker (meters.h). False:
  * a worker before it has the same one. */
 bool board_count(const struct board *board, uint32_t worker, size_t name, int64_t *sum);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { STAMP_FORMAT = 1, POSITION_FORMAT = 1 };
+enum { STAMP_FORMAT = 1, STAMP_FORMAT_WATERMARKS = 2, POSITION_FORMAT = 1 };
 
 _Static_assert(CHANGELOG_STAMPS <= UINT16_MAX + 1, "a stamp's key holds its number");
 
@@ -73,7 +73,7 @@ void stamp_encode(struct buffer *buffer, const struct stamp *stamp)
 {
     ensure(stamp->offset_count == 0 || stamp->offsets != NULL);
     ensure(stamp->sequence > 0);
-    *buffer_extend(buffer, 1) = STAMP_FORMAT;
+    *buffer_extend(buffer, 1) = stamp->watermark_count > 0 ? STAMP_FORMAT_WATERMARKS : STAMP_FORMAT;
     buffer_append(buffer, stamp->incarnation, sizeof stamp->incarnation);
     put_u64(buffer_extend(buffer, 8), stamp->sequence);
     put_u64(buffer_extend(buffer, 8), (uint64_t)stamp->stream_time);
@@ -86,6 +86,13 @@ void stamp_encode(struct buffer *buffer, const struct stamp *stamp)
         encode_text(buffer, stamp->offsets[i].topic);
         put_u32(buffer_extend(buffer, 4), (uint32_t)stamp->offsets[i].partition);
         put_u64(buffer_extend(buffer, 8), (uint64_t)stamp->offsets[i].offset);
+    }
+    if (stamp->watermark_count > 0) {
+        put_u32(buffer_extend(buffer, 4), stamp->watermark_count);
+    }
+    for (uint32_t i = 0; i < stamp->watermark_count; i++) {
+        put_u32(buffer_extend(buffer, 4), stamp->watermarks[i].name_hash);
+        put_u64(buffer_extend(buffer, 8), (uint64_t)stamp->watermarks[i].time);
     }
 }
 
@@ -103,16 +110,32 @@ static const char *read_text(struct bytes_reader *reader, struct arena *arena)
     return text;
 }
 
+static void read_watermarks(struct bytes_reader *reader, struct arena *arena, struct stamp *stamp)
+{
+    uint32_t count = bytes_read_u32(reader);
+    if (count == 0 || count > reader->left / 12) {
+        reader->bad = true;
+        return;
+    }
+    struct stamp_watermark *watermarks = arena_take(arena, count * sizeof *watermarks);
+    for (uint32_t i = 0; i < count; i++) {
+        watermarks[i].name_hash = bytes_read_u32(reader);
+        watermarks[i].time = (int64_t)bytes_read_u64(reader);
+    }
+    stamp->watermarks = watermarks;
+    stamp->watermark_count = count;
+}
+
 enum status stamp_decode(struct bytes value, struct arena *arena, struct stamp *stamp,
                          struct error *error)
 {
     ensure(arena != NULL && stamp != NULL);
     struct bytes_reader reader = {value.data, value.data == NULL ? 0 : value.size, false};
     uint8_t format = *bytes_read(&reader, 1);
-    if (!reader.bad && format != STAMP_FORMAT) {
+    if (!reader.bad && format != STAMP_FORMAT && format != STAMP_FORMAT_WATERMARKS) {
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
-                         "a stamp of format %u: this version reads format %d only", format,
-                         STAMP_FORMAT);
+                         "a stamp of format %u: this version reads formats up to %d", format,
+                         STAMP_FORMAT_WATERMARKS);
     }
     *stamp = (struct stamp){0};
     memcpy(stamp->incarnation, bytes_read(&reader, 16), 16);
@@ -134,6 +157,9 @@ enum status stamp_decode(struct bytes value, struct arena *arena, struct stamp *
         offsets[i].offset = (int64_t)bytes_read_u64(&reader);
     }
     stamp->offsets = offsets;
+    if (format == STAMP_FORMAT_WATERMARKS) {
+        read_watermarks(&reader, arena, stamp);
+    }
     if (reader.bad || reader.left != 0 || stamp->sequence == 0) {
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT, "a malformed stamp of %zu bytes",
                          value.size);
@@ -151,6 +177,16 @@ const struct stamp_offset *stamp_find(const struct stamp *stamp, const char *top
         }
     }
     return NULL;
+}
+
+int64_t stamp_watermark(const struct stamp *stamp, uint32_t name_hash)
+{
+    for (uint32_t i = 0; stamp != NULL && i < stamp->watermark_count; i++) {
+        if (stamp->watermarks[i].name_hash == name_hash) {
+            return stamp->watermarks[i].time;
+        }
+    }
+    return stamp == NULL ? INT64_MIN : stamp->stream_time;
 }
 
 /* ---- Position ---- */

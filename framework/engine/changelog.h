@@ -41,11 +41,18 @@ struct stamp_offset {
     int64_t offset;
 };
 
+struct stamp_watermark {
+    uint32_t name_hash; /* of the node */
+    int64_t time;
+};
+
 struct stamp {
     const char *application, *transactional_id;
     uint8_t incarnation[16];
-    uint64_t sequence; /* from 1 */
-    int64_t stream_time;
+    uint64_t sequence;   /* from 1 */
+    int64_t stream_time; /* the watermark of every node that is not in `watermarks` */
+    const struct stamp_watermark *watermarks; /* format 2; without any the format is 1 */
+    uint32_t watermark_count;
     uint32_t record_count, checksum; /* of this transaction's other changelog records */
     const struct stamp_offset *offsets;
     uint32_t offset_count; /* 0: the state is being replaced and not whole (replacement.c) */
@@ -62,6 +69,8 @@ enum status stamp_decode(struct bytes value, struct arena *arena, struct stamp *
 /** What the stamp says of an input; NULL: nothing. */
 const struct stamp_offset *stamp_find(const struct stamp *stamp, const char *topic,
                                       int32_t partition);
+/** The watermark of a node; INT64_MIN: none, as for a NULL stamp. */
+int64_t stamp_watermark(const struct stamp *stamp, uint32_t name_hash);
 /** Whether the state was being replaced when the stamp was written. False for NULL. */
 static inline bool stamp_is_half(const struct stamp *stamp)
 {

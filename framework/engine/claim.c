@@ -25,7 +25,7 @@ static enum status prepare_state(struct worker *worker, struct grant *grant, boo
     enum status formats =
         grant->replacement == NULL ? format_claim(worker, grant, error) : STATUS_OK;
     if (formats == STATUS_OK && grant->replacement == NULL) {
-        formats = first_claim(worker, grant, error);
+        formats = watermark_claim_first(grant, error);
     }
     if (formats != STATUS_OK || replacement_done(grant->replacement) || full) {
         return formats;
@@ -96,9 +96,6 @@ enum status claim_commit(struct worker *worker, struct error *error)
                                      grant->sequence - 1, error);
         }
         if (status == STATUS_OK) {
-            if (grant->published != OWNER_NO_TIME) {
-                grant->task->fired_ms = grant->published; /* its timers have fired that far */
-            }
             grant_set_state(grant, GRANT_RUNNING);
             log_info("task", "running ms=%" PRId64 " task=%s",
                      (worker->now.us - worker->recovery.unready_us) / 1000, grant->task->name);

@@ -3,15 +3,16 @@
  * Ending: when a run with `--until-end` may stop by itself.
  *
  * Invariant: every instance comes to the same decision, since it is about the whole group and about
- * committed offsets. A source is done at the end that it had at the start. A repartition is done at
- * its present end, which is looked at after everything above it was done. Then the tasks behind it
- * come as far in event time as those above it, so that their timers fire.
+ * committed offsets. First every timed node has come as far as its inputs, and with
+ * `--close-windows` is closed, so that no timer writes any more. A source is done at the end that it
+ * had at the start. A repartition is done at its present end, which is looked at after everything
+ * above it was done.
  */
 #include "engine/parts.h"
 
 #include <stdlib.h>
 
-enum { END_CHECK_MS = 20, IDLE_POSITIONS_US = 1000000 };
+enum { END_CHECK_MS = 20, CLOSE_SLICE_US = 100000, IDLE_POSITIONS_US = 1000000 };
 
 /* Whether an END event has moved a position past markers, and nothing else will commit that. */
 static bool has_moved(const struct grant *grant)
@@ -81,6 +82,41 @@ static enum status topic_done(struct worker *worker, uint32_t index, bool *done,
     return status;
 }
 
+/* It returns in time for the next poll, so that the worker stays in its group. */
+enum status ending_close_windows(struct worker *worker, struct grant *grant, struct error *error)
+{
+    int64_t until_us = worker->now.us + CLOSE_SLICE_US;
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && worker->now.us < until_us && !now_stopping(&worker->now) &&
+           task_close_next(grant->task)) {
+        status = unit_run_timers(worker, grant, error);
+    }
+    return status;
+}
+
+/* For the warning about open windows. A task that was revoked at the very end still counts. */
+static enum status count_open_timers(struct worker *worker, struct error *error)
+{
+    const struct graph *graph = worker->graph;
+    int64_t *counts = memory_allocate(graph->node_count * sizeof *counts);
+    enum status status = STATUS_OK;
+    for (struct grant *grant = worker->grants; grant != NULL && status == STATUS_OK;
+         grant = grant->next) {
+        struct task *task = grant->task;
+        bool wanted = false;
+        for (size_t i = 0; i < task->instance_count; i++) {
+            wanted = wanted || late_wants_timers(task->instances[i].graph_node);
+            counts[task->instances[i].node] = 0;
+        }
+        if (wanted && task->store != NULL) {
+            status = task_count_timers(task, counts, error);
+            report_open_timers(worker->report, grant->row, counts, grant->state == GRANT_RUNNING);
+        }
+    }
+    free(counts);
+    return status;
+}
+
 /* Sources come first, then repartitions from the top down: nothing above a finished topic adds to
  * it. */
 static enum status check_end(struct worker *worker, struct error *error)
@@ -92,13 +128,13 @@ static enum status check_end(struct worker *worker, struct error *error)
         return STATUS_OK;
     }
     bool done = true;
-    enum status status = STATUS_OK;
+    enum status status = watermarks_done(worker->watermarks, &done, error);
     for (uint32_t i = 0; i < graph->topic_count && done && status == STATUS_OK; i++) {
         status =
             graph_is_input(&graph->topics[i]) ? topic_done(worker, i, &done, error) : STATUS_OK;
     }
-    if (done && status == STATUS_OK) {
-        status = look_done(worker, &done, error);
+    if (done && status == STATUS_OK && !worker->options.close_windows) {
+        status = count_open_timers(worker, error);
     }
     now_tick(&worker->now);
     worker->end_checked_us = worker->now.us;

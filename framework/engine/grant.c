@@ -46,20 +46,11 @@ void grant_set_state(struct grant *grant, enum grant_state state)
 
 void grant_tell(struct grant *grant)
 {
-    const struct graph_sub_topology *sub = grant->task->sub;
-    int64_t newest = OWNER_NO_TIME;
     for (size_t i = 0; i < grant->input_count; i++) {
         const struct input *input = &grant->inputs[i];
-        uint32_t at = 0;
-        while (sub->inputs[at] != input->index) {
-            at++;
-        }
-        report_write(&grant->row->inputs[at].time_ms, input->logged_ms);
-        report_write(&grant->row->inputs[at].committed, input->committed);
-        newest = input->record_time > newest ? input->record_time : newest;
+        report_write(&grant->row->inputs[input->position].time_ms, input->logged_ms);
+        report_write(&grant->row->inputs[input->position].committed, input->committed);
     }
-    bool behind = newest != OWNER_NO_TIME && grant->time != OWNER_NO_TIME && newest > grant->time;
-    report_write(&grant->row->time_lag_ms, behind ? newest - grant->time : 0);
 }
 
 void grant_count(struct grant *grant)
@@ -85,7 +76,6 @@ struct grant *grant_create(struct task *task, struct report_task *row)
     grant->task = task;
     grant->row = row;
     grant->replay.slot = UINT32_MAX;
-    grant->time = grant->published = OWNER_NO_TIME;
     return grant;
 }
 
@@ -102,6 +92,7 @@ void grant_add_input(struct grant *grant, uint32_t topic)
         .topic = read->name,
         .partition = grant->task->partition,
         .index = topic,
+        .position = read->position,
         .node = read->node,
         .slot = UINT32_MAX,
         .idle_us =
@@ -113,10 +104,6 @@ void grant_add_input(struct grant *grant, uint32_t topic)
         .committed = BROKER_NO_OFFSET,
         .logged_ms = -1,
         .end = -1,
-        .rest_end = -1,
-        .timed = read->timed,
-        .record_time = OWNER_NO_TIME,
-        .time = OWNER_NO_TIME,
     };
 }
 
@@ -213,6 +200,18 @@ enum status grant_put_position(struct grant *grant, bool whole, struct error *er
     return status;
 }
 
+void grant_load_watermarks(struct grant *grant, const struct stamp *stamp)
+{
+    struct task *task = grant->task;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct instance *instance = &task->instances[i];
+        if (node_times_is_saved(instance->graph_node)) {
+            node_times_restore_watermark(task->times, instance->node,
+                                         stamp_watermark(stamp, instance->graph_node->name_hash));
+        }
+    }
+}
+
 enum status grant_load_position(struct grant *grant, struct error *error)
 {
     struct task *task = grant->task;
@@ -222,7 +221,7 @@ enum status grant_load_position(struct grant *grant, struct error *error)
     grant->position_stamp.size = 0;
     grant->sequence = 0;
     grant->whole = true;
-    task->stream_time = INT64_MIN;
+    grant_load_watermarks(grant, NULL);
     task_forget_timers(task);
     enum status status = store_meta_get(task->store, "position", &value, error);
     if (status == STATUS_NOT_FOUND) {
@@ -242,7 +241,7 @@ enum status grant_load_position(struct grant *grant, struct error *error)
     status = stamp_decode(grant->position.stamp, &task->arena, &stamp, error);
     if (status == STATUS_OK) {
         grant->sequence = stamp.sequence;
-        task->stream_time = stamp.stream_time;
+        grant_load_watermarks(grant, &stamp);
         status = store_meta_get(task->store, "sequence", &value, error);
         grant->whole = status == STATUS_OK && stamp.offset_count > 0 && value.size == 8 &&
                        get_u64(value.data) == stamp.sequence;

@@ -34,6 +34,7 @@ enum grant_state {
 struct restore;
 struct replacement;
 struct report_task;
+struct watermark;
 
 /** A record that waits for its turn among several inputs. */
 struct waiting {
@@ -41,20 +42,13 @@ struct waiting {
     int64_t time_ms; /* by which it is ordered */
 };
 
-/** What a look has found (look.c): from offset `end` on, no record is earlier than `time`. */
-struct horizon {
-    int64_t end, time;
-    bool rests; /* nobody has anything to add at present */
-};
-enum { INPUT_HORIZONS = 32 };
-
 /** An input partition of the task. */
 struct input {
     const char *topic;
     int32_t partition;
-    uint32_t index; /* of the topic in the graph */
+    uint32_t index;    /* of the topic in the graph */
+    uint32_t position; /* among the inputs of the sub-topology */
     uint32_t node, slot;
-    int64_t first_end;                 /* below it nothing of the other inputs is taken: first.c */
     int64_t idle_us;                   /* how long it is waited for at its end */
     const struct config_source *dated; /* its source, if that dates records; else NULL */
     int64_t next;        /* next to run: what a commit sends; BROKER_NO_OFFSET = unknown yet */
@@ -65,14 +59,6 @@ struct input {
     struct owner owner;  /* who committed that when it was fetched */
     int64_t end;         /* position of the last END event; -1 none */
     int64_t end_us;      /* when it came (monotonic) */
-    int64_t rest_end;    /* the end at which it was found at rest (look.c); -1 none */
-    /* Event time; OWNER_NO_TIME = none yet. */
-    bool timed;          /* a timed repartition: its time comes from looks, not from records */
-    bool rests;          /* then: there is nothing to wait for */
-    int64_t record_time; /* of the last record taken */
-    int64_t time;        /* how far this input has come */
-    struct horizon horizons[INPUT_HORIZONS];
-    size_t horizon_count;
     bool paused;
     struct waiting *buffer; /* ring, only of tasks with several inputs */
     size_t buffer_first, buffer_count, buffer_capacity;
@@ -113,13 +99,7 @@ struct grant {
     uint64_t sequence;  /* of the last stamp; 0 = none */
     int64_t flushed_us; /* when the store last committed (flush_interval) */
 
-    int64_t
-        advanced_us; /* so far its stream time went on by the clock; 0 = it has records to go by */
-    int64_t idled_us, awake_us; /* when that was last looked at, and since when without a gap */
-
-    /* Event time; OWNER_NO_TIME = none yet. */
-    int64_t time;      /* how far all inputs have come */
-    int64_t published; /* what the last commit promised to readers */
+    struct watermark *watermark; /* set and freed by whoever creates the grant */
 
     /* In the running transaction. */
     bool touched;             /* the task is part of it */
@@ -168,7 +148,9 @@ void grant_abort(struct grant *grant);
 /** Writes position and sequence into the store's open transaction. `whole` is false in the middle
  * of a replay: a compacted changelog gives a state at its end only. */
 enum status grant_put_position(struct grant *grant, bool whole, struct error *error);
-/** Reads position, sequence, `whole` and stream time from the store. */
+/** The state is that of this stamp, or the empty one for NULL: so are the watermarks. */
+void grant_load_watermarks(struct grant *grant, const struct stamp *stamp);
+/** Reads position, sequence, `whole` and the watermarks from the store. */
 enum status grant_load_position(struct grant *grant, struct error *error);
 /** Whether the store, when loaded, was left in the middle of its building: it is worth nothing. */
 static inline bool grant_half_built(const struct grant *grant)

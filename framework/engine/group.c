@@ -25,6 +25,7 @@ static void close_grant(struct worker *worker, struct grant **link)
     replacement_end(grant->replacement);
     grant_abort(grant);
     *link = grant->next;
+    watermark_destroy(grant->watermark);
     grant_destroy(grant);
 }
 
@@ -139,6 +140,7 @@ enum status group_assigned(struct worker *worker, const struct broker_partition 
                                  report_task(worker->report, sub, partitions[i].partition));
             grant->keys = key_watch_create(worker->options.key_guard, grant->task,
                                            worker->options.topics[topic].partition_count);
+            grant->watermark = watermark_create(worker->watermarks, grant->task);
             grant->next = worker->grants;
             worker->grants = grant;
         }

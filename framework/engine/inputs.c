@@ -249,10 +249,10 @@ static struct input *earliest(const struct worker *worker, struct grant *grant)
 {
     ensure(grant->input_count > 1);
     struct input *best = NULL;
-    bool first = first_waits(grant);
+    bool first = watermark_reads_first(grant, NULL);
     for (size_t i = 0; i < grant->input_count; i++) {
         struct input *input = &grant->inputs[i];
-        if (first && input->next >= input->first_end) {
+        if (first && !watermark_reads_first(grant, input)) {
             continue; /* its turn comes later */
         }
         if (input->buffer_count == 0) {

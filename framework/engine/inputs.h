@@ -5,7 +5,7 @@
  *
  * Invariants
  *  N1. The inputs of a task with several partitions are run in order of timestamp across them; one
- *      partition is never reordered. What is to be read first (first.c) comes before all others.
+ *      partition is never reordered. What is to be read first comes before all others.
  *  N2. next <= fetched for every input; what lies between is buffered here.
  *  N3. Records of a task that does not run are dropped: its next assignment brings them again.
  *  N4. A slot names one partition of one task from one assignment to the next. A restore under way

@@ -184,13 +184,17 @@ static void keep_output(struct transaction *transaction, const struct task_outpu
     transaction->pending_tail = &kept->next;
 }
 
-/* A record of a timed repartition that is older than the time at which it was made says that time:
-   its readers judge by it whether it is late. */
-static void add_time(struct task *task, leat_record *record)
+/* The readers of a timed repartition judge by the record time whether a record is late. A record
+   without a timestamp gets one from the broker, which is no record time either. */
+static void add_time(struct task *task, struct task_output *output)
 {
+    leat_record *record = &output->record;
+    if (record->timestamp_ms == output->time_ms && output->time_ms != NO_TIME) {
+        return;
+    }
     leat_header *headers = arena_take(&task->arena, (record->header_count + 1) * sizeof *headers);
     uint8_t *time = arena_take(&task->arena, 8);
-    put_u64(time, (uint64_t)task->now_ms);
+    put_u64(time, (uint64_t)output->time_ms);
     if (record->header_count > 0) {
         memcpy(headers, record->headers, record->header_count * sizeof *headers);
     }
@@ -215,9 +219,8 @@ enum status outputs_take(struct worker *worker, struct grant *grant, uint64_t or
     transaction->size += (int64_t)(task->changes.arena.total - grant->changes_counted);
     grant->changes_counted = task->changes.arena.total;
     for (struct task_output *output = task->outputs; output != NULL; output = output->next) {
-        if (output->record.timestamp_ms < task->now_ms &&
-            worker->graph->topics[output->topic].timed) {
-            add_time(task, &output->record);
+        if (worker->graph->topics[output->topic].timed) {
+            add_time(task, output);
         }
         transaction->size += (int64_t)(output->record.key.size + output->record.value.size);
         if (wait) {

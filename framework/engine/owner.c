@@ -22,7 +22,7 @@ void owner_write(char text[BROKER_METADATA_SIZE], const char *id, int64_t sequen
                  int64_t published, int64_t record_time)
 {
     ensure(sequence >= OWNER_NO_SEQUENCE && strchr(id, ' ') == NULL);
-    ensure(strlen(id) < BROKER_METADATA_SIZE);
+    ensure(strlen(id) < OWNER_ID_SIZE);
     memcpy(text, id, strlen(id) + 1);
     write_number(text, sequence);
     write_number(text, published);
@@ -44,15 +44,37 @@ static bool read_number(const char **text, int64_t *number)
     return size > 0 && strspn(digits, "0123456789") == size && errno == 0;
 }
 
+bool owner_add(char text[BROKER_METADATA_SIZE], enum owner_entry entry, uint32_t hash,
+               int64_t number)
+{
+    size_t size = strlen(text);
+    int added = snprintf(text + size, BROKER_METADATA_SIZE - size, " %c%08" PRIx32 "=%" PRId64,
+                         entry, hash, number);
+    return size + (size_t)added < BROKER_METADATA_SIZE - 32; /* partitioners.c appends a note */
+}
+
+int64_t owner_find(const char *text, enum owner_entry entry, uint32_t hash, int64_t otherwise)
+{
+    char name[16];
+    int size = snprintf(name, sizeof name, " %c%08" PRIx32 "=", entry, hash);
+    const char *found = strstr(text, name);
+    if (found == NULL) {
+        return otherwise;
+    }
+    int64_t number = strtoll(found + size, NULL, 10);
+    return number < 0 ? OWNER_NO_TIME : number;
+}
+
 void owner_read(struct owner *owner, const char *text, const char *application)
 {
     size_t prefix = strlen(application);
     size_t size = strcspn(text, " ");
-    ensure(prefix > 0 && size < sizeof owner->id);
+    ensure(prefix > 0);
     const struct owner nobody = {
         .sequence = OWNER_NO_SEQUENCE, .published = OWNER_NO_TIME, .record_time = OWNER_NO_TIME};
     *owner = nobody;
-    owner->known = strncmp(text, application, prefix) == 0 && text[prefix] == '/';
+    owner->known =
+        size < sizeof owner->id && strncmp(text, application, prefix) == 0 && text[prefix] == '/';
     const char *at = text + size;
     int64_t *const numbers[] = {&owner->sequence, &owner->published, &owner->record_time};
     for (size_t i = 0; i < 3 && owner->known && *at != '\0'; i++) {

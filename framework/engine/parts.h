@@ -11,23 +11,8 @@
 #include "engine/now.h"
 #include "engine/outputs.h"
 #include "engine/recovery.h"
+#include "engine/watermark.h"
 #include "engine/worker.h"
-
-/** Since when a partition has been as it is, for looks at event time. */
-struct silence {
-    int64_t committed, end, since_us;
-};
-
-/** Since when the time of a repartition stands while others above it are far ahead. */
-struct standstill {
-    int64_t time, since_us;
-};
-
-/** Where the partitions of a topic ended when it had all that was above it at the start. */
-struct filled {
-    int64_t *ends; /* NULL: not yet */
-    int32_t count;
-};
 
 struct worker {
     struct worker_options options;
@@ -43,15 +28,7 @@ struct worker {
     struct outputs outputs;
     struct judgements judged;
     struct recovery recovery;
-
-    struct {
-        int64_t next_us, counted_us;
-        /* By index of graph->topics: */
-        int32_t *partitions;
-        struct silence **silences; /* by partition */
-        struct standstill *standstills;
-        struct filled *filled;
-    } look;
+    struct watermarks *watermarks;
 
     struct grant *grants;
     int64_t end_checked_us, deleted_us, timers_us;
@@ -94,43 +71,6 @@ enum status unit_run_record(struct worker *worker, struct grant *grant, struct i
 /** Runs every due timer and tick of a task. */
 enum status unit_run_timers(struct worker *worker, struct grant *grant, struct error *error);
 
-/* ---- first.c ---- */
-
-/** In `first_end` of a repartition, until a look has found it. */
-#define FIRST_END_UNKNOWN INT64_MAX
-/** With the claim of a task: notes where the inputs end that are to be read first, or finds it. */
-enum status first_claim(struct worker *worker, struct grant *grant, struct error *error);
-/** Whether such an input has not come that far. */
-bool first_waits(const struct grant *grant);
-
-/* ---- time.c ---- */
-
-/** The last header of a record in a timed repartition whose record time is later than its
- * timestamp: that time, 8 bytes, big-endian. */
-#define TIME_HEADER "leat.time"
-
-/** Takes the time of the record that runs next. Operators do not see its header. */
-void time_take_record(const struct worker *worker, struct grant *grant, struct input *input,
-                      leat_record *record);
-/** Takes what the looks have found, as far as the task has read. Makes the task part of the
- * transaction if its readers should know. */
-enum status time_advance(struct worker *worker, struct grant *grant, struct error *error);
-/** What a commit of the task promises: no record that it writes later has an earlier time. */
-int64_t time_published(struct grant *grant);
-/** Goes back to the committed times (R4). */
-void time_restore(struct grant *grant);
-/** `idle_advance`: the stream time of a task without records goes on from where it stands. */
-void time_idle(const struct worker *worker, struct grant *grant);
-
-/* ---- look.c ---- */
-
-void look_init(struct worker *worker);
-void look_finish(struct worker *worker);
-/** Looks how far those are that write to the repartitions of this worker, if it is time to. */
-void look_step(struct worker *worker);
-/** With until_end: clears `done` while a task has not come as far as those above it. */
-enum status look_done(struct worker *worker, bool *done, struct error *error);
-
 /* ---- ending.c ---- */
 
 /** A busy worker never comes to ending_commit_positions. So a position behind markers goes with an
@@ -141,5 +81,7 @@ enum status ending_commit_positions(struct worker *worker, struct error *error);
 /** For when no record came. Commits such positions: at once with until_end, else after a second.
  * Sets worker->done when the group has reached the end. */
 enum status ending_step(struct worker *worker, struct error *error);
+/** With close_windows: fires the timers of the task's nodes that can be closed, for a while. */
+enum status ending_close_windows(struct worker *worker, struct grant *grant, struct error *error);
 
 #endif

@@ -72,7 +72,7 @@ static enum status offsets_known(struct worker *worker, struct grant *grant,
                     input->owner.sequence == sequence &&
                     strcmp(input->owner.id, worker->transactional_id) == 0;
     }
-    time_restore(grant);
+    watermark_restore(grant, offsets);
     grant_tell(grant);
     bool resumed = grant->resuming;
     grant->resuming = false;

@@ -260,7 +260,7 @@ enum status replacement_step(struct worker *worker, struct grant *grant, struct 
         replacement->table += 1;
     }
     if (status == STATUS_OK) {
-        task->stream_time = replacement->kept == NULL ? INT64_MIN : replacement->stamp.stream_time;
+        grant_load_watermarks(grant, replacement->kept == NULL ? NULL : &replacement->stamp);
         task_forget_timers(task);
         replacement->done = true;
     }

@@ -27,6 +27,7 @@ void report_destroy(struct report *report)
     for (struct report_task *task = atomic_load(&report->tasks), *next; task != NULL; task = next) {
         next = task->next;
         free(task->inputs);
+        free(task->nodes);
         free(task);
     }
     (void)pthread_mutex_destroy(&report->lock);
@@ -54,6 +55,7 @@ struct report_task *report_task(struct report *report, uint32_t sub_topology, in
             .sub_topology = sub_topology,
             .partition = partition,
             .inputs = memory_allocate(inputs * sizeof *task->inputs),
+            .nodes = memory_allocate(report->graph->node_count * sizeof *task->nodes),
             .next = first,
         };
     }
@@ -61,11 +63,24 @@ struct report_task *report_task(struct report *report, uint32_t sub_topology, in
         report_write(&task->inputs[i].committed, -1);
         report_write(&task->inputs[i].time_ms, -1);
     }
+    for (uint32_t i = 0; i < report->graph->node_count; i++) {
+        report_write(&task->nodes[i].watermark_ms, -1);
+    }
     atomic_store_explicit(&task->state, REPORT_WAITING, memory_order_relaxed);
     if (!known) { /* it is complete before a reader can see it */
         atomic_store_explicit(&report->tasks, task, memory_order_release);
     }
     return task;
+}
+
+void report_open_timers(struct report *report, struct report_task *row, const int64_t *counts,
+                        bool running)
+{
+    const struct graph_sub_topology *sub = &report->graph->sub_topologies[row->sub_topology];
+    for (uint32_t i = 0; i < sub->node_count; i++) {
+        row->nodes[sub->nodes[i]].open_timers = counts[sub->nodes[i]];
+    }
+    row->counted = running ? COUNTED_RUNNING : COUNTED_SUSPENDED;
 }
 
 /* ---- Transactions ---- */

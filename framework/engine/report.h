@@ -26,6 +26,14 @@ struct report_input {
     atomic_llong time_ms;   /* timestamp of the last record below it; < 0 = not known */
 };
 
+struct report_node {
+    atomic_llong watermark_ms; /* of a timed node; < 0 = none */
+    int64_t open_timers;       /* at the end of until_end; read when the worker has ended */
+};
+
+/** How well a row knows the open timers of its task. */
+enum report_counted { COUNTED_NOT, COUNTED_SUSPENDED, COUNTED_RUNNING };
+
 struct report_task {
     uint32_t sub_topology;
     int32_t partition;
@@ -34,6 +42,8 @@ struct report_task {
     atomic_llong restored, restore_total; /* of the changelog, while it is restored */
     atomic_llong time_lag_ms;             /* how far its time is behind its newest record */
     struct report_input *inputs;          /* as the inputs of the sub-topology */
+    struct report_node *nodes;            /* by index in the graph */
+    enum report_counted counted;
     struct report_task *next;
 };
 
@@ -93,6 +103,9 @@ void report_destroy(struct report *report);
 
 /** The row of a task, which is waiting from now on. */
 struct report_task *report_task(struct report *report, uint32_t sub_topology, int32_t partition);
+/** `counts` is by node. */
+void report_open_timers(struct report *report, struct report_task *row, const int64_t *counts,
+                        bool running);
 void report_keep(struct samples *samples, int64_t timestamp_ms);
 /** Notes when a record was written that is in the running transaction. */
 static inline void report_sample(struct report *report, uint32_t node, int64_t timestamp_ms)

@@ -342,7 +342,7 @@ static enum status replay_stamp(struct grant *grant, const struct broker_record 
                               restore->head_ms,
                               {grant->position_stamp.data, grant->position_stamp.size}};
         grant->sequence = stamp.sequence;
-        task->stream_time = stamp.stream_time;
+        grant_load_watermarks(grant, &stamp);
         status = restore->load == NULL ? task_begin_writing(task, error) : STATUS_OK;
         if (status == STATUS_OK && restore->load == NULL && batch_is_full(restore)) {
             status = commit_batch(grant, false, error);

@@ -156,6 +156,26 @@ static void print_statistics(const struct board *board, long long lag)
     buffer_finish(&rest);
 }
 
+static void warn_late(const struct board *board, bool end)
+{
+    const struct program *program = board->program;
+    for (uint32_t node = 0; node < program->graph->node_count; node++) {
+        struct late_counts counts = {board_meter(board, node, METER_LATE_DROPPED),
+                                     board_meter(board, node, METER_LATE_PARTIAL)};
+        late_warn(program->late, node, counts, clock_monotonic_ms(clock_system()), end);
+    }
+}
+
+static void warn_open_windows(const struct board *board)
+{
+    const struct graph *graph = board->program->graph;
+    for (uint32_t node = 0; node < graph->node_count; node++) {
+        if (late_wants_timers(&graph->nodes[node])) {
+            late_warn_open(&graph->nodes[node], board_open_timers(board, node));
+        }
+    }
+}
+
 static bool all_ended(struct member *members, size_t count)
 {
     ensure(members != NULL);
@@ -190,6 +210,7 @@ static void supervise(struct member *members, size_t count, size_t workers,
             board_set_phase(options->board, BOARD_STOPPING);
             log_info("runtime", "%s", before == 0 ? "stopping" : "stopping now");
         }
+        warn_late(options->board, false);
         int64_t now_ms = clock_monotonic_ms(clock);
         if (options->stats_interval_ms > 0 && now_ms - printed_ms >= options->stats_interval_ms) {
             printed_ms = now_ms;
@@ -215,6 +236,7 @@ static enum status run_members(const struct program *program, struct broker *bro
         .key_guard = key_guard_create(program),
         .clock = clock_system(),
         .until_end = options->until_end,
+        .close_windows = options->close_windows,
         .continue_from = options->continue_from,
         .stop = &stop,
         .topics = topics->items,
@@ -247,11 +269,13 @@ static enum status run_members(const struct program *program, struct broker *bro
             *error = members[i].error;
         }
     }
+    warn_late(options->board, true);
     bool complete = options->until_end && atomic_load(&stop) == 0;
     if (status == STATUS_OK) {
         status = key_guard_finish(worker.key_guard, complete, error);
     }
     if (status == STATUS_OK && complete) {
+        warn_open_windows(options->board);
         warnings_end(program->warnings);
     }
     print_statistics(options->board, -1);
@@ -298,21 +322,6 @@ static int32_t count_tasks(const struct graph *graph, const struct topic_facts *
     return total;
 }
 
-static void warn_loops(const struct graph *graph)
-{
-    for (uint32_t i = 0; i < graph->topic_count; i++) {
-        if (graph->topics[i].looped) {
-            log_warn(
-                "runtime",
-                "repartition \"%s\" is written and read by the same tasks, which cannot wait for "
-                "themselves: its time is that of its records, so windows behind it may take "
-                "records of a backlog for late. If one sink takes records from both sides of "
-                "it, use two sinks of the same topic",
-                graph->nodes[graph->topics[i].node].name);
-        }
-    }
-}
-
 enum status runtime_run(const struct program *program, struct broker *broker,
                         const struct runtime_options *options, struct error *error)
 {
@@ -336,7 +345,6 @@ enum status runtime_run(const struct program *program, struct broker *broker,
                  program->config->application, program->config->instance, program->config->workers);
         board_set_tasks(options->board, count_tasks(program->graph, topics.items));
         board_set_phase(options->board, BOARD_RUNNING);
-        warn_loops(program->graph);
         status = run_members(program, broker, options, &signals, &topics, error);
     }
     prepare_finish(&topics);

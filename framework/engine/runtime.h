@@ -19,7 +19,7 @@ struct companion {
 };
 
 struct runtime_options {
-    bool until_end;
+    bool until_end, close_windows;
     enum continue_from continue_from;
     int64_t stats_interval_ms; /* 0 = never */
     struct board *board;       /* of the same program */

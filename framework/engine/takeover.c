@@ -89,7 +89,7 @@ enum status takeover_try(struct worker *worker, struct grant *grant, struct erro
 {
     struct task *task = grant->task;
     ensure(grant->state == GRANT_FETCHING || grant->state == GRANT_RESTORING);
-    char id[BROKER_METADATA_SIZE] = "";
+    char id[OWNER_ID_SIZE] = "";
     if (inputs_leaving(&worker->inputs) || !consumer_owns(worker->inputs.consumer)) {
         return STATUS_OK; /* K1; the group's event is on its way */
     }

@@ -100,7 +100,6 @@ static enum status send_stamp(struct worker *worker, struct grant *grant, uint32
         .application = worker->config->application,
         .transactional_id = worker->transactional_id,
         .sequence = grant->sequence + 1,
-        .stream_time = task->stream_time,
         .record_count = count,
         .checksum = checksum,
         .offset_count = replacement_done(grant->replacement) ? (uint32_t)grant->input_count : 0,
@@ -121,6 +120,7 @@ static enum status send_stamp(struct worker *worker, struct grant *grant, uint32
         offsets[i] = (struct stamp_offset){input->topic, input->partition, input->next};
     }
     stamp.offsets = offsets;
+    watermark_save(grant, &stamp);
     grant->sent_records = count;
     grant->sent_stamp.size = 0;
     stamp_encode(&grant->sent_stamp, &stamp);
@@ -199,7 +199,6 @@ static enum status send_offsets(struct worker *worker, struct error *error)
     struct broker_offset *offsets = NULL;
     size_t count = 0;
     for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        grant->published = grant->touched ? time_published(grant) : grant->published;
         for (size_t i = 0; grant->touched && i < grant->input_count; i++) {
             const struct input *input = &grant->inputs[i];
             ensure(input->next >= 0);
@@ -208,9 +207,12 @@ static enum status send_offsets(struct worker *worker, struct error *error)
                 (struct broker_offset){input->topic, input->partition, input->next, ""};
             if (grant->replacement != NULL && grant_was_reset(grant)) {
                 memcpy(offsets[count].metadata, OWNER_RESET, sizeof OWNER_RESET);
+            } else if (watermark_publish(grant, input, worker->transactional_id,
+                                         next_sequence(grant), offsets[count].metadata,
+                                         error) != STATUS_OK) {
+                free(offsets);
+                return error->status;
             } else {
-                owner_write(offsets[count].metadata, worker->transactional_id, next_sequence(grant),
-                            grant->published, input->record_time);
                 partitioners_note(&worker->graph->topics[input->index], offsets[count].metadata);
             }
             count += 1;
@@ -373,6 +375,7 @@ static enum status apply_all(struct worker *worker, struct error *error)
         }
         grant_count(grant);
         grant_tell(grant);
+        watermark_report(grant);
         task_committed(grant->task);
         grant->changes_counted = 0;
         grant->touched = false;
@@ -430,6 +433,9 @@ static enum status commit_at_broker(struct worker *worker, struct error *error)
     enum status status = outputs_send_pending(worker, error);
     for (struct grant *grant = worker->grants; grant != NULL && status == STATUS_OK;
          grant = grant->next) {
+        if (grant->touched) {
+            watermark_prepare_commit(grant);
+        }
         if (grant->touched && grant->task->stateful) {
             ensure(grant->task->doom == STATUS_OK);
             status = publish_changes(worker, grant, error);

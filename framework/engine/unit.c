@@ -410,10 +410,10 @@ static enum status run_timers_before(struct worker *worker, struct grant *grant,
 }
 
 /* Gives the record the timestamp of its source. One that has waited was looked at before. */
-static bool date(struct worker *worker, const struct input *input, int64_t dated_ms,
-                 leat_record *record, struct error *why)
+static bool date(struct worker *worker, const struct grant *grant, const struct input *input,
+                 int64_t dated_ms, leat_record *record, struct error *why)
 {
-    bool has_time = input->record_time != OWNER_NO_TIME;
+    bool has_time = watermark_record_time(grant, input) != OWNER_NO_TIME;
     if (dated_ms == INT64_MIN || !has_time) {
         struct source_reading reading = {now_wall_ms(&worker->now), has_time,
                                          worker->options.program->warnings};
@@ -431,9 +431,9 @@ enum status unit_run_record(struct worker *worker, struct grant *grant, struct i
     struct error undated;
     (void)meters_turn_to(&worker->report->meters, (int)input->node);
     leat_record given = record_of(input, record);
-    bool dated = input->dated == NULL || date(worker, input, dated_ms, &given, &undated);
+    bool dated = input->dated == NULL || date(worker, grant, input, dated_ms, &given, &undated);
     if (dated) {
-        time_take_record(worker, grant, input, &given);
+        watermark_take_record(grant, input, &given);
     }
     enum status status = commit_old(worker, error);
     if (status == STATUS_OK && task_timer_due(grant->task, now_wall_ms(&worker->now))) {

@@ -66,7 +66,7 @@ static enum status take_record(struct worker *worker, struct consumer_event *eve
         struct error undated; /* it is bad, so it need not wait, and nothing waits behind it */
         /* A buffered record may yet give the partition a time; unit_run_record checks that. */
         struct source_reading reading = {now_wall_ms(&worker->now),
-                                         input->record_time != OWNER_NO_TIME ||
+                                         watermark_record_time(grant, input) != OWNER_NO_TIME ||
                                              input->buffer_count > 0,
                                          worker->options.program->warnings};
         bool good = source_time(input->dated, reading, &given, &undated) == STATUS_OK;
@@ -154,7 +154,7 @@ static enum status take_offset_lost(struct worker *worker, const struct consumer
              lost == CONFIG_LOST_EARLIEST ? "the start" : "the end");
     inputs_release_records(&worker->inputs, input);
     input->next = input->fetched = lost == CONFIG_LOST_EARLIEST ? start : end;
-    input->first_end = input->first_end < end ? input->first_end : end;
+    watermark_limit_first(grant, input, end);
     worker->inputs.stale = true;
     return transaction_touch(worker, grant, error);
 }
@@ -186,7 +186,7 @@ static int64_t poll_timeout_ms(struct worker *worker)
         if (grant->state != GRANT_RUNNING) {
             continue;
         }
-        int64_t next_ms = task_next_wall(grant->task);
+        int64_t next_ms = task_next_wall(grant->task, now_wall_ms(&worker->now));
         int64_t next_us = next_ms >= INT64_MAX / 1000 ? INT64_MAX
                           : next_ms <= now_wall_ms(&worker->now)
                               ? worker->now.us
@@ -266,35 +266,36 @@ static enum status poll(struct worker *worker, bool *idle, struct error *error)
 
 /* ---- What is done beside records ---- */
 
-static enum status run_wall_timers(struct worker *worker, struct error *error)
+/* What happens in a task because time has passed, or because another task has come further. */
+static enum status advance_task(struct worker *worker, struct grant *grant, struct error *error)
+{
+    enum status status = watermark_advance(grant) ? transaction_touch(worker, grant, error)
+                                                  : ending_add_position(worker, grant, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    status = unit_run_timers(worker, grant, error);
+    if (status == STATUS_OK && worker->options.close_windows) {
+        status = ending_close_windows(worker, grant, error);
+    }
+    if (status == STATUS_OK && grant->input_count > 1) {
+        status = drain_task(worker, grant, error);
+    }
+    return status;
+}
+
+static enum status advance_tasks(struct worker *worker, struct error *error)
 {
     ensure(!inputs_leaving(&worker->inputs));
     if (worker->inputs.membership == MEMBERSHIP_OFFERED) {
         return STATUS_OK; /* nothing can be committed before the answer */
     }
-    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        enum status told =
-            grant->state == GRANT_RUNNING ? time_advance(worker, grant, error) : STATUS_OK;
-        told = told == STATUS_OK ? ending_add_position(worker, grant, error) : told;
-        if (told != STATUS_OK) {
-            return told;
-        }
-        time_idle(worker, grant);
-        if (grant->state == GRANT_RUNNING &&
-            task_timer_due(grant->task, now_wall_ms(&worker->now))) {
-            enum status status = unit_run_timers(worker, grant, error);
-            if (status != STATUS_OK) {
-                return status;
-            }
-        }
-        if (grant->state == GRANT_RUNNING && grant->input_count > 1) {
-            enum status status = drain_task(worker, grant, error);
-            if (status != STATUS_OK) {
-                return status;
-            }
-        }
+    enum status status = STATUS_OK;
+    for (struct grant *grant = worker->grants; grant != NULL && status == STATUS_OK;
+         grant = grant->next) {
+        status = grant->state == GRANT_RUNNING ? advance_task(worker, grant, error) : STATUS_OK;
     }
-    return STATUS_OK;
+    return status;
 }
 
 /* Nobody reads repartition records below the committed offset again. A failure is a log line. */
@@ -386,8 +387,8 @@ static enum status loop_once(struct worker *worker, struct error *error)
     enum status status = poll(worker, &idle, error);
     if (status == STATUS_OK && (idle || worker->timers_us + 1000 < worker->now.us)) {
         worker->timers_us = worker->now.us;
-        look_step(worker);
-        status = run_wall_timers(worker, error);
+        watermarks_fetch(worker->watermarks, worker->grants);
+        status = advance_tasks(worker, error);
     }
     delete_read_records(worker); /* also if the worker is never idle */
     if (status == STATUS_OK && idle) {
@@ -470,7 +471,7 @@ void worker_create(const struct worker_options *options, struct worker **out)
     worker->report = options->report;
     arena_init(&worker->outputs.transaction.arena, 4 << 20);
     worker->outputs.transaction.pending_tail = &worker->outputs.transaction.pending;
-    look_init(worker);
+    worker->watermarks = watermarks_create(&worker->options, &worker->now);
     worker->outputs.numbers = memory_allocate(graph->topic_count * sizeof *worker->outputs.numbers);
     worker->outputs.partitions =
         memory_allocate(graph->topic_count * sizeof *worker->outputs.partitions);
@@ -490,7 +491,7 @@ void worker_destroy(struct worker *worker)
     }
     ensure(worker->grants == NULL && worker->inputs.consumer == NULL &&
            worker->outputs.producer == NULL);
-    look_finish(worker);
+    watermarks_destroy(worker->watermarks);
     arena_finish(&worker->outputs.transaction.arena);
     judged_finish(&worker->judged);
     free(worker->outputs.transaction.timers);

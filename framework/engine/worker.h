@@ -42,6 +42,7 @@ struct worker_options {
     uint64_t seed;
     uint32_t index; /* of this worker in its process */
     bool until_end;
+    bool close_windows; /* with until_end: the input is complete */
     enum continue_from continue_from;
     atomic_int *stop;                 /* 0 = run, 1 = finish, 2 = now */
     const struct topic_facts *topics; /* by index of graph->topics */

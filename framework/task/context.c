@@ -125,19 +125,17 @@ static leat_status host_schedule(leat_context *context, leat_time_kind kind, int
 
 /* ---- Forward ---- */
 
-/* Behind the repartition a record is judged by the time at which it was made. So one that gets a
-   date from its data may be late there, whatever `grace` is. */
-static void warn_redated(const struct instance *instance)
+static enum status deliver_assigned(struct instance *instance, const struct graph_output *output,
+                                    const leat_record *record)
 {
-    struct program_warned *warned =
-        &instance->task->program->warned[instance->graph_node->config_index];
-    if (!atomic_exchange(&warned->redated, true)) {
-        log_warn("task",
-                 "node \"%s\" gives records an older timestamp than they came with, and a "
-                 "repartition with windows or timers behind it follows: they may be late there; "
-                 "set \"timestamp\" of the source, so that they have it from the start",
-                 instance->graph_node->name);
-    }
+    struct task *task = instance->task;
+    struct record_time before = task->record_time;
+    task->record_time =
+        node_times_assign(task->times, instance->node, record->timestamp_ms, before);
+    task->assigned = true;
+    enum status status = task_deliver(task, output, record);
+    task->record_time = before;
+    return status;
 }
 
 static leat_status host_forward(leat_context *context, uint32_t output, const leat_record *record)
@@ -172,12 +170,14 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
         passed.topic = task->origin->topic;
         passed.offset = task->origin->offset;
         if (passed.timestamp_ms < instance->time_ms && passed.timestamp_ms >= 0 &&
-            instance->graph_node->feeds_timed) {
-            warn_redated(instance);
+            !instance->graph_node->has_timers) {
+            late_note_backdating(task->program->late, instance->node);
         }
     }
     meters_add(task->meters, meter_slot(instance->node, METER_OUT), 1);
-    return answer(task_deliver(task, &instance->graph_node->outputs[output], &passed));
+    const struct graph_output *port = &instance->graph_node->outputs[output];
+    return answer(port->assigns ? deliver_assigned(instance, port, &passed)
+                                : task_deliver(task, port, &passed));
 }
 
 /* ---- Stores ---- */
@@ -329,10 +329,14 @@ static leat_status host_timer_cancel(leat_context *context, leat_time_kind kind,
 static int64_t host_stream_time(leat_context *context)
 {
     const struct instance *instance = instance_of(context);
-    const struct task *task = instance->task;
+    int64_t time = task_stream_time(instance->task, instance->node);
     /* In ABI 0.1 a timer sees a stream time that has reached it, and may close windows by that. */
-    return has_abi_0_1(instance) && task->stream_time > task->now_ms ? task->stream_time
-                                                                     : task->now_ms;
+    if (has_abi_0_1(instance) || instance->phase == INSTANCE_INIT) {
+        int64_t watermark = node_times_watermark(instance->task->times, instance->node);
+        time = watermark > time ? watermark : time;
+    }
+    time = time == NO_TIME && instance->task->origin != NULL ? instance->time_ms : time;
+    return time < 0 ? INT64_MIN : time;
 }
 static int64_t host_wall_time(leat_context *context)
 {
@@ -358,6 +362,9 @@ static leat_status host_fail(leat_context *context, leat_status status, const ch
 static void host_log(leat_context *context, leat_log_level level, const char *text)
 {
     const struct instance *instance = instance_of(context);
+    if (instance->task->program->silent) {
+        return;
+    }
     enum log_level as =
         level < LEAT_LOG_ERROR || level > LEAT_LOG_DEBUG ? LOG_INFO : (enum log_level)level;
     log_write(as, "operator", "%s node=%s task=%s", text, instance->graph_node->name,
@@ -432,6 +439,51 @@ static void host_report_key(leat_context *context, leat_bytes key, leat_key_use 
     }
 }
 
+/* ---- Event time ---- */
+
+static void host_declare_time(leat_context *context, leat_time_use use, uint32_t port)
+{
+    struct instance *instance = instance_of(context);
+    struct graph_time_use *declared = &instance->time_use;
+    uint32_t ports = use == LEAT_TIME_LOOKUP    ? instance->plugin->input_count
+                     : use == LEAT_TIME_ASSIGNS ? instance->plugin->output_count
+                                                : 1;
+    if (!allowed(instance, true, false, "leat_declare_time")) {
+        return;
+    }
+    if (use < LEAT_TIME_UNUSED || use > LEAT_TIME_ASSIGNS || port >= ports ||
+        port >= GRAPH_TIME_PORTS) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_time has no use %d with port %u", use, port);
+        return;
+    }
+    declared->declared = true;
+    declared->releases |= use == LEAT_TIME_RELEASES;
+    declared->unused = !declared->releases && (declared->unused || use == LEAT_TIME_UNUSED);
+    declared->lookups |= use == LEAT_TIME_LOOKUP ? UINT64_C(1) << port : 0;
+    declared->assigns |= use == LEAT_TIME_ASSIGNS ? UINT64_C(1) << port : 0;
+}
+
+static void host_report_late(leat_context *context, uint32_t output, int64_t grace_ms)
+{
+    struct instance *instance = instance_of(context);
+    struct task *task = instance->task;
+    const struct graph_node *node = instance->graph_node;
+    if (!allowed(instance, false, true, "leat_report_late")) {
+        return;
+    }
+    bool taken = output < node->output_count && node->outputs[output].edge_count > 0;
+    enum meter meter = output == LEAT_LATE_IN_PART ? METER_LATE_PARTIAL
+                       : taken                     ? METER_LATE_FORWARDED
+                                                   : METER_LATE_DROPPED;
+    meters_add(task->meters, meter_slot(instance->node, meter), 1);
+    if (!taken) {
+        int64_t time = task_stream_time(task, instance->node);
+        late_note(task->program->late, instance->node,
+                  instance->time_ms < 0 ? 0 : time - instance->time_ms, grace_ms);
+    }
+}
+
 const leat_host context_host = {
     .struct_size = sizeof(leat_host),
     .abi_version = LEAT_ABI_VERSION,
@@ -468,4 +520,6 @@ const leat_host context_host = {
     .declare_keys = host_declare_keys,
     .report_key = host_report_key,
     .param_given = host_param_given,
+    .declare_time = host_declare_time,
+    .report_late = host_report_late,
 };

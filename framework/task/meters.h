@@ -22,6 +22,9 @@ enum meter {
     METER_SKIPPED, /* bad records that were left out */
     METER_LETTERS, /* bad records that became dead letters */
     METER_RETRIES, /* further tries of bad records */
+    METER_LATE_FORWARDED, /* late records that another node took */
+    METER_LATE_DROPPED,   /* late records that no node took */
+    METER_LATE_PARTIAL,   /* records that were late for some of their windows */
     METER_COUNT
 };
 

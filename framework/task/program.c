@@ -174,7 +174,6 @@ static enum status program_make(const struct config *config, const leat_operator
     made->config = config;
     made->plugins = memory_allocate((count + 1) * sizeof *made->plugins);
     made->parameters = memory_allocate((count + 1) * sizeof *made->parameters);
-    made->warned = memory_allocate((config->operator_count + 1) * sizeof *made->warned);
     made->warnings = warnings_create();
     enum status status = STATUS_OK;
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
@@ -189,6 +188,7 @@ static enum status program_make(const struct config *config, const leat_operator
     if (status == STATUS_OK) {
         status = error_collect(config->mistakes, build_graph(made, error), error);
     }
+    made->late = made->graph == NULL ? NULL : late_create(made->graph);
     if (status != STATUS_OK) {
         program_destroy(made);
         made = NULL;
@@ -210,7 +210,8 @@ enum status program_adopt(const struct config *config, const leat_operator *desc
 }
 
 /* Opens the node alone, as if it were the whole topology: whatever is wrong with the others. */
-static enum status check_init(const struct program *program, uint32_t index, struct error *error)
+static enum status check_init(const struct program *program, uint32_t index,
+                              struct graph_time_use *time_use, struct error *error)
 {
     const struct config_operator *node = &program->config->operators[index];
     uint32_t first = 0;
@@ -220,6 +221,7 @@ static enum status check_init(const struct program *program, uint32_t index, str
         .nodes = &alone, .node_count = 1, .sub_topologies = &part, .sub_topology_count = 1};
     struct program part_of = *program;
     part_of.graph = &graph;
+    part_of.time_planned = false;
     int32_t partitions = 0;
     struct random random;
     random_init(&random, 1);
@@ -228,6 +230,7 @@ static enum status check_init(const struct program *program, uint32_t index, str
     struct task *task = task_create(&part_of, 0, 0, &partitions, &random, &meters);
     ensure(task->store == NULL); /* reads of its tables find nothing */
     enum status status = task_open_instances(task, clock_wall_ms(clock_system()), error);
+    *time_use = task->instances[0].time_use;
     task_destroy(task);
     meters_finish(&meters);
     return status == STATUS_OK ? status : place_error(node->place, error, "%s", error->text);
@@ -239,11 +242,31 @@ enum status program_check(const struct program *program, struct error *error)
     enum status status = STATUS_OK;
     for (size_t i = 0; i < config->operator_count && status == STATUS_OK; i++) {
         if (program->parameters[i] != NULL) {
-            status = check_init(program, (uint32_t)i, error);
+            struct graph_time_use ignored;
+            status = check_init(program, (uint32_t)i, &ignored, error);
             status = error_collect(config->mistakes, status, error);
         }
     }
     return status;
+}
+
+/* An init that fails here fails again in its task, which knows what to do about it. */
+void program_plan_time(struct program *program)
+{
+    enum { DECLARES_SINCE = 3 }; /* the ABI that has leat_declare_time */
+    struct graph *graph = program->graph;
+    struct program trial = *program;
+    trial.silent = true;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        struct graph_node *node = &graph->nodes[i];
+        struct error ignored;
+        if (node->kind == GRAPH_OPERATOR && graph_leads_to_timers(graph, i) &&
+            program->plugins[node->config_index]->descriptor.abi_version >= DECLARES_SINCE) {
+            (void)check_init(&trial, node->config_index, &node->time_use, &ignored);
+        }
+    }
+    graph_plan_time(graph);
+    program->time_planned = true;
 }
 
 void program_destroy(struct program *program)
@@ -267,8 +290,8 @@ void program_destroy(struct program *program)
         }
     }
     free(program->parameters);
-    free(program->warned);
     warnings_destroy(program->warnings);
+    late_destroy(program->late);
     free(program->plugins);
     free(program);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Program: a topology whose plugins are loaded and whose parameters are checked: config, graph
- * and plugins as one whole, which all workers share. Read-only but for `warned` and `warnings`.
+ * and plugins as one whole, which all workers share. Read-only but for `late` and `warnings`.
  * Runs nothing.
  */
 #ifndef LEAT_TASK_PROGRAM_H
@@ -9,14 +9,8 @@
 
 #include "base/warnings.h"
 #include "plugin/plugin.h"
+#include "task/late.h"
 #include "topology/graph.h"
-
-#include <stdatomic.h>
-
-/** What was said of a node already. */
-struct program_warned {
-    atomic_bool redated; /* it makes records older that go to a timed repartition */
-};
 
 struct program {
     const struct config *config;
@@ -24,8 +18,10 @@ struct program {
     struct plugin **plugins;        /* by index of config->operators, behind these by index of
                                 config->sinks (NULL: it writes a topic); a file is loaded once */
     struct parameters **parameters; /* the same */
-    struct program_warned *warned;  /* by index of config->operators */
     struct warnings *warnings;
+    struct late *late;
+    bool time_planned; /* program_plan_time has run */
+    bool silent;       /* what operators log is dropped */
 };
 
 /** Loads every plugin of `config` (each file once), checks the parameters, builds the graph.
@@ -40,6 +36,9 @@ enum status program_adopt(const struct config *config, const leat_operator *desc
 /** Calls init and close of every node, on empty stores. So it finds what an operator itself refuses
  * of its parameters, such as a bad pattern: STATUS_BAD_CONFIG. Nothing else of a task exists. */
 enum status program_check(const struct program *program, struct error *error);
+/** Before any task is made: learns what the operators declare of their use of time, from an init
+ * and a close on empty stores, and tells the graph. */
+void program_plan_time(struct program *program);
 /** The outlet of a sink and its parameters; NULL: the sink writes a topic. */
 static inline const struct plugin *program_outlet(const struct program *program, size_t sink)
 {

@@ -68,16 +68,13 @@ struct task *task_create(const struct program *program, uint32_t sub_topology, i
     arena_init(&task->arena, TASK_ARENA_KEEP);
     changes_init(&task->changes);
     task->outputs_tail = &task->outputs;
-    task->stream_time = INT64_MIN;
-    task->record_time = -1;
-    task->timer_first[0] = task->timer_first[1] = INT64_MAX;
-    task->schedule_first[0] = task->schedule_first[1] = INT64_MAX;
-    task_forget_timers(task);
+    task->times = node_times_create(program->graph, sub_topology);
     task->tables = memory_allocate(OWN_TABLES * sizeof *task->tables);
     task->tables[TIMER_TABLE].name = memory_text(".timers");
     task->tables[FORMAT_TABLE].name = memory_text(".formats");
     task->table_count = OWN_TABLES;
     task_make_instances(task);
+    task_forget_timers(task);
     return task;
 }
 
@@ -104,6 +101,7 @@ void task_destroy(struct task *task)
     free(task->instances);
     free(task->by_node);
     free(task->undo);
+    node_times_destroy(task->times);
     changes_finish(&task->changes);
     arena_finish(&task->arena);
     free(task);
@@ -135,6 +133,16 @@ void task_detach_store(struct task *task)
 
 /* ---- Instances ---- */
 
+static bool declares_as_planned(const struct instance *instance)
+{
+    const struct program *program = instance->task->program;
+    const struct graph_time_use *now = &instance->time_use;
+    const struct graph_time_use *planned = &instance->graph_node->time_use;
+    return !program->time_planned || !graph_leads_to_timers(program->graph, instance->node) ||
+           (now->unused == planned->unused && now->releases == planned->releases &&
+            now->lookups == planned->lookups && now->assigns == planned->assigns);
+}
+
 static enum status instance_open(struct instance *instance, struct error *error)
 {
     ensure(instance->phase == INSTANCE_CLOSED && instance->schedules == NULL);
@@ -143,10 +151,16 @@ static enum status instance_open(struct instance *instance, struct error *error)
     instance->phase = INSTANCE_INIT;
     instance->self = NULL;
     instance->keys = (struct instance_keys){0};
+    instance->time_ms = NO_TIME;
     instance->fail_text[0] = 0;
     if (instance->plugin->descriptor.init != NULL) {
         returned = instance->plugin->descriptor.init(&instance->context, &instance->self);
         task_close_cursors(instance);
+    }
+    if (returned == LEAT_OK && !declares_as_planned(instance)) {
+        (void)task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "it declares another use of time than on empty stores; call "
+                        "leat_declare_time first in init, and by the parameters alone");
     }
     if (returned == LEAT_OK && task->doom == STATUS_OK && !task->failed) {
         instance->phase = INSTANCE_IDLE;
@@ -173,9 +187,8 @@ enum status task_open_instances(struct task *task, int64_t wall_ms, struct error
     ensure(!task->writing || task->stateful);
     task_begin_unit(task, wall_ms);
     task->doom = STATUS_OK;
-    task->schedule_first[0] = task->schedule_first[1] = INT64_MAX;
-    task->now_ms = task->stream_time;
-    task->fired_ms = INT64_MIN;
+    task->record_time = (struct record_time){NO_TIME, true};
+    task->quiet_until_ms = INT64_MIN;
     for (size_t i = 0; i < task->instance_count; i++) {
         ensure(task->instances[i].phase == INSTANCE_CLOSED);
         enum status status = instance_open(&task->instances[i], error);
@@ -228,15 +241,16 @@ void task_abort(struct task *task)
     task_forget_timers(task);
 }
 
-void task_take_time(struct task *task, int64_t timestamp_ms)
+void task_update_time(struct task *task)
 {
-    if (timestamp_ms < 0 || timestamp_ms <= task->stream_time) {
-        return;
-    }
-    bool first = task->stream_time == INT64_MIN;
-    task->stream_time = timestamp_ms;
-    if (first) {
-        timer_start_schedules(task, timestamp_ms);
+    node_times_update(task->times);
+    task->quiet_until_ms = INT64_MIN;
+}
+
+void task_take_time(struct task *task, uint32_t input, struct record_time time)
+{
+    if (node_times_take_record(task->times, input, time)) {
+        task_update_time(task);
     }
 }
 
@@ -245,9 +259,7 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
 {
     ensure(task->doom == STATUS_OK);
     task_begin_unit(task, wall_ms);
-    task->fired_ms = task->stream_time; /* its timers came before the record */
-    bool ahead = task->record_time >= 0 && task->record_time > task->stream_time;
-    task->now_ms = ahead ? task->record_time : task->stream_time;
+    task->record_time = node_times_begin_record(task->times);
     task->origin = record;
     (void)task_deliver(task, &task->program->graph->nodes[node].outputs[0], record);
     task->origin = NULL; /* its views end here; failures have been noted in text */
@@ -323,13 +335,30 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
     int32_t partition = all ? 0 : output_partition(task, topic, record->key);
     struct task_output *output = add_output(task, topic, partition);
     output->record = task_copy_record(&task->arena, record);
-    while (all && ++partition < task->partitions[topic]) {
-        add_output(task, topic, partition)->record = output->record;
-    }
     uint32_t node = task->program->graph->topics[topic].node;
+    if (task->program->graph->topics[topic].timed) {
+        output->time_ms = task_stream_time(task, node);
+    }
+    while (all && ++partition < task->partitions[topic]) {
+        struct task_output *copy = add_output(task, topic, partition);
+        copy->record = output->record;
+        copy->time_ms = output->time_ms;
+    }
     if (node != GRAPH_NONE) {
         meters_add(task->meters, meter_slot(node, METER_IN), all ? partition : 1);
     }
+}
+
+/* The time of a lookup table says nothing about the node or about what it forwards. */
+static leat_status process_row(struct instance *instance, const leat_record *row)
+{
+    struct task *task = instance->task;
+    struct record_time before = task->record_time;
+    task->record_time = (struct record_time){NO_TIME, false};
+    leat_status returned =
+        instance->plugin->descriptor.process(instance->self, &instance->context, row);
+    task->record_time = before;
+    return returned;
 }
 
 enum status task_deliver(struct task *task, const struct graph_output *output,
@@ -351,7 +380,9 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         meters_add(task->meters, meter_slot(node, METER_IN), 1);
         task_enter(instance, given.timestamp_ms);
         leat_status returned =
-            instance->plugin->descriptor.process(instance->self, &instance->context, &given);
+            output->edges[i].lookup
+                ? process_row(instance, &given)
+                : instance->plugin->descriptor.process(instance->self, &instance->context, &given);
         enum status status = task_leave(instance, returned);
         if (status != STATUS_OK) {
             if (task->origin == NULL && task->failed_node == node) {

@@ -26,6 +26,7 @@
 #include "task/changes.h"
 #include "task/key_sample.h"
 #include "task/meters.h"
+#include "task/node_times.h"
 #include "task/program.h"
 
 struct task;
@@ -72,6 +73,12 @@ struct instance_keys {
     struct key_sample *of_records; /* takes the keys of its records */
 };
 
+/** No durable timer of an instance is earlier than this. */
+struct next_timer {
+    int64_t time_ms; /* INT64_MAX: it has none */
+    bool exact;      /* one is set for that time */
+};
+
 struct instance {
     struct leat_context context;
     struct task *task;
@@ -89,7 +96,9 @@ struct instance {
     struct leat_store *stores; /* by index of plugin->stores */
     struct schedule *schedules;
     size_t schedule_count;
-    char fail_text[512]; /* of leat_fail in the running callback; "" = none */
+    struct next_timer next_timer[2]; /* by kind */
+    struct graph_time_use time_use;  /* as init has declared it */
+    char fail_text[512];             /* of leat_fail in the running callback; "" = none */
 };
 
 /** The first two of a task are Leat's own; the others are stores of its operators. */
@@ -112,6 +121,7 @@ struct task_output {
     uint32_t topic;     /* its index in the graph */
     int32_t partition;  /* to write to */
     leat_record record; /* as task_copy_record leaves it */
+    int64_t time_ms;    /* its record time, if the topic is timed; or NO_TIME */
     struct task_output *next;
 };
 
@@ -137,13 +147,10 @@ struct task {
     struct changes changes;
     size_t unflushed; /* changes of former transactions that the store has not committed yet */
 
-    int64_t stream_time; /* timers fire by it; INT64_MIN before the first */
-    int64_t record_time; /* of the record to run, if that is later; < 0 = it has none */
-    int64_t now_ms;      /* what leat_stream_time says in the running callback */
-    int64_t fired_ms;    /* so far timers of stream time have fired, as is known since the start */
-    int64_t timer_first[2]; /* earliest durable timer by kind; INT64_MAX = none */
-    bool timer_known[2];    /* whether timer_first is to be trusted; without state always */
-    int64_t schedule_first[2];
+    struct node_times *times;
+    struct record_time record_time; /* at the node whose callback runs */
+    bool assigned;                  /* the running unit has assigned time */
+    int64_t quiet_until_ms; /* no timer is due before this wall time; INT64_MIN: not known */
 
     /* The running unit. */
     struct arena arena;
@@ -205,8 +212,11 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
 /** Fails a record from `node` before an operator sees it: STATUS_BAD_RECORD, as above. */
 enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms,
                                const struct error *why, struct error *error);
-/** Takes a record's timestamp into the stream time, before it is run or skipped. */
-void task_take_time(struct task *task, int64_t timestamp_ms);
+/** Takes the time of the next record, before its timers and the record itself run. `input` is a
+ * position among the inputs of the sub-topology. */
+void task_take_time(struct task *task, uint32_t input, struct record_time time);
+/** Moves the watermarks after the inputs were changed in `times`. Timers may be due then. */
+void task_update_time(struct task *task);
 /** Runs the earliest due timer or tick. STATUS_NOT_FOUND: none is due. Else as task_run_record, but
  * a bad one stays due. One that is in the list `barred` (may be NULL) is bad for the reason given
  * there, and is not called. */
@@ -216,12 +226,19 @@ enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task
 enum status task_drop_timer(struct task *task, struct error *error);
 /** Whether a timer or tick is due (cheap). */
 bool task_timer_due(struct task *task, int64_t wall_ms);
-/** Wall ms of the next wall-clock timer or tick; INT64_MAX = none. */
-int64_t task_next_wall(struct task *task);
-/** Stream time of the next timer or tick; INT64_MAX = none. INT64_MIN: not known at present. */
-int64_t task_next_stream(struct task *task);
-/** Whether an instance has a periodic timer of stream time, which may not have begun yet. */
-bool task_has_schedule(const struct task *task);
+/** No wall-clock timer or tick is due before this wall time; INT64_MAX = there is none. */
+int64_t task_next_wall(struct task *task, int64_t wall_ms);
+/** Whether a timer or tick of stream time may be waiting for a watermark. */
+bool task_waits_for_time(const struct task *task);
+/** Moves the fired times as far as the timers have run. */
+void task_note_fired(struct task *task);
+/** Closing, when no timer is due: moves the watermark of one node that releases results to its next
+ * timer. That node's inputs are idle, and the nodes above it are closed. False: there is none. */
+bool task_close_next(struct task *task);
+/** Whether no timer is due, and no node of the task at or above this one has results to release. */
+bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
+/** Adds the durable timers of stream time to `counts`, which is by node of the graph. */
+enum status task_count_timers(struct task *task, int64_t *counts, struct error *error);
 
 /** Right before task_abort. If the store lags, it takes back what the running transaction wrote and
  * commits the former ones: their changelog may be what is lost. A doomed task keeps nothing. */
@@ -263,6 +280,12 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record);
 /** Hands a record to every reader of an output. */
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record);
+/** leat_stream_time of a node, or NO_TIME. */
+static inline int64_t task_stream_time(const struct task *task, uint32_t node)
+{
+    int64_t fired = node_times_fired(task->times, node);
+    return fired > task->record_time.ms ? fired : task->record_time.ms;
+}
 /** Enters and leaves a callback of an instance, which handles something of that time (< 0 = none);
  * leave closes its cursors and judges what it returned. */
 void task_enter(struct instance *instance, int64_t time_ms);

@@ -5,12 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { TIMER_HEAD_SIZE = 9 /* kind and time */, TIMER_TICK = 0x80 };
+enum { TIMER_HEAD_SIZE = 9 /* kind and time */, TIMER_NAME_SIZE = 101, TIMER_TICK = 0x80 };
 
 /* ---- The key ---- */
 
 /* Kind and time, a node's name of 100 bytes and its NUL, id, mark. */
-_Static_assert(STORE_KEY_LIMIT >= TASK_KEY_LIMIT + TIMER_HEAD_SIZE + 101 + 5, "every key fits");
+_Static_assert(STORE_KEY_LIMIT >= TASK_KEY_LIMIT + TIMER_HEAD_SIZE + TIMER_NAME_SIZE + 5,
+               "every key fits");
 _Static_assert((LEAT_STREAM_TIME | LEAT_WALL_TIME) < TIMER_TICK, "a tick is told from a timer");
 
 static void timer_head(uint8_t *at, leat_time_kind kind, int64_t time_ms)
@@ -18,6 +19,11 @@ static void timer_head(uint8_t *at, leat_time_kind kind, int64_t time_ms)
     ensure(kind >= 0 && kind <= (LEAT_WALL_TIME | TIMER_TICK));
     at[0] = (uint8_t)kind;
     put_u64(at + 1, (uint64_t)time_ms ^ (UINT64_C(1) << 63));
+}
+
+static int64_t timer_time(const uint8_t *head)
+{
+    return (int64_t)(get_u64(head + 1) ^ (UINT64_C(1) << 63));
 }
 
 static struct bytes timer_key(struct instance *instance, leat_time_kind kind, uint32_t id,
@@ -47,7 +53,7 @@ struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer 
     const uint8_t *end = memchr(node, 0, stored.size - TIMER_HEAD_SIZE);
     ensure(end != NULL && stored.size >= (size_t)(end - data) + 6);
     timer->kind = data[0];
-    timer->time_ms = (int64_t)(get_u64(data + 1) ^ (UINT64_C(1) << 63));
+    timer->time_ms = timer_time(data);
     timer->id = get_u32(end + 1);
     size_t used = (size_t)(end - data) + 6;
     timer->key = end[5] == 0 ? (leat_bytes){0} : (leat_bytes){data + used, stored.size - used};
@@ -94,10 +100,10 @@ static enum status timer_write(struct instance *instance, leat_time_kind kind, u
 enum status timer_set(struct instance *instance, leat_time_kind kind, uint32_t id, int64_t time_ms,
                       leat_bytes key)
 {
-    struct task *task = instance->task;
     enum status status = timer_write(instance, kind, id, time_ms, key, (struct bytes){"", 0});
-    if (status == STATUS_OK && task->timer_known[kind] && time_ms < task->timer_first[kind]) {
-        task->timer_first[kind] = time_ms;
+    if (status == STATUS_OK && time_ms <= instance->next_timer[kind].time_ms) {
+        instance->next_timer[kind] = (struct next_timer){time_ms, true};
+        instance->task->quiet_until_ms = INT64_MIN;
     }
     return status;
 }
@@ -106,8 +112,8 @@ enum status timer_cancel(struct instance *instance, leat_time_kind kind, uint32_
                          int64_t time_ms, leat_bytes key)
 {
     enum status status = timer_write(instance, kind, id, time_ms, key, (struct bytes){0});
-    if (status == STATUS_OK && time_ms == instance->task->timer_first[kind]) {
-        instance->task->timer_known[kind] = false;
+    if (status == STATUS_OK && time_ms == instance->next_timer[kind].time_ms) {
+        instance->next_timer[kind].exact = false;
     }
     return status;
 }
@@ -124,183 +130,250 @@ enum status timer_schedule(struct instance *instance, leat_time_kind kind, int64
         return task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                          "leat_schedule needs a timer callback, a known kind and an interval > 0");
     }
-    int64_t next = kind == LEAT_WALL_TIME           ? task->wall_ms + interval_ms
-                   : task->stream_time == INT64_MIN ? INT64_MIN
-                                                    : task->stream_time + interval_ms;
+    int64_t watermark = node_times_watermark(task->times, instance->node);
+    int64_t next = kind == LEAT_WALL_TIME ? task->wall_ms + interval_ms
+                   : watermark == NO_TIME ? INT64_MIN
+                                          : watermark + interval_ms;
     instance->schedules = memory_resize(instance->schedules, (instance->schedule_count + 1) *
                                                                  sizeof *instance->schedules);
     instance->schedules[instance->schedule_count++] =
         (struct schedule){.kind = kind, .id = id, .interval_ms = interval_ms, .next_ms = next};
-    if (next != INT64_MIN && next < task->schedule_first[kind]) {
-        task->schedule_first[kind] = next;
+    return STATUS_OK;
+}
+
+/* ---- What is due ---- */
+
+/* The first entry of TIMER_TABLE from this instance's timers of a time on. The view ends with the
+   cursor. */
+static enum status timer_from(struct instance *instance, leat_time_kind kind, int64_t time_ms,
+                              struct store_cursor **cursor, struct bytes *key, struct error *error)
+{
+    struct store_table *table = instance->task->tables[TIMER_TABLE].table;
+    uint8_t from[TIMER_HEAD_SIZE + TIMER_NAME_SIZE];
+    uint8_t to = (uint8_t)(kind + 1);
+    size_t size = strlen(instance->graph_node->name) + 1;
+    struct bytes value;
+    ensure(size <= TIMER_NAME_SIZE);
+    if (table == NULL) {
+        return STATUS_NOT_FOUND;
+    }
+    timer_head(from, kind, time_ms);
+    memcpy(from + TIMER_HEAD_SIZE, instance->graph_node->name, size);
+    enum status status = store_scan(table, (struct bytes){from, TIMER_HEAD_SIZE + size},
+                                    (struct bytes){&to, 1}, 0, cursor, error);
+    return status == STATUS_OK ? store_next(*cursor, key, &value, error) : status;
+}
+
+/* Makes next_timer exact, or later than `now`. The timers of all nodes lie in one order of time,
+   and another node's watermark may be far behind. So the search goes on where it ended, and not
+   beyond `now`. `stored` may be NULL; else it gets the key of the timer, in the arena. */
+static enum status timer_seek(struct instance *instance, leat_time_kind kind, int64_t now,
+                              struct bytes *stored, struct error *error)
+{
+    struct next_timer *next = &instance->next_timer[kind];
+    while (!next->exact && next->time_ms <= now && next->time_ms != INT64_MAX) {
+        struct store_cursor *cursor = NULL;
+        struct bytes key;
+        enum status status = timer_from(instance, kind, next->time_ms, &cursor, &key, error);
+        if (status == STATUS_OK) {
+            int64_t time_ms = timer_time(key.data);
+            int order =
+                strcmp((const char *)key.data + TIMER_HEAD_SIZE, instance->graph_node->name);
+            *next = (struct next_timer){time_ms + (order > 0 && time_ms != INT64_MAX), order == 0};
+        }
+        if (status == STATUS_OK && next->exact && stored != NULL) {
+            *stored =
+                (struct bytes){arena_copy(&instance->task->arena, key.data, key.size), key.size};
+        }
+        store_cursor_close(cursor);
+        if (status == STATUS_NOT_FOUND) {
+            next->time_ms = INT64_MAX;
+        } else if (status != STATUS_OK) {
+            return status;
+        }
     }
     return STATUS_OK;
 }
 
-/* The earliest schedule of a kind, NULL = none counted. */
-static struct schedule *schedule_earliest(struct task *task, leat_time_kind kind,
-                                          struct instance **owner)
+/* The timer or tick that fires next. */
+struct due {
+    struct instance *instance; /* NULL: none is due */
+    struct schedule *schedule; /* NULL: a durable timer */
+    int64_t time_ms;
+    int64_t now;      /* the watermark of its node, or the wall time */
+    int64_t earliest; /* of all timers and ticks of the kind, due or not, none is before this */
+};
+
+static void consider(struct due *best, struct due one)
 {
-    struct schedule *best = NULL;
-    for (size_t i = 0; i < task->instance_count; i++) {
-        struct instance *instance = &task->instances[i];
-        for (size_t s = 0; s < instance->schedule_count; s++) {
-            struct schedule *schedule = &instance->schedules[s];
-            if (schedule->kind == kind && schedule->next_ms != INT64_MIN &&
-                (best == NULL || schedule->next_ms < best->next_ms)) {
-                best = schedule;
-                *owner = instance;
-            }
-        }
+    best->earliest = one.time_ms < best->earliest ? one.time_ms : best->earliest;
+    bool sooner = one.time_ms < best->time_ms ||
+                  (one.time_ms == best->time_ms && best->schedule != NULL && one.schedule == NULL);
+    if (one.time_ms <= one.now && sooner) {
+        one.earliest = best->earliest;
+        *best = one;
     }
-    task->schedule_first[kind] = best == NULL ? INT64_MAX : best->next_ms;
-    return best;
 }
 
-void timer_start_schedules(struct task *task, int64_t stream_time)
+/* Instances are in graph order. So of equal timers that of the node nearer to the source comes
+   first, and a node below sees all that is made at that time. */
+static enum status find_due(struct task *task, leat_time_kind kind, int64_t wall_ms,
+                            struct due *due, struct error *error)
 {
-    ensure(stream_time >= 0 && task->stream_time == stream_time);
-    struct instance *owner = NULL;
+    *due = (struct due){.time_ms = INT64_MAX, .earliest = INT64_MAX};
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
-        for (size_t s = 0; s < instance->schedule_count; s++) {
-            struct schedule *schedule = &instance->schedules[s];
-            if (schedule->kind == LEAT_STREAM_TIME && schedule->next_ms == INT64_MIN) {
-                schedule->next_ms = stream_time + schedule->interval_ms;
-            }
-        }
-    }
-    (void)schedule_earliest(task, LEAT_STREAM_TIME, &owner);
-}
-
-/* ---- Firing ---- */
-
-/* Of equal timers that of the node nearer to the source comes first, so that a node below sees all
-   that is made at that time. In the store they lie by name. */
-static enum status timer_nearest(struct task *task, struct bytes *stored, struct instance **owner,
-                                 leat_timer *timer, struct error *error)
-{
-    enum status status = STATUS_OK;
-    for (struct instance *near = task->instances; near < *owner && status == STATUS_OK; near++) {
-        if (near->plugin->descriptor.timer == NULL) {
+        if (instance->next_timer[kind].time_ms == INT64_MAX && instance->schedule_count == 0) {
             continue;
         }
-        struct bytes prefix = timer_key(near, timer->kind, 0, timer->time_ms, (leat_bytes){0});
-        struct store_cursor *cursor = NULL;
-        struct bytes key;
-        struct bytes value;
-        prefix.size -= 5; /* without id and mark */
-        status = store_scan(task->tables[TIMER_TABLE].table, prefix, (struct bytes){0},
-                            STORE_PREFIX, &cursor, error);
-        status = status == STATUS_OK ? store_next(cursor, &key, &value, error) : status;
-        if (status == STATUS_OK) {
-            *stored = (struct bytes){arena_copy(&task->arena, key.data, key.size), key.size};
-            *owner = timer_parse(task, *stored, timer);
+        int64_t now =
+            kind == LEAT_WALL_TIME ? wall_ms : node_times_watermark(task->times, instance->node);
+        if (kind == LEAT_STREAM_TIME && now == NO_TIME) {
+            continue;
         }
-        store_cursor_close(cursor);
-        status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    }
-    return status;
-}
-
-/* The first durable timer of a kind that has an owner; its key is copied into the arena. */
-static enum status timer_first(struct task *task, leat_time_kind kind, struct bytes *stored,
-                               struct instance **owner, leat_timer *timer, struct error *error)
-{
-    uint8_t prefix = (uint8_t)kind;
-    struct store_cursor *cursor = NULL;
-    task->timer_first[kind] = INT64_MAX;
-    task->timer_known[kind] = true;
-    if (task->tables[TIMER_TABLE].table == NULL) {
-        return STATUS_NOT_FOUND;
-    }
-    enum status status = store_scan(task->tables[TIMER_TABLE].table, (struct bytes){&prefix, 1},
-                                    (struct bytes){0}, STORE_PREFIX, &cursor, error);
-    while (status == STATUS_OK) {
-        struct bytes key;
-        struct bytes value;
-        status = store_next(cursor, &key, &value, error);
+        enum status status = timer_seek(instance, kind, now, NULL, error);
         if (status != STATUS_OK) {
-            break;
+            return status;
         }
-        *owner = timer_parse(task, key, timer);
-        if (*owner != NULL) {
-            *stored = (struct bytes){arena_copy(&task->arena, key.data, key.size), key.size};
-            (void)timer_parse(task, *stored, timer); /* its views outlive the scan */
-            task->timer_first[kind] = timer->time_ms;
-            break;
+        consider(due, (struct due){instance, NULL, instance->next_timer[kind].time_ms, now, 0});
+        for (size_t s = 0; s < instance->schedule_count; s++) {
+            struct schedule *schedule = &instance->schedules[s];
+            if (schedule->kind == kind && schedule->next_ms == INT64_MIN) {
+                schedule->next_ms = now + schedule->interval_ms; /* its first watermark */
+            }
+            if (schedule->kind == kind) {
+                consider(due, (struct due){instance, schedule, schedule->next_ms, now, 0});
+            }
         }
     }
-    store_cursor_close(cursor);
-    return status == STATUS_OK ? timer_nearest(task, stored, owner, timer, error) : status;
+    return STATUS_OK;
 }
 
-static int64_t timer_now(const struct task *task, leat_time_kind kind, int64_t wall_ms)
+/* A store that fails here fails again in task_run_timer, where that is handled. */
+static bool look_for_due(struct task *task, int64_t wall_ms)
 {
-    return kind == LEAT_STREAM_TIME ? task->stream_time : wall_ms;
-}
-
-static bool kind_due(const struct task *task, leat_time_kind kind, int64_t wall_ms)
-{
-    int64_t now = timer_now(task, kind, wall_ms);
-    return now != INT64_MIN && (!task->timer_known[kind] || task->timer_first[kind] <= now ||
-                                task->schedule_first[kind] <= now);
-}
-
-/* Reads what a cache has forgotten. A store that fails here fails again where that is handled. */
-static void timer_refresh(struct task *task, leat_time_kind kind)
-{
-    struct bytes stored;
-    struct instance *owner = NULL;
-    leat_timer timer;
+    struct due due;
     struct error error;
-    if (task->timer_known[kind]) {
-        return;
+    for (leat_time_kind kind = LEAT_STREAM_TIME; kind <= LEAT_WALL_TIME; kind++) {
+        if (find_due(task, kind, wall_ms, &due, &error) != STATUS_OK || due.instance != NULL) {
+            task->quiet_until_ms = INT64_MIN;
+            return true;
+        }
     }
-    ensure(task->outputs == NULL); /* between units: the arena holds nothing */
-    enum status status = timer_first(task, kind, &stored, &owner, &timer, &error);
-    task->timer_known[kind] = status == STATUS_OK || status == STATUS_NOT_FOUND;
+    task->quiet_until_ms = due.earliest;
+    return false;
 }
 
 bool task_timer_due(struct task *task, int64_t wall_ms)
 {
-    timer_refresh(task, LEAT_STREAM_TIME);
-    timer_refresh(task, LEAT_WALL_TIME);
-    return kind_due(task, LEAT_STREAM_TIME, wall_ms) || kind_due(task, LEAT_WALL_TIME, wall_ms);
+    return wall_ms >= task->quiet_until_ms && look_for_due(task, wall_ms);
 }
 
-static int64_t next_of(struct task *task, leat_time_kind kind)
+int64_t task_next_wall(struct task *task, int64_t wall_ms)
 {
-    timer_refresh(task, kind);
-    if (!task->timer_known[kind]) {
-        return INT64_MIN; /* unknown: look */
-    }
-    int64_t durable = task->timer_first[kind];
-    int64_t tick = task->schedule_first[kind];
-    return durable < tick ? durable : tick;
+    struct due due;
+    struct error error;
+    bool known = find_due(task, LEAT_WALL_TIME, wall_ms, &due, &error) == STATUS_OK;
+    return known ? due.earliest : INT64_MIN;
 }
 
-int64_t task_next_wall(struct task *task)
+bool task_waits_for_time(const struct task *task)
 {
-    return next_of(task, LEAT_WALL_TIME);
-}
-
-int64_t task_next_stream(struct task *task)
-{
-    return next_of(task, LEAT_STREAM_TIME);
-}
-
-bool task_has_schedule(const struct task *task)
-{
-    for (size_t i = 0; i < task->instance_count; i++) {
-        for (size_t s = 0; s < task->instances[i].schedule_count; s++) {
-            if (task->instances[i].schedules[s].kind == LEAT_STREAM_TIME) {
-                return true;
-            }
+    bool waits = false;
+    for (size_t i = 0; i < task->instance_count && !waits; i++) {
+        const struct instance *instance = &task->instances[i];
+        waits = instance->next_timer[LEAT_STREAM_TIME].time_ms != INT64_MAX;
+        for (size_t s = 0; s < instance->schedule_count; s++) {
+            waits = waits || instance->schedules[s].kind == LEAT_STREAM_TIME;
         }
     }
-    return false;
+    return waits;
 }
+
+void task_note_fired(struct task *task)
+{
+    struct due due;
+    struct error error;
+    if (find_due(task, LEAT_STREAM_TIME, 0, &due, &error) == STATUS_OK) {
+        node_times_fire_until(task->times, due.time_ms);
+    }
+}
+
+/* ---- Closing ---- */
+
+/* The next timer that releases results; INT64_MAX: none. INT64_MIN: the store has failed. */
+static int64_t next_release(struct instance *instance)
+{
+    struct error error;
+    if (!instance->graph_node->time_use.releases) {
+        return INT64_MAX;
+    }
+    bool known = timer_seek(instance, LEAT_STREAM_TIME, INT64_MAX, NULL, &error) == STATUS_OK;
+    return known ? instance->next_timer[LEAT_STREAM_TIME].time_ms : INT64_MIN;
+}
+
+static bool is_closed_above(struct task *task, uint32_t node)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *above = &task->instances[i];
+        if (graph_reaches(task->program->graph, above->node, node, GRAPH_IN_TASK) &&
+            next_release(above) != INT64_MAX) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool task_close_next(struct task *task)
+{
+    const struct instance *best = NULL;
+    int64_t earliest = INT64_MAX;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        bool ready = instance->graph_node->time_use.releases &&
+                     node_times_idle(task->times, instance->node) &&
+                     is_closed_above(task, instance->node);
+        int64_t time_ms = ready ? next_release(instance) : INT64_MAX;
+        if (time_ms < earliest) {
+            best = instance;
+            earliest = time_ms;
+        }
+    }
+    if (best == NULL) {
+        return false;
+    }
+    node_times_close(task->times, best->node, earliest);
+    task->quiet_until_ms = INT64_MIN;
+    return true;
+}
+
+bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms)
+{
+    struct instance *own = task->by_node[node];
+    return !task_timer_due(task, wall_ms) && is_closed_above(task, node) &&
+           (own == NULL || next_release(own) == INT64_MAX);
+}
+
+enum status task_count_timers(struct task *task, int64_t *counts, struct error *error)
+{
+    uint8_t kind = LEAT_STREAM_TIME;
+    struct store_cursor *cursor = NULL;
+    struct bytes key;
+    struct bytes value;
+    enum status status = store_scan(task->tables[TIMER_TABLE].table, (struct bytes){&kind, 1},
+                                    (struct bytes){0}, STORE_PREFIX, &cursor, error);
+    while (status == STATUS_OK && (status = store_next(cursor, &key, &value, error)) == STATUS_OK) {
+        leat_timer timer;
+        const struct instance *owner = timer_parse(task, key, &timer);
+        if (owner != NULL) {
+            counts[owner->node] += 1;
+        }
+    }
+    store_cursor_close(cursor);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* ---- Firing ---- */
 
 /* What stands for a timer among records. One for "at once" is often set for time 0: its results are
    not from 1970. */
@@ -314,11 +387,10 @@ static leat_record timer_record(const leat_timer *timer)
    just before the timer's own, and never goes back. */
 static void timer_set_now(struct task *task, const leat_timer *timer)
 {
-    task->now_ms = task->stream_time;
-    if (timer->kind == LEAT_STREAM_TIME) {
-        task->fired_ms = timer->time_ms > task->fired_ms ? timer->time_ms - 1 : task->fired_ms;
-        task->now_ms = task->fired_ms;
-    }
+    bool stream = timer->kind == LEAT_STREAM_TIME;
+    node_times_fire_until(task->times, stream ? timer->time_ms : INT64_MAX);
+    task->record_time =
+        (struct record_time){stream && timer->time_ms > 0 ? timer->time_ms - 1 : NO_TIME, true};
 }
 
 static enum status timer_call(struct instance *instance, const leat_timer *timer)
@@ -357,62 +429,44 @@ static bool is_barred(struct task *task, const struct task_barred *barred)
     return true;
 }
 
-static enum status run_tick(struct task *task, struct instance *instance, struct schedule *schedule,
+static enum status run_tick(struct task *task, const struct due *due,
                             const struct task_barred *barred, struct error *error)
 {
-    ensure(schedule->next_ms != INT64_MIN);
-    struct instance *owner = NULL;
+    struct schedule *schedule = due->schedule;
     leat_timer timer = {.kind = schedule->kind, .id = schedule->id};
     /* No stored timer has this identity: their first byte is the kind alone. The time is left out,
        since a schedule counts anew after an abort. */
-    task->timer = timer_key(instance, timer.kind | TIMER_TICK, timer.id, 0, (leat_bytes){0});
+    task->timer = timer_key(due->instance, timer.kind | TIMER_TICK, timer.id, 0, (leat_bytes){0});
     task->tick = schedule;
-    timer.time_ms = schedule_advance(schedule, timer_now(task, schedule->kind, task->wall_ms));
-    (void)schedule_earliest(task, schedule->kind, &owner);
+    timer.time_ms = schedule_advance(schedule, due->now);
     task->given = timer_record(&timer);
     if (!is_barred(task, barred)) {
-        (void)timer_call(instance, &timer);
+        (void)timer_call(due->instance, &timer);
     }
     enum status status = task_finish_unit(task, error);
     if (status == STATUS_BAD_RECORD) {
         schedule->next_ms = timer.time_ms; /* still due, until it is dropped */
-        (void)schedule_earliest(task, schedule->kind, &owner);
     }
     return status;
 }
 
-static enum status run_kind(struct task *task, leat_time_kind kind, int64_t wall_ms,
-                            const struct task_barred *barred, struct error *error)
+static enum status run_durable(struct instance *instance, leat_time_kind kind,
+                               const struct task_barred *barred, struct error *error)
 {
-    int64_t now = timer_now(task, kind, wall_ms);
-    struct bytes stored = {0};
-    struct instance *owner = NULL;
-    leat_timer timer = {0};
-    task_begin_unit(task, wall_ms);
-    if (!task->timer_known[kind] || task->timer_first[kind] <= now) {
-        enum status status = timer_first(task, kind, &stored, &owner, &timer, error);
-        if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-            return task_store_failed(task, error);
-        }
+    struct task *task = instance->task;
+    struct next_timer *next = &instance->next_timer[kind];
+    leat_timer timer;
+    next->exact = false;
+    if (timer_seek(instance, kind, next->time_ms, &task->timer, error) != STATUS_OK) {
+        return task_store_failed(task, error);
     }
-    bool durable = owner != NULL && timer.time_ms <= now;
-    struct instance *ticking = NULL;
-    struct schedule *schedule = schedule_earliest(task, kind, &ticking);
-    if (schedule != NULL && schedule->next_ms <= now &&
-        (!durable || schedule->next_ms < timer.time_ms)) {
-        return run_tick(task, ticking, schedule, barred, error);
-    }
-    if (!durable) {
-        return STATUS_NOT_FOUND;
-    }
-    task->timer_known[kind] = false;
-    task->timer = stored;
+    ensure(next->exact);
+    next->exact = false;
+    (void)timer_parse(task, task->timer, &timer);
     task->given = timer_record(&timer);
-    if (is_barred(task, barred)) {
-        return task_finish_unit(task, error);
-    }
-    if (task_write(task, TIMER_TABLE, stored, (struct bytes){0}) == STATUS_OK) {
-        (void)timer_call(owner, &timer);
+    if (!is_barred(task, barred) &&
+        task_write(task, TIMER_TABLE, task->timer, (struct bytes){0}) == STATUS_OK) {
+        (void)timer_call(instance, &timer);
     }
     return task_finish_unit(task, error);
 }
@@ -421,12 +475,15 @@ enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task
                            struct error *error)
 {
     ensure(task->doom == STATUS_OK);
+    task_begin_unit(task, wall_ms);
     for (leat_time_kind kind = LEAT_STREAM_TIME; kind <= LEAT_WALL_TIME; kind++) {
-        if (kind_due(task, kind, wall_ms)) {
-            enum status status = run_kind(task, kind, wall_ms, barred, error);
-            if (status != STATUS_NOT_FOUND) {
-                return status;
-            }
+        struct due due;
+        if (find_due(task, kind, wall_ms, &due, error) != STATUS_OK) {
+            return task_store_failed(task, error);
+        }
+        if (due.instance != NULL) {
+            return due.schedule != NULL ? run_tick(task, &due, barred, error)
+                                        : run_durable(due.instance, kind, barred, error);
         }
     }
     return STATUS_NOT_FOUND;
@@ -437,9 +494,7 @@ enum status task_drop_timer(struct task *task, struct error *error)
     ensure(task->failed && task->doom == STATUS_OK);
     ensure(task->timer.data != NULL);
     if (task->tick != NULL) {
-        struct instance *owner = NULL;
         task->tick->next_ms += task->tick->interval_ms;
-        (void)schedule_earliest(task, task->tick->kind, &owner);
         return STATUS_OK;
     }
     task->failed = false; /* it is undone; this is all that is left of it, and its dead letter */

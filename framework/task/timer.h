@@ -9,7 +9,8 @@
  *      kind, time, node, NUL, id, null mark, key
  *    The sign bit of the time is flipped, so that byte order is numeric order.
  *  - Firing removes the entry in the same unit that runs the callback.
- *  - Timers and ticks of one kind fire in order of time; at the same time durable ones first, of
+ *  - A timer of stream time is due by the watermark of its node.
+ *  - Due timers and ticks of one kind fire in order of time; at the same time durable ones first, of
  *    these that of the node nearer to the source.
  *  - A timer of a node that the topology no longer has, or that takes no timers, stays where it is.
  */
@@ -27,7 +28,5 @@ struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer 
 /** In init. */
 enum status timer_schedule(struct instance *instance, leat_time_kind kind, int64_t interval_ms,
                            uint32_t id);
-/** Starts the stream-time schedules at the first record's time. */
-void timer_start_schedules(struct task *task, int64_t stream_time);
 
 #endif

@@ -114,7 +114,13 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
 
 void task_forget_timers(struct task *task)
 {
-    task->timer_known[LEAT_STREAM_TIME] = task->timer_known[LEAT_WALL_TIME] = !task->stateful;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        bool none = instance->plugin->descriptor.timer == NULL;
+        instance->next_timer[LEAT_STREAM_TIME] = instance->next_timer[LEAT_WALL_TIME] =
+            (struct next_timer){none ? INT64_MAX : INT64_MIN, false};
+    }
+    task->quiet_until_ms = INT64_MIN;
 }
 
 static void drop_outputs(struct task *task)
@@ -205,6 +211,11 @@ enum status task_finish_unit(struct task *task, struct error *error)
     ensure(!task->failed || task->failure.status != STATUS_OK);
     bool clean = !task->failed && task->doom == STATUS_OK;
     meters_end_unit(task->meters, clean);
+    if (task->assigned) {
+        task->assigned = false;
+        node_times_end_assign(task->times, clean);
+        task_update_time(task);
+    }
     task->commit_requested = task->commit_requested || (task->undo_count > 0 && task_is_full(task));
     if (clean) {
         return STATUS_OK;

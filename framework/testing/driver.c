@@ -241,6 +241,9 @@ static void driver_start(leat_driver *driver, enum status status)
     if (status == STATUS_OK) {
         status = make_directory(driver);
     }
+    if (status == STATUS_OK && !driver->twin) {
+        program_plan_time(driver->program);
+    }
     if (status == STATUS_OK) {
         make_tasks(driver);
         status = driver_open(driver);

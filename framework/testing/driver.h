@@ -21,12 +21,14 @@ struct driver_output {
     uint32_t topic; /* its index in the graph */
     bool read;
     leat_record record; /* in the arena; if an outlet gets it, `topic` is the name of the sink */
+    int64_t time_ms;    /* its record time, in a timed repartition */
 };
 
 /** What was handed in: a record for its topic or, where that is NULL, `ms` that passed. */
 struct driver_call {
     leat_record record; /* in the driver's arena */
     int64_t ms;
+    bool undated;
     leat_status answer;
 };
 
@@ -43,7 +45,8 @@ struct leat_driver {
     char *directory;        /* NULL = not made */
     const char **operators; /* the folders of the config, and one more */
     bool open;
-    int64_t wall_ms, record_ms; /* the clock, now and when the last record came */
+    int64_t wall_ms;
+    bool undated; /* the next record has the clock's timestamp, which limits no assigned time */
     struct driver_output *outputs;
     size_t output_count, delivered;
     struct driver_call *calls;

@@ -190,10 +190,10 @@ struct trial {
     size_t renewed;     /* calls that were done when the operators last began anew */
     uint64_t most;      /* calls in a transaction */
     size_t first, last; /* calls of the newest transaction, from 1 */
-    int64_t wall_ms, record_ms;
+    int64_t wall_ms;
     size_t output_count, delivered;
-    int64_t *offsets;      /* by topic */
-    int64_t *stream_times; /* by task */
+    int64_t *offsets;          /* by topic */
+    struct node_times **times; /* by task */
 };
 
 static void keep_place(struct trial *trial, size_t done)
@@ -202,12 +202,11 @@ static void keep_place(struct trial *trial, size_t done)
     const struct graph *graph = twin->program->graph;
     trial->done = done;
     trial->wall_ms = twin->wall_ms;
-    trial->record_ms = twin->record_ms;
     trial->output_count = twin->output_count;
     trial->delivered = twin->delivered;
     memcpy(trial->offsets, twin->offsets, graph->topic_count * sizeof *trial->offsets);
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
-        trial->stream_times[i] = twin->tasks[i]->stream_time;
+        node_times_copy(trial->times[i], twin->tasks[i]->times);
     }
 }
 
@@ -218,12 +217,11 @@ static bool go_back(struct trial *trial)
     const struct graph *graph = twin->program->graph;
     trial->renewed = trial->done;
     twin->wall_ms = trial->wall_ms;
-    twin->record_ms = trial->record_ms;
     twin->output_count = trial->output_count;
     twin->delivered = trial->delivered;
     memcpy(twin->offsets, trial->offsets, graph->topic_count * sizeof *trial->offsets);
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
-        twin->tasks[i]->stream_time = trial->stream_times[i];
+        node_times_copy(twin->tasks[i]->times, trial->times[i]);
     }
     return leat_driver_restart(twin) == LEAT_OK;
 }
@@ -231,6 +229,7 @@ static bool go_back(struct trial *trial)
 static bool repeat(leat_driver *twin, const struct driver_call *call)
 {
     const leat_record *record = &call->record;
+    twin->undated = call->undated;
     leat_status answer = record->topic == NULL ? leat_driver_advance(twin, call->ms)
                                                : leat_driver_send(twin, record->topic, record);
     return answer == call->answer;
@@ -295,8 +294,11 @@ static bool try_seed(const leat_driver *driver, uint64_t seed, bool closely, str
         .twin = driver_twin(driver),
         .most = 1 + seed % TRANSACTION_CALLS,
         .offsets = memory_allocate(graph->topic_count * sizeof *trial.offsets),
-        .stream_times = memory_allocate(graph->sub_topology_count * sizeof *trial.stream_times),
+        .times = memory_allocate(graph->sub_topology_count * sizeof(struct node_times *)),
     };
+    for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
+        trial.times[i] = node_times_create(graph, i);
+    }
     bool same = run_trial(driver, seed, calm, &trial, error);
     if (!same) {
         (void)error_prefix(error,
@@ -306,7 +308,10 @@ static bool try_seed(const leat_driver *driver, uint64_t seed, bool closely, str
     leat_driver_destroy(trial.twin);
     leat_driver_destroy(calm);
     free(trial.offsets);
-    free(trial.stream_times);
+    for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
+        node_times_destroy(trial.times[i]);
+    }
+    free(trial.times);
     return same;
 }
 

@@ -23,7 +23,7 @@ static void keep_output(leat_driver *driver, uint32_t topic, const char *name,
     driver->outputs =
         memory_resize(driver->outputs, (driver->output_count + 1) * sizeof *driver->outputs);
     struct driver_output *kept = &driver->outputs[driver->output_count++];
-    *kept = (struct driver_output){topic, false, task_copy_record(&driver->arena, record)};
+    *kept = (struct driver_output){topic, false, task_copy_record(&driver->arena, record), NO_TIME};
     kept->record.topic = name;
 }
 
@@ -36,6 +36,7 @@ static void keep_task_output(leat_driver *driver, const struct task_output *outp
     keep_output(driver, output->topic,
                 topic->role == TOPIC_OUTLET ? graph->nodes[topic->node].name : topic->name,
                 &output->record);
+    driver->outputs[driver->output_count - 1].time_ms = topic->timed ? output->time_ms : NO_TIME;
 }
 
 /* ---- Units ---- */
@@ -187,7 +188,9 @@ static bool date_record(const leat_driver *driver, uint32_t index, leat_record *
     return true;
 }
 
-static enum status run_record(leat_driver *driver, uint32_t index, const leat_record *given)
+/* `time_ms` is the record time that a timed repartition has carried. */
+static enum status run_record(leat_driver *driver, uint32_t index, const leat_record *given,
+                              int64_t time_ms)
 {
     ensure(driver->open);
     const struct graph_topic *topic = &driver->program->graph->topics[index];
@@ -201,7 +204,11 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     struct error why;
     bool dated = date_record(driver, index, &record, &why);
     if (dated) {
-        task_take_time(task, record.timestamp_ms);
+        const struct graph_node *from = &driver->program->graph->nodes[topic->node];
+        bool counts = from->kind != GRAPH_SOURCE ||
+                      source_time_counts(&driver->config->sources[from->config_index], &record);
+        task_take_time(task, topic->position,
+                       (struct record_time){topic->timed ? time_ms : record.timestamp_ms, counts});
     }
     enum status first = run_timers(driver, task);
     if (!driver->open || !may_go_on(first)) {
@@ -272,9 +279,82 @@ static enum status deliver_repartitions(leat_driver *driver, enum status first)
         if (output.record.timestamp_ms < 0) {
             output.record.timestamp_ms = driver->wall_ms; /* as brokers do */
         }
-        first = first_failure(first, run_record(driver, output.topic, &output.record));
+        first =
+            first_failure(first, run_record(driver, output.topic, &output.record, output.time_ms));
     }
     return first;
+}
+
+/* ---- Watermarks: what a run with --until-end would do ---- */
+
+/* A record comes: its input and the repartitions below it are not idle any more. */
+static void wake_inputs(leat_driver *driver, uint32_t index)
+{
+    const struct graph *graph = driver->program->graph;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        const struct graph_topic *topic = &graph->topics[t];
+        if (t == index ||
+            (topic->role == TOPIC_REPARTITION &&
+             graph_reaches(graph, graph->topics[index].node, topic->node, GRAPH_IN_TIME))) {
+            struct node_times *times = driver->tasks[topic->sub_topology]->times;
+            node_times_set_idle(times, topic->position, false);
+            node_times_set_quiet(times, topic->position, driver->wall_ms);
+        }
+    }
+}
+
+static enum status catch_up(leat_driver *driver, struct task *task, enum status first)
+{
+    task_update_time(task);
+    first = may_go_on(first) ? first_failure(first, run_timers(driver, task)) : first;
+    return deliver_repartitions(driver, first);
+}
+
+/* The input has been read to its end. A timed repartition has come as far as its writer. */
+static enum status end_input(leat_driver *driver, const struct graph_topic *topic,
+                             enum status first)
+{
+    struct task *task = driver->tasks[topic->sub_topology];
+    if (topic->timed) {
+        struct task *writer =
+            driver->tasks[driver->program->graph->nodes[topic->node].sub_topology];
+        task_note_fired(writer);
+        node_times_raise_input(task->times, topic->position,
+                               node_times_fired(writer->times, topic->node));
+    }
+    node_times_set_idle(task->times, topic->position, true);
+    return catch_up(driver, task, first);
+}
+
+static enum status end_inputs(leat_driver *driver, const struct graph_topic *read,
+                              enum status first)
+{
+    const struct graph *graph = driver->program->graph;
+    first = end_input(driver, read, deliver_repartitions(driver, first));
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        if (node->kind == GRAPH_REPARTITION) {
+            first = end_input(driver, &graph->topics[node->topic], first);
+        }
+    }
+    return first;
+}
+
+static enum status run_input(leat_driver *driver, uint32_t index, const leat_record *record)
+{
+    const struct graph *graph = driver->program->graph;
+    const struct graph_topic *read = &graph->topics[index];
+    const struct graph_node *from = &graph->nodes[read->node];
+    struct node_times *times = driver->tasks[read->sub_topology]->times;
+    wake_inputs(driver, index);
+    if (read->timed) { /* the test stands for its writers */
+        node_times_raise_input(times, read->position, record->timestamp_ms);
+    }
+    if (driver->undated && from->kind == GRAPH_SOURCE &&
+        driver->config->sources[from->config_index].timestamp == NULL) {
+        node_times_lift_limit(times, read->position);
+    }
+    return end_inputs(driver, read, run_record(driver, index, record, record->timestamp_ms));
 }
 
 /* ---- The calls ---- */
@@ -296,7 +376,7 @@ static leat_status note_call(leat_driver *driver, const leat_record *record, con
     ensure((record == NULL) == (topic == NULL));
     driver->calls = memory_resize(driver->calls, (driver->call_count + 1) * sizeof *driver->calls);
     struct driver_call *call = &driver->calls[driver->call_count++];
-    *call = (struct driver_call){.ms = ms, .answer = answer};
+    *call = (struct driver_call){.ms = ms, .undated = driver->undated, .answer = answer};
     if (record != NULL) {
         call->record = task_copy_record(&driver->arena, record);
         call->record.topic = topic;
@@ -316,11 +396,10 @@ leat_status leat_driver_send(leat_driver *driver, const char *to, const leat_rec
         driver_misused(driver, "there is no input", to);
     }
     driver->error.text[0] = 0;
-    driver->record_ms = driver->wall_ms;
     const struct graph_topic *read = &driver->program->graph->topics[topic];
     enum status status = give_outlets(driver, read->name, record);
     if (may_go_on(status) && graph_is_input(read)) {
-        status = first_failure(status, run_record(driver, topic, record));
+        status = first_failure(status, run_input(driver, topic, record));
     }
     leat_status answer = answer_of(deliver_repartitions(driver, status));
     return note_call(driver, record, read->name, 0, answer);
@@ -338,17 +417,21 @@ leat_status leat_driver_send_text(leat_driver *driver, const char *to, const cha
     return leat_driver_send(driver, to, &record);
 }
 
-/* `idle_advance`, of `ms` that pass without a record. */
-static void advance_stream(leat_driver *driver, int64_t ms)
+/* `idle_advance`. Upstream goes first, so that its results are not late. */
+static enum status advance_quiet(leat_driver *driver)
 {
+    const struct graph *graph = driver->program->graph;
     int64_t wait_ms = driver->config->idle_advance_ms;
-    int64_t beyond_ms = driver->wall_ms - driver->record_ms - wait_ms;
-    for (uint32_t i = 0; wait_ms > 0 && i < driver->program->graph->sub_topology_count; i++) {
-        struct task *task = driver->tasks[i];
-        if (beyond_ms > 0 && task->stream_time != INT64_MIN) {
-            task_take_time(task, task->stream_time + (beyond_ms < ms ? beyond_ms : ms));
+    enum status first = STATUS_OK;
+    for (uint32_t i = 0; wait_ms > 0 && i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        if (node->kind == GRAPH_OPERATOR) {
+            struct task *task = driver->tasks[node->sub_topology];
+            node_times_advance_quiet(task->times, graph->order[i], driver->wall_ms, wait_ms);
+            first = catch_up(driver, task, first);
         }
     }
+    return first;
 }
 
 leat_status leat_driver_advance(leat_driver *driver, int64_t ms)
@@ -359,8 +442,7 @@ leat_status leat_driver_advance(leat_driver *driver, int64_t ms)
         return LEAT_ERR_FATAL;
     }
     driver->error.text[0] = 0;
-    advance_stream(driver, ms);
-    enum status first = STATUS_OK;
+    enum status first = advance_quiet(driver);
     for (uint32_t i = 0; i < driver->program->graph->sub_topology_count; i++) {
         first = first_failure(first, run_timers(driver, driver->tasks[i]));
     }

@@ -4,6 +4,12 @@
 
 void leat_driver_end(leat_driver *driver)
 {
+    for (uint32_t i = 0; driver->tasks != NULL && i < driver->program->graph->node_count; i++) {
+        struct late_counts counts = {
+            meters_read(&driver->meters, meter_slot(i, METER_LATE_DROPPED)),
+            meters_read(&driver->meters, meter_slot(i, METER_LATE_PARTIAL))};
+        late_warn(driver->program->late, i, counts, 0, true);
+    }
     if (driver->program != NULL) {
         warnings_end(driver->program->warnings);
     }

@@ -333,6 +333,7 @@ void graph_destroy(struct graph *graph)
         return;
     }
     ensure(graph->nodes != NULL);
+    graph_free_time(graph);
     for (uint32_t i = 0; i < graph->node_count; i++) {
         for (uint32_t j = 0; j < graph->nodes[i].output_count; j++) {
             free(graph->nodes[i].outputs[j].edges);

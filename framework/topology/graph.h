@@ -15,7 +15,7 @@
  *    changelogs. Whoever needs to know a
  *    topic has its index there. A topic that is used twice (read and written, or written by two
  *    sinks) has two rows.
- *  - Read-only after graph_build; the config must outlive it.
+ *  - Read-only after graph_build and graph_plan_time; the config must outlive it.
  */
 #ifndef LEAT_TOPOLOGY_GRAPH_H
 #define LEAT_TOPOLOGY_GRAPH_H
@@ -43,14 +43,13 @@ struct graph_topic {
     enum topic_role role;
     uint32_t node;         /* that reads or writes it; GRAPH_NONE: a changelog, dead letters */
     uint32_t sub_topology; /* that reads it; of a sink: that writes it; GRAPH_NONE: dead letters */
+    uint32_t position;     /* of an input: among the inputs of that sub-topology */
     int32_t partitions;    /* as the file says; 0: see enum topic_role */
     enum config_partition partition; /* that a record is written to */
     enum leat_partitioner partitioner;
     bool first;  /* it leads to an input that wants to be read first */
-    bool timed;  /* a repartition that leads to a node with timers, also through others; it is read
-                   by looks (engine/look.c) */
-    bool looped; /* it would be, but what reads it also leads back to it: its time is that of its
-                    records */
+    bool timed;  /* a repartition that leads to a timed node, also through other repartitions */
+    bool looped; /* a repartition whose readers also write it, be it through other tasks */
 };
 
 /** What the graph must know of an operator's descriptor; from the plugin, given by the caller in
@@ -65,16 +64,44 @@ struct graph_shape {
     const bool *first; /* by input: see leat_port; NULL = none is */
 };
 
+enum { GRAPH_TIME_PORTS = 64 };
+
+/** What an operator has said with leat_declare_time. */
+struct graph_time_use {
+    bool declared, unused, releases;
+    uint64_t lookups, assigns; /* one bit for each input, and for each output */
+};
+
+/** The time of an input, as it is there or behind a node that assigns time (graph_time.c). */
+struct graph_clock {
+    uint32_t input;    /* its position among the inputs of the sub-topology */
+    uint32_t assigner; /* or GRAPH_NONE */
+};
+
+struct graph_follow {
+    uint32_t clock; /* of the sub-topology */
+    bool holds;     /* it holds the watermark back, and never moves it */
+};
+
+/** How records get from one node to another. */
+enum graph_reach {
+    GRAPH_ANYWHERE = 1,
+    GRAPH_IN_TASK = 2, /* through operators alone */
+    GRAPH_IN_TIME = 4  /* not through the lookup table of a node that is not timed */
+};
+
 /** One reader of an output. */
 struct graph_edge {
     uint32_t node;
     uint32_t input;
+    bool lookup; /* that input is a lookup table */
 };
 
 struct graph_output {
     const char *name;         /* port name; NULL for sources and repartitions */
     struct graph_edge *edges; /* in file order of the readers */
     uint32_t edge_count;
+    bool assigns; /* the nodes behind it follow the timestamps that it forwards */
 };
 
 struct graph_node {
@@ -87,15 +114,23 @@ struct graph_node {
     uint32_t topic;               /* the first of a source; GRAPH_NONE: an operator */
     struct graph_output *outputs; /* a source's and repartition's one output; an operator's ports */
     uint32_t output_count;
-    bool feeds_timed; /* what it sends goes to a timed repartition, also through other operators */
+    bool has_store, has_timers; /* of an operator; the second means a timer callback */
+    struct graph_time_use time_use;
+    bool timed; /* an operator with timers that needs time, or a repartition above one */
+    struct graph_follow *follows; /* of a repartition: where it is written */
+    uint32_t follow_count;
+    uint32_t name_hash; /* stands for it where its times are committed */
 };
 
 struct graph_sub_topology {
     const char *name; /* its first source or repartition in byte order */
     char *changelog;  /* <application>-<name>-changelog; NULL when stateless */
     uint32_t changelog_topic;
-    bool stateful;   /* one of its operators has a store or a timer callback */
-    bool publishes;  /* it writes to a timed repartition */
+    bool stateful;  /* one of its operators has a store or a timer callback */
+    bool publishes; /* other tasks wait for its committed offsets (engine/watermark.c) */
+    bool looped;    /* it reads a looped repartition */
+    struct graph_clock *clocks; /* the first ones are those of `inputs` */
+    uint32_t clock_count;
     uint32_t *nodes; /* operators and sinks and written repartitions, in `order` */
     uint32_t node_count;
     uint32_t *inputs; /* every topic read, sources first, in file order */
@@ -122,6 +157,7 @@ struct graph {
     uint32_t sub_topology_count;               /* 0: there are only outlets */
     struct graph_outlet *outlets;              /* in file order */
     uint32_t outlet_count;
+    uint8_t *reach; /* enum graph_reach, for each pair of nodes */
 };
 
 /** STATUS_BAD_CONFIG with place and remedy: unknown names (nearest one named), cycles (all nodes of
@@ -134,6 +170,17 @@ void graph_destroy(struct graph *graph);
 bool graph_is_input(const struct graph_topic *topic);
 /** Whether a stateful sub-topology reads, through repartitions, what this one writes. */
 bool graph_feeds_state(const struct graph *graph, uint32_t sub_topology);
+/** Works out again what depends on `time_use` of the nodes. No task may exist yet. */
+void graph_plan_time(struct graph *graph);
+bool graph_reaches(const struct graph *graph, uint32_t from, uint32_t to, enum graph_reach how);
+/** Whether the node or one below it has a timer callback. */
+bool graph_leads_to_timers(const struct graph *graph, uint32_t node);
+/** Whether a repartition is read first, up to all that its writers had to read at the start. Its
+ * readers cannot wait for that if they write it themselves. */
+static inline bool graph_fills_first(const struct graph_topic *topic)
+{
+    return topic->role == TOPIC_REPARTITION && topic->first && !topic->looped;
+}
 /** Node index by name, GRAPH_NONE if unknown. */
 uint32_t graph_find(const struct graph *graph, const char *name);
 /** Index of the topic that tasks read, by its name; GRAPH_NONE if none does. */

@@ -212,13 +212,14 @@ static void add_inputs(struct graph *graph)
 {
     for (uint32_t i = 0; i < graph->node_count; i++) {
         for (uint32_t t = graph->nodes[i].topic; t < graph->topic_count; t++) {
-            const struct graph_topic *topic = &graph->topics[t];
+            struct graph_topic *topic = &graph->topics[t];
             if (topic->node != i || !graph_is_input(topic)) {
                 break;
             }
             struct graph_sub_topology *part = &graph->sub_topologies[topic->sub_topology];
             part->inputs =
                 memory_resize(part->inputs, (part->input_count + 1) * sizeof *part->inputs);
+            topic->position = part->input_count;
             part->inputs[part->input_count++] = t;
         }
     }
@@ -229,7 +230,7 @@ static void add_members(const struct graph_build *build)
     struct graph *graph = build->graph;
     for (uint32_t i = 0; i < graph->node_count; i++) {
         uint32_t index = graph->order[i];
-        const struct graph_node *node = &graph->nodes[index];
+        struct graph_node *node = &graph->nodes[index];
         if (node->kind == GRAPH_SOURCE || node->sub_topology == GRAPH_NONE) {
             continue;
         }
@@ -239,7 +240,9 @@ static void add_members(const struct graph_build *build)
         part->nodes[part->node_count++] = index;
         if (node->kind == GRAPH_OPERATOR) {
             const struct graph_shape *shape = &build->shapes[node->config_index];
-            part->stateful = part->stateful || shape->store_count > 0 || shape->timers;
+            node->has_store = shape->store_count > 0;
+            node->has_timers = shape->timers;
+            part->stateful = part->stateful || node->has_store || node->has_timers;
         }
     }
 }
@@ -270,61 +273,6 @@ static void mark_first(const struct graph_build *build)
         topic->first = graph_is_input(topic) && first[topic->node];
     }
     free(first);
-}
-
-/* Whether what reads a repartition writes it too, also through others. Then it would wait for
-   itself. */
-static bool is_looped(const struct graph *graph, const struct graph_topic *topic)
-{
-    ensure(topic->role == TOPIC_REPARTITION);
-    bool *reached = memory_allocate(graph->sub_topology_count * sizeof *reached);
-    reached[topic->sub_topology] = true;
-    for (bool more = true; more;) {
-        more = false;
-        for (uint32_t i = 0; i < graph->topic_count; i++) {
-            const struct graph_topic *other = &graph->topics[i];
-            if (other->role == TOPIC_REPARTITION && !reached[other->sub_topology] &&
-                reached[graph->nodes[other->node].sub_topology]) {
-                more = reached[other->sub_topology] = true;
-            }
-        }
-    }
-    bool looped = reached[graph->nodes[topic->node].sub_topology];
-    free(reached);
-    return looped;
-}
-
-/* Whoever reads such a repartition must know how far those are that write to it (engine/look.c). */
-static void mark_timed(const struct graph_build *build)
-{
-    struct graph *graph = build->graph;
-    bool *timed = memory_allocate(graph->node_count * sizeof *timed);
-    for (uint32_t i = graph->node_count; i > 0; i--) {
-        uint32_t index = graph->order[i - 1];
-        struct graph_node *node = &graph->nodes[index];
-        for (uint32_t o = 0; o < node->output_count; o++) {
-            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
-                uint32_t reader = node->outputs[o].edges[e].node;
-                timed[index] = timed[index] || timed[reader] ||
-                               (graph->nodes[reader].kind == GRAPH_OPERATOR &&
-                                build->shapes[graph->nodes[reader].config_index].timers);
-                bool ends = graph->nodes[reader].kind == GRAPH_REPARTITION;
-                node->feeds_timed =
-                    node->feeds_timed || (ends ? timed[reader] : graph->nodes[reader].feeds_timed);
-            }
-        }
-    }
-    for (uint32_t i = 0; i < graph->topic_count; i++) {
-        struct graph_topic *topic = &graph->topics[i];
-        if (topic->role == TOPIC_REPARTITION && timed[topic->node]) {
-            topic->looped = is_looped(graph, topic);
-            topic->timed = !topic->looped;
-        }
-        if (topic->timed) {
-            graph->sub_topologies[graph->nodes[topic->node].sub_topology].publishes = true;
-        }
-    }
-    free(timed);
 }
 
 /* A changelog belongs to the framework alone, and has as many partitions as its inputs. */
@@ -380,7 +328,7 @@ enum status graph_divide(const struct graph_build *build)
     add_inputs(graph);
     add_members(build);
     mark_first(build);
-    mark_timed(build);
+    graph_plan_time(graph);
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < graph->sub_topology_count && status == STATUS_OK; i++) {
         status = graph->sub_topologies[i].stateful ? add_changelog(build, i) : STATUS_OK;

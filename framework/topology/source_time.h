@@ -25,5 +25,10 @@ bool source_time_used(const struct config_source *source);
  * of the clock; then the record keeps its own. */
 enum status source_time(const struct config_source *source, struct source_reading reading,
                         leat_record *record, struct error *error);
+/** Whether the timestamp of a record is event time. A null value has no field to take it from. */
+static inline bool source_time_counts(const struct config_source *source, const leat_record *record)
+{
+    return source->timestamp == NULL || record->value.data != NULL;
+}
 
 #endif

@@ -121,6 +121,18 @@ typedef struct leat_cursor leat_cursor; /**< valid until leat_cursor_close, or t
 /** Flags of leat_scan. */
 enum { LEAT_REVERSE = 1, LEAT_PREFIX = 2 };
 
+/** What an operator says of its use of event time: see leat_declare_time. */
+typedef int32_t leat_time_use;
+enum {
+    LEAT_TIME_UNUSED = 0,   /**< it needs no event time, although it has a timer callback */
+    LEAT_TIME_EXPIRES = 1,  /**< its timers of stream time release no results */
+    LEAT_TIME_RELEASES = 2, /**< they release results, and come to an end when no record comes */
+    LEAT_TIME_LOOKUP = 3,   /**< this input is a lookup table: its time does not pass the node */
+    LEAT_TIME_ASSIGNS = 4   /**< the timestamps on this output are the event time from here on */
+};
+/** In place of an output: see leat_report_late. */
+#define LEAT_LATE_IN_PART UINT32_MAX
+
 /** What an operator does with a key that it reports: see leat_report_key. */
 typedef int32_t leat_key_use;
 enum {
@@ -174,6 +186,8 @@ typedef struct leat_host {
     void (*declare_keys)(leat_context *, int64_t ttl_ms);
     void (*report_key)(leat_context *, leat_bytes key, leat_key_use use);
     bool (*param_given)(leat_context *, const char *name);
+    void (*declare_time)(leat_context *, leat_time_use use, uint32_t port);
+    void (*report_late)(leat_context *, uint32_t output, int64_t grace_ms);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -376,9 +390,10 @@ static inline leat_status leat_timer_cancel(leat_context *ctx, leat_time_kind ki
 
 /* ---- In any callback ------------------------------------------------------------------------- */
 
-/** How far event time is, ms: with a record at least its timestamp; INT64_MIN before the first. It
- *  may be earlier than with the record before, which came from another partition. In a stream-time
- *  timer set for T it is T - 1, or later if such timers had fired further already. */
+/** How far event time is, ms: the larger of the node's watermark and the time of the partition that
+ *  the record came from. With neither it is the record's timestamp, or INT64_MIN. It may be earlier
+ *  than with the record before, which came from another partition. In a stream-time timer set for T
+ *  it is T - 1, or later if such timers had fired further already. */
 static inline int64_t leat_stream_time(leat_context *ctx)
 {
     return LEAT_HOST(ctx)->stream_time(ctx);
@@ -478,6 +493,24 @@ static inline void leat_expect_text(leat_context *ctx, const char *id, const cha
     LEAT_HOST(ctx)->expect_text(ctx, id, text);
 }
 
+/* ---- Event time ------------------------------------------------------------------------------ */
+
+/** In init, before anything that may fail, and by the parameters alone: the host also calls init
+ *  and close once on empty stores to learn this. `port` is the input of LEAT_TIME_LOOKUP or the
+ *  output of LEAT_TIME_ASSIGNS, below 64; else 0. `run --close-windows` fires all timers of a node
+ *  with LEAT_TIME_RELEASES, new ones included, until none is left. */
+static inline void leat_declare_time(leat_context *ctx, leat_time_use use, uint32_t port)
+{
+    LEAT_HOST(ctx)->declare_time(ctx, use, port);
+}
+/** In process. The record came too late, and the operator forwards it to `output`; if no node takes
+ *  that, the host warns. With LEAT_LATE_IN_PART it is kept but misses some results, and the host
+ *  always warns. `grace_ms` is the smallest `grace` that would have kept it. */
+static inline void leat_report_late(leat_context *ctx, uint32_t output, int64_t grace_ms)
+{
+    LEAT_HOST(ctx)->report_late(ctx, output, grace_ms);
+}
+
 /* ---- The guard on keys ----------------------------------------------------------------------- */
 
 /* A key that turns up in two tasks of one node has two partial states. For an operator with a store
@@ -507,6 +540,6 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        no longer a bad record. leat_store_spec has `format`, leat_port `first`.
  *        leat_stream_time in a timer is the time just before it, no longer the largest timestamp.
  *   0.3  leat_warn_once, leat_expect, leat_expect_text, leat_declare_keys, leat_report_key,
- *        leat_param_given
+ *        leat_param_given, leat_declare_time, leat_report_late
  */
 #endif

@@ -62,6 +62,11 @@ static leat_bytes format_number(int64_t number, char text[NUMBER_SIZE])
 
 static leat_status aggregate_init(leat_context *ctx, void **self)
 {
+    leat_declare_time(ctx,
+                      strcmp(leat_param_string(ctx, "window"), "none") == 0   ? LEAT_TIME_UNUSED
+                      : strcmp(leat_param_string(ctx, "emit"), "update") == 0 ? LEAT_TIME_EXPIRES
+                                                                              : LEAT_TIME_RELEASES,
+                      0);
     struct aggregate *aggregate = calloc(1, sizeof *aggregate);
     if (aggregate == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

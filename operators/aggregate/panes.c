@@ -62,8 +62,12 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
     bool timed = windows->kind != WINDOW_NONE;
     int64_t start = timed ? pane_start(windows, record->timestamp_ms) : 0;
     if (timed &&
-        instant(windows, start + windows->size) + windows->grace <= leat_stream_time(ctx)) {
-        return windows_late(ctx, record);
+        instant(windows, start + windows->advance) + windows->grace <= leat_stream_time(ctx)) {
+        int64_t first_end = instant(windows, start + windows->advance);
+        if (instant(windows, start + windows->size) + windows->grace <= leat_stream_time(ctx)) {
+            return windows_late(ctx, record, first_end);
+        }
+        leat_report_late(ctx, LEAT_LATE_IN_PART, leat_stream_time(ctx) - first_end + 1);
     }
     struct total *totals = totals_none(ctx, &windows->columns);
     leat_bytes key = windows_key(ctx, record->key, pane_time(start)), before;

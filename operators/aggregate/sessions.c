@@ -78,7 +78,7 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
     struct joined joined;
     leat_status status = find(windows, ctx, record, &joined);
     if (status == LEAT_OK && close_time(windows, joined.last) <= leat_stream_time(ctx)) {
-        return windows_late(ctx, record);
+        return windows_late(ctx, record, close_time(windows, joined.last) - windows->grace);
     }
     struct total *totals = totals_none(ctx, &windows->columns);
     leat_bytes key = windows_key(ctx, record->key, joined.start);

@@ -269,8 +269,9 @@ leat_status windows_forward(const struct windows *windows, leat_context *ctx, le
     return leat_forward(ctx, 0, &record);
 }
 
-leat_status windows_late(leat_context *ctx, const leat_record *record)
+leat_status windows_late(leat_context *ctx, const leat_record *record, int64_t end)
 {
+    leat_report_late(ctx, 1, leat_stream_time(ctx) - end + 1);
     leat_count(ctx, "late", 1);
     return leat_forward(ctx, 1, record);
 }

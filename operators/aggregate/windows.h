@@ -55,7 +55,8 @@ leat_status windows_add(const struct windows *windows, leat_context *ctx, leat_b
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
                             int64_t start, int64_t end, const struct total *totals);
 /** A record that came too late: forwarded unchanged. */
-leat_status windows_late(leat_context *ctx, const leat_record *record);
+/** `end`: when the record's first window would close without a grace. */
+leat_status windows_late(leat_context *ctx, const leat_record *record, int64_t end);
 
 leat_status pane_process(const struct windows *windows, leat_context *ctx,
                          const leat_record *record);

@@ -22,6 +22,8 @@ struct distinct {
 
 static leat_status distinct_init(leat_context *ctx, void **self)
 {
+    leat_declare_time(ctx, leat_param_int(ctx, "ttl") > 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_UNUSED,
+                      0);
     const char *field = leat_param_string(ctx, "field");
     struct distinct *distinct = calloc(1, sizeof *distinct);
     if (distinct == NULL) {

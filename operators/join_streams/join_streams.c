@@ -27,6 +27,7 @@ struct join_streams {
 static leat_status streams_init(leat_context *ctx, void **self)
 {
     const char *type = leat_param_string(ctx, "type");
+    leat_declare_time(ctx, strcmp(type, "inner") == 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES, 0);
     int64_t before = joined_duration(ctx, "before"), after = joined_duration(ctx, "after");
     struct join_streams *join = calloc(1, sizeof *join);
     if (join == NULL) {
@@ -195,6 +196,7 @@ static leat_status streams_process(void *self, leat_context *ctx, const leat_rec
     }
     if (deadline(join, record) <= leat_stream_time(ctx)) {
         leat_count(ctx, "late", 1);
+        leat_report_late(ctx, 1, leat_stream_time(ctx) - deadline(join, record) + join->grace + 1);
         return leat_forward(ctx, 1, record);
     }
     return take_keyed(join, ctx, record);

@@ -16,6 +16,9 @@ struct join_table {
 
 static leat_status table_init(leat_context *ctx, void **self)
 {
+    leat_declare_time(ctx, leat_param_int(ctx, "wait") > 0 ? LEAT_TIME_RELEASES : LEAT_TIME_UNUSED,
+                      0);
+    leat_declare_time(ctx, LEAT_TIME_LOOKUP, JOINED_RIGHT);
     struct join_table *join = calloc(1, sizeof *join);
     if (join == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

@@ -26,6 +26,7 @@ struct join_tables {
 
 static leat_status tables_init(leat_context *ctx, void **self)
 {
+    leat_declare_time(ctx, LEAT_TIME_UNUSED, 0);
     const char *type = leat_param_string(ctx, "type"), *key = leat_param_string(ctx, "key");
     bool outer = strcmp(type, "outer") == 0;
     if (outer && key[0] != 0) {

@@ -19,6 +19,16 @@ static void sql_close(void *self)
     free(sql);
 }
 
+/* The record's own timestamp is the only column with a declared type; an expression has none. */
+static bool computes_timestamp(const struct statement *select)
+{
+    if (select->timestamp < 0) {
+        return false;
+    }
+    const char *type = sqlite3_column_decltype(select->compiled, select->timestamp);
+    return type == NULL || sqlite3_stricmp(type, "INTEGER") != 0;
+}
+
 static leat_status sql_init(leat_context *ctx, void **self)
 {
     struct sql *sql = calloc(1, sizeof *sql);
@@ -32,6 +42,9 @@ static leat_status sql_init(leat_context *ctx, void **self)
     if (status != LEAT_OK) {
         sql_close(sql);
         return status;
+    }
+    if (computes_timestamp(&sql->select)) {
+        leat_declare_time(ctx, LEAT_TIME_ASSIGNS, OUT);
     }
     *self = sql;
     return LEAT_OK;

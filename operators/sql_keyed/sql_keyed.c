@@ -59,6 +59,11 @@ static leat_status prepare_all(struct keyed *keyed, leat_context *ctx)
 
 static leat_status keyed_init(leat_context *ctx, void **self)
 {
+    leat_declare_time(ctx,
+                      is_given(ctx, "end")     ? LEAT_TIME_RELEASES
+                      : is_given(ctx, "until") ? LEAT_TIME_EXPIRES
+                                               : LEAT_TIME_UNUSED,
+                      0);
     struct keyed *keyed = calloc(1, sizeof *keyed);
     if (keyed == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

@@ -120,7 +120,7 @@ static void make_program(struct scenario *scenario, struct process *process, con
     size_t operators = process->config->operator_count;
     size_t count = operators + process->config->sink_count;
     program->plugins = memory_allocate(count * sizeof *program->plugins);
-    program->warned = memory_allocate(OPERATORS * sizeof *program->warned);
+    program->late = late_create(program->graph);
     program->parameters = memory_allocate(count * sizeof *program->parameters);
     const struct place place = {"/simulation.json", 1, "$.operators.chain"};
     const struct parameters_given given = {.node = &place};
@@ -140,7 +140,7 @@ void scenario_free_program(struct process *process)
     }
     free(process->program.parameters);
     free(process->program.plugins);
-    free(process->program.warned);
+    late_destroy(process->program.late);
     config_destroy(process->config);
 }
 

@@ -108,13 +108,25 @@ static struct grant *run_task(const char *topic)
     struct grant *grant = grant_create(task_create(program, sub, 0, worker->outputs.partitions,
                                                    &worker->random, &worker->report->meters),
                                        report_task(worker->report, sub, 0));
+    grant->watermark = watermark_create(worker->watermarks, grant->task);
     for (uint32_t i = 0; i < part->input_count; i++) {
         grant_add_input(grant, part->inputs[i]);
     }
+    static const struct broker_offset none[2];
+    for (size_t i = 0; i < grant->input_count; i++) {
+        owner_read(&grant->inputs[i].owner, "", "t");
+    }
+    watermark_restore(grant, none);
     grant_set_state(grant, GRANT_FETCHING);
     grant_set_state(grant, GRANT_READY);
     grant_set_state(grant, GRANT_RUNNING);
     return grant;
+}
+
+static void end_task(struct grant *grant)
+{
+    watermark_destroy(grant->watermark);
+    grant_destroy(grant);
 }
 
 static void set_up(void)
@@ -152,7 +164,7 @@ static void set_up(void)
 
 static void clean_up(void)
 {
-    grant_destroy(worker->grants);
+    end_task(worker->grants);
     worker->grants = NULL;
     struct report *report = worker->report;
     worker_destroy(worker);
@@ -168,15 +180,21 @@ static void look_for(int seconds)
     for (int i = 0; i < seconds; i++) {
         now_us += 1000000;
         now_tick(&worker->now);
-        look_step(worker);
+        watermarks_fetch(worker->watermarks, worker->grants);
     }
 }
 
-/* The time that the last look found. */
+static int64_t watermark_of(const struct grant *grant, const char *node)
+{
+    return node_times_watermark(grant->task->times, graph_find(program->graph, node));
+}
+
+/* The watermark behind the repartition, once that is read to its end. */
 static int64_t found(void)
 {
-    return input->horizon_count == 0 ? OWNER_NO_TIME
-                                     : input->horizons[input->horizon_count - 1].time;
+    input->next = 0;
+    (void)watermark_advance(worker->grants);
+    return watermark_of(worker->grants, "one");
 }
 
 /* ---- The tests ---- */
@@ -238,21 +256,24 @@ Test(time, waits_for_partitions_that_are_added_to_a_source)
 
 Test(time, of_two_sources_waits_for_a_record_that_has_still_to_run_though_its_partition_is_silent)
 {
-    struct error error;
     struct grant *grant = run_task("in");
-    grant->published = 3000; /* it has nothing to tell */
-    grant->inputs[0].time = 1000;
-    grant->inputs[1].time = 2000;
+    worker->grants->next = grant;
+    parts[0].end = 6;
     for (int i = 0; i < 2; i++) {
-        grant->inputs[i].next = grant->inputs[i].end = grant->inputs[i].rest_end = 6;
+        leat_record record = {.timestamp_ms = 1000 + 1000 * i};
+        watermark_take_record(grant, &grant->inputs[i], &record);
+        grant->inputs[i].next = grant->inputs[i].end = 6;
+        grant->inputs[i].end_us = now_us;
     }
+    look_for(3);
     grant->inputs[0].next = 5; /* the last one is out of the buffer, and about to run */
-    cr_assert_eq(time_advance(worker, grant, &error), STATUS_OK);
-    cr_expect_eq(grant->time, 1000);
+    (void)watermark_advance(grant);
+    cr_expect_eq(watermark_of(grant, "by"), 1000);
     grant->inputs[0].next = 6;
-    cr_assert_eq(time_advance(worker, grant, &error), STATUS_OK);
-    cr_expect_eq(grant->time, 2000);
-    grant_destroy(grant);
+    cr_expect(watermark_advance(grant));
+    cr_expect_eq(watermark_of(grant, "by"), 2000);
+    worker->grants->next = NULL;
+    end_task(grant);
 }
 
 Test(time, is_asked_for_seldom_while_a_broker_does_not_say_where_a_silent_source_ends)
@@ -268,12 +289,12 @@ Test(time, is_asked_for_seldom_while_a_broker_does_not_say_where_a_silent_source
     for (int i = 0; i < 1000; i++) {
         now_us += 100000;
         now_tick(&worker->now);
-        look_step(worker);
+        watermarks_fetch(worker->watermarks, worker->grants);
     }
     cr_expect_leq(asked, 6);
     cr_expect_geq(asked, 4);
     worker->grants->next = NULL;
-    grant_destroy(grant);
+    end_task(grant);
 }
 
 /* The worker goes round every 100 ms. */
@@ -282,24 +303,23 @@ static void idle_for(int seconds)
     for (int i = 0; i < 10 * seconds; i++) {
         now_us += 100000;
         now_tick(&worker->now);
-        time_idle(worker, worker->grants);
+        (void)watermark_advance(worker->grants);
     }
 }
 
 Test(time, goes_on_by_the_clock_when_nothing_comes_but_not_for_the_time_that_the_process_slept)
 {
-    const struct task *task = worker->grants->task;
-    worker->grants->task->stream_time = 1000;
-    input->end = 6;
+    parts[0].published = parts[1].published = 1000;
+    look_for(4); /* the writers are idle */
+    input->next = input->end = 6;
     input->end_us = now_us;
-    input->rests = true;
     idle_for(10);
-    cr_expect_eq(task->stream_time, 1000);
+    cr_expect_eq(watermark_of(worker->grants, "one"), 1000);
     idle_for(5);
-    cr_expect_eq(task->stream_time, 5900);
+    cr_expect_eq(watermark_of(worker->grants, "one"), 5900);
     now_us += 3600000000; /* records may have come, and are on their way */
     idle_for(10);
-    cr_expect_eq(task->stream_time, 5900);
+    cr_expect_eq(watermark_of(worker->grants, "one"), 5900);
     idle_for(5);
-    cr_expect_eq(task->stream_time, 10800);
+    cr_expect_eq(watermark_of(worker->grants, "one"), 10800);
 }

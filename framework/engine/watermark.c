@@ -1,0 +1,1064 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/watermark.h"
+
+#include "base/log.h"
+#include "topology/source_time.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    IDLE_US = 2000000, /* a partition that is silent for so long is not waited for */
+    FETCH_MS = 200,    /* least time between two fetches */
+    FETCH_TO_END_MS = 20,
+    FETCH_WAIT_MS = 500,
+    FAILED_FACTOR = 10,  /* the pause after a fetch without an answer is so many times as long, */
+    FAILED_SHARE = 4,    /* and so many times as long as that fetch took: records need the time */
+    STALLED_MS = 60000,  /* then the log says who holds the others up */
+    COUNT_US = 30000000, /* how often the partitions of a source are counted */
+    SLEPT_US = 1000000,  /* a worker that is idle goes round more often */
+    PENDING_LIMIT = 32
+};
+
+/* In `first_end` of a repartition, until a fetch has found it. */
+#define FIRST_END_UNKNOWN INT64_MAX
+
+/* ---- What a worker keeps between fetches ---- */
+
+/* Since when a partition has been as it is. */
+struct silence {
+    int64_t committed, end, since_us;
+};
+
+struct topic_watch {
+    int32_t partitions;
+    struct silence *silences; /* by partition */
+    int64_t stalled_time, stalled_us;
+    int64_t *filled_ends; /* where it ended when it had all that was above it at the start */
+    int32_t filled_count;
+};
+
+struct watermarks {
+    const struct worker_options *options;
+    const struct graph *graph;
+    struct now *now;
+    int64_t next_us, counted_us;
+    struct topic_watch *topics; /* by index of graph->topics */
+};
+
+/* ---- What a task keeps ---- */
+
+/* A watermark that was fetched: from offset `end` on, no record is earlier than `time`. */
+struct pending {
+    int64_t end, time;
+    bool idle;
+};
+
+struct input_watch {
+    bool timed;          /* a timed repartition */
+    bool repartition;    /* its records may have TIME_HEADER */
+    bool idle;           /* of a timed repartition */
+    int64_t record_time; /* of a timed repartition: that of its last record */
+    int64_t idle_end;    /* of another input: the end at which the broker found it idle, or -1 */
+    int64_t first_end;   /* below this offset nothing of the other inputs is taken */
+    struct pending pending[PENDING_LIMIT];
+    size_t pending_count;
+};
+
+struct watermark {
+    const struct watermarks *all;
+    int64_t turned_us, awake_us; /* when it last advanced, and since when without a gap */
+    struct input_watch inputs[]; /* by position in the sub-topology */
+};
+
+static int64_t larger(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static int64_t smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static struct input_watch *watch_of(const struct grant *grant, const struct input *input)
+{
+    return &grant->watermark->inputs[input->position];
+}
+
+struct watermarks *watermarks_create(const struct worker_options *options, struct now *now)
+{
+    struct watermarks *all = memory_allocate(sizeof *all);
+    *all = (struct watermarks){.options = options, .graph = options->program->graph, .now = now};
+    all->topics = memory_allocate(all->graph->topic_count * sizeof *all->topics);
+    for (uint32_t t = 0; t < all->graph->topic_count; t++) {
+        struct topic_watch *topic = &all->topics[t];
+        topic->partitions = options->topics[t].partition_count;
+        topic->silences =
+            memory_allocate((size_t)(topic->partitions + 1) * sizeof *topic->silences);
+    }
+    return all;
+}
+
+void watermarks_destroy(struct watermarks *all)
+{
+    for (uint32_t t = 0; t < all->graph->topic_count; t++) {
+        free(all->topics[t].silences);
+        free(all->topics[t].filled_ends);
+    }
+    free(all->topics);
+    free(all);
+}
+
+struct watermark *watermark_create(const struct watermarks *all, const struct task *task)
+{
+    const struct graph_sub_topology *sub = task->sub;
+    struct watermark *watermark =
+        memory_allocate(sizeof *watermark + sub->input_count * sizeof *watermark->inputs);
+    watermark->all = all;
+    for (uint32_t i = 0; i < sub->input_count; i++) {
+        const struct graph_topic *topic = &all->graph->topics[sub->inputs[i]];
+        watermark->inputs[i].timed = topic->timed;
+        watermark->inputs[i].repartition = topic->role == TOPIC_REPARTITION;
+        watermark->inputs[i].record_time = NO_TIME;
+        watermark->inputs[i].idle_end = -1;
+    }
+    return watermark;
+}
+
+void watermark_destroy(struct watermark *watermark)
+{
+    free(watermark);
+}
+
+/* ---- The time of a task's inputs ---- */
+
+/* A record that is about to run is still to be read. */
+static bool is_idle(const struct grant *grant, const struct input *input)
+{
+    const struct worker_options *options = grant->watermark->all->options;
+    const struct input_watch *watch = watch_of(grant, input);
+    const struct topic_facts *facts = &options->topics[input->index];
+    if (watch->timed) {
+        return watch->idle;
+    }
+    if (input->end < 0 || input->next < input->end) {
+        return false;
+    }
+    if (options->close_windows && facts->ends != NULL &&
+        input->partition < facts->partition_count) {
+        return input->next >= facts->ends[input->partition]; /* also past an open transaction */
+    }
+    return options->until_end || input->end == watch->idle_end;
+}
+
+static void note_idle(const struct grant *grant)
+{
+    for (size_t i = 0; i < grant->input_count; i++) {
+        const struct input *input = &grant->inputs[i];
+        node_times_set_idle(grant->task->times, input->position, is_idle(grant, input));
+    }
+}
+
+/* W4. */
+static void wake(struct input_watch *watch)
+{
+    watch->idle = false;
+    for (size_t i = 0; i < watch->pending_count; i++) {
+        watch->pending[i].idle = false;
+    }
+}
+
+/* The record of a source may be on its way to another input of the same task. */
+static void wake_below(const struct grant *grant, const struct input *source)
+{
+    const struct graph *graph = grant->watermark->all->graph;
+    for (size_t i = 0; i < grant->input_count; i++) {
+        if (graph_reaches(graph, source->node, grant->inputs[i].node, GRAPH_IN_TIME)) {
+            wake(watch_of(grant, &grant->inputs[i]));
+        }
+    }
+}
+
+static int64_t take_header(leat_record *record)
+{
+    const leat_header *last =
+        record->header_count == 0 ? NULL : &record->headers[record->header_count - 1];
+    if (last == NULL || last->value.size != 8 || strcmp(last->name, TIME_HEADER) != 0) {
+        return record->timestamp_ms;
+    }
+    record->header_count -= 1;
+    return larger((int64_t)get_u64(last->value.data), NO_TIME);
+}
+
+void watermark_take_record(struct grant *grant, const struct input *input, leat_record *record)
+{
+    struct input_watch *watch = watch_of(grant, input);
+    struct record_time time = {record->timestamp_ms,
+                               input->dated == NULL || source_time_counts(input->dated, record)};
+    if (watch->repartition) {
+        time.ms = take_header(record);
+        watch->record_time = time.ms == NO_TIME ? watch->record_time : time.ms;
+        watch->idle = false;
+    }
+    if (grant->input_count > 1) {
+        if (grant->task->sub->looped && !watch->repartition) {
+            wake_below(grant, input);
+        }
+        note_idle(grant);
+    }
+    task_take_time(grant->task, input->position, time);
+}
+
+int64_t watermark_record_time(const struct grant *grant, const struct input *input)
+{
+    const struct input_watch *watch = watch_of(grant, input);
+    return watch->timed ? watch->record_time
+                        : node_times_clock(grant->task->times, input->position);
+}
+
+/* W1: takes the watermarks whose records have all been read. */
+static void take_pending(const struct grant *grant, const struct input *input)
+{
+    struct input_watch *watch = watch_of(grant, input);
+    size_t taken = 0;
+    while (taken < watch->pending_count && input->next >= watch->pending[taken].end) {
+        node_times_raise_input(grant->task->times, input->position, watch->pending[taken].time);
+        watch->idle = watch->pending[taken].idle;
+        taken += 1;
+    }
+    if (taken > 0) {
+        watch->pending_count -= taken;
+        memmove(watch->pending, watch->pending + taken,
+                watch->pending_count * sizeof *watch->pending);
+    }
+}
+
+/* `idle_advance`. A repartition does not go on by the clock: its readers do. */
+static void advance_quiet(const struct grant *grant, int64_t wait_ms)
+{
+    struct watermark *watermark = grant->watermark;
+    const struct task *task = grant->task;
+    int64_t now_us = watermark->all->now->us;
+    if (now_us - watermark->turned_us > SLEPT_US) {
+        watermark->awake_us = now_us; /* records may have come, and are on their way */
+    }
+    watermark->turned_us = now_us;
+    for (size_t i = 0; i < grant->input_count; i++) {
+        const struct input *input = &grant->inputs[i];
+        const struct input_watch *watch = watch_of(grant, input);
+        bool quiet = input->end >= 0 && input->buffer_count == 0 && (!watch->timed || watch->idle);
+        node_times_set_quiet(task->times, input->position,
+                             quiet ? larger(input->end_us, watermark->awake_us) / 1000 : INT64_MAX);
+    }
+    for (size_t i = 0; i < task->instance_count; i++) {
+        node_times_advance_quiet(task->times, task->instances[i].node, now_us / 1000, wait_ms);
+    }
+}
+
+bool watermark_advance(struct grant *grant)
+{
+    const struct worker_options *options = grant->watermark->all->options;
+    ensure(grant->state == GRANT_RUNNING);
+    for (size_t i = 0; i < grant->input_count; i++) {
+        take_pending(grant, &grant->inputs[i]);
+    }
+    note_idle(grant);
+    if (options->program->config->idle_advance_ms > 0) {
+        advance_quiet(grant, options->program->config->idle_advance_ms);
+    }
+    task_update_time(grant->task);
+    watermark_report(grant);
+    return node_times_moved(grant->task->times) >=
+           (options->until_end ? MOVED_NODE : MOVED_REPARTITION);
+}
+
+void watermark_report(const struct grant *grant)
+{
+    const struct task *task = grant->task;
+    int64_t least = INT64_MAX;
+    int64_t newest = NO_TIME;
+    for (uint32_t i = 0; i < task->sub->node_count; i++) {
+        uint32_t node = task->sub->nodes[i];
+        if (task->program->graph->nodes[node].timed) {
+            int64_t watermark = node_times_watermark(task->times, node);
+            report_write(&grant->row->nodes[node].watermark_ms, watermark);
+            least = smaller(least, watermark);
+        }
+    }
+    for (size_t i = 0; least != INT64_MAX && i < grant->input_count; i++) {
+        newest = larger(newest, watermark_record_time(grant, &grant->inputs[i]));
+    }
+    report_write(&grant->row->time_lag_ms, least != NO_TIME && newest > least ? newest - least : 0);
+}
+
+/* ---- Commit and recovery ---- */
+
+void watermark_prepare_commit(struct grant *grant)
+{
+    if (grant->state == GRANT_RUNNING) {
+        task_update_time(grant->task);
+    }
+    task_note_fired(grant->task); /* W2 */
+    node_times_committing(grant->task->times);
+}
+
+void watermark_save(struct grant *grant, struct stamp *stamp)
+{
+    struct task *task = grant->task;
+    int64_t least = INT64_MAX;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        if (node_times_is_saved(task->instances[i].graph_node)) {
+            least = smaller(least, node_times_watermark(task->times, task->instances[i].node));
+        }
+    }
+    least = least == INT64_MAX ? node_times_least_input(task->times) : least;
+    struct stamp_watermark *list = arena_take(&task->arena, task->instance_count * sizeof *list);
+    stamp->stream_time = least == NO_TIME ? INT64_MIN : least;
+    stamp->watermarks = list;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct graph_node *node = task->instances[i].graph_node;
+        int64_t watermark = node_times_watermark(task->times, task->instances[i].node);
+        if (node_times_is_saved(node) && watermark != least) {
+            list[stamp->watermark_count++] = (struct stamp_watermark){node->name_hash, watermark};
+        }
+    }
+}
+
+/* What stands for every published time that has no entry of its own. */
+static int64_t least_fired(const struct task *task)
+{
+    int64_t least = INT64_MAX;
+    for (uint32_t i = 0; i < task->sub->node_count; i++) {
+        if (task->program->graph->nodes[task->sub->nodes[i]].timed) {
+            least = smaller(least, node_times_fired(task->times, task->sub->nodes[i]));
+        }
+    }
+    return least == INT64_MAX ? node_times_least_input(task->times) : least;
+}
+
+/* Whether --close-windows waits for a mark of this node: timers may still send something to it. */
+static bool needs_mark(const struct graph *graph, uint32_t node)
+{
+    const struct graph_node *own = &graph->nodes[node];
+    bool needs = own->time_use.releases;
+    for (uint32_t i = 0; own->kind == GRAPH_REPARTITION && i < graph->node_count && !needs; i++) {
+        needs = graph->nodes[i].has_timers && graph_reaches(graph, i, node, GRAPH_IN_TASK);
+    }
+    return needs;
+}
+
+static bool publish_node(struct grant *grant, uint32_t node, int64_t least, char *metadata)
+{
+    const struct watermarks *all = grant->watermark->all;
+    uint32_t hash = all->graph->nodes[node].name_hash;
+    int64_t fired = node_times_fired(grant->task->times, node);
+    bool closed = all->options->close_windows && needs_mark(all->graph, node) &&
+                  grant->replacement == NULL &&
+                  task_is_closed(grant->task, node, now_wall_ms(all->now));
+    return (fired == least || owner_add(metadata, OWNER_PUBLISHED, hash, fired)) &&
+           (!closed || owner_add(metadata, OWNER_CLOSED, hash, 1));
+}
+
+enum status watermark_publish(struct grant *grant, const struct input *input, const char *id,
+                              int64_t sequence, char metadata[BROKER_METADATA_SIZE],
+                              struct error *error)
+{
+    const struct task *task = grant->task;
+    const struct graph *graph = task->program->graph;
+    int64_t least = least_fired(task);
+    int64_t record_time = watermark_record_time(grant, input);
+    bool fits = true;
+    owner_write(metadata, id, sequence, least, record_time);
+    for (uint32_t i = 0; i < task->sub->node_count && fits; i++) {
+        uint32_t node = task->sub->nodes[i];
+        fits = !graph->nodes[node].timed || publish_node(grant, node, least, metadata);
+    }
+    for (uint32_t i = task->sub->input_count; i < task->sub->clock_count && fits; i++) {
+        const struct graph_clock *clock = &task->sub->clocks[i];
+        int64_t time = node_times_clock(task->times, i);
+        fits = clock->input != input->position || time == record_time ||
+               owner_add(metadata, OWNER_ASSIGNED, graph->nodes[clock->assigner].name_hash, time);
+    }
+    if (!fits) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "task %s has too many nodes with a time of their own: an offset takes %d "
+                         "bytes of metadata, about 150 times; divide the topology",
+                         task->name, BROKER_METADATA_SIZE - 1);
+    }
+    return STATUS_OK;
+}
+
+/* What a task has committed of a node's fired time. */
+static int64_t published_in(const struct owner *owner, const char *metadata,
+                            const struct graph_node *node)
+{
+    return owner->known ? owner_find(metadata, OWNER_PUBLISHED, node->name_hash, owner->published)
+                        : NO_TIME;
+}
+
+/* The same of the largest timestamp of a clock that is not a timed repartition. */
+static int64_t clock_in(const struct graph *graph, const struct owner *owner, const char *metadata,
+                        const struct graph_clock *clock)
+{
+    return clock->assigner == GRAPH_NONE || !owner->known
+               ? owner->record_time
+               : owner_find(metadata, OWNER_ASSIGNED, graph->nodes[clock->assigner].name_hash,
+                            owner->record_time);
+}
+
+void watermark_restore(struct grant *grant, const struct broker_offset *offsets)
+{
+    struct task *task = grant->task;
+    const struct graph *graph = task->program->graph;
+    for (size_t i = 0; i < grant->input_count; i++) {
+        const struct input *input = &grant->inputs[i];
+        struct input_watch *watch = watch_of(grant, input);
+        watch->record_time = input->owner.record_time;
+        watch->idle = false;
+        watch->pending_count = 0;
+        for (uint32_t c = 0; c < task->sub->clock_count; c++) {
+            const struct graph_clock *clock = &task->sub->clocks[c];
+            if (clock->input == input->position) {
+                int64_t time = clock_in(graph, &input->owner, offsets[i].metadata, clock);
+                node_times_restore_clock(task->times, c, watch->timed ? NO_TIME : time);
+            }
+        }
+    }
+    for (uint32_t n = 0; n < task->sub->node_count; n++) {
+        const struct graph_node *node = &graph->nodes[task->sub->nodes[n]];
+        int64_t fired = NO_TIME;
+        for (size_t i = 0; i < grant->input_count; i++) {
+            fired = larger(fired, published_in(&grant->inputs[i].owner, offsets[i].metadata, node));
+        }
+        node_times_restore_fired(task->times, task->sub->nodes[n], fired);
+    }
+}
+
+/* ---- A fetch: what the group has committed, and where the logs end ---- */
+
+struct seen_topic {
+    bool asked;
+    size_t first; /* its partition 0 among the offsets */
+};
+
+struct seen_partition {
+    int64_t end;
+    bool silent; /* all of it is committed, and has been for a while */
+    struct owner owner;
+};
+
+/* How far all tasks of a timed node are, or all that write to a timed repartition. */
+struct found {
+    bool known;
+    bool idle;    /* all of them are */
+    int64_t time; /* the smallest time of those that are not; else `most` */
+    int64_t most;
+    int32_t last; /* the partition of the one that is waited for */
+};
+
+struct fetch {
+    struct watermarks *all;
+    const struct graph *graph;
+    int64_t asked_us; /* an answer says nothing of what came after that */
+    struct broker_offset *offsets;
+    struct seen_partition *partitions; /* as offsets */
+    size_t count;
+    struct seen_topic *topics; /* by index of graph->topics */
+    struct found *nodes;       /* by index of graph->nodes */
+};
+
+static struct fetch fetch_begin(struct watermarks *all)
+{
+    return (struct fetch){
+        .all = all,
+        .graph = all->graph,
+        .topics = memory_allocate(all->graph->topic_count * sizeof(struct seen_topic)),
+        .nodes = memory_allocate(all->graph->node_count * sizeof(struct found)),
+    };
+}
+
+static void fetch_end(struct fetch *fetch)
+{
+    free(fetch->offsets);
+    free(fetch->partitions);
+    free(fetch->topics);
+    free(fetch->nodes);
+}
+
+static int32_t partitions_of(const struct fetch *fetch, uint32_t topic)
+{
+    return fetch->all->topics[topic].partitions;
+}
+
+static size_t place_of(const struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    ensure(fetch->topics[topic].asked && fetch->partitions != NULL);
+    return fetch->topics[topic].first + (size_t)partition;
+}
+
+static void add_topic(struct fetch *fetch, uint32_t topic)
+{
+    if (fetch->topics[topic].asked) {
+        return;
+    }
+    size_t count = fetch->count + (size_t)partitions_of(fetch, topic);
+    fetch->topics[topic] = (struct seen_topic){true, fetch->count};
+    fetch->offsets = memory_resize(fetch->offsets, count * sizeof *fetch->offsets);
+    for (int32_t p = 0; fetch->count < count; p++) {
+        fetch->offsets[fetch->count++] =
+            (struct broker_offset){fetch->graph->topics[topic].name, p, BROKER_NO_OFFSET, ""};
+    }
+}
+
+/* Adds every topic whose records can get to the node. */
+static void add_above(struct fetch *fetch, uint32_t node)
+{
+    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
+        const struct graph_topic *topic = &fetch->graph->topics[t];
+        if (graph_is_input(topic) &&
+            graph_reaches(fetch->graph, topic->node, node, GRAPH_ANYWHERE)) {
+            add_topic(fetch, t);
+        }
+    }
+}
+
+/* With until_end a source ends where it did at the start. */
+static int64_t end_of(const struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    const int64_t *targets = fetch->all->options->topics[topic].ends;
+    int64_t end = fetch->partitions[place_of(fetch, topic, partition)].end;
+    return targets != NULL ? smaller(end, targets[partition]) : end;
+}
+
+/* W3. */
+static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    struct watermarks *all = fetch->all;
+    size_t at = place_of(fetch, topic, partition);
+    int64_t committed = fetch->offsets[at].offset;
+    struct silence *silence = &all->topics[topic].silences[partition];
+    if (silence->since_us == 0 || silence->committed != committed ||
+        silence->end != fetch->partitions[at].end) {
+        *silence = (struct silence){committed, fetch->partitions[at].end, all->now->us};
+    }
+    const struct graph_node *node = &all->graph->nodes[all->graph->topics[topic].node];
+    int64_t idle_us = node->kind != GRAPH_SOURCE
+                          ? 0
+                          : all->graph->config->sources[node->config_index].idle_ms * 1000;
+    return committed >= larger(end_of(fetch, topic, partition), 0) &&
+           (all->options->until_end ||
+            fetch->asked_us - silence->since_us >= larger(idle_us, IDLE_US));
+}
+
+/* W1. */
+static enum status ask(struct fetch *fetch, struct error *error)
+{
+    ensure(fetch->count > 0 && fetch->partitions == NULL);
+    struct broker *broker = fetch->all->options->broker;
+    const char *application = fetch->graph->config->application;
+    fetch->asked_us = fetch->all->now->us;
+    enum status status = broker_committed_unstable(broker, application, fetch->offsets,
+                                                   fetch->count, FETCH_WAIT_MS, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    struct broker_partition *partitions = memory_allocate(fetch->count * sizeof *partitions);
+    int64_t *ends = memory_allocate(fetch->count * sizeof *ends);
+    for (size_t i = 0; i < fetch->count; i++) {
+        partitions[i] =
+            (struct broker_partition){fetch->offsets[i].topic, fetch->offsets[i].partition};
+    }
+    status = broker_log_ends(broker, partitions, fetch->count, ends, error);
+    now_tick(fetch->all->now);
+    fetch->partitions = memory_allocate(fetch->count * sizeof *fetch->partitions);
+    for (uint32_t t = 0; t < fetch->graph->topic_count && status == STATUS_OK; t++) {
+        for (int32_t p = 0; fetch->topics[t].asked && p < partitions_of(fetch, t); p++) {
+            size_t at = place_of(fetch, t, p);
+            owner_read(&fetch->partitions[at].owner, fetch->offsets[at].metadata, application);
+            fetch->partitions[at].end = ends[at];
+            fetch->partitions[at].silent = is_silent(fetch, t, p);
+        }
+    }
+    free(partitions);
+    free(ends);
+    return status;
+}
+
+/* ---- How far the tasks of a node are ---- */
+
+/* One task of a node, as its committed offsets show it. */
+struct progress {
+    bool present;      /* it has an input that the node follows */
+    bool silent;       /* these inputs are, and so is everything above them */
+    bool closed;       /* it has the mark */
+    bool overrun;      /* it has read a source beyond the end that until_end waits for */
+    int64_t published; /* the node's fired time */
+    int64_t reachable; /* the watermark of the node once all inputs are idle */
+};
+
+static const struct found *find_time(struct fetch *fetch, uint32_t node);
+
+static uint32_t followed_topic(const struct graph *graph, const struct graph_node *node, uint32_t i)
+{
+    const struct graph_sub_topology *sub = &graph->sub_topologies[node->sub_topology];
+    return sub->inputs[sub->clocks[node->follows[i].clock].input];
+}
+
+static struct progress find_progress(struct fetch *fetch, const struct graph_node *node,
+                                     int32_t partition)
+{
+    const struct graph *graph = fetch->graph;
+    struct progress progress = {.silent = true, .published = NO_TIME, .reachable = NO_TIME};
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        uint32_t topic = followed_topic(graph, node, i);
+        if (partition >= partitions_of(fetch, topic)) {
+            continue;
+        }
+        const struct broker_offset *offset = &fetch->offsets[place_of(fetch, topic, partition)];
+        const struct seen_partition *seen = &fetch->partitions[place_of(fetch, topic, partition)];
+        const struct graph_clock *clock =
+            &graph->sub_topologies[node->sub_topology].clocks[node->follows[i].clock];
+        int64_t time = smaller(clock_in(graph, &seen->owner, offset->metadata, clock),
+                               seen->owner.record_time);
+        if (graph->topics[topic].timed) {
+            const struct found *above = find_time(fetch, graph->topics[topic].node);
+            time = above->time;
+            progress.silent &= above->idle;
+        }
+        progress.present = true;
+        progress.silent &= seen->silent;
+        progress.closed |= owner_find(offset->metadata, OWNER_CLOSED, node->name_hash, 0) == 1;
+        progress.overrun |= offset->offset > end_of(fetch, topic, partition);
+        progress.published =
+            larger(progress.published, published_in(&seen->owner, offset->metadata, node));
+        progress.reachable = larger(progress.reachable, node->follows[i].holds ? NO_TIME : time);
+    }
+    return progress;
+}
+
+/* A task is idle when it has nothing to read and has published all that it knows, so that no timer
+   is due. Only the end of a run waits for an operator, and not for what came after its start. */
+static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct progress progress)
+{
+    bool overrun = progress.overrun && fetch->graph->nodes[node].kind == GRAPH_OPERATOR;
+    bool open =
+        fetch->all->options->close_windows && !progress.closed && needs_mark(fetch->graph, node);
+    return progress.silent && !open && (progress.published >= progress.reachable || overrun);
+}
+
+/* Nodes form no cycle, so this ends also where a task reads what it writes. */
+static const struct found *find_time(struct fetch *fetch, uint32_t node)
+{
+    struct found *found = &fetch->nodes[node];
+    if (found->known) {
+        return found;
+    }
+    int64_t least = INT64_MAX;
+    *found = (struct found){.known = true, .idle = true, .most = NO_TIME};
+    for (int32_t p = 0;; p++) {
+        struct progress progress = find_progress(fetch, &fetch->graph->nodes[node], p);
+        if (!progress.present) {
+            break;
+        }
+        found->most = larger(found->most, progress.published);
+        if (progress.published <= least && !is_task_idle(fetch, node, progress)) {
+            found->last = progress.published < least ? p : found->last;
+            found->idle = false;
+            least = progress.published;
+        }
+    }
+    found->time = found->idle ? found->most : least;
+    return found;
+}
+
+enum status watermarks_done(struct watermarks *all, bool *done, struct error *error)
+{
+    const struct graph *graph = all->graph;
+    struct fetch fetch = fetch_begin(all);
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (graph->nodes[n].timed) {
+            add_above(&fetch, n);
+        }
+    }
+    enum status status = fetch.count == 0 ? STATUS_OK : ask(&fetch, error);
+    for (uint32_t n = 0; n < graph->node_count && status == STATUS_OK && *done; n++) {
+        *done = !graph->nodes[n].timed || find_time(&fetch, n)->idle;
+    }
+    fetch_end(&fetch);
+    return status;
+}
+
+/* ---- Who holds the others up ---- */
+
+static int64_t unread(const struct fetch *fetch, size_t at)
+{
+    return fetch->partitions[at].end - larger(fetch->offsets[at].offset, 0);
+}
+
+/* Where the task that is waited for has most to read. If it has read all, it waits itself. */
+static size_t find_laggard(struct fetch *fetch, uint32_t node)
+{
+    const struct graph *graph = fetch->graph;
+    int32_t partition = find_time(fetch, node)->last;
+    size_t most = SIZE_MAX;
+    uint32_t waited = GRAPH_NONE;
+    for (uint32_t i = 0; i < graph->nodes[node].follow_count; i++) {
+        uint32_t topic = followed_topic(graph, &graph->nodes[node], i);
+        if (partition >= partitions_of(fetch, topic)) {
+            continue;
+        }
+        size_t at = place_of(fetch, topic, partition);
+        most = most == SIZE_MAX || unread(fetch, at) > unread(fetch, most) ? at : most;
+        if (graph->topics[topic].timed && !find_time(fetch, graph->topics[topic].node)->idle) {
+            waited = graph->topics[topic].node;
+        }
+    }
+    ensure(most != SIZE_MAX);
+    return unread(fetch, most) == 0 && waited != GRAPH_NONE ? find_laggard(fetch, waited) : most;
+}
+
+/* One line a minute while a watermark stands and other writers are ahead. */
+static void warn_stalled(struct fetch *fetch, const struct grant *grant, const struct input *input)
+{
+    struct topic_watch *topic = &fetch->all->topics[input->index];
+    const struct found *found = find_time(fetch, input->node);
+    int64_t now_us = fetch->all->now->us;
+    if (found->most - STALLED_MS <= found->time || topic->stalled_time != found->time) {
+        topic->stalled_time = found->time;
+        topic->stalled_us = now_us;
+    }
+    if (now_us - topic->stalled_us < STALLED_MS * INT64_C(1000)) {
+        return;
+    }
+    topic->stalled_us = now_us;
+    size_t at = find_laggard(fetch, input->node);
+    char time[24] = "-"; /* some task has none yet */
+    if (found->time != NO_TIME) {
+        (void)snprintf(time, sizeof time, "%" PRId64, found->time);
+    }
+    log_warn("task",
+             "time stands at=%s task=%s waits for topic=%s partition=%" PRId32 " unread=%" PRId64,
+             time, grant->task->name, fetch->offsets[at].topic, fetch->offsets[at].partition,
+             unread(fetch, at));
+}
+
+/* ---- A table that is read first ---- */
+
+/* Notes where a topic ends, as soon as all above it is committed up to the ends that were noted
+   there (W1). Returns whether the topic itself is committed that far. */
+static bool note_filled(const struct fetch *fetch, uint32_t topic)
+{
+    const struct graph *graph = fetch->graph;
+    struct topic_watch *watch = &fetch->all->topics[topic];
+    size_t first = place_of(fetch, topic, 0);
+    bool passed = true;
+    for (uint32_t t = 0; watch->filled_ends == NULL && t < graph->topic_count; t++) {
+        if (graph_is_input(&graph->topics[t]) &&
+            graph_reaches(graph, graph->topics[t].node, graph->topics[topic].node, GRAPH_IN_TASK)) {
+            passed = note_filled(fetch, t) && passed;
+        }
+    }
+    if (watch->filled_ends == NULL && passed) {
+        watch->filled_count = watch->partitions;
+        watch->filled_ends = memory_allocate((size_t)watch->partitions * sizeof(int64_t));
+        for (int32_t p = 0; p < watch->partitions; p++) {
+            watch->filled_ends[p] = fetch->partitions[first + (size_t)p].end;
+        }
+    }
+    for (int32_t p = 0; passed && p < watch->filled_count; p++) {
+        passed = fetch->offsets[first + (size_t)p].offset >=
+                 smaller(watch->filled_ends[p], end_of(fetch, topic, p));
+    }
+    return passed;
+}
+
+/* Whether nothing of the task was ever committed, or not since a reset. */
+static bool is_new(const struct grant *grant)
+{
+    bool new = grant->sequence == 0;
+    for (size_t i = 0; i < grant->input_count; i++) {
+        new = new && grant->inputs[i].committed == BROKER_NO_OFFSET;
+    }
+    return new || grant_was_reset(grant);
+}
+
+/* Whether the task has inputs that are not read first, and has taken no record of them. */
+static bool is_before_first(const struct grant *grant)
+{
+    bool others = false;
+    bool taken = false;
+    for (size_t i = 0; i < grant->input_count; i++) {
+        if (!grant->watermark->all->graph->topics[grant->inputs[i].index].first) {
+            others = true;
+            taken = taken || watermark_record_time(grant, &grant->inputs[i]) != NO_TIME;
+        }
+    }
+    return others && !taken;
+}
+
+static enum status read_end(const struct grant *grant, const struct input *input, int64_t *end,
+                            struct error *error)
+{
+    int64_t start = 0;
+    return broker_log_range(grant->watermark->all->options->broker, input->topic, input->partition,
+                            &start, end, error);
+}
+
+static enum status note_first_end(struct grant *grant, const struct input *input, struct bytes key,
+                                  struct error *error)
+{
+    int64_t *end = &watch_of(grant, input)->first_end;
+    uint8_t value[8];
+    enum status status = read_end(grant, input, end, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    put_u64(value, (uint64_t)*end);
+    status = task_write(grant->task, FORMAT_TABLE, key, (struct bytes){value, sizeof value});
+    if (status != STATUS_OK) {
+        *error = grant->task->failure;
+    }
+    return status;
+}
+
+/* The topic may have been recreated since: then nothing may ever lie where the old one ended. */
+static enum status load_first_end(struct grant *grant, const struct input *input, struct bytes key,
+                                  struct error *error)
+{
+    struct bytes value;
+    enum status status = store_get(grant->task->tables[FORMAT_TABLE].table, key, &value, error);
+    if (status != STATUS_OK || value.size != 8) {
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    }
+    int64_t noted = (int64_t)get_u64(value.data);
+    int64_t end = noted;
+    status = input->next < noted ? read_end(grant, input, &end, error) : STATUS_OK;
+    watch_of(grant, input)->first_end = smaller(end, noted);
+    return status;
+}
+
+/* W6. */
+enum status watermark_claim_first(struct grant *grant, struct error *error)
+{
+    const struct watermarks *all = grant->watermark->all;
+    ensure(grant->state == GRANT_READY && grant->touched);
+    enum status status = STATUS_OK;
+    task_begin_unit(grant->task, now_wall_ms(all->now));
+    for (size_t i = 0; i < grant->input_count && status == STATUS_OK; i++) {
+        const struct input *input = &grant->inputs[i];
+        const struct graph_topic *topic = &all->graph->topics[input->index];
+        if (!grant->task->stateful || !topic->first) {
+            continue;
+        }
+        if (graph_fills_first(topic)) {
+            watch_of(grant, input)->first_end = is_before_first(grant) ? FIRST_END_UNKNOWN : 0;
+            continue;
+        }
+        char *key = memory_format("=first/%s", input->topic);
+        status = is_new(grant) ? note_first_end(grant, input, bytes_of(key), error)
+                               : load_first_end(grant, input, bytes_of(key), error);
+        free(key);
+    }
+    task_end_unit(grant->task);
+    return status;
+}
+
+bool watermark_reads_first(const struct grant *grant, const struct input *input)
+{
+    if (input != NULL) {
+        return input->next < watch_of(grant, input)->first_end;
+    }
+    bool any = false;
+    for (size_t i = 0; i < grant->input_count && !any; i++) {
+        any = grant->inputs[i].next < watch_of(grant, &grant->inputs[i])->first_end;
+    }
+    return any;
+}
+
+void watermark_limit_first(struct grant *grant, const struct input *input, int64_t end)
+{
+    struct input_watch *watch = watch_of(grant, input);
+    watch->first_end = smaller(watch->first_end, end);
+}
+
+/* ---- When a worker fetches ---- */
+
+/* Whether the time of what it reads matters to a task at present. */
+static bool needs_time(const struct grant *grant)
+{
+    return grant->state == GRANT_RUNNING &&
+           (grant->watermark->all->options->until_end || grant->task->sub->publishes ||
+            watermark_reads_first(grant, NULL) || task_waits_for_time(grant->task));
+}
+
+static bool needs_fetch(const struct grant *grant, const struct input *input)
+{
+    const struct input_watch *watch = watch_of(grant, input);
+    return (watch->timed || watch->first_end == FIRST_END_UNKNOWN) && needs_time(grant);
+}
+
+/* Only a task with several inputs waits for one of them. */
+static bool seems_silent(const struct grant *grant, const struct input *input)
+{
+    const struct input_watch *watch = watch_of(grant, input);
+    return grant->input_count > 1 && !watch->timed && input->end >= 0 &&
+           input->end != watch->idle_end &&
+           grant->watermark->all->now->us - input->end_us >= larger(input->idle_us, IDLE_US) &&
+           needs_time(grant);
+}
+
+/* W3 for the inputs that have the time of their records. */
+static enum status find_idle_sources(struct watermarks *all, struct grant *grants,
+                                     struct error *error)
+{
+    struct broker_partition *partitions = NULL;
+    size_t count = 0;
+    for (struct grant *grant = grants; grant != NULL; grant = grant->next) {
+        for (const struct input *in = grant->inputs; in < grant->inputs + grant->input_count;
+             in++) {
+            if (seems_silent(grant, in)) {
+                partitions = memory_resize(partitions, (count + 1) * sizeof *partitions);
+                partitions[count++] = (struct broker_partition){in->topic, in->partition};
+            }
+        }
+    }
+    if (count == 0) {
+        return STATUS_OK;
+    }
+    int64_t *ends = memory_allocate(count * sizeof *ends);
+    enum status status = broker_log_ends(all->options->broker, partitions, count, ends, error);
+    size_t at = 0; /* no time has passed for the worker, so the same inputs are found again */
+    for (struct grant *grant = grants; grant != NULL && status == STATUS_OK; grant = grant->next) {
+        for (const struct input *in = grant->inputs; in < grant->inputs + grant->input_count;
+             in++) {
+            if (seems_silent(grant, in)) {
+                watch_of(grant, in)->idle_end = ends[at++] == in->end ? in->end : -1;
+            }
+        }
+    }
+    free(partitions);
+    free(ends);
+    return status;
+}
+
+static void note_pending(const struct grant *grant, const struct input *input, struct pending new)
+{
+    struct input_watch *watch = watch_of(grant, input);
+    if (!new.idle) {
+        wake(watch);
+    }
+    struct pending last = watch->pending_count > 0
+                              ? watch->pending[watch->pending_count - 1]
+                              : (struct pending){
+                                    .time = node_times_clock(grant->task->times, input->position),
+                                    .idle = watch->idle,
+                                };
+    if (new.time <= last.time &&new.idle == last.idle) {
+        return;
+    }
+    if (watch->pending_count == PENDING_LIMIT) {
+        watch->pending_count -= 1;
+    }
+    watch->pending[watch->pending_count++] = new;
+}
+
+static void take_found(struct fetch *fetch, const struct grant *grant, const struct input *input)
+{
+    struct input_watch *watch = watch_of(grant, input);
+    const struct topic_watch *topic = &fetch->all->topics[input->index];
+    if (watch->timed) {
+        const struct found *found = find_time(fetch, input->node);
+        int64_t end = fetch->partitions[place_of(fetch, input->index, input->partition)].end;
+        note_pending(grant, input, (struct pending){end, found->time, found->idle});
+        warn_stalled(fetch, grant, input);
+    }
+    if (watch->first_end == FIRST_END_UNKNOWN) {
+        (void)note_filled(fetch, input->index);
+        watch->first_end =
+            topic->filled_ends != NULL ? topic->filled_ends[input->partition] : FIRST_END_UNKNOWN;
+    }
+}
+
+/* Partitions may be added to a source while it is read. */
+static void count_partitions(const struct fetch *fetch)
+{
+    struct watermarks *all = fetch->all;
+    if (all->options->until_end || all->now->us - all->counted_us < COUNT_US) {
+        return;
+    }
+    for (uint32_t t = 0; t < all->graph->topic_count; t++) {
+        struct topic_watch *watch = &all->topics[t];
+        struct broker_topic found;
+        struct error ignored; /* it is asked again */
+        if (fetch->topics[t].asked && all->graph->topics[t].role == TOPIC_SOURCE &&
+            broker_topic_get(all->options->broker, all->graph->topics[t].name, &found, &ignored) ==
+                STATUS_OK &&
+            found.partition_count > watch->partitions) {
+            size_t added = (size_t)(found.partition_count - watch->partitions);
+            watch->silences = memory_resize(watch->silences, (size_t)found.partition_count *
+                                                                 sizeof *watch->silences);
+            memset(watch->silences + watch->partitions, 0, added * sizeof *watch->silences);
+            watch->partitions = found.partition_count;
+        }
+    }
+    all->counted_us = all->now->us;
+}
+
+/* Every worker asks for all partitions above its own, so many workers each ask more seldom. */
+static enum status fetch_for(struct fetch *fetch, struct grant *grants, int64_t *wait_ms,
+                             struct error *error)
+{
+    int64_t own = 0;
+    int64_t partitions = 0;
+    for (struct grant *grant = grants; grant != NULL; grant = grant->next) {
+        for (size_t i = 0; i < grant->input_count; i++) {
+            const struct input *input = &grant->inputs[i];
+            if (needs_fetch(grant, input)) {
+                add_topic(fetch, input->index);
+                add_above(fetch, input->node);
+                partitions = larger(partitions, partitions_of(fetch, input->index));
+                own += 1;
+            }
+        }
+    }
+    if (own == 0) {
+        return STATUS_OK;
+    }
+    *wait_ms = larger(*wait_ms, (int64_t)fetch->count * partitions / own / 10);
+    enum status status = ask(fetch, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    for (struct grant *grant = grants; grant != NULL; grant = grant->next) {
+        for (size_t i = 0; grant->state == GRANT_RUNNING && i < grant->input_count; i++) {
+            if (fetch->topics[grant->inputs[i].index].asked) {
+                take_found(fetch, grant, &grant->inputs[i]);
+            }
+        }
+    }
+    count_partitions(fetch);
+    return STATUS_OK;
+}
+
+void watermarks_fetch(struct watermarks *all, struct grant *grants)
+{
+    struct error error;
+    bool until_end = all->options->until_end;
+    int64_t began_us = all->now->us;
+    int64_t wait_ms = until_end ? FETCH_TO_END_MS : FETCH_MS;
+    if (began_us < all->next_us) {
+        return;
+    }
+    bool answered = until_end || find_idle_sources(all, grants, &error) == STATUS_OK;
+    struct fetch fetch = fetch_begin(all);
+    answered = fetch_for(&fetch, grants, &wait_ms, &error) == STATUS_OK && answered;
+    fetch_end(&fetch);
+    now_tick(all->now);
+    if (!answered) { /* the watermarks stand */
+        wait_ms = larger(wait_ms * FAILED_FACTOR, (all->now->us - began_us) / 1000 * FAILED_SHARE);
+    }
+    all->next_us = all->now->us + wait_ms * 1000;
+}

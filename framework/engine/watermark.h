@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Watermark: how event time gets from task to task, and through a commit. What follows for each
+ * node of a task is in task/node_times.h.
+ *
+ * A task that reads a source knows its time from the records. A task that reads a repartition must
+ * know how far all tasks are that write to it. These *publish* their fired time in the metadata of
+ * their offsets (owner.h), and the readers *fetch* it from the broker. The same answer tells which
+ * inputs are idle, where a table ends that is read first, and when `--until-end` may stop.
+ *
+ * Invariants
+ *  W1. No committed record that a reader has still to read has a record time before the watermark
+ *      that it has taken. So a fetch asks for the committed offsets first and for the ends of the
+ *      logs after that, and the reader takes the watermark when it has read up to that end.
+ *  W2. A published time is a promise: no record that the task writes to that repartition from now
+ *      on is earlier. So it stays behind the timers that are due.
+ *  W3. A partition is idle when the broker has said twice, 2 s apart, that it ends where it was
+ *      committed or read. That no record came here proves nothing: the process may have slept.
+ *  W4. An input stops being idle at once: when a fetch finds a busy writer, or when the task takes
+ *      a record of a source above it.
+ *  W5. With `--close-windows` a writer is idle only when it has also marked itself closed.
+ *  W6. Where a source ended that is read first is noted in the transaction that claims the new
+ *      task, in the table of formats: "=first/TOPIC" -> 8 bytes. So a crash does not cut it short.
+ *      The end of such a repartition is found anew until the task has taken another record.
+ */
+#ifndef LEAT_ENGINE_WATERMARK_H
+#define LEAT_ENGINE_WATERMARK_H
+
+#include "engine/grant.h"
+#include "engine/now.h"
+#include "engine/worker.h"
+
+/** The last header of a record in a timed repartition whose record time is not its timestamp: that
+ * time, 8 bytes, big-endian; -1 = none. */
+#define TIME_HEADER "leat.time"
+
+/* ---- Of a worker ---- */
+
+struct watermarks;
+
+/** `options` and `now` outlive it. */
+struct watermarks *watermarks_create(const struct worker_options *options, struct now *now);
+void watermarks_destroy(struct watermarks *all);
+/** Fetches the watermarks of the repartitions that these tasks read, if it is time to. */
+void watermarks_fetch(struct watermarks *all, struct grant *grants);
+/** With until_end: clears `done` while some timed node, in any instance, has not committed the time
+ * of its inputs, or is still to be closed. */
+enum status watermarks_done(struct watermarks *all, bool *done, struct error *error);
+
+/* ---- Of a task ---- */
+
+/** Is kept in grant->watermark. */
+struct watermark *watermark_create(const struct watermarks *all, const struct task *task);
+void watermark_destroy(struct watermark *watermark);
+
+/** Takes the time of the record that runs next. Operators do not see its header. */
+void watermark_take_record(struct grant *grant, const struct input *input, leat_record *record);
+/** Takes what was fetched, as far as the task has read, and `idle_advance`. True: others wait for
+ * the result, so the task is to be committed even if it has no record. */
+bool watermark_advance(struct grant *grant);
+/** Shows the watermarks in the task's report. */
+void watermark_report(const struct grant *grant);
+/** The time of the last record taken from an input, or NO_TIME. */
+int64_t watermark_record_time(const struct grant *grant, const struct input *input);
+
+/** Before the commit marker and the metadata of a commit are made. */
+void watermark_prepare_commit(struct grant *grant);
+/** Fills in the times of a commit marker; the list is in the task's arena. */
+void watermark_save(struct grant *grant, struct stamp *stamp);
+/** The metadata of an input's offset. STATUS_BAD_CONFIG: the times do not fit. */
+enum status watermark_publish(struct grant *grant, const struct input *input, const char *id,
+                              int64_t sequence, char metadata[BROKER_METADATA_SIZE],
+                              struct error *error);
+/** Goes back to the times of the committed offsets, one for each input (R4). */
+void watermark_restore(struct grant *grant, const struct broker_offset *offsets);
+
+/** With the claim of a task: notes where the inputs end that are read first, or finds that. */
+enum status watermark_claim_first(struct grant *grant, struct error *error);
+/** Whether an input that is read first has not come to that end; NULL: any input. */
+bool watermark_reads_first(const struct grant *grant, const struct input *input);
+/** The log of an input has lost records, and ends there now. */
+void watermark_limit_first(struct grant *grant, const struct input *input, int64_t end);
+
+#endif

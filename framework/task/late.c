@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/late.h"
+
+#include "base/bytes.h"
+#include "base/log.h"
+
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+enum { WARN_EVERY_MS = 60000, SAME_LINE_MS = 1000 };
+
+struct late_node {
+    atomic_llong behind_ms, grace_ms; /* the largest of each */
+    atomic_bool backdates;
+    int64_t warned_count, warned_ms;
+};
+
+struct late {
+    const struct graph *graph;
+    struct late_node nodes[];
+};
+
+struct late *late_create(const struct graph *graph)
+{
+    struct late *late = memory_allocate(sizeof *late + graph->node_count * sizeof *late->nodes);
+    late->graph = graph;
+    return late;
+}
+
+void late_destroy(struct late *late)
+{
+    free(late);
+}
+
+static void raise_to(atomic_llong *largest, int64_t value)
+{
+    long long seen = atomic_load(largest);
+    while (seen < value && !atomic_compare_exchange_weak(largest, &seen, value)) {
+    }
+}
+
+void late_note(struct late *late, uint32_t node, int64_t behind_ms, int64_t grace_ms)
+{
+    raise_to(&late->nodes[node].behind_ms, behind_ms);
+    raise_to(&late->nodes[node].grace_ms, grace_ms);
+}
+
+void late_note_backdating(struct late *late, uint32_t node)
+{
+    if (!atomic_load_explicit(&late->nodes[node].backdates, memory_order_relaxed)) {
+        atomic_store(&late->nodes[node].backdates, true);
+    }
+}
+
+/* Appends a duration as the topology file takes it, rounded up by less than a tenth. */
+static void append_duration(struct buffer *text, int64_t ms)
+{
+    static const struct {
+        int64_t ms;
+        const char *name;
+    } units[] = {{86400000, "d"}, {3600000, "h"}, {60000, "m"}, {1000, "s"}, {1, "ms"}};
+    size_t i = 0;
+    while (units[i].ms > 1 && ms < 10 * units[i].ms && (ms == 0 || ms % units[i].ms != 0)) {
+        i++;
+    }
+    buffer_format(text, "%" PRId64 "%s", ms / units[i].ms + (ms % units[i].ms != 0), units[i].name);
+}
+
+static bool sets_time_in_vain(struct late *late, uint32_t index)
+{
+    const struct graph_node *node = &late->graph->nodes[index];
+    bool assigns = false;
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        assigns = assigns || node->outputs[o].assigns;
+    }
+    return !assigns && (node->time_use.assigns != 0 || atomic_load(&late->nodes[index].backdates));
+}
+
+static void append_counts(struct buffer *text, struct late_counts counts)
+{
+    if (counts.dropped > 0) {
+        buffer_format(text, "%" PRId64 " late record%s dropped", counts.dropped,
+                      counts.dropped == 1 ? " was" : "s were");
+    }
+    if (counts.partial > 0) {
+        buffer_format(text, "%s%" PRId64 " record%s late for some of %s hopping windows",
+                      counts.dropped > 0 ? ", and " : "", counts.partial,
+                      counts.partial == 1 ? " was" : "s were",
+                      counts.partial == 1 ? "its" : "their");
+    }
+}
+
+void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
+               bool end)
+{
+    const struct graph *graph = late->graph;
+    struct late_node *own = &late->nodes[node];
+    int64_t count = counts.dropped + counts.partial;
+    int64_t since_ms = own->warned_count == 0 ? INT64_MAX : now_ms - own->warned_ms;
+    bool more = count > own->warned_count;
+    bool due = end ? more || since_ms >= SAME_LINE_MS : more && since_ms >= WARN_EVERY_MS;
+    if (count == 0 || !due) {
+        return;
+    }
+    own->warned_count = count;
+    own->warned_ms = now_ms;
+    struct buffer text = {0};
+    append_counts(&text, counts);
+    buffer_append_text(&text, end ? "; the latest came " : " so far; the latest came ");
+    append_duration(&text, atomic_load(&own->behind_ms));
+    buffer_append_text(&text, " late, and \"grace\": \"");
+    append_duration(&text, atomic_load(&own->grace_ms));
+    buffer_append_text(&text, "\" would have kept it");
+    for (uint32_t above = 0; above < graph->node_count; above++) {
+        if (graph_reaches(graph, above, node, GRAPH_IN_TIME) && sets_time_in_vain(late, above)) {
+            buffer_format(&text,
+                          "; node \"%s\" sets the timestamp, but the watermark follows only the "
+                          "\"timestamp\" of a source, or of a sql node with no repartition or "
+                          "timed node above it",
+                          graph->nodes[above].name);
+        }
+    }
+    log_warn("task", "node \"%s\": %s", graph->nodes[node].name, buffer_text(&text));
+    buffer_finish(&text);
+}
+
+bool late_wants_timers(const struct graph_node *node)
+{
+    return node->has_timers && (node->time_use.releases || !node->time_use.declared);
+}
+
+void late_warn_open(const struct graph_node *node, int64_t timers)
+{
+    if (timers > 0 && node->time_use.releases) {
+        log_warn("task",
+                 "%" PRId64 " windows of node \"%s\" are still open, so their results are not "
+                 "written yet; if the input is complete, run again with --until-end "
+                 "--close-windows",
+                 timers, node->name);
+    } else if (timers > 0) {
+        log_info("task", "%" PRId64 " timers of node \"%s\" have not fired yet", timers,
+                 node->name);
+    }
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Late: what a process knows of the late records of each node, and the warnings about them and
+ * about windows that stay open. The counts are in the meters, which hold committed work only.
+ */
+#ifndef LEAT_TASK_LATE_H
+#define LEAT_TASK_LATE_H
+
+#include "topology/graph.h"
+
+struct late;
+
+struct late *late_create(const struct graph *graph);
+/** Takes NULL. */
+void late_destroy(struct late *late);
+
+/** Any thread. A record came `behind_ms` after its time, and needed that grace. */
+void late_note(struct late *late, uint32_t node, int64_t behind_ms, int64_t grace_ms);
+/** Any thread. The node has made a timestamp older, and no watermark follows that. */
+void late_note_backdating(struct late *late, uint32_t node);
+
+struct late_counts {
+    int64_t dropped, partial; /* since the process began */
+};
+
+/** One thread. Warns of new late records at once, then once a minute, and at the `end`. */
+void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
+               bool end);
+/** Whether the timers that a node has left at the end are worth a line. */
+bool late_wants_timers(const struct graph_node *node);
+void late_warn_open(const struct graph_node *node, int64_t timers);
+
+#endif

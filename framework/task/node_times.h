@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Node times: the event time of each node of one task. The engine and the testing driver say how
+ * far the inputs are and which are idle; the rules that follow from that are here alone.
+ *
+ *   watermark    of a node: the smallest time of the clocks that it follows (graph_time.c), idle
+ *                ones aside; if all are idle, the largest. Its timers are due by it.
+ *   fired time   of a node: its watermark, held behind the timers of the task that are still due.
+ *                No record that reaches the node from now on was made before it.
+ *   record time  of a record: the time of its partition, up to this record.
+ *
+ * Invariants
+ *  - A watermark falls only when the task begins again from what was committed.
+ *  - When a timed node moves on, so do the nodes above it: their results would be late otherwise.
+ *    Closing and `idle_advance` move one node alone.
+ *
+ * Nodes are named by their index in the graph, inputs by their position in the sub-topology.
+ */
+#ifndef LEAT_TASK_NODE_TIMES_H
+#define LEAT_TASK_NODE_TIMES_H
+
+#include "topology/graph.h"
+
+enum { NO_TIME = -1 };
+
+/** What travels with a record from node to node. */
+struct record_time {
+    int64_t ms;  /* or NO_TIME */
+    bool counts; /* false: a tombstone or a row of a lookup table, which moves no clock */
+};
+
+struct node_times;
+
+/** Every input is idle, and nothing has a time. */
+struct node_times *node_times_create(const struct graph *graph, uint32_t sub_topology);
+void node_times_destroy(struct node_times *times);
+/** Both are of the same sub-topology. */
+void node_times_copy(struct node_times *to, const struct node_times *from);
+
+/* ---- Inputs. Watermarks follow them in node_times_update. ---- */
+
+/** Takes the record that runs next; `time` is its timestamp, or in a timed repartition its record
+ * time. True: a timed node may have to move before it runs. */
+bool node_times_take_record(struct node_times *times, uint32_t input, struct record_time time);
+/** Raises the time of a timed repartition to the watermark of its writers. */
+void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time);
+void node_times_set_idle(struct node_times *times, uint32_t input, bool idle);
+/** From now on the time of this input does not limit the times that are assigned behind it. */
+void node_times_lift_limit(struct node_times *times, uint32_t input);
+/** For `idle_advance`: no record has come since then. INT64_MAX: records are coming. */
+void node_times_set_quiet(struct node_times *times, uint32_t input, int64_t since_ms);
+
+/* ---- Watermarks. Who raises one looks for due timers afterwards. ---- */
+
+void node_times_update(struct node_times *times);
+/** `idle_advance`: the watermark goes on with the clock, once its inputs were quiet for wait_ms. */
+void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t now_ms,
+                              int64_t wait_ms);
+/** Raises the watermark of this node alone, to close it. */
+void node_times_close(struct node_times *times, uint32_t node, int64_t time);
+/** Every timer before `due` has fired; INT64_MAX: none is due. */
+void node_times_fire_until(struct node_times *times, int64_t due);
+
+int64_t node_times_watermark(const struct node_times *times, uint32_t node);
+int64_t node_times_fired(const struct node_times *times, uint32_t node);
+/** Whether every input that the node follows is idle. */
+bool node_times_idle(const struct node_times *times, uint32_t node);
+
+/* ---- The record or timer that runs ---- */
+
+/** Begins the record that was taken last, when no timer is due. */
+struct record_time node_times_begin_record(struct node_times *times);
+/** The record time behind a node that assigns this timestamp. */
+struct record_time node_times_assign(struct node_times *times, uint32_t node, int64_t timestamp_ms,
+                                     struct record_time before);
+/** Keeps what was assigned, or forgets it if the record failed. */
+void node_times_end_assign(struct node_times *times, bool clean);
+
+/* ---- Commit and recovery ---- */
+
+enum node_times_moved { MOVED_NOTHING, MOVED_NODE, MOVED_REPARTITION };
+
+/** What has moved since node_times_committing: a timed node, or also a timed repartition. */
+enum node_times_moved node_times_moved(const struct node_times *times);
+void node_times_committing(struct node_times *times);
+/** The largest timestamp of a clock, without the limit of its source. */
+int64_t node_times_clock(const struct node_times *times, uint32_t clock);
+/** The smallest time of the inputs that the task has. */
+int64_t node_times_least_input(const struct node_times *times);
+/** Also says that the task has the input of that clock, and that it is not idle. */
+void node_times_restore_clock(struct node_times *times, uint32_t clock, int64_t time);
+/** Whether the watermark of the node is committed with the state. */
+bool node_times_is_saved(const struct graph_node *node);
+/** Goes back to the fired time of the committed offsets. A saved node keeps its times until
+ * node_times_restore_watermark. */
+void node_times_restore_fired(struct node_times *times, uint32_t node, int64_t fired);
+void node_times_restore_watermark(struct node_times *times, uint32_t node, int64_t watermark);
+
+#endif

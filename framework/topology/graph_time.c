@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Graph time: which inputs the event time of each node depends on.
+ *
+ * A *clock* is the time of one input of a task, as the input has it or as it is behind a node that
+ * assigns time. A node *follows* the clocks whose records can reach it. A way through a lookup
+ * table does not count, unless the node that looks up is timed: then that node follows the table's
+ * clocks, and for the nodes behind it they only *hold* the watermark back.
+ */
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "topology/graph_build.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool has_port(uint64_t ports, uint32_t port)
+{
+    return port < GRAPH_TIME_PORTS && (ports >> port & 1) != 0;
+}
+
+static bool is_operator(const struct graph *graph, uint32_t node)
+{
+    return graph->nodes[node].kind == GRAPH_OPERATOR;
+}
+
+/* Whether the records of an edge matter to the time of its reader. */
+static bool edge_counts(const struct graph *graph, const struct graph_edge *edge)
+{
+    return !edge->lookup || graph->nodes[edge->node].timed;
+}
+
+/* ---- What reaches what ---- */
+
+static uint8_t *reach_row(const struct graph *graph, uint32_t node)
+{
+    return &graph->reach[(size_t)node * graph->node_count];
+}
+
+bool graph_reaches(const struct graph *graph, uint32_t from, uint32_t to, enum graph_reach how)
+{
+    return (reach_row(graph, from)[to] & how) != 0;
+}
+
+static void reach_through(struct graph *graph, uint32_t from, const struct graph_edge *edge)
+{
+    uint8_t *row = reach_row(graph, from);
+    const uint8_t *beyond = reach_row(graph, edge->node);
+    uint8_t ways = GRAPH_ANYWHERE | GRAPH_IN_TASK;
+    ways |= edge_counts(graph, edge) ? GRAPH_IN_TIME : 0;
+    row[edge->node] |= ways;
+    ways &= is_operator(graph, edge->node) ? UINT8_MAX : GRAPH_ANYWHERE | GRAPH_IN_TIME;
+    for (uint32_t to = 0; to < graph->node_count; to++) {
+        row[to] |= beyond[to] & ways;
+    }
+}
+
+/* Goes from the sinks up, so that every reader is complete before the nodes that feed it. */
+static void find_reach(struct graph *graph)
+{
+    graph->reach = memory_allocate((size_t)graph->node_count * graph->node_count);
+    for (uint32_t i = graph->node_count; i > 0; i--) {
+        uint32_t index = graph->order[i - 1];
+        struct graph_node *node = &graph->nodes[index];
+        for (uint32_t o = 0; o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                struct graph_edge *edge = &node->outputs[o].edges[e];
+                edge->lookup = has_port(graph->nodes[edge->node].time_use.lookups, edge->input);
+                reach_through(graph, index, edge);
+            }
+        }
+        node->timed = is_operator(graph, index) && node->has_timers && !node->time_use.unused;
+        for (uint32_t to = 0; node->kind == GRAPH_REPARTITION && to < graph->node_count; to++) {
+            node->timed |= graph_reaches(graph, index, to, GRAPH_IN_TIME) && graph->nodes[to].timed;
+        }
+    }
+}
+
+/* ---- Clocks ---- */
+
+struct follows {
+    struct graph_follow *items;
+    uint32_t count;
+};
+
+static void add_follow(struct follows *list, struct graph_follow follow)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (list->items[i].clock == follow.clock) {
+            list->items[i].holds = list->items[i].holds && follow.holds;
+            return;
+        }
+    }
+    list->items = memory_resize(list->items, (list->count + 1) * sizeof *list->items);
+    list->items[list->count++] = follow;
+}
+
+static uint32_t clock_of(struct graph_sub_topology *sub, uint32_t input, uint32_t assigner)
+{
+    for (uint32_t i = 0; i < sub->clock_count; i++) {
+        if (sub->clocks[i].input == input && sub->clocks[i].assigner == assigner) {
+            return i;
+        }
+    }
+    sub->clocks = memory_resize(sub->clocks, (sub->clock_count + 1) * sizeof *sub->clocks);
+    sub->clocks[sub->clock_count] = (struct graph_clock){input, assigner};
+    return sub->clock_count++;
+}
+
+/* `own` and `passed` are by node: what it follows itself, and what it passes on to its readers. */
+static void pass_clock(const struct graph *graph, const struct graph_output *output,
+                       struct graph_follow follow, struct follows *own, struct follows *passed)
+{
+    for (uint32_t e = 0; e < output->edge_count; e++) {
+        const struct graph_edge *edge = &output->edges[e];
+        if (edge_counts(graph, edge)) {
+            add_follow(&own[edge->node], follow);
+            add_follow(&passed[edge->node],
+                       (struct graph_follow){follow.clock, follow.holds || edge->lookup});
+        }
+    }
+}
+
+/* Behind a repartition or a timed node the order of a partition's records is no longer that of a
+   source, so the largest timestamp would say nothing of the records to come. */
+static bool may_assign(const struct graph *graph, uint32_t node)
+{
+    bool may = !graph->nodes[node].timed;
+    for (uint32_t from = 0; from < graph->node_count && may; from++) {
+        may = !graph_reaches(graph, from, node, GRAPH_IN_TIME) ||
+              !(graph->nodes[from].timed || graph->nodes[from].kind == GRAPH_REPARTITION);
+    }
+    return may;
+}
+
+static void pass_clocks(struct graph *graph, uint32_t index, struct follows *own,
+                        struct follows *passed)
+{
+    struct graph_node *node = &graph->nodes[index];
+    struct graph_sub_topology *sub = &graph->sub_topologies[node->sub_topology];
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        struct graph_output *output = &node->outputs[o];
+        output->assigns = has_port(node->time_use.assigns, o) && may_assign(graph, index);
+        for (uint32_t i = 0; i < passed[index].count; i++) {
+            struct graph_follow follow = passed[index].items[i];
+            if (output->assigns) {
+                follow.clock = clock_of(sub, sub->clocks[follow.clock].input, index);
+            }
+            pass_clock(graph, output, follow, own, passed);
+        }
+    }
+}
+
+static void find_clocks(struct graph *graph)
+{
+    struct follows *own = memory_allocate(graph->node_count * sizeof *own);
+    struct follows *passed = memory_allocate(graph->node_count * sizeof *passed);
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        struct graph_sub_topology *sub = &graph->sub_topologies[s];
+        for (uint32_t i = 0; i < sub->input_count; i++) {
+            const struct graph_node *read = &graph->nodes[graph->topics[sub->inputs[i]].node];
+            struct graph_follow follow = {clock_of(sub, i, GRAPH_NONE), false};
+            pass_clock(graph, &read->outputs[0], follow, own, passed);
+        }
+    }
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        uint32_t index = graph->order[i];
+        if (is_operator(graph, index)) {
+            pass_clocks(graph, index, own, passed);
+        }
+        graph->nodes[index].follows = own[index].items;
+        graph->nodes[index].follow_count = own[index].count;
+        free(passed[index].items);
+    }
+    free(own);
+    free(passed);
+}
+
+/* ---- What tasks tell each other ---- */
+
+/* Whether the tasks that read a repartition also write it, be it through other tasks. */
+static bool is_looped(const struct graph *graph, const struct graph_topic *topic)
+{
+    bool *reached = memory_allocate(graph->sub_topology_count * sizeof *reached);
+    reached[topic->sub_topology] = true;
+    for (bool more = true; more;) {
+        more = false;
+        for (uint32_t i = 0; i < graph->topic_count; i++) {
+            const struct graph_topic *other = &graph->topics[i];
+            if (other->role == TOPIC_REPARTITION && !reached[other->sub_topology] &&
+                reached[graph->nodes[other->node].sub_topology]) {
+                more = reached[other->sub_topology] = true;
+            }
+        }
+    }
+    bool looped = reached[graph->nodes[topic->node].sub_topology];
+    free(reached);
+    return looped;
+}
+
+static void mark_repartitions(struct graph *graph)
+{
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        struct graph_topic *topic = &graph->topics[t];
+        if (topic->role != TOPIC_REPARTITION) {
+            continue;
+        }
+        topic->timed = graph->nodes[topic->node].timed;
+        topic->looped = is_looped(graph, topic);
+        graph->sub_topologies[topic->sub_topology].looped |= topic->looped;
+        if (!topic->timed && !graph_fills_first(topic)) {
+            continue;
+        }
+        for (uint32_t n = 0; n < graph->node_count; n++) {
+            if (graph->nodes[n].kind == GRAPH_REPARTITION &&
+                (n == topic->node || graph_reaches(graph, n, topic->node, GRAPH_ANYWHERE))) {
+                graph->sub_topologies[graph->nodes[n].sub_topology].publishes = true;
+            }
+        }
+    }
+}
+
+bool graph_leads_to_timers(const struct graph *graph, uint32_t node)
+{
+    bool leads = graph->nodes[node].has_timers;
+    for (uint32_t to = 0; to < graph->node_count && !leads; to++) {
+        leads = graph->nodes[to].has_timers && graph_reaches(graph, node, to, GRAPH_ANYWHERE);
+    }
+    return leads;
+}
+
+void graph_free_time(struct graph *graph)
+{
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        free(graph->nodes[i].follows);
+    }
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        struct graph_sub_topology *sub = &graph->sub_topologies[s];
+        free(sub->clocks);
+        sub->clocks = NULL;
+        sub->clock_count = 0;
+        sub->publishes = false;
+    }
+    free(graph->reach);
+}
+
+static bool is_hash_taken(const struct graph *graph, uint32_t node)
+{
+    uint32_t i = 0;
+    while (graph->nodes[i].name_hash != graph->nodes[node].name_hash) {
+        i++;
+    }
+    return i < node;
+}
+
+void graph_plan_time(struct graph *graph)
+{
+    graph_free_time(graph);
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        struct graph_node *node = &graph->nodes[i];
+        node->name_hash = hash_crc32c(0, node->name, strlen(node->name));
+        while (is_hash_taken(graph, i)) {
+            node->name_hash += 1;
+        }
+    }
+    find_reach(graph);
+    find_clocks(graph);
+    mark_repartitions(graph);
+}
