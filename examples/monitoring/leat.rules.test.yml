@@ -12,6 +12,7 @@ tests:
       - {series: 'leat_lag_seconds{application="orders", instance="a", node="paid"}', values: '301x60'}
       - {series: 'leat_stopped_seconds{application="orders", instance="a", node="rows"}', values: '0+60x60'}
       - {series: 'leat_skipped_records_total{application="orders", instance="a", node="parse"}', values: '0x19 1x40'}
+      - {series: 'leat_late_dropped_records_total{application="orders", instance="a", node="hour"}', values: '0x19 1x40'}
       - {series: 'leat_aborts_total{application="orders", instance="a"}', values: '0+2x60'}
       - {series: 'leat_commit_duration_seconds_count{application="orders", instance="a"}', values: '0+10x60'}
     promql_expr_test:
@@ -24,6 +25,7 @@ tests:
           - {labels: '{alertname="LeatLate"}', value: 1}
           - {labels: '{alertname="LeatStopped"}', value: 1}
           - {labels: '{alertname="LeatSkipsRecords"}', value: 1}
+          - {labels: '{alertname="LeatLateRecords"}', value: 1}
           - {labels: '{alertname="LeatAborts"}', value: 1}
   - name: what passes by itself stays quiet
     interval: 1m
@@ -34,6 +36,7 @@ tests:
       - {series: 'leat_lag_seconds{application="orders", instance="a", node="paid"}', values: '0x9 400x3 0x50'}
       - {series: 'leat_stopped_seconds{application="orders", instance="a", node="rows"}', values: '0x9 50 0x50'}
       - {series: 'leat_skipped_records_total{application="orders", instance="a", node="parse"}', values: '7x60'}
+      - {series: 'leat_late_dropped_records_total{application="orders", instance="a", node="hour"}', values: '7x60'}
       - {series: 'leat_aborts_total{application="orders", instance="a"}', values: '0+1x60'}
       - {series: 'leat_commit_duration_seconds_count{application="orders", instance="a"}', values: '0+600x60'}
     promql_expr_test:

@@ -66,6 +66,15 @@ groups:
           description: >-
             They are missing in the results. The log names topic, partition, offset and reason of each. Repair what writes them.
             To keep such records and to send them again later, set on_error to dead_letter.
+      - alert: LeatLateRecords
+        expr: increase(leat_late_dropped_records_total[10m]) > 0 or increase(leat_late_partial_records_total[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.application }}: {{ $labels.node }} left out late records.'
+          description: >-
+            They are missing in the results. The log says how late they were, and which grace would have kept them.
+            Raise grace, or write the output late of the node to a topic.
       - alert: LeatAborts
         expr: rate(leat_aborts_total[10m]) > 0.1 * rate(leat_commit_duration_seconds_count[10m])
         for: 10m

@@ -63,12 +63,27 @@ static void print_counters(struct page *page)
         [METER_LETTERS] = {"leat_dead_letters_total",
                            "Bad records that went to the dead letter topic."},
         [METER_RETRIES] = {"leat_retries_total", "Further tries of bad records."},
+        [METER_LATE_FORWARDED] = {"leat_late_forwarded_records_total",
+                                  "Late records that another node took from the output late."},
+        [METER_LATE_DROPPED] = {"leat_late_dropped_records_total",
+                                "Late records that no node took."},
+        [METER_LATE_PARTIAL] = {"leat_late_partial_records_total",
+                                "Records that were late for some of their hopping windows."},
     };
     const struct graph *graph = page->view->board->program->graph;
     for (int m = 0; m < METER_COUNT; m++) {
         family(page, meters[m].name, "counter", meters[m].help);
         for (uint32_t n = 0; n < graph->node_count; n++) {
             integer(page, "node", graph->nodes[n].name, page->view->nodes[n].counts[m]);
+        }
+    }
+    family(page, "leat_watermark_seconds", "gauge",
+           "Watermark of a timed node in its slowest task here, as Unix time.");
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        int64_t ms = board_watermark(page->view->board, n);
+        if (graph->nodes[n].timed && ms >= 0) {
+            series(page, "", "node", graph->nodes[n].name);
+            buffer_format(page->out, "} %" PRId64 ".%03" PRId64 "\n", ms / 1000, ms % 1000);
         }
     }
     family(page, "leat_operator_seconds_total", "counter",

@@ -74,6 +74,26 @@ static void put_kind(struct buffer *out, const struct graph *graph, const struct
     }
 }
 
+static void put_time(struct buffer *out, const struct view *view, uint32_t index)
+{
+    const struct graph_node *node = &view->board->program->graph->nodes[index];
+    const int64_t *counts = view->nodes[index].counts;
+    int64_t watermark_ms = board_watermark(view->board, index);
+    if (node->kind != GRAPH_OPERATOR || !node->timed) {
+        return;
+    }
+    buffer_format(out,
+                  ",\"late_forwarded\":%" PRId64 ",\"late_dropped\":%" PRId64
+                  ",\"late_partial\":%" PRId64,
+                  counts[METER_LATE_FORWARDED], counts[METER_LATE_DROPPED],
+                  counts[METER_LATE_PARTIAL]);
+    if (watermark_ms < 0) {
+        buffer_append_text(out, ",\"watermark_ms\":null");
+    } else {
+        buffer_format(out, ",\"watermark_ms\":%" PRId64, watermark_ms);
+    }
+}
+
 static void put_nodes(struct buffer *out, const struct view *view)
 {
     const struct graph *graph = view->board->program->graph;
@@ -91,6 +111,7 @@ static void put_nodes(struct buffer *out, const struct view *view)
                       ",\"dead_letters\":%" PRId64 ",\"busy\":%.3f",
                       node->counts[METER_IN], node->counts[METER_OUT], node->counts[METER_SKIPPED],
                       node->counts[METER_LETTERS], node->busy);
+        put_time(out, view, graph->order[i]);
         if (node->reads) {
             buffer_format(out, ",\"lag\":%" PRId64 ",\"lag_ms\":%" PRId64, node->lag, node->lag_ms);
         }

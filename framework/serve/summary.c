@@ -108,6 +108,20 @@ static void say_running(struct view *view)
     }
 }
 
+/* The page turns the sentence amber by the same rule. */
+static void say_late(struct view *view)
+{
+    const struct graph *graph = view->board->program->graph;
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        const int64_t *counts = view->nodes[n].counts;
+        if (counts[METER_LATE_DROPPED] * 100 > counts[METER_IN]) {
+            say(view, " Node %s has dropped %.0f %% of its records as late.", graph->nodes[n].name,
+                100 * (double)counts[METER_LATE_DROPPED] / (double)counts[METER_IN]);
+            return;
+        }
+    }
+}
+
 static enum view_state find_state(const struct view *view, size_t waiting, size_t restoring)
 {
     switch (view->board_state.phase) {
@@ -161,6 +175,7 @@ void view_sum_up(struct view *view)
         break;
     case VIEW_RUNNING:
         say_running(view);
+        say_late(view);
         break;
     }
 }
