@@ -74,7 +74,7 @@ static void put_kind(struct buffer *out, const struct graph *graph, const struct
     }
 }
 
-static void put_time(struct buffer *out, const struct view *view, uint32_t index)
+static void put_event_time(struct buffer *out, const struct view *view, uint32_t index)
 {
     const struct graph_node *node = &view->board->program->graph->nodes[index];
     const int64_t *counts = view->nodes[index].counts;
@@ -82,11 +82,10 @@ static void put_time(struct buffer *out, const struct view *view, uint32_t index
     if (node->kind != GRAPH_OPERATOR || !node->timed) {
         return;
     }
-    buffer_format(out,
-                  ",\"late_forwarded\":%" PRId64 ",\"late_dropped\":%" PRId64
-                  ",\"late_partial\":%" PRId64,
-                  counts[METER_LATE_FORWARDED], counts[METER_LATE_DROPPED],
-                  counts[METER_LATE_PARTIAL]);
+    buffer_format(
+        out,
+        ",\"late_forwarded\":%" PRId64 ",\"late_dropped\":%" PRId64 ",\"late_partial\":%" PRId64,
+        counts[METER_LATE_FORWARDED], counts[METER_LATE_DROPPED], counts[METER_LATE_PARTIAL]);
     if (watermark_ms < 0) {
         buffer_append_text(out, ",\"watermark_ms\":null");
     } else {
@@ -111,7 +110,7 @@ static void put_nodes(struct buffer *out, const struct view *view)
                       ",\"dead_letters\":%" PRId64 ",\"busy\":%.3f",
                       node->counts[METER_IN], node->counts[METER_OUT], node->counts[METER_SKIPPED],
                       node->counts[METER_LETTERS], node->busy);
-        put_time(out, view, graph->order[i]);
+        put_event_time(out, view, graph->order[i]);
         if (node->reads) {
             buffer_format(out, ",\"lag\":%" PRId64 ",\"lag_ms\":%" PRId64, node->lag, node->lag_ms);
         }

@@ -84,6 +84,12 @@ static leat_status close_window(void *self, leat_context *context, const leat_ti
     return status == LEAT_OK ? leat_forward(context, 0, &output) : status;
 }
 
+static leat_status open_windows(leat_context *context, void **self)
+{
+    leat_declare_time(context, LEAT_TIME_RELEASES, 0);
+    return chain_open(context, self);
+}
+
 const leat_operator *windows_chain_operator(void)
 {
     static const leat_store_spec stores[] = {{"state", "count and checksum per window", 0}, {0}};
@@ -93,7 +99,7 @@ const leat_operator *windows_chain_operator(void)
         LEAT_OPERATOR_SIZES,   .name = "chain",
         .version = "1",        .summary = "count and checksum of the records of a key and an hour",
         .outputs = outputs,    .stores = stores,
-        .init = chain_open,    .process = process_record,
+        .init = open_windows,  .process = process_record,
         .timer = close_window,
     };
     return &descriptor;

@@ -28,12 +28,17 @@ static void add_to_window(struct judge_lists *windows, const char *key, int64_t 
 static bool take_record(void *context, const struct broker_record *record)
 {
     struct source *source = context;
-    int64_t window = chain_window(record->timestamp_ms);
+    bool assigned = source->windows->judge->scenario->front == FRONT_ASSIGNS;
+    int64_t time_ms = record->timestamp_ms - (assigned ? FRONT_ARRIVAL_MS : 0);
+    int64_t window = chain_window(time_ms);
+    if (record->value.data == NULL) {
+        return true;
+    }
     char key[JUDGE_TEXT_SIZE];
     char value[JUDGE_TEXT_SIZE];
     judge_copy(key, record->key);
     judge_copy(value, record->value);
-    source->now_ms = record->timestamp_ms > source->now_ms ? record->timestamp_ms : source->now_ms;
+    source->now_ms = time_ms > source->now_ms ? time_ms : source->now_ms;
     if (judge_marked(record->value, CHAIN_BAD)) {
         return true;
     }

@@ -197,6 +197,9 @@ static void run_to_end(struct scenario *scenario)
     scenario_stop(scenario);
     (void)world_run(world, HEAL_MS, all_fed);
     scenario_note_ends(scenario);
+    if (scenario->closes) {
+        scenario->latest_ms = INT64_MAX;
+    }
     for (uint32_t i = 0; i < count; i++) {
         chosen[i] = all || i == one;
         scenario->processes[i].until_end = chosen[i];
@@ -261,17 +264,24 @@ static void describe(struct scenario *scenario, struct verdict *verdict)
 {
     static const char *const names[] = {"copy",   "count", "regroup", "join",
                                         "timers", "wall",  "windows"};
+    static const char *const fronts[] = {"",
+                                         " with a table",
+                                         " with wait",
+                                         " with a diamond",
+                                         " with tombstones",
+                                         " with assigned time"};
     const struct world_options *options = &scenario->world->options;
     const struct sim_faults *faults = &options->faults;
     snprintf(
         verdict->setup, sizeof verdict->setup,
-        "%s%s%s%s, %u instances (%s%s), %d partitions, %d records, transactions %" PRId64
+        "%s%s%s%s%s%s, %u instances (%s%s), %d partitions, %d records, transactions %" PRId64
         " s%s%s; slow %u broken %u late %" PRId64 " refused %u init %u markers %" PRId64
         " fence %" PRId64 " rebalance %" PRId64 " compact %" PRId64 " points %" PRIu64
         " crash %u pause %u",
         names[scenario->topology], scenario->levels == 2 ? " of windows" : "",
         scenario->levels > 0 && scenario->joined ? " of two sources" : "",
-        scenario->backlog ? " of a backlog" : "", options->instance_count,
+        scenario->backlog ? " of a backlog" : "", fronts[scenario->front],
+        scenario->closes ? ", closed" : "", options->instance_count,
         scenario->static_membership ? "static" : "dynamic", scenario->lonely ? ", one left" : "",
         (int)scenario->partitions, (int)scenario->records, scenario->transaction_ms / 1000,
         scenario->bad_records ? ", bad records" : "",

@@ -26,6 +26,23 @@ enum topology {
                       */
 };
 
+/** What lies between the source and the repartition of windows: chain_front.c. */
+enum front {
+    FRONT_NONE,
+    FRONT_TABLE,      /* a lookup in a table whose rows are days ahead */
+    FRONT_WAIT,       /* the same by a timed node */
+    FRONT_DIAMOND,    /* half of the records go through a repartition that the same tasks read */
+    FRONT_TOMBSTONES, /* the time is in a field, and tombstones are days ahead */
+    FRONT_ASSIGNS,    /* records arrive hours after their time, which an operator assigns */
+    FRONT_KINDS
+};
+enum { FRONT_ARRIVAL_MS = 5 * 3600000 };
+const leat_operator *front_operator(enum front front);
+static inline bool front_has_table(enum front front)
+{
+    return front == FRONT_TABLE || front == FRONT_WAIT;
+}
+
 enum { SCENARIO_TEXT_SIZE = 1024, SCENARIO_SESSION_MS = 3000, SCENARIO_CALLBACK_MS = 60000 };
 
 /** One simulated process: what outlives its crashes. */
@@ -81,19 +98,21 @@ struct scenario {
     struct share shares[2][4]; /* of "in" and "in2" */
     bool joined;               /* "in2" is read with "in" */
     int32_t levels;            /* of windows, each behind a repartition */
-    bool backlog;              /* all of it is there at the start */
-    int64_t latest_ms;         /* largest timestamp of all */
-    int64_t ends[2][16];       /* of the sources' partitions, for until_end */
+    enum front front;
+    bool closes;         /* its run with until_end closes the windows */
+    bool backlog;        /* all of it is there at the start */
+    int64_t latest_ms;   /* largest timestamp of all */
+    int64_t ends[3][16]; /* of the sources' partitions, for until_end */
     const char *directory;
     struct world *world;
     struct process processes[WORLD_INSTANCE_LIMIT];
-    struct plugin *chain, *database;
+    struct plugin *chain, *database, *front_plugin;
     bool outlets; /* sinks write into the simulated database */
     struct sim_outlet_faults outlet_faults;
     enum config_delivery delivery; /* of the sink "table" */
     int64_t looked_us;             /* when it was last looked whether all timers have fired */
     const struct graph *graph;     /* that of every process */
-    struct topic_facts facts[10];  /* by index of its topics */
+    struct topic_facts facts[16];  /* by index of its topics */
     struct marks marks;
     struct history_writer *history;   /* or NULL */
     char failure[SCENARIO_TEXT_SIZE]; /* "" = none */

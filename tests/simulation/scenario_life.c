@@ -142,6 +142,7 @@ static void make_workers(struct instance *instance, struct life *lives)
             .seed = scenario->seed * 1000 + instance->index * 100 + instance->starts + i * 7919,
             .index = i,
             .until_end = process->until_end,
+            .close_windows = process->until_end && scenario->closes,
             .continue_from = process->continue_from,
             .stop = &process->stop,
             .topics = scenario->facts,

@@ -24,7 +24,7 @@ static bool one_in(struct scenario *scenario, uint64_t n)
 
 /* ---- The program of a process ---- */
 
-enum { OPERATORS = 2 }; /* at most */
+enum { OPERATORS = 3 }; /* at most */
 
 /* Now and then so long that a transaction outlives a session. */
 static int commit_interval_ms(struct scenario *scenario)
@@ -39,16 +39,24 @@ static int commit_interval_ms(struct scenario *scenario)
 static void add_windows(const struct scenario *scenario, struct buffer *text)
 {
     bool two = scenario->levels == 2;
-    buffer_format(
-        text,
-        "\"repartitions\": {\"by_key\": {\"from\": [\"in\"]}%s}, \"operators\": {\"chain\": "
-        "{\"use\": \"chain\", \"from\": [\"by_key\"]}%s}, \"sinks\": {\"out\": {\"topic\": "
-        "\"out\", "
-        "\"from\": [\"%s\"]}, \"late\": {\"topic\": \"late\", \"from\": [\"chain.late\"]}%s}}",
-        two ? ", \"again\": {\"from\": [\"chain\"]}" : "",
-        two ? ", \"second\": {\"use\": \"chain\", \"from\": [\"again\"]}" : "",
-        two ? "second" : "chain",
-        two ? ", \"late2\": {\"topic\": \"late\", \"from\": [\"second.late\"]}" : "");
+    enum front front = scenario->front;
+    buffer_format(text, "\"repartitions\": {\"by_key\": {\"from\": [%s]}%s%s}, ",
+                  front == FRONT_NONE      ? "\"in\""
+                  : front == FRONT_DIAMOND ? "\"front\", \"round\""
+                                           : "\"front\"",
+                  front == FRONT_DIAMOND ? ", \"round\": {\"from\": [\"front.round\"]}" : "",
+                  two ? ", \"again\": {\"from\": [\"chain\"]}" : "");
+    buffer_format(text, "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": [\"by_key\"]}%s",
+                  two ? ", \"second\": {\"use\": \"chain\", \"from\": [\"again\"]}" : "");
+    if (front != FRONT_NONE) {
+        buffer_format(text, ", \"front\": {\"use\": \"front\", \"from\": %s}",
+                      front_has_table(front) ? "{\"in\": \"in\", \"table\": \"rows\"}" : "\"in\"");
+    }
+    buffer_format(text,
+                  "}, \"sinks\": {\"out\": {\"topic\": \"out\", \"from\": [\"%s\"]}, "
+                  "\"late\": {\"topic\": \"late\", \"from\": [\"chain.late\"]}%s}}",
+                  two ? "second" : "chain",
+                  two ? ", \"late2\": {\"topic\": \"late\", \"from\": [\"second.late\"]}" : "");
 }
 
 static char *topology_text(struct scenario *scenario, const char *instance)
@@ -63,13 +71,15 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         "{\"interval\": %d, \"records\": %d}, "
         "\"on_error\": \"%s\", \"dead_letter\": \"dead\", "
         "\"sources\": {\"in\": {\"topics\": [\"in\"%s], "
-        "\"on_offset_lost\": \"%s\"}}, ",
+        "\"on_offset_lost\": \"%s\"%s}%s}, ",
         instance, (int)SCENARIO_SESSION_MS, (int)scenario->transaction_ms,
         scenario->static_membership ? "static" : "dynamic", (int)SCENARIO_CALLBACK_MS,
         scenario->directory, one_in(scenario, 4) ? "\"flush_interval\": 300, " : "",
         scenario->fast ? "fast" : "durable", scenario->workers, commit_interval_ms(scenario),
         one_in(scenario, 2) ? 10 : 1000, scenario->letters ? "dead_letter" : "skip",
-        scenario->joined ? ", \"in2\"" : "", scenario->goes_on ? "earliest" : "stop");
+        scenario->joined ? ", \"in2\"" : "", scenario->goes_on ? "earliest" : "stop",
+        scenario->front == FRONT_TOMBSTONES ? ", \"timestamp\": \"t\"" : "",
+        front_has_table(scenario->front) ? ", \"rows\": {\"topic\": \"rows\"}" : "");
     const char *last = "in";
     if (scenario->topology == TOPOLOGY_WINDOWS) {
         add_windows(scenario, &text);
@@ -113,7 +123,17 @@ static void make_program(struct scenario *scenario, struct process *process, con
                                       .output_count = scenario->chain->output_count,
                                       .store_count = 1,
                                       .timers = scenario->chain->descriptor.timer != NULL};
-    const struct graph_shape shapes[OPERATORS] = {shape, shape};
+    static const char *const front_inputs[] = {"in", "table"};
+    static const char *const front_outputs[] = {"out", "round"};
+    struct graph_shape shapes[OPERATORS] = {shape, shape};
+    size_t front = scenario->front == FRONT_NONE ? SIZE_MAX : process->config->operator_count - 1;
+    if (front != SIZE_MAX) {
+        shapes[front] = (struct graph_shape){.inputs = front_inputs,
+                                             .input_count = scenario->front_plugin->input_count,
+                                             .outputs = front_outputs,
+                                             .output_count = scenario->front_plugin->output_count,
+                                             .timers = scenario->front == FRONT_WAIT};
+    }
     program->config = process->config;
     ensure(process->config->operator_count <= OPERATORS);
     ensure(graph_build(process->config, shapes, &program->graph, &error) == STATUS_OK);
@@ -126,9 +146,15 @@ static void make_program(struct scenario *scenario, struct process *process, con
     const struct parameters_given given = {.node = &place};
     for (size_t i = 0; i < count; i++) {
         bool topic = i >= operators && process->config->sinks[i - operators].use == NULL;
-        program->plugins[i] = topic ? NULL : i < operators ? scenario->chain : scenario->database;
+        program->plugins[i] = topic           ? NULL
+                              : i == front    ? scenario->front_plugin
+                              : i < operators ? scenario->chain
+                                              : scenario->database;
         ensure(topic || parameters_check(program->plugins[i], &given, &program->parameters[i],
                                          &error) == STATUS_OK);
+    }
+    if (scenario->topology == TOPOLOGY_WINDOWS) {
+        program_plan_time(program);
     }
 }
 
@@ -448,6 +474,10 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
     sim_store_attach(scenario->world->sim, &disk);
     struct error error;
     ensure(plugin_adopt(choose_operator(scenario), "chain", &scenario->chain, &error) == STATUS_OK);
+    if (scenario->front != FRONT_NONE) {
+        ensure(plugin_adopt(front_operator(scenario->front), "front", &scenario->front_plugin,
+                            &error) == STATUS_OK);
+    }
     if (scenario->outlets) {
         ensure(plugin_adopt_outlet(sim_outlet_descriptor(), "database", &scenario->database,
                                    &error) == STATUS_OK);
@@ -472,6 +502,15 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
     }
     if (scenario->topology == TOPOLOGY_WINDOWS) {
         sim_topic_make(cluster, "late", 1, false);
+    }
+    if (front_has_table(scenario->front)) {
+        sim_topic_make(cluster, "rows", scenario->partitions, false);
+    }
+    if (scenario->front == FRONT_WAIT) {
+        sim_topic_make(cluster, "app-in-changelog", scenario->partitions, true);
+    }
+    if (scenario->front == FRONT_DIAMOND) {
+        sim_topic_make(cluster, "app-round-repartition", scenario->partitions, false);
     }
     if (scenario->levels == 2) {
         sim_topic_make(cluster, "app-again-repartition", scenario->regrouped, false);

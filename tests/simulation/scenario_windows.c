@@ -10,7 +10,10 @@
  */
 #include "scenario.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+
+#define TODAY_MS INT64_C(1700000000000)
 
 enum { HOUR_MS = 3600000, SPAN_MS = 96 * HOUR_MS, ROUNDS = 40, ROUND_US = 1600000 };
 
@@ -22,6 +25,13 @@ void scenario_choose_windows(struct scenario *scenario)
     scenario->levels = 1 + (int32_t)random_below(random, 2);
     scenario->backlog = random_below(random, 3) == 0;
     scenario->joined = random_below(random, 2) == 0;
+    uint64_t kind = scenario->seed % (FRONT_KINDS + 1);
+    scenario->front = kind < FRONT_KINDS ? (enum front)kind : FRONT_NONE;
+    scenario->closes = scenario->seed % 3 == 0;
+    scenario->until_end = scenario->until_end || scenario->closes;
+    if (scenario->front != FRONT_NONE || scenario->closes) {
+        scenario->epilogue = EPILOGUE_NONE;
+    }
     scenario->records = 0;
     for (int32_t i = 0; i < (scenario->joined ? 2 : 1) * scenario->partitions; i++) {
         int32_t partition = i % scenario->partitions;
@@ -37,8 +47,7 @@ static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition
 {
     struct share *share = &scenario->shares[topic][partition];
     struct sim *sim = scenario->world->sim;
-    int64_t timestamp_ms = INT64_C(1700000000000) - 2 * SPAN_MS +
-                           share->span_ms * share->fed / share->records -
+    int64_t timestamp_ms = TODAY_MS - 2 * SPAN_MS + share->span_ms * share->fed / share->records -
                            sim_between(sim, 0, sim_chance(sim, 1000) ? 3 * HOUR_MS : HOUR_MS / 10);
     int key_number = (int)sim_below(sim, (uint64_t)scenario->keys);
     char key[32];
@@ -48,8 +57,20 @@ static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition
              scenario->slow_records && scenario->fed % 200 == 100 ? "&"
              : scenario->bad_records && sim_chance(sim, 800)      ? "!"
                                                                   : "");
-    (void)sim_append(scenario->world->cluster, topic == 0 ? "in" : "in2", partition, bytes_of(key),
-                     bytes_of(value), timestamp_ms);
+    const char *name = topic == 0 ? "in" : "in2";
+    struct sim_cluster *cluster = scenario->world->cluster;
+    if (scenario->front == FRONT_TOMBSTONES) {
+        snprintf(value, sizeof value, "{\"t\":%" PRId64 ",\"n\":%d}", timestamp_ms,
+                 (int)scenario->fed);
+    }
+    (void)sim_append(cluster, name, partition, bytes_of(key), bytes_of(value),
+                     timestamp_ms + (scenario->front == FRONT_ASSIGNS ? FRONT_ARRIVAL_MS : 0));
+    if (share->fed % 16 == 1 && scenario->front == FRONT_TOMBSTONES) {
+        (void)sim_append(cluster, name, partition, bytes_of(key), (struct bytes){0}, TODAY_MS);
+    }
+    if (share->fed % 16 == 1 && front_has_table(scenario->front)) {
+        (void)sim_append(cluster, "rows", partition, bytes_of(key), bytes_of("row"), TODAY_MS);
+    }
     scenario->latest_ms = timestamp_ms > scenario->latest_ms ? timestamp_ms : scenario->latest_ms;
     share->fed++;
     scenario->fed++;
