@@ -111,6 +111,9 @@ static void say_running(struct view *view)
 /* The page turns the sentence amber by the same rule. */
 static void say_late(struct view *view)
 {
+    if (view->nodes == NULL) {
+        return;
+    }
     const struct graph *graph = view->board->program->graph;
     for (uint32_t n = 0; n < graph->node_count; n++) {
         const int64_t *counts = view->nodes[n].counts;

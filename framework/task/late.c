@@ -8,7 +8,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-enum { WARN_EVERY_MS = 60000, SAME_LINE_MS = 1000 };
+enum { WARN_EVERY_MS = 60000 };
 
 struct late_node {
     atomic_llong behind_ms, grace_ms; /* the largest of each */
@@ -46,10 +46,30 @@ void late_note(struct late *late, uint32_t node, int64_t behind_ms, int64_t grac
     raise_to(&late->nodes[node].grace_ms, grace_ms);
 }
 
+static bool feeds_timed_repartition(const struct graph *graph, uint32_t node)
+{
+    bool feeds = false;
+    for (uint32_t t = 0; t < graph->topic_count && !feeds; t++) {
+        feeds = graph->topics[t].timed &&
+                graph_reaches(graph, node, graph->topics[t].node, GRAPH_IN_TASK);
+    }
+    return feeds;
+}
+
+/* A plugin that declares nothing may be followed by windows that do not report late records. */
 void late_note_backdating(struct late *late, uint32_t node)
 {
-    if (!atomic_load_explicit(&late->nodes[node].backdates, memory_order_relaxed)) {
-        atomic_store(&late->nodes[node].backdates, true);
+    const struct graph *graph = late->graph;
+    if (atomic_load_explicit(&late->nodes[node].backdates, memory_order_relaxed) ||
+        atomic_exchange(&late->nodes[node].backdates, true)) {
+        return;
+    }
+    if (!graph->nodes[node].time_use.declared && feeds_timed_repartition(graph, node)) {
+        log_warn("task",
+                 "node \"%s\" gives records an older timestamp than they came with, and a "
+                 "repartition with windows or timers behind it follows: they may be late there; "
+                 "set \"timestamp\" of the source, or let the operator declare LEAT_TIME_ASSIGNS",
+                 graph->nodes[node].name);
     }
 }
 
@@ -98,8 +118,7 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     struct late_node *own = &late->nodes[node];
     int64_t count = counts.dropped + counts.partial;
     int64_t since_ms = own->warned_count == 0 ? INT64_MAX : now_ms - own->warned_ms;
-    bool more = count > own->warned_count;
-    bool due = end ? more || since_ms >= SAME_LINE_MS : more && since_ms >= WARN_EVERY_MS;
+    bool due = end || (count > own->warned_count && since_ms >= WARN_EVERY_MS);
     if (count == 0 || !due) {
         return;
     }

@@ -16,6 +16,9 @@ leat_add_script_test(kills_local LABEL kills COMMAND ${crash} --seed 1 --kills 2
 leat_add_script_test(kills_databases LABEL kills COMMAND ${outlets} --seed 1 --kills 8 --zombies 2 --parallel 2)
 leat_add_script_test(drain_windows_killed LABEL crash prove TIMEOUT 600
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --records 400000 --kills 30)
+leat_add_script_test(watermarks LABEL crash TIMEOUT 300 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/watermarks.py")
+leat_add_script_test(watermarks_killed LABEL crash prove TIMEOUT 600
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/watermarks.py" --kills 20)
 leat_add_script_test(joins_killed LABEL crash prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/joins.py")
 leat_add_script_test(crash_local LABEL crash prove TIMEOUT 1200
     COMMAND ${crash} --kills 500 --zombies 26 --parallel 4)

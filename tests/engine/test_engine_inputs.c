@@ -43,7 +43,7 @@ Test(engine_inputs, that_are_silent_are_not_waited_for_by_timers)
 
 /* ---- Of a task that also writes them ---- */
 
-Test(engine_inputs, that_their_own_readers_write_have_the_time_of_their_records)
+Test(engine_inputs, that_their_own_readers_write_have_a_watermark_like_any_other)
 {
     run_topology(&run,
                  "'sources': {'s': {'topic': 'l'}}, 'repartitions': {'by': {'from': 's'}, "
@@ -54,7 +54,7 @@ Test(engine_inputs, that_their_own_readers_write_have_the_time_of_their_records)
     run_send(&run, "l", 0, 1000, "k", "one");
     run_all(&run, NULL);
     run_expect(&run, "out", "k=one\nk=1000\n");
-    run_expect_log(&run, "repartition \"again\" is written and read by the same tasks");
+    cr_expect_eq(run_count_log(&run, "level=warn"), 0, "%s", run.log);
 }
 
 /* ---- Times from the data ---- */

@@ -292,11 +292,11 @@ Test(engine_units, have_one_close_for_each_init)
     say("first tries 3 retry;fwd one");
     run_all(&run, NULL);
     run_expect(&run, "out", "k=one\n");
-    cr_assert_eq(run_marks(&run, "inits"), 4);
-    cr_assert_eq(run_marks(&run, "closed"), 4);
+    cr_assert_eq(run_marks(&run, "inits"), 5, "one more to learn its use of time");
+    cr_assert_eq(run_marks(&run, "closed"), 5);
     say("fatal now");
     cr_assert_eq(run_to_end(&run, NULL), 1);
-    cr_assert_eq(run_marks(&run, "closed"), 5);
+    cr_assert_eq(run_marks(&run, "closed"), 7);
 }
 
 /* ---- Forwards ---- */

@@ -256,7 +256,9 @@ def check(program, release, ending, keep_state=True):
         parts = load(folder, "input.json")
         feed(program, folder, parts[3])
         log = program.drain(folder)
-        expect(all(" level=info " in line for line in log.splitlines()), f"the upgrade warns:\n{log}")
+        # The input leaves windows open, with or without an upgrade.
+        expect(all(" level=info " in line or " are still open" in line for line in log.splitlines()),
+               f"the upgrade warns:\n{log}")
         restored = any(" restored records=" in line and " records=0 " not in line for line in log.splitlines())
         if not keep_state:
             expect(restored, f"nothing was restored from the changelogs:\n{log}")

@@ -339,6 +339,7 @@ void scenario_run(uint64_t seed, const char *directory, enum scenario_store stor
         scenario_free_program(&scenario.processes[i]);
     }
     plugin_unload(scenario.chain);
+    plugin_unload(scenario.front_plugin);
     plugin_unload(scenario.database);
     sim_outlet_attach(NULL, NULL, NULL, NULL);
     sim_store_attach(NULL, NULL);

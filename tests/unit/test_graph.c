@@ -150,14 +150,16 @@ Test(graph, topics_are_in_one_table_what_others_need_first)
                    "'sinks': { 'out': { 'topic': 'a', 'from': 'sum', 'partition': 'source' } }",
                    &config);
     static const struct graph_topic expected[] = {
-        {"b", TOPIC_SOURCE, 0, 1, 0, CONFIG_PARTITION_KEY},
-        {"a", TOPIC_SOURCE, 0, 1, 0, CONFIG_PARTITION_KEY},
-        {"app-up-repartition", TOPIC_REPARTITION, 4, 2, 4, CONFIG_PARTITION_KEY},
-        {"app-down-repartition", TOPIC_REPARTITION, 3, 0, 0, CONFIG_PARTITION_KEY},
-        {"a", TOPIC_SINK, 5, 0, 0, CONFIG_PARTITION_SOURCE},
-        {"dead", TOPIC_DEAD_LETTER, GRAPH_NONE, GRAPH_NONE, 0, CONFIG_PARTITION_KEY},
-        {"app-down-changelog", TOPIC_CHANGELOG, GRAPH_NONE, 0, 0, CONFIG_PARTITION_KEY},
-        {"app-up-changelog", TOPIC_CHANGELOG, GRAPH_NONE, 2, 4, CONFIG_PARTITION_KEY}};
+        {"b", TOPIC_SOURCE, 0, 1, .partitions = 0, CONFIG_PARTITION_KEY},
+        {"a", TOPIC_SOURCE, 0, 1, .partitions = 0, CONFIG_PARTITION_KEY},
+        {"app-up-repartition", TOPIC_REPARTITION, 4, 2, .partitions = 4, CONFIG_PARTITION_KEY},
+        {"app-down-repartition", TOPIC_REPARTITION, 3, 0, .partitions = 0, CONFIG_PARTITION_KEY},
+        {"a", TOPIC_SINK, 5, 0, .partitions = 0, CONFIG_PARTITION_SOURCE},
+        {"dead", TOPIC_DEAD_LETTER, GRAPH_NONE, GRAPH_NONE, .partitions = 0, CONFIG_PARTITION_KEY},
+        {"app-down-changelog", TOPIC_CHANGELOG, GRAPH_NONE, 0, .partitions = 0,
+         CONFIG_PARTITION_KEY},
+        {"app-up-changelog", TOPIC_CHANGELOG, GRAPH_NONE, 2, .partitions = 4,
+         CONFIG_PARTITION_KEY}};
     cr_assert_eq(graph->topic_count, sizeof expected / sizeof *expected);
     for (uint32_t i = 0; i < graph->topic_count; i++) {
         const struct graph_topic *topic = &graph->topics[i];
