@@ -3,10 +3,10 @@
  * Ending: when a run with `--until-end` may stop by itself.
  *
  * Invariant: every instance comes to the same decision, since it is about the whole group and about
- * committed offsets. First every timed node has come as far as its inputs, and with
- * `--close-windows` is closed, so that no timer writes any more. A source is done at the end that it
- * had at the start. A repartition is done at its present end, which is looked at after everything
- * above it was done.
+ * committed offsets. First every timed node has come as far as its inputs, and with `--close-
+ * windows` is closed, so that no timer writes any more. A source is done at the end that it had at
+ * the start. A repartition is done at its present end, which is looked at after everything above it
+ * was done.
  */
 #include "engine/parts.h"
 

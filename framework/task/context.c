@@ -170,7 +170,7 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
         passed.topic = task->origin->topic;
         passed.offset = task->origin->offset;
         if (passed.timestamp_ms < instance->time_ms && passed.timestamp_ms >= 0 &&
-            !instance->graph_node->has_timers) {
+            !instance->graph_node->time_use.declared) {
             late_note_backdating(task->program->late, instance->node);
         }
     }

@@ -10,8 +10,8 @@
  *    The sign bit of the time is flipped, so that byte order is numeric order.
  *  - Firing removes the entry in the same unit that runs the callback.
  *  - A timer of stream time is due by the watermark of its node.
- *  - Due timers and ticks of one kind fire in order of time; at the same time durable ones first, of
- *    these that of the node nearer to the source.
+ *  - Due timers and ticks of one kind fire in order of time; at the same time durable ones first,
+ *    of these that of the node nearer to the source.
  *  - A timer of a node that the topology no longer has, or that takes no timers, stays where it is.
  */
 #ifndef LEAT_TASK_TIMER_H

@@ -69,9 +69,11 @@ Test(engine_crash, is_told_of_each_callback_and_signal_and_loses_nothing)
     for (size_t c = 0; c < sizeof callbacks / sizeof *callbacks; c++) {
         for (size_t s = 0; s < sizeof signals / sizeof *signals; s++) {
             char line[512];
+            /* The first init and close come before the first line of the log. */
             (void)snprintf(line, sizeof line,
-                           "\ntopology: %s of node \"bad\" (operator faulty) crashed with %s%s",
-                           callbacks[c].name, signals[s].name, callbacks[c].line_end);
+                           "%stopology: %s of node \"bad\" (operator faulty) crashed with %s%s",
+                           c == 0 || c == 3 ? "" : "\n", callbacks[c].name, signals[s].name,
+                           callbacks[c].line_end);
             topology(callbacks[c].name, signals[s].number);
             expect_line(run_to_end(&run, NULL), signals[s].number, line);
         }
