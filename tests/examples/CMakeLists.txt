@@ -2,7 +2,7 @@
 if(NOT TARGET topology)
     return()
 endif()
-foreach(example word_count payments orders sensors payments_hourly clickstream inventory ledger)
+foreach(example word_count earthquakes payments orders sensors payments_hourly clickstream inventory ledger)
     leat_add_script_test(example_${example} LABEL engine
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${example})
     leat_add_script_test(example_${example}_installed LABEL engine
