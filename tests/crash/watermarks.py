@@ -124,6 +124,27 @@ def check_warnings(broker):
         check_results(application, right)
 
 
+def check_idle_input(broker):
+    """Two streams meet in "hours". When one is idle, its own windows close first, or their results would be late.
+    `topology test` gives the same as a run after each line."""
+    operators = {"minutes": window("events", size="10m"), "hours": window(["minutes", "rows"])}
+    lines = [("events", START + 5), ("rows", START + 6), ("rows", START + 2 * HOUR)]
+    with application_of((operators, {}), broker) as application:
+        application.config["sources"]["rows"] = {"topic": application.topic("rows"), "timestamp": "t"}
+        application.write()
+        application.create_topic(application.topic("rows"), PARTITIONS, "retention.ms=-1")
+        for source, time in lines:
+            send(application, source, [(0, "k", {"t": time})])
+            expect(not any("late" in line for line in run(application)), "a result was late")
+        check_results(application, {("k", START): 2})
+        steps = [{"to": application.topic(source), "key": "k", "value": {"t": time}} for source, time in lines]
+        steps.append({"from": application.topic("out"),
+                      "value": {"window_start": START, "window_end": START + HOUR, "n": 2}})
+        case = application.directory / "case.jsonl"
+        case.write_text("\n".join(map(json.dumps, steps)), encoding="utf-8")
+        application.run_command("test", str(case))
+
+
 def check_kills(broker, dice, kills):
     """The grace keeps all windows open, so that most of the run is the closing."""
     right = collections.Counter()
@@ -152,6 +173,7 @@ def main():
     for name in options.shape or SHAPES:
         check_shape(name, options.broker, dice)
     check_warnings(options.broker)
+    check_idle_input(options.broker)
     print("all shapes are exact")
 
 
