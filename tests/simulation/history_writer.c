@@ -105,6 +105,9 @@ static void write_stage(struct history_writer *writer, const char *kind, const c
 
 static void write_stages(struct history_writer *writer)
 {
+    /* A diamond reorders records, and tombstones are left out; the oracle judges those. */
+    enum front front = writer->scenario->front;
+    bool copies = front != FRONT_DIAMOND && front != FRONT_TOMBSTONES;
     switch (writer->scenario->topology) {
     case TOPOLOGY_COPY:
         write_stage(writer, "copy", "\"in\"", "out", ",\"ignored\":[\"?\"]");
@@ -125,8 +128,8 @@ static void write_stages(struct history_writer *writer)
                     ",\"ignored\":[\"!\",\"?\"],\"timer\":\"" CHAIN_TIMER "\"");
         break;
     case TOPOLOGY_WINDOWS:
-        write_stage(writer, "copy", writer->scenario->joined ? "\"in\",\"in2\"" : "\"in\"",
-                    followed[0], "");
+        write_stage(writer, copies ? "copy" : "any",
+                    writer->scenario->joined ? "\"in\",\"in2\"" : "\"in\"", followed[0], "");
         write_stage(writer, "any", "\"app-by_key-repartition\"", "out", "");
         break;
     default: /* what a timer adds depends on time; the oracle knows */
