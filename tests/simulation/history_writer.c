@@ -37,14 +37,12 @@ static int64_t now_ms(const struct history_writer *writer)
 static void write_text(struct history_writer *writer, const char *name, struct bytes text)
 {
     const char *letters = text.data;
-    if (letters == NULL) {
-        fprintf(writer->file, ",\"%s\":null", name);
-        return;
+    fprintf(writer->file, ",\"%s\":%s", name, letters == NULL ? "null" : "\"");
+    for (size_t i = 0; letters != NULL && i < text.size; i++) {
+        ensure(letters[i] >= ' ' && letters[i] < 0x7f && letters[i] != '\\');
+        fprintf(writer->file, "%s%c", letters[i] == '"' ? "\\" : "", letters[i]);
     }
-    for (size_t i = 0; i < text.size; i++) {
-        ensure(letters[i] >= ' ' && letters[i] < 0x7f && letters[i] != '"' && letters[i] != '\\');
-    }
-    fprintf(writer->file, ",\"%s\":\"%.*s\"", name, (int)text.size, letters);
+    fputs(letters == NULL ? "" : "\"", writer->file);
 }
 
 static void write_place(struct history_writer *writer, const char *event, const char *topic,
