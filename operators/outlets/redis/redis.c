@@ -401,7 +401,7 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
     leat_status status = connect_again(outlet, ctx);
     while (status == LEAT_OK) {
         size_t left = batch->count - done;
-        run.records = &batch->records[done];
+        run.records = left == 0 ? NULL : &batch->records[done];
         run.count = left < RECORDS ? left : RECORDS;
         run.to = batch->to;
         if (run.count < left) { /* the host alone knows the hash of a record */
