@@ -56,7 +56,7 @@ class Database:
 
     def progress(self):
         """A number that changes as long as something is written."""
-        return self.run("SELECT sum(next_offset) FROM leat_position")[0][0]
+        return self.sinks_begun() and self.run("SELECT sum(next_offset) FROM leat_position")[0][0]
 
     def written(self):
         return [(account, int(payment), int(amount))

@@ -4,6 +4,7 @@
 #include "seam.h"
 #include "tally.h"
 
+#include "engine/key_guard.h"
 #include "engine/prepare.h"
 #include "engine/settings.h"
 #include "engine/worker.h"
@@ -50,6 +51,7 @@ static enum status run_worker(struct life *life, const struct program *program,
             .program = program,
             .broker = broker,
             .report = report_create(program->graph),
+            .key_guard = key_guard_create(program),
             .clock = clock_system(),
             .seed = 1,
             .until_end = life->until_end,
@@ -64,6 +66,7 @@ static enum status run_worker(struct life *life, const struct program *program,
         status = worker_run(worker, error);
         worker_destroy(worker);
         report_destroy(options.report);
+        key_guard_destroy(options.key_guard);
     }
     prepare_finish(&topics);
     return status;
