@@ -114,6 +114,19 @@ class Guard(unittest.TestCase):
         self.passes()
         self.assertEqual(len(self.results()), 5)
 
+    def test_results_that_go_on_to_a_repartition_only_warn(self):
+        for per_partition, warnings in ((False, 1), (True, 0)):
+            with self.subTest(per_partition=per_partition):
+                self.setUp()
+                self.topology(COUNT | {"per_partition": per_partition}, {"from": "merged"},
+                              repartitions={"merged": {"from": "n"}})
+                self.send("left", *((key, place) for key in ("ann", "bob") for place in range(PARTITIONS)))
+                log = self.call("run", "--until-end").stderr
+                self.assertEqual(log.count("earlier results may be partial"), warnings, log)
+                self.assertEqual(log.count('"per_partition": true'), warnings, log)
+                self.assertEqual(sorted((one["key"], one["value"]) for one in self.results()),
+                                 [("ann", "1")] * PARTITIONS + [("bob", "1")] * PARTITIONS)
+
     def test_nothing_is_sampled_behind_a_broadcast(self):
         self.topology(COUNT | {"from": "all"}, repartitions={"all": {"from": "left", "partition": "all"}})
         self.send("left", ("ann", 0))
