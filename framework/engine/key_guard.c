@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/key_guard.h"
 
+#include "base/hash.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -178,6 +179,7 @@ struct holders {
     struct holder {
         uint64_t hash;
         int64_t first_ms, last_ms;
+        uint32_t checksum;
         int32_t partition;
         bool used, row;
     } * slots; /* open addressing */
@@ -191,9 +193,17 @@ static bool within(int64_t a_ms, int64_t b_ms, int64_t ttl_ms)
     return apart < (uint64_t)ttl_ms;
 }
 
+/* A false stop has no cure, so two keys count as one only if this second hash agrees too. */
+static uint32_t checksum_of(const struct sampled_key *key)
+{
+    return hash_crc32c(key->size, key->prefix,
+                       key->size < KEY_SAMPLE_PREFIX ? key->size : KEY_SAMPLE_PREFIX);
+}
+
 static bool collides(const struct holder *holder, const struct sampled_key *key, int64_t ttl_ms)
 {
-    if (holder->hash != key->hash || holder->row != (key->use != LEAT_KEY_STATE)) {
+    if (holder->hash != key->hash || holder->row != (key->use != LEAT_KEY_STATE) ||
+        holder->checksum != checksum_of(key)) {
         return false;
     }
     return holder->row || ttl_ms == 0 || within(holder->first_ms, key->first_ms, ttl_ms) ||
@@ -227,8 +237,9 @@ static bool add_holders(const struct guarded_node *node, int32_t partition, stru
         }
         struct holder *holder = find_holder(holders, key, node->ttl_ms);
         if (!holder->used) {
-            *holder = (struct holder){key->hash, key->first_ms, key->last_ms,
-                                      partition, true,          key->use == LEAT_KEY_ROW};
+            *holder = (struct holder){
+                key->hash, key->first_ms,           key->last_ms, checksum_of(key), partition,
+                true,      key->use == LEAT_KEY_ROW};
         } else if (key->use == LEAT_KEY_STATE) {
             *shared = (struct shared_key){*key, holder->partition, partition};
             found = true;
@@ -378,8 +389,8 @@ static void describe(const struct guarded_node *node, const struct shared_key *s
     buffer_append_text(text, "; earlier results may be partial");
     append_hint(node, text);
     buffer_format(text,
-                  ". Put a repartition by this key in front of %s%s, then run topology reset. If "
-                  "this is on purpose, set \"per_partition\": true",
+                  ". Put a repartition by this key in front of %s%s, then run topology reset FILE "
+                  "--to beginning --execute. If this is on purpose, set \"per_partition\": true",
                   is_join(node) ? "each input" : "the node",
                   missed ? ", or one with \"partition\": \"all\" in front of the table" : "");
 }

@@ -46,10 +46,12 @@ void key_sample_destroy(struct key_sample *sample)
 
 /* ---- The table ---- */
 
+/* The product's upper half is folded in. In its lower half, a change in a word's last byte reaches
+   only one byte, which the next word can cancel. */
 static inline uint64_t mix(uint64_t hash, uint64_t word)
 {
-    hash = (hash ^ word) * 0x9fb21c651e98df25U;
-    return hash ^ (hash >> 32);
+    unsigned __int128 product = (unsigned __int128)(hash ^ word) * 0x9fb21c651e98df25U;
+    return (uint64_t)product ^ (uint64_t)(product >> 64);
 }
 
 /* Every record of a stateful node pays for this hash, so the last word overlaps the one before
