@@ -32,7 +32,7 @@ enum {
 
 enum owner_entry {
     OWNER_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
-    OWNER_ASSIGNED = 'a',  /* the largest time that the node has assigned; else <record time> */
+    OWNER_ASSIGNED = 'a',  /* the largest time that the node assigned; else the smaller of both */
     OWNER_CLOSED = 'c'     /* 1: no timer at or above the node has a result left to release */
 };
 

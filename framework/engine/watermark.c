@@ -379,7 +379,7 @@ enum status watermark_publish(struct grant *grant, const struct input *input, co
     for (uint32_t i = task->sub->input_count; i < task->sub->clock_count && fits; i++) {
         const struct graph_clock *clock = &task->sub->clocks[i];
         int64_t time = node_times_clock(task->times, i);
-        fits = clock->input != input->position || time == record_time ||
+        fits = clock->input != input->position || time == smaller(least, record_time) ||
                owner_add(metadata, OWNER_ASSIGNED, graph->nodes[clock->assigner].name_hash, time);
     }
     if (!fits) {
@@ -399,14 +399,15 @@ static int64_t published_in(const struct owner *owner, const char *metadata,
                         : NO_TIME;
 }
 
-/* The same of the largest timestamp of a clock that is not a timed repartition. */
+/* The same of the largest timestamp of a clock that is not a timed repartition. A renamed node
+   has no entry, and the record time alone may be years ahead of what it assigns. */
 static int64_t clock_in(const struct graph *graph, const struct owner *owner, const char *metadata,
                         const struct graph_clock *clock)
 {
     return clock->assigner == GRAPH_NONE || !owner->known
                ? owner->record_time
                : owner_find(metadata, OWNER_ASSIGNED, graph->nodes[clock->assigner].name_hash,
-                            owner->record_time);
+                            smaller(owner->published, owner->record_time));
 }
 
 void watermark_restore(struct grant *grant, const struct broker_offset *offsets)
@@ -649,6 +650,29 @@ static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct progre
     return progress.silent && !open && (progress.published >= progress.reachable || overrun);
 }
 
+/* A table moves a join with `wait` forward, but not the repartition behind it, whose own times
+   therefore cannot show that the join still has records to release. Only a run to the end commits
+   the fired times of operators as soon as they move. */
+static bool is_idle_above(struct fetch *fetch, uint32_t node, int32_t partition)
+{
+    const struct graph *graph = fetch->graph;
+    bool held = false;
+    for (uint32_t i = 0; i < graph->nodes[node].follow_count; i++) {
+        held |= graph->nodes[node].follows[i].holds;
+    }
+    for (uint32_t n = 0; held && fetch->all->options->until_end && n < graph->node_count; n++) {
+        const struct graph_node *above = &graph->nodes[n];
+        if (n != node && above->timed && above->kind == GRAPH_OPERATOR &&
+            graph_reaches(graph, n, node, GRAPH_IN_TASK)) {
+            struct progress progress = find_progress(fetch, above, partition);
+            if (progress.present && !is_task_idle(fetch, n, progress)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 /* Nodes form no cycle, so this ends also where a task reads what it writes. */
 static const struct found *find_time(struct fetch *fetch, uint32_t node)
 {
@@ -664,7 +688,8 @@ static const struct found *find_time(struct fetch *fetch, uint32_t node)
             break;
         }
         found->most = larger(found->most, progress.published);
-        if (progress.published <= least && !is_task_idle(fetch, node, progress)) {
+        if (progress.published <= least &&
+            !(is_task_idle(fetch, node, progress) && is_idle_above(fetch, node, p))) {
             found->last = progress.published < least ? p : found->last;
             found->idle = false;
             least = progress.published;

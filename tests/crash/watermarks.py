@@ -124,6 +124,20 @@ def check_warnings(broker):
         check_results(application, right)
 
 
+def check_renamed_assigner(broker):
+    """The committed time of a node that is gone must not give way to the time of the import."""
+    right, dated = collections.Counter(), SHAPES["assigned"][0]["dated"]
+    with application_of(({"dated": dated, "hours": window("dated")}, {}), broker) as application:
+        send_events(application, [[START + 5]] * PARTITIONS, right)
+        run(application)
+        application.config["operators"] = {"parsed": dated, "hours": window("parsed")}
+        application.write()
+        run(application)
+        send_events(application, [[START + 6, START + 5 * HOUR]] * PARTITIONS, right)
+        expect(run(application, "--close-windows") == [], "records are late after the renaming")
+        check_results(application, right)
+
+
 def check_idle_input(broker):
     """Two streams meet in "hours". When one is idle, its own windows close first, or their results would be late.
     `topology test` gives the same as a run after each line."""
@@ -173,6 +187,7 @@ def main():
     for name in options.shape or SHAPES:
         check_shape(name, options.broker, dice)
     check_warnings(options.broker)
+    check_renamed_assigner(options.broker)
     check_idle_input(options.broker)
     print("all shapes are exact")
 
