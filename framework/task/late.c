@@ -131,6 +131,10 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     buffer_append_text(&text, " late, and \"grace\": \"");
     append_duration(&text, atomic_load(&own->grace_ms));
     buffer_append_text(&text, "\" would have kept it");
+    if (end) {
+        buffer_append_text(&text, ", unless an earlier --close-windows had closed its window; "
+                                  "topology reset reads dropped records again");
+    }
     for (uint32_t above = 0; above < graph->node_count; above++) {
         if (graph_reaches(graph, above, node, GRAPH_IN_TIME) && sets_time_in_vain(late, above)) {
             buffer_format(&text,

@@ -149,3 +149,10 @@ leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_by
     *text = '}';
     return leat_forward(ctx, 0, &out);
 }
+
+void joined_warn_keyless(leat_context *ctx)
+{
+    leat_warn_once(ctx, "keyless",
+                   "records without a key match nothing and are dropped; give them one with "
+                   "produce --key FIELD, or with extract and a repartition");
+}

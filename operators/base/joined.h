@@ -41,5 +41,7 @@ leat_status joined_held(leat_context *ctx, leat_bytes place, leat_bytes stored,
  *  null. */
 leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_bytes left,
                            leat_bytes right);
+/** Warns once that a record was dropped for lack of a key. */
+void joined_warn_keyless(leat_context *ctx);
 
 #endif

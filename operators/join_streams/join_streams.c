@@ -155,7 +155,11 @@ static leat_status take_keyless(struct join_streams *join, leat_context *ctx,
     bool is_left = record->input == JOINED_LEFT;
     (is_left ? matching_missed : matching_right)(&join->matching, ctx, record->key);
     leat_count(ctx, "keyless", 1);
-    return join->sides[record->input].reported ? forward_alone(ctx, record, is_left) : LEAT_OK;
+    if (join->sides[record->input].reported) {
+        return forward_alone(ctx, record, is_left);
+    }
+    joined_warn_keyless(ctx);
+    return LEAT_OK;
 }
 
 static leat_status take_keyed(struct join_streams *join, leat_context *ctx,

@@ -73,6 +73,9 @@ static leat_status join_row(struct join_table *join, leat_context *ctx, const le
     matching_missed(&join->matching, ctx, key);
     if (join->inner) {
         leat_count(ctx, "unmatched", 1);
+        if (key.size == 0 && join->key[0] == 0) {
+            joined_warn_keyless(ctx);
+        }
         return LEAT_OK;
     }
     return joined_forward(ctx, record, record->value, row);

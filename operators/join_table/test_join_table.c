@@ -147,6 +147,16 @@ Test(join_table, warns_when_a_thousand_records_found_no_row)
     leat_driver_destroy(driver);
 }
 
+Test(join_table, warns_when_it_drops_a_record_without_a_key)
+{
+    leat_driver *driver = open_driver(PARAMS("type", "inner"));
+    send_at(driver, "left", 2, "k", "{}");
+    expect_warning(driver, "keyless", NULL);
+    send_at(driver, "left", 2, NULL, "{}");
+    expect_warning(driver, "keyless", "produce --key");
+    leat_driver_destroy(driver);
+}
+
 Test(join_table, warns_at_the_end_of_an_empty_table_and_a_misspelt_field)
 {
     leat_driver *driver = open_driver(PARAMS("key", "Customer"));

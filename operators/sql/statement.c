@@ -257,6 +257,12 @@ static leat_status read_timestamp(const struct statement *statement, leat_contex
                          statement->name,
                          (const char *)sqlite3_column_text(compiled, statement->timestamp));
     } else if (found > 0) {
+        if (found >= 1000000000 && found < 10000000000) {
+            leat_warn_once(ctx, "seconds",
+                           "the column timestamp is %lld, which is in 1970 as milliseconds; if it "
+                           "counts seconds, multiply it by 1000",
+                           (long long)found);
+        }
         *timestamp_ms = found;
     }
     return LEAT_OK;

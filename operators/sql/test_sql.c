@@ -125,6 +125,17 @@ Test(sql, sets_the_timestamp)
     expect_bad("SELECT '5' AS timestamp", "", "timestamp is \"5\"");
 }
 
+Test(sql, warns_of_a_timestamp_that_looks_like_seconds)
+{
+    leat_driver *driver =
+        open_driver(PARAMS("select", "SELECT value->>'t' AS timestamp FROM record"));
+    send_text(driver, "k", "{\"t\":1700000000000}");
+    expect_warning(driver, "seconds", NULL);
+    send_text(driver, "k", "{\"t\":1700000000}");
+    expect_warning(driver, "seconds", "multiply it by 1000");
+    leat_driver_destroy(driver);
+}
+
 Test(sql, replaces_and_removes_headers)
 {
     leat_driver *driver =

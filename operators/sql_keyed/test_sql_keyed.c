@@ -162,6 +162,23 @@ Test(sql_keyed, gives_the_old_and_the_new_row_of_a_table)
     leat_driver_destroy(driver);
 }
 
+Test(sql_keyed, counts_the_rows_of_a_table_per_region)
+{
+    leat_driver *driver = open_driver(
+        PARAMS("state", "value->>'region'", "select",
+               "SELECT before AS key, -1 AS value FROM record WHERE before IS NOT NULL AND before "
+               "IS NOT state UNION ALL SELECT state, 1 FROM record WHERE state IS NOT NULL AND "
+               "before IS NOT state"));
+    send_text(driver, "shop", "{\"region\":\"north\"}");
+    expect_output(driver, "north", "1");
+    send_text(driver, "shop", "{\"region\":\"north\",\"open\":true}");
+    expect_nothing(driver);
+    send_text(driver, "shop", NULL);
+    expect_output(driver, "north", "-1");
+    expect_nothing(driver);
+    leat_driver_destroy(driver);
+}
+
 /* ---- States ---- */
 
 Test(sql_keyed, keeps_a_state_with_its_type)

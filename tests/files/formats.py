@@ -95,6 +95,8 @@ class Csv(Case):
                    warns=["decimal comma on line 2 and a point on line 3"])
         self.reads("t.csv", 'a,b\n"1,234.5",10.100.1.1\n7,\n', ['{"a":"1,234.5","b":"10.100.1.1"}', '{"a":7,"b":null}'],
                    warns=["grouped thousands"])
+        self.reads("t.csv", "a,b\nNA,NA\n7,EU\nNA,\n", ['{"a":"NA","b":"NA"}', '{"a":7,"b":"EU"}', '{"a":"NA","b":null}'],
+                   warns=['line 2: column "a" has numbers, but "NA" stays text'])
         self.reads("t.csv", 'a, b, c\n1, 2, "x, y"\n3, , z\n', ['{"a":1,"b":2,"c":"x, y"}', '{"a":3,"b":null,"c":" z"}'],
                    warns=["line 3: the blanks around"])
         self.reads("t.csv", "1,x\n2,y\n", ['{"1":2,"x":"y"}'], warns=["is taken as the header"])

@@ -19,6 +19,9 @@ struct column {
     uint64_t comma_line, point_line;
     uint64_t grouped_line; /* the first with text like 1,234.50 */
     bool has_number, warned_grouped;
+    const char *missing; /* the first cell like NA; NULL = none */
+    uint64_t missing_line;
+    bool warned_missing;
 };
 
 struct csv {
@@ -178,6 +181,27 @@ static void note_grouping(struct csv *csv, struct column *column, struct bytes t
     }
 }
 
+/* R, pandas and spreadsheets write these for a missing number. SQL takes any text for larger than
+   every number, so a filter would pass such rows. */
+static void note_missing(struct csv *csv, struct column *column, struct bytes text, uint64_t line)
+{
+    static const char *const marks[] = {"NA", "N/A", "n/a", "#N/A", "NaN", "nan", "NULL", "\\N"};
+    for (size_t i = 0;
+         column->missing == NULL && text.size <= 4 && i < sizeof marks / sizeof *marks; i++) {
+        if (bytes_equal(text, bytes_of(marks[i]))) {
+            column->missing = marks[i];
+            column->missing_line = line;
+        }
+    }
+    if (column->has_number && column->missing != NULL && !column->warned_missing) {
+        column->warned_missing = true;
+        warn(csv, column->missing_line,
+             "column %.80s has numbers, but \"%s\" stays text; if it means a missing value, empty "
+             "those cells, or use nullif(value->>'NAME', '%s') in sql",
+             column->name, column->missing, column->missing);
+    }
+}
+
 static void append_value(struct csv *csv, const struct csv_row *row, size_t index)
 {
     const struct csv_cell *cell = &row->cells[index];
@@ -189,6 +213,7 @@ static void append_value(struct csv *csv, const struct csv_row *row, size_t inde
     }
     bool number = append_number(csv, &csv->columns[index], bare, row->line);
     note_grouping(csv, &csv->columns[index], bare, number, row->line);
+    note_missing(csv, &csv->columns[index], number ? (struct bytes){0} : bare, row->line);
     if (number) {
         return;
     }
