@@ -10,10 +10,11 @@ set(outlets "${CMAKE_CURRENT_SOURCE_DIR}/outlets.py")
 set(faults "${CMAKE_CURRENT_SOURCE_DIR}/faults.py")
 
 leat_add_script_test(crash_oracle LABEL unit COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_oracle.py")
+leat_add_script_test(similar_keys LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/similar_keys.py")
 leat_add_script_test(drain_windows LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py")
 leat_add_script_test(drain_windows_live LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --live)
-leat_add_script_test(kills_local LABEL kills COMMAND ${crash} --seed 1 --kills 20 --zombies 2 --parallel 2)
-leat_add_script_test(kills_databases LABEL kills COMMAND ${outlets} --seed 1 --kills 8 --zombies 2 --parallel 2)
+leat_add_script_test(kills_local LABEL kills COMMAND ${crash} --seed 1 --session 2 --kills 20 --zombies 2 --parallel 2)
+leat_add_script_test(kills_databases LABEL kills COMMAND ${outlets} --seed 1 --session 2 --kills 8 --zombies 2 --parallel 2)
 leat_add_script_test(drain_windows_killed LABEL crash prove TIMEOUT 600
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --records 400000 --kills 30)
 leat_add_script_test(watermarks LABEL crash TIMEOUT 300 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/watermarks.py")

@@ -163,6 +163,7 @@ def main(campaign=Campaign, text=__doc__):
     parser.add_argument("--instances", type=int, default=3, choices=range(1, 9), metavar="1-8", help="at most")
     parser.add_argument("--minutes", type=float, default=0, help="no new trial after that")
     parser.add_argument("--parallel", type=int, default=1, help="trials at a time")
+    parser.add_argument("--session", type=float, default=0, metavar="SECONDS", help="the shortest session timeout")
     parser.add_argument("--seed", type=int, default=None)
     parser.add_argument("--trial", type=int, default=None, help="only this one of the campaign")
     parser.add_argument("--keep", action="store_true", help="keep the directories")

@@ -43,6 +43,7 @@ class Trial:
         self.topology = self.make_topology(kind)
         self.on_kafka = options.broker != "local"
         self.session_s = self.random.choice([2, 3, 4] if self.on_kafka else [0.4, 0.7, 1])
+        self.session_s = max(self.session_s, options.session)
         self.names = NAMES[:self.random.randint(min(2, options.instances), options.instances)]
         self.application = Application(self.config(), kafka.spec if kafka else options.broker, f"crash-{kind}")
         if kafka:

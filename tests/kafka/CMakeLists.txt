@@ -46,7 +46,7 @@ foreach(example word_count payments orders sensors payments_hourly clickstream i
 endforeach()
 
 leat_add_script_test(kills_kafka LABEL kafka kills
-    COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/crash.py" --seed 1 --topology regroup --kills 5
+    COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/crash.py" --seed 1 --session 4 --topology regroup --kills 5
     --broker "kafka:127.0.0.1:${kafka_port}")
 leat_add_script_test(kafka_drain_windows LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/drain.py" --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
