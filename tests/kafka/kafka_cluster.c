@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kafka_cluster.h"
 
+#include "../unit/await_leaders.h"
 #include "base/clock.h"
 
 #include <criterion/criterion.h>
@@ -83,6 +84,7 @@ void cluster_topic(struct broker *broker, char name[NAME_SIZE], int32_t partitio
     cluster_name(name, "topic");
     cr_assert_eq(broker_topic_create(broker, name, partitions, -1, properties, count, &error),
                  STATUS_OK, "%s", error.text);
+    await_leaders(broker, name, partitions);
 }
 
 struct producer *cluster_producer(struct broker *broker, const char *id)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "broker_contract.h"
 
+#include "await_leaders.h"
 #include "broker_contract_cases.h"
 #include "broker_steps.h"
 
@@ -41,6 +42,7 @@ static void topics_have_a_life(struct broker_contract *contract)
     must_be(STATUS_NOT_FOUND, broker_topic_get(broker, name, &facts, &error));
     must_be(STATUS_NOT_FOUND, broker_topic_get(broker, name, &facts, &error));
     must(broker_topic_create(broker, name, 3, -1, properties, 3, &error));
+    await_leaders(broker, name, 3);
     must(broker_topic_get(broker, name, &facts, &error));
     cr_assert_eq(facts.partition_count, 3);
     cr_assert(facts.compacted);
@@ -310,6 +312,7 @@ static void a_record_too_large_is_bad(struct broker_contract *contract)
     const char *name = named(contract, "large");
     const struct broker_property small = {"max.message.bytes", "10000", false};
     must(broker_topic_create(broker, name, 1, -1, &small, 1, &error));
+    await_leaders(broker, name, 1);
     struct producer *producer =
         step_producer(broker, named(contract, "large-id"), contract->patience_ms);
     char *value = memory_allocate(20000);
@@ -375,6 +378,7 @@ static void a_time_has_an_offset(struct broker_contract *contract)
     const struct broker_property old = {"message.timestamp.before.max.ms", "9223372036854775807",
                                         false};
     must(broker_topic_create(broker, name, 1, -1, &old, 1, &error));
+    await_leaders(broker, name, 1);
     cr_assert_eq(offset_at(broker, name, 0), 0);
     struct producer *producer =
         step_producer(broker, named(contract, "time-id"), contract->patience_ms);

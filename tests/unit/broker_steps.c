@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "broker_steps.h"
 
+#include "await_leaders.h"
 #include "base/clock.h"
 
 #include <criterion/criterion.h>
@@ -33,6 +34,7 @@ void step_topic(struct broker *broker, const char *name, int32_t partitions)
 {
     struct error error;
     must(broker_topic_create(broker, name, partitions, -1, NULL, 0, &error));
+    await_leaders(broker, name, partitions);
 }
 
 struct producer *step_producer(struct broker *broker, const char *id, int64_t patience_ms)
