@@ -28,5 +28,6 @@ foreach(document readme getting-started testing-topologies windows-and-joins fro
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document})
 endforeach()
 leat_add_script_test(document_anchors LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/anchors.py")
+leat_add_script_test(document_recipes LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/recipes.py")
 leat_add_script_test(nexmark LABEL engine TIMEOUT 300 COMMAND "${PROJECT_SOURCE_DIR}/bench/nexmark.py")
 set_property(TEST nexmark APPEND PROPERTY ENVIRONMENT "ASAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/asan.supp")
