@@ -6,6 +6,7 @@
  */
 #include "judge.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -161,6 +162,16 @@ static bool all_fed(struct world *world)
     return scenario->fed == scenario->records;
 }
 
+/* The group's offsets lag behind the database if a writer stopped during a rebalance. Whoever
+   continues from them must first remove the newer rows, or gets these twice. */
+static int64_t group_offset(void *context, const struct sim_written *written)
+{
+    const struct scenario *scenario = context;
+    char group[80];
+    snprintf(group, sizeof group, "app/%s", written->sink);
+    return sim_group_offset(scenario->world->cluster, group, written->topic, written->partition);
+}
+
 /* With --continue-from offsets it goes on as if they were there. */
 static void go_on_from_offsets(struct scenario *scenario, uint32_t one)
 {
@@ -189,7 +200,7 @@ void epilogue_outlets(struct scenario *scenario)
         return;
     }
     if (sim_chance(sim, 5000)) {
-        sim_outlet_forget();
+        sim_outlet_forget(group_offset);
         expect_stop(scenario, one, "the positions are gone", "the database has no position");
         go_on_from_offsets(scenario, one);
     } else if (make_anew(scenario)) {

@@ -78,7 +78,7 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         scenario->fast ? "fast" : "durable", scenario->workers, commit_interval_ms(scenario),
         one_in(scenario, 2) ? 10 : 1000, scenario->letters ? "dead_letter" : "skip",
         scenario->joined ? ", \"in2\"" : "", scenario->goes_on ? "earliest" : "stop",
-        scenario->front == FRONT_TOMBSTONES ? ", \"timestamp\": \"t\"" : "",
+        scenario->front == FRONT_TOMBSTONES ? ", \"timestamp\": \"t\", \"max_ahead\": 0" : "",
         front_has_table(scenario->front) ? ", \"rows\": {\"topic\": \"rows\"}" : "");
     const char *last = "in";
     if (scenario->topology == TOPOLOGY_WINDOWS) {

@@ -259,11 +259,16 @@ void sim_outlet_go_back(void)
     }
 }
 
-void sim_outlet_forget(void)
+void sim_outlet_forget(int64_t (*keep_below)(void *context, const struct sim_written *written))
 {
     for (size_t i = 0; i < database.written_count; i++) {
-        database.written[i]->position = -1;
-        database.written[i]->hash = 0;
+        struct sim_written *written = database.written[i];
+        int64_t end = keep_below(database.context, written);
+        while (written->count > 0 && written->rows[written->count - 1].offset >= end) {
+            written->count--;
+        }
+        written->position = -1;
+        written->hash = 0;
     }
 }
 

@@ -66,8 +66,8 @@ void sim_outlet_attach(struct sim *sim, const struct sim_outlet_faults *faults,
 void sim_outlet_heal(void);
 /** It becomes what it was at the last backup, unless that is older than some first position. */
 void sim_outlet_go_back(void);
-/** Somebody deletes the positions; the rows stay. */
-void sim_outlet_forget(void);
+/** Loses all positions, and the rows from the offset on that `keep_below` names. */
+void sim_outlet_forget(int64_t (*keep_below)(void *context, const struct sim_written *written));
 const struct sim_outlet_statistics *sim_outlet_statistics(void);
 /** NULL if the sink has written nothing of the partition yet, not even a position. */
 const struct sim_written *sim_outlet_written(const char *application, const char *sink,
