@@ -7,6 +7,7 @@ foreach(example word_count earthquakes payments orders sensors payments_hourly c
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${example})
     leat_add_script_test(example_${example}_installed LABEL engine
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${example} --install)
+    leat_prove_only(example_${example}) # The installed one runs the same commands.
 endforeach()
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # a project of one's own cannot link an instrumented test driver
     set(operators fraud cpp_operator file_outlet rust_operator)

@@ -32,8 +32,8 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
     endif()
     set_target_properties(simulate PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
     if(NOT LEAT_SANITIZE STREQUAL "thread")
-        add_test(NAME simulate COMMAND simulate --seeds 1..40)
-        add_test(NAME simulate_more COMMAND simulate --seeds 41..400)
+        add_test(NAME simulate COMMAND simulate --seeds 1..20)
+        add_test(NAME simulate_more COMMAND simulate --seeds 21..400)
         add_test(NAME simulate_twice COMMAND simulate --twice 1..20)
         set_tests_properties(simulate simulate_more simulate_twice PROPERTIES LABELS simulation TIMEOUT 900
             ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1")
