@@ -35,9 +35,10 @@ struct kafka_producer {
 
     /* The fencing thread, until ready. */
     pthread_t thread;
+    bool fenced; /* Apart from the flags below, which gcc reads in one load without the lock. */
     pthread_mutex_t lock; /* guards fenced, fence_status, fence_error while the thread runs */
     pthread_cond_t changed;
-    bool fencing, fenced, ready;
+    bool fencing, ready;
     atomic_bool stop;
     enum status fence_status;
     struct error fence_error;
