@@ -22,6 +22,7 @@ struct fit {
     size_t titles;
     uint64_t header_line;
     size_t matching;     /* rows with the header's count of cells, the header included */
+    size_t ragged;       /* rows below the header with another count */
     size_t single;       /* rows below the header with only one cell */
     size_t stray_quotes; /* unquoted cells with a quote, as a wrong separator makes them */
 };
@@ -49,6 +50,7 @@ static bool count_row(struct fit *fit, const struct csv_row *row)
         fit->header_line = row->line;
     }
     fit->matching += row->count == fit->columns ? 1 : 0;
+    fit->ragged += row->count == fit->columns ? 0 : 1;
     fit->single += row->count == 1 ? 1 : 0;
     for (size_t i = 0; i < row->count; i++) {
         fit->stray_quotes += row->cells[i].has_quote && !row->cells[i].quoted ? 1 : 0;
@@ -81,9 +83,19 @@ static struct fit try_separator(struct window sample, char separator)
     return fit;
 }
 
+/* A wrong separator splits quoted cells of several lines into rows, of which many may match. */
+static bool is_cleaner(const struct fit *a, const struct fit *b)
+{
+    return a->matching > 1 && a->ragged == 0 && a->stray_quotes == 0 && b->ragged > 0 &&
+           a->titles < b->titles;
+}
+
 /* Positive if `a` explains the sample better than `b`, and 0 if both do equally well. */
 static int compare(const struct fit *a, const struct fit *b)
 {
+    if (is_cleaner(a, b) || is_cleaner(b, a)) {
+        return is_cleaner(a, b) ? 1 : -1;
+    }
     if (a->matching != b->matching) {
         return a->matching > b->matching ? 1 : -1;
     }
