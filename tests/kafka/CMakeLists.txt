@@ -30,6 +30,7 @@ foreach(name kafka_log kafka_group kafka_producer kafka_contract kafka_slow kafk
     leat_needs_fixture(${name} kafka)
 endforeach()
 
+target_link_options(test_kafka_producer PRIVATE -Wl,--wrap=rd_kafka_metadata)
 add_dependencies(test_kafka_slow topology engine_script)
 add_dependencies(test_kafka_time topology engine_script)
 add_dependencies(test_kafka_expired topology engine_script engine_pure)

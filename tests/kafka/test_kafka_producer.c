@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Producers on a real Kafka: fencing, refused records, limits, connecting. */
+#include "broker/kafka/producer.h"
 #include "kafka_cluster.h"
 
 #include "../unit/time_bound.h"
@@ -88,6 +89,45 @@ Test(timed_kafka_producer, nothing_is_ready_before_the_fencing_is_answered)
     cr_assert_eq(producer_ready(producer, 0, &error), STATUS_RETRY);
     cr_assert_eq(error.code, ERROR_TIMED_OUT);
     producer_close(producer); /* in the middle of it */
+    broker_close(broker);
+}
+
+static rd_kafka_t *loses_metadata;
+
+__typeof__(rd_kafka_metadata) __real_rd_kafka_metadata, __wrap_rd_kafka_metadata;
+
+/* The answer about an output topic reaches librdkafka, but too late for the caller. */
+rd_kafka_resp_err_t __wrap_rd_kafka_metadata(rd_kafka_t *rk, int all, rd_kafka_topic_t *topic,
+                                             const struct rd_kafka_metadata **metadata,
+                                             int timeout_ms)
+{
+    rd_kafka_resp_err_t code = __real_rd_kafka_metadata(rk, all, topic, metadata, timeout_ms);
+    if (code != RD_KAFKA_RESP_ERR_NO_ERROR || rk != loses_metadata) {
+        return code;
+    }
+    rd_kafka_metadata_destroy(*metadata);
+    return RD_KAFKA_RESP_ERR__TIMED_OUT;
+}
+
+Test(kafka_producer, a_topic_whose_metadata_timed_out_is_written_later)
+{
+    struct broker *broker = cluster_open();
+    char topic[NAME_SIZE], id[NAME_SIZE];
+    cluster_topic(broker, topic, 1, NULL, 0);
+    cluster_name(id, "id");
+    struct producer *producer = cluster_producer(broker, id);
+    uint32_t number = 0;
+    int32_t partitions = 0;
+    loses_metadata = ((struct kafka_producer *)producer)->handle.rk;
+    cr_assert_eq(producer_topic(producer, topic, &number, &partitions, &error), STATUS_RETRY);
+    loses_metadata = NULL;
+    number = topic_of(producer, topic);
+    cr_assert_eq(rd_kafka_topic_opaque(((struct kafka_producer *)producer)->topics[number]->handle),
+                 ((struct kafka_producer *)producer)->topics[number]);
+    cr_assert_eq(producer_begin(producer, &error), STATUS_OK, "%s", error.text);
+    cluster_send(producer, topic, 0, "v", 0);
+    cluster_commit(producer);
+    producer_close(producer);
     broker_close(broker);
 }
 

@@ -130,9 +130,10 @@ static void drop_topic(struct kafka_output_topic *topic)
     free(topic);
 }
 
-/* Fills the cache of the producer's handle. Else the first record of a topic is a second late. */
-static enum status learn_topic(struct kafka_producer *producer, struct kafka_output_topic *topic,
-                               struct error *error)
+/* librdkafka may keep a topic after rd_kafka_topic_destroy, and gives it out again with its first
+   opaque. So `topic` must live as long as the producer once this has succeeded. */
+static enum status open_topic(struct kafka_producer *producer, struct kafka_output_topic *topic,
+                              struct error *error)
 {
     ensure(topic->handle == NULL && producer->handle.rk != NULL);
     rd_kafka_topic_conf_t *conf = rd_kafka_default_topic_conf_dup(producer->handle.rk);
@@ -143,6 +144,13 @@ static enum status learn_topic(struct kafka_producer *producer, struct kafka_out
         rd_kafka_topic_conf_destroy(conf);
         return status;
     }
+    return STATUS_OK;
+}
+
+/* Fills the cache of the producer's handle. Else the first record of a topic is a second late. */
+static enum status learn_topic(struct kafka_producer *producer, struct kafka_output_topic *topic,
+                               struct error *error)
+{
     const struct rd_kafka_metadata *metadata = NULL;
     rd_kafka_resp_err_t code =
         rd_kafka_metadata(producer->handle.rk, 0, topic->handle, &metadata, KAFKA_REQUEST_MS);
@@ -150,6 +158,7 @@ static enum status learn_topic(struct kafka_producer *producer, struct kafka_out
         return kafka_error_set(error, code, topic->name, NULL);
     }
     rd_kafka_metadata_destroy(metadata);
+    topic->learned = true;
     return STATUS_OK;
 }
 
@@ -180,7 +189,7 @@ static enum status make_topic(struct kafka_producer *producer, const char *name,
     topic->limits = *limits;
     ensure(pthread_mutex_unlock(&producer->broker->lock) == 0);
     topic->shared = limits;
-    status = learn_topic(producer, topic, error);
+    status = open_topic(producer, topic, error);
     if (status != STATUS_OK) {
         drop_topic(topic);
         return status;
@@ -208,6 +217,12 @@ static enum status kafka_topic(struct producer *base, const char *name, uint32_t
         producer->topics =
             memory_resize(producer->topics, (i + 1) * sizeof(struct kafka_output_topic *));
         producer->topics[producer->topic_count++] = topic;
+    }
+    if (!producer->topics[i]->learned) {
+        enum status status = learn_topic(producer, producer->topics[i], error);
+        if (status != STATUS_OK) {
+            return status;
+        }
     }
     *number = i;
     *partition_count = producer->topics[i]->partition_count;

@@ -22,6 +22,7 @@ struct kafka_output_topic {
     rd_kafka_topic_t *handle;
     char *name;
     int32_t partition_count;
+    bool learned; /* the producer's handle has fetched its metadata */
     struct kafka_written *partitions;
     struct kafka_limits limits;  /* a copy, checked before each send */
     struct kafka_limits *shared; /* for `narrow` */
