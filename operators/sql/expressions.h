@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Expressions of SQL over one record, with fields by name as README.md describes them. Each is
+ * computed when it is asked for, and all of them share one scan of the record.
+ */
+#ifndef LEAT_OPERATORS_EXPRESSIONS_H
+#define LEAT_OPERATORS_EXPRESSIONS_H
+
+#include "leat/operator.h"
+
+/** What an expression gives. NULL gives null data in all three forms. */
+enum expression_form {
+    /* The compact JSON text that it has as a member of the value. A field alone keeps its text, and
+     * gives null data if it is absent or null. A BLOB or an infinite number is a bad record. */
+    EXPRESSION_JSON,
+    EXPRESSION_KEY,  /* The bytes that it gives `AS key`. */
+    EXPRESSION_TRUTH /* Data that is not null if WHERE would let the record pass. */
+};
+
+struct expression {
+    const char *label; /* Messages begin with it, as in "where: ...". */
+    const char *text;
+    enum expression_form form;
+};
+
+struct expressions;
+
+/** In init. Copies the list and its texts. A mistake is LEAT_ERR_FATAL with the label and the place
+ *  in the text; so is an aggregate or window function outside a subquery. Then `*made` is NULL. */
+leat_status expressions_compile(leat_context *ctx, const struct expression *list, size_t count,
+                                struct expressions **made);
+/** Takes NULL. */
+void expressions_free(struct expressions *expressions);
+
+/** Sets the record, once in each callback that computes something. It must outlive these calls. */
+void expressions_bind(struct expressions *expressions, leat_context *ctx,
+                      const leat_record *record);
+/** Computes one expression of the list. The result is valid until the callback returns. */
+leat_status expressions_get(struct expressions *expressions, size_t index, leat_bytes *result);
+
+/** Whether the expression reads nothing of the record but its key, such as `key` or `key.id`. */
+bool expressions_read_key_only(const struct expressions *expressions, size_t index);
+/** Whether the text has the syntax of one expression, whatever names and functions it uses. */
+bool expressions_is_sql(const char *text);
+/** The size of the first item of a list: up to the first comma outside brackets, quotes and
+ *  comments, or else all of the text. */
+size_t expressions_item_size(const char *text);
+
+#endif
