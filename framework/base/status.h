@@ -17,9 +17,10 @@ enum status {
     STATUS_NOT_FOUND, /* nothing there; not an error, error is left untouched */
     STATUS_RETRY,     /* the same call with the same arguments may succeed */
     STATUS_ABORT,     /* the transaction must be aborted; handles stay usable */
-    STATUS_FATAL,     /* the handle is dead, or (without a handle) the run must stop */
+    STATUS_FATAL,     /* the run must end */
     STATUS_BAD_RECORD,
-    STATUS_BAD_CONFIG /* wrong usage, configuration or plugin: exit 2 */
+    STATUS_BAD_CONFIG, /* wrong usage, configuration or plugin: exit 2 */
+    STATUS_REOPEN      /* the producer or consumer is dead; the run goes on with a new one */
 };
 
 enum error_code {
