@@ -49,6 +49,13 @@ struct broker_partition {
     int32_t partition;
 };
 
+/** A place in a log. */
+struct broker_position {
+    const char *topic;
+    int32_t partition;
+    int64_t offset;
+};
+
 /** A committed offset, with the metadata it was committed with. `topic` is the caller's. */
 struct broker_offset {
     const char *topic;
@@ -97,6 +104,11 @@ struct broker_topic {
     int32_t min_in_sync;         /* min.insync.replicas; 0 = not told */
     bool unclean_leaders;        /* a replica that lacks records may lead */
     bool create_time;            /* retention goes by the time that records carry */
+    /* The following are false or 0 where the broker does not tell. */
+    bool append_time;      /* the broker replaces each record's timestamp by its own clock */
+    bool refuses_past;     /* message.timestamp.before.max.ms is set */
+    bool refuses_future;   /* message.timestamp.after.max.ms is set */
+    bool retention_capped; /* retention.bytes is set */
 };
 
 /** What a broker_open needs; everything is copied. */
@@ -107,6 +119,9 @@ struct broker_settings {
     int64_t prefetch_size;                                      /* bytes, per consumer */
     const struct broker_property *common, *consumer, *producer; /* kafka; checked before */
     size_t common_count, consumer_count, producer_count;
+    /* Where the token of SASL/OAUTHBEARER comes from; at most one of the two is set. */
+    const char *token_file;
+    const char *const *token_command; /* a program and its arguments, ended by NULL */
 };
 
 /* ---- Broker ---- */
@@ -131,11 +146,16 @@ struct broker_ops {
                              int64_t *end, struct error *);
     enum status (*log_ends)(struct broker *, const struct broker_partition *, size_t count,
                             int64_t *ends, struct error *); /* NULL: log_range is asked for each */
+    enum status (*log_starts)(struct broker *, const struct broker_partition *, size_t count,
+                              int64_t *starts, struct error *); /* NULL: as for log_ends */
     enum status (*stable_ends)(struct broker *, const struct broker_partition *, size_t count,
                                int64_t *ends,
                                struct error *); /* NULL: a log is stable to its end */
     enum status (*delete_records)(struct broker *, const char *topic, int32_t partition,
                                   int64_t before, struct error *);
+    enum status (*purge)(struct broker *, const struct broker_position *, size_t count,
+                         struct error *); /* NULL: delete_records is called for each */
+    enum status (*check_cluster)(struct broker *, struct error *); /* NULL: nothing to check */
     enum status (*committed_unstable)(struct broker *, const char *group, struct broker_offset *,
                                       size_t count, int64_t timeout_ms, struct error *);
     enum status (*group)(struct broker *, const char *group, struct arena *,
@@ -166,6 +186,10 @@ enum status broker_kafka_open(const struct broker_settings *settings, struct bro
 /** `directory` is created when missing (0700), but not by a reader: ERROR_NO_BROKER. */
 enum status broker_local_open(const struct broker_settings *settings, struct broker **broker,
                               struct error *error);
+
+/** Whether the installed librdkafka accepts the settings, else STATUS_BAD_CONFIG. Connects to
+ *  nothing. */
+enum status broker_kafka_check(const struct broker_settings *settings, struct error *error);
 
 /** Why a librdkafka property may not be set here, as a static text that names the key of the
  * topology file to use instead; NULL = allowed. scope: "properties", "consumer" or "producer". */
@@ -231,7 +255,27 @@ static inline enum status broker_log_ends(struct broker *broker,
     }
     return status;
 }
-/** The ends of what is committed in many partitions, for figures alone: takes 1 s at most. */
+/** The starts and read_uncommitted ends of many partitions, asked for after the call. On Kafka
+ *  that takes two round trips in all, where broker_log_range takes two for each partition. */
+static inline enum status broker_log_ranges(struct broker *broker,
+                                            const struct broker_partition *partitions, size_t count,
+                                            int64_t *starts, int64_t *ends, struct error *error)
+{
+    if (broker->ops->log_starts != NULL && count > 0) {
+        enum status status = broker->ops->log_starts(broker, partitions, count, starts, error);
+        return status == STATUS_OK ? broker_log_ends(broker, partitions, count, ends, error)
+                                   : status;
+    }
+    for (size_t i = 0; i < count; i++) {
+        enum status status = broker_log_range(broker, partitions[i].topic, partitions[i].partition,
+                                              &starts[i], &ends[i], error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+    }
+    return STATUS_OK;
+}
+/** The ends of what is committed in many partitions, for figures alone: gives up soon. */
 static inline enum status broker_stable_ends(struct broker *broker,
                                              const struct broker_partition *partitions,
                                              size_t count, int64_t *ends, struct error *error)
@@ -240,12 +284,38 @@ static inline enum status broker_stable_ends(struct broker *broker,
                ? broker->ops->stable_ends(broker, partitions, count, ends, error)
                : broker_log_ends(broker, partitions, count, ends, error);
 }
-/** Deletes the records below `before` (DeleteRecords). */
+/** Deletes the records below `before`, and waits until every replica has done so. A worker must
+ *  use broker_purge instead. */
 static inline enum status broker_delete_records(struct broker *broker, const char *topic,
                                                 int32_t partition, int64_t before,
                                                 struct error *error)
 {
     return broker->ops->delete_records(broker, topic, partition, before, error);
+}
+/** Has the records below each position deleted, with one DeleteRecords request whose answer is not
+ * waited for. An error is for the log alone, and may be that of an earlier call. */
+static inline enum status broker_purge(struct broker *broker,
+                                       const struct broker_position *positions, size_t count,
+                                       struct error *error)
+{
+    if (broker->ops->purge != NULL && count > 0) {
+        return broker->ops->purge(broker, positions, count, error);
+    }
+    for (size_t i = 0; i < count; i++) {
+        enum status status = broker_delete_records(
+            broker, positions[i].topic, positions[i].partition, positions[i].offset, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+    }
+    return STATUS_OK;
+}
+/** Whether the cluster can serve consumer groups and transactions at all. STATUS_FATAL/ERROR_LIMIT
+ *  names the broker's setting that prevents it. */
+static inline enum status broker_check_cluster(struct broker *broker, struct error *error)
+{
+    return broker->ops->check_cluster == NULL ? STATUS_OK
+                                              : broker->ops->check_cluster(broker, error);
 }
 /** Committed offsets of a group without waiting for open transactions; `count` > 0. */
 static inline enum status broker_committed_unstable(struct broker *broker, const char *group,
@@ -289,7 +359,8 @@ static inline enum status broker_blocking_header(struct broker *broker, const ch
     return broker->ops->blocking_header(broker, topic, partition, header, value, value_size, error);
 }
 /** One InitProducerId for a foreign transactional id: aborts its open transaction and fences its
- *  owner. One attempt, at most 1 s; STATUS_RETRY when unanswered. */
+ *  owner. One attempt, of 1 s and the time that a new connection takes; STATUS_RETRY when
+ *  unanswered. */
 static inline enum status broker_take_over(struct broker *broker, const char *transactional_id,
                                            struct error *error)
 {

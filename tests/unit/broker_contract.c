@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static struct broker *opened(struct broker_contract *contract)
 {
@@ -266,6 +267,32 @@ static void lost_offsets_are_told(struct broker_contract *contract)
     broker_close(broker);
 }
 
+static void many_partitions_are_purged_at_once(struct broker_contract *contract)
+{
+    struct error error;
+    struct broker *broker = opened(contract);
+    const char *name = named(contract, "purge");
+    step_topic(broker, name, 3);
+    struct producer *producer =
+        step_producer(broker, named(contract, "purge-id"), contract->patience_ms);
+    for (int32_t partition = 0; partition < 3; partition++) {
+        step_write(producer, name, partition, 10, contract->patience_ms);
+    }
+    const struct broker_position positions[] = {{name, 2, 7}, {name, 0, 4}};
+    must(broker_purge(broker, positions, 2, &error));
+    const struct broker_partition all[] = {{name, 0}, {name, 1}, {name, 2}};
+    int64_t starts[3] = {0};
+    int64_t ends[3] = {0};
+    for (int64_t ms = 0; ms < contract->patience_ms && (starts[0] == 0 || starts[2] == 0); ms++) {
+        must(broker_log_ranges(broker, all, 3, starts, ends, &error));
+        (void)usleep(1000);
+    }
+    cr_assert(starts[0] == 4 && starts[1] == 0 && starts[2] == 7);
+    cr_assert(ends[0] >= 10 && ends[1] >= 10 && ends[2] >= 10);
+    producer_close(producer);
+    broker_close(broker);
+}
+
 static void restore_slots_have_their_own_poll(struct broker_contract *contract)
 {
     struct error error = {0};
@@ -407,6 +434,7 @@ const struct broker_contract_case broker_contract_cases[] = {
     {"records outlive polls and assigns", records_outlive_polls_and_assigns},
     {"paused slots are silent and lose nothing", paused_slots_are_silent_and_lose_nothing},
     {"lost offsets are told", lost_offsets_are_told},
+    {"many partitions are purged at once", many_partitions_are_purged_at_once},
     {"restore slots have their own poll", restore_slots_have_their_own_poll},
     {"a record too large is bad", a_record_too_large_is_bad},
     {"a plain producer writes at flush", a_plain_producer_writes_at_flush},

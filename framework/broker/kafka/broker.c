@@ -53,6 +53,9 @@ static void kafka_close(struct broker *base)
 {
     struct broker_kafka *broker = (struct broker_kafka *)base;
     kafka_shared_close(broker);
+    if (broker->purged != NULL) {
+        rd_kafka_queue_destroy(broker->purged);
+    }
     kafka_handle_close(&broker->probe);
     while (broker->limits != NULL) {
         struct kafka_limits *next = broker->limits->next;
@@ -75,6 +78,8 @@ static const struct broker_ops kafka_ops = {
     .topic_delete = kafka_topic_delete,
     .log_range = kafka_log_range,
     .log_ends = kafka_log_ends,
+    .log_starts = kafka_log_starts,
+    .purge = kafka_purge,
     .stable_ends = kafka_stable_ends,
     .delete_records = kafka_delete_records,
     .committed_unstable = kafka_committed_unstable,
@@ -178,7 +183,7 @@ static enum status open_probe(struct broker_kafka *broker, struct error *error)
             return error->status;
         }
     }
-    ensure(broker->probe.rk != NULL);
+    broker->purged = rd_kafka_queue_new(broker->probe.rk);
     return wait_connected(broker, error);
 }
 

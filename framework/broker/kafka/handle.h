@@ -62,6 +62,7 @@ struct broker_kafka {
     int64_t prefetch_size;
     struct kafka_property_list common, consumer, producer;
     struct kafka_handle probe;
+    rd_kafka_queue_t *purged;    /* gets the answers to broker_purge */
     pthread_mutex_t lock;        /* guards all that follows */
     struct kafka_shared *shared; /* shared.h */
     struct kafka_limits *limits;
@@ -137,6 +138,9 @@ enum status kafka_topic_create(struct broker *, const char *, int32_t, int32_t,
 enum status kafka_topic_delete(struct broker *, const char *, struct error *);
 enum status kafka_log_ends(struct broker *, const struct broker_partition *, size_t, int64_t *,
                            struct error *);
+enum status kafka_log_starts(struct broker *, const struct broker_partition *, size_t, int64_t *,
+                             struct error *);
+enum status kafka_purge(struct broker *, const struct broker_position *, size_t, struct error *);
 enum status kafka_stable_ends(struct broker *, const struct broker_partition *, size_t, int64_t *,
                               struct error *);
 enum status kafka_log_range(struct broker *, const char *, int32_t, int64_t *, int64_t *,

@@ -8,7 +8,6 @@
 #include "broker/kafka/request.h"
 #include "broker/kafka/shared.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -58,15 +57,16 @@ enum status kafka_log_range(struct broker *base, const char *topic, int32_t part
                                      : kafka_error_set(error, code, what, NULL);
 }
 
-/* As the isolation of this handle sees them. */
+/* ListOffsets for RD_KAFKA_OFFSET_BEGINNING or _END, as the isolation of this handle sees it. */
 static enum status query_ends(rd_kafka_t *rk, const struct broker_partition *partitions,
-                              size_t count, int timeout_ms, int64_t *ends, struct error *error)
+                              size_t count, int64_t which, int timeout_ms, int64_t *ends,
+                              struct error *error)
 {
     ensure(count > 0 && partitions != NULL && ends != NULL);
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new((int)count);
     for (size_t i = 0; i < count; i++) {
         rd_kafka_topic_partition_list_add(list, partitions[i].topic, partitions[i].partition)
-            ->offset = RD_KAFKA_OFFSET_END; /* a "time" */
+            ->offset = which;
     }
     rd_kafka_resp_err_t code = rd_kafka_offsets_for_times(rk, list, timeout_ms);
     for (size_t i = 0; i < count && code == RD_KAFKA_RESP_ERR_NO_ERROR; i++) {
@@ -83,10 +83,39 @@ static enum status query_ends(rd_kafka_t *rk, const struct broker_partition *par
                : kafka_error_set(error, code, "ends of partitions", NULL);
 }
 
+/* librdkafka also calls a partition missing while its metadata is stale. kafka_log_range can tell
+   the difference, so in that case each partition is asked for alone. */
+static enum status query_logs(struct broker *base, const struct broker_partition *partitions,
+                              size_t count, int64_t which, int64_t *offsets, struct error *error)
+{
+    enum status status = query_ends(of(base)->probe.rk, partitions, count, which,
+                                    KAFKA_REQUEST_MS / 2, offsets, error);
+    if (status == STATUS_OK || error->code != ERROR_NO_TOPIC) {
+        return status;
+    }
+    for (size_t i = 0; i < count; i++) {
+        int64_t start = 0;
+        int64_t end = 0;
+        status = kafka_log_range(base, partitions[i].topic, partitions[i].partition, &start, &end,
+                                 error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        offsets[i] = which == RD_KAFKA_OFFSET_END ? end : start;
+    }
+    return STATUS_OK;
+}
+
+enum status kafka_log_starts(struct broker *base, const struct broker_partition *partitions,
+                             size_t count, int64_t *starts, struct error *error)
+{
+    return query_logs(base, partitions, count, RD_KAFKA_OFFSET_BEGINNING, starts, error);
+}
+
 enum status kafka_log_ends(struct broker *base, const struct broker_partition *partitions,
                            size_t count, int64_t *ends, struct error *error)
 {
-    return query_ends(of(base)->probe.rk, partitions, count, KAFKA_REQUEST_MS / 2, ends, error);
+    return query_logs(base, partitions, count, RD_KAFKA_OFFSET_END, ends, error);
 }
 
 enum status kafka_stable_ends(struct broker *base, const struct broker_partition *partitions,
@@ -94,9 +123,9 @@ enum status kafka_stable_ends(struct broker *base, const struct broker_partition
 {
     struct kafka_shared *committed = NULL;
     enum status status = kafka_shared_get(of(base), NULL, &committed, error);
-    return status != STATUS_OK
-               ? status
-               : query_ends(committed->handle.rk, partitions, count, KAFKA_FIGURES_MS, ends, error);
+    return status != STATUS_OK ? status
+                               : query_ends(committed->handle.rk, partitions, count,
+                                            RD_KAFKA_OFFSET_END, KAFKA_FIGURES_MS, ends, error);
 }
 
 enum status kafka_offset_at(struct broker *base, const char *topic, int32_t partition,
@@ -120,30 +149,63 @@ enum status kafka_offset_at(struct broker *base, const char *topic, int32_t part
                         : kafka_log_range(base, topic, partition, &start, offset, error);
 }
 
+/* ---- Deleting records ---- */
+
+/* A leader answers DeleteRecords when all followers have reported the new start of the log. They do
+   so with their next fetch, which can take replica.fetch.wait.max.ms (500 ms). */
+static void send_delete(struct broker_kafka *broker, const struct broker_position *positions,
+                        size_t count, rd_kafka_queue_t *answers)
+{
+    rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new((int)count);
+    for (size_t i = 0; i < count; i++) {
+        rd_kafka_topic_partition_list_add(list, positions[i].topic, positions[i].partition)
+            ->offset = positions[i].offset;
+    }
+    rd_kafka_DeleteRecords_t *records = rd_kafka_DeleteRecords_new(list);
+    rd_kafka_AdminOptions_t *options =
+        kafka_request_options(broker, RD_KAFKA_ADMIN_OP_DELETERECORDS, KAFKA_REQUEST_MS);
+    rd_kafka_DeleteRecords(broker->probe.rk, &records, 1, options, answers);
+    rd_kafka_AdminOptions_destroy(options);
+    rd_kafka_DeleteRecords_destroy(records);
+    rd_kafka_topic_partition_list_destroy(list);
+}
+
+/* Destroys the answer. */
+static enum status take_deleted(rd_kafka_event_t *answer, struct error *error)
+{
+    const char *what = "deleting records";
+    rd_kafka_resp_err_t code = rd_kafka_event_error(answer);
+    enum status status =
+        code != RD_KAFKA_RESP_ERR_NO_ERROR
+            ? kafka_error_set(error, code, what, rd_kafka_event_error_string(answer))
+            : kafka_offsets_read(NULL, 0,
+                                 rd_kafka_DeleteRecords_result_offsets(
+                                     rd_kafka_event_DeleteRecords_result(answer)),
+                                 what, error);
+    rd_kafka_event_destroy(answer);
+    return status;
+}
+
 enum status kafka_delete_records(struct broker *base, const char *topic, int32_t partition,
                                  int64_t before, struct error *error)
 {
-    rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
-    rd_kafka_topic_partition_list_add(list, topic, partition)->offset = before;
-    rd_kafka_DeleteRecords_t *records = rd_kafka_DeleteRecords_new(list);
-    rd_kafka_topic_partition_list_destroy(list);
-    struct kafka_request request;
-    kafka_request_init(&request, of(base), RD_KAFKA_ADMIN_OP_DELETERECORDS, KAFKA_REQUEST_MS);
-    rd_kafka_DeleteRecords(of(base)->probe.rk, &records, 1, request.options, request.queue);
-    char what[BROKER_TOPIC_SIZE + 64];
-    (void)snprintf(what, sizeof what, "deleting records of %s [%d] below %" PRId64, topic,
-                   partition, before);
-    enum status status = kafka_request_wait(&request, what, error);
-    if (status == STATUS_OK) {
-        const rd_kafka_topic_partition_list_t *answer = rd_kafka_DeleteRecords_result_offsets(
-            rd_kafka_event_DeleteRecords_result(request.answer));
-        ensure(answer->cnt == 1);
-        if (answer->elems[0].err != RD_KAFKA_RESP_ERR_NO_ERROR) {
-            status = kafka_error_set(error, answer->elems[0].err, what, NULL);
+    rd_kafka_queue_t *queue = rd_kafka_queue_new(of(base)->probe.rk);
+    send_delete(of(base), &(struct broker_position){topic, partition, before}, 1, queue);
+    enum status status = take_deleted(rd_kafka_queue_poll(queue, -1), error);
+    rd_kafka_queue_destroy(queue);
+    return status;
+}
+
+enum status kafka_purge(struct broker *base, const struct broker_position *positions, size_t count,
+                        struct error *error)
+{
+    enum status status = STATUS_OK;
+    for (rd_kafka_event_t *answer; (answer = rd_kafka_queue_poll(of(base)->purged, 0)) != NULL;) {
+        if (take_deleted(answer, error) != STATUS_OK) {
+            status = error->status;
         }
     }
-    rd_kafka_DeleteRecords_destroy(records);
-    kafka_request_finish(&request);
+    send_delete(of(base), positions, count, of(base)->purged);
     return status;
 }
 

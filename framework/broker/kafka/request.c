@@ -3,16 +3,22 @@
 
 #include "broker/kafka/error.h"
 
+rd_kafka_AdminOptions_t *kafka_request_options(struct broker_kafka *broker, rd_kafka_admin_op_t op,
+                                               int64_t timeout_ms)
+{
+    char words[128];
+    rd_kafka_AdminOptions_t *options = rd_kafka_AdminOptions_new(broker->probe.rk, op);
+    rd_kafka_resp_err_t code = rd_kafka_AdminOptions_set_request_timeout(
+        options, kafka_timeout(timeout_ms < 1 ? 1 : timeout_ms), words, sizeof words);
+    ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
+    return options;
+}
+
 void kafka_request_init(struct kafka_request *request, struct broker_kafka *broker,
                         rd_kafka_admin_op_t op, int64_t timeout_ms)
 {
-    char words[128];
-    request->queue = rd_kafka_queue_new(broker->probe.rk);
-    request->options = rd_kafka_AdminOptions_new(broker->probe.rk, op);
-    request->answer = NULL;
-    rd_kafka_resp_err_t code = rd_kafka_AdminOptions_set_request_timeout(
-        request->options, kafka_timeout(timeout_ms < 1 ? 1 : timeout_ms), words, sizeof words);
-    ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
+    *request = (struct kafka_request){.queue = rd_kafka_queue_new(broker->probe.rk),
+                                      .options = kafka_request_options(broker, op, timeout_ms)};
 }
 
 enum status kafka_request_wait(struct kafka_request *request, const char *what, struct error *error)

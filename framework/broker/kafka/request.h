@@ -14,6 +14,9 @@ struct kafka_request {
     rd_kafka_event_t *answer; /* NULL before kafka_request_wait */
 };
 
+/** The options alone, for a request whose answer goes elsewhere; destroy them. */
+rd_kafka_AdminOptions_t *kafka_request_options(struct broker_kafka *broker, rd_kafka_admin_op_t op,
+                                               int64_t timeout_ms);
 /** The caller sends it with `options` and `queue`, waits, and finishes it in any case. */
 void kafka_request_init(struct kafka_request *request, struct broker_kafka *broker,
                         rd_kafka_admin_op_t op, int64_t timeout_ms);

@@ -66,6 +66,7 @@ static enum status local_topic_get(struct broker *broker, const char *name,
             .max_message_size = found.max_record_size,
             .retention_ms = found.deleted ? found.retention_ms : -1,
             .delete_retention_ms = found.delete_retention_ms,
+            .retention_capped = found.deleted && found.retention_size >= 0,
         };
     }
     return status;
@@ -205,17 +206,47 @@ static enum status cut_work(struct local_environment *environment, MDB_txn *txn,
                : status;
 }
 
+struct cuts {
+    const struct broker_position *positions;
+    size_t count;
+    bool left;
+};
+
+static enum status cuts_work(struct local_environment *environment, MDB_txn *txn, void *argument,
+                             struct error *error)
+{
+    struct cuts *cuts = argument;
+    cuts->left = false;
+    for (size_t i = 0; i < cuts->count; i++) {
+        const struct broker_position *position = &cuts->positions[i];
+        struct cut cut = {position->topic, position->partition, position->offset, false};
+        enum status status = cut_work(environment, txn, &cut, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        cuts->left = cuts->left || cut.left;
+    }
+    return STATUS_OK;
+}
+
+/* All partitions share a write, and so one sync of the disk. */
+static enum status local_purge(struct broker *broker, const struct broker_position *positions,
+                               size_t count, struct error *error)
+{
+    struct cuts cuts = {positions, count, true};
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && cuts.left) {
+        status = local_write(local_of(broker)->environment, LOCAL_WRITE_TIMEOUT_MS, cuts_work,
+                             &cuts, error);
+    }
+    return status;
+}
+
 static enum status local_delete_records(struct broker *broker, const char *topic, int32_t partition,
                                         int64_t before, struct error *error)
 {
     ensure(topic != NULL && before >= -1);
-    struct cut cut = {topic, partition, before, true};
-    enum status status = STATUS_OK;
-    while (status == STATUS_OK && cut.left) {
-        status = local_write(local_of(broker)->environment, LOCAL_WRITE_TIMEOUT_MS, cut_work, &cut,
-                             error);
-    }
-    return status;
+    return local_purge(broker, &(struct broker_position){topic, partition, before}, 1, error);
 }
 
 /* ---- Others' transactions and offsets ---- */
@@ -270,6 +301,7 @@ static const struct broker_ops local_broker_ops = {
     .topic_delete = local_topic_remove,
     .log_range = local_log_range,
     .delete_records = local_delete_records,
+    .purge = local_purge,
     .committed_unstable = local_committed_unstable,
     .group = local_group_members,
     .set_offsets = local_set_offsets,
