@@ -10,6 +10,30 @@ size_t text_character_size(const uint8_t *at, size_t left, uint32_t *point)
     return leat_utf8_decode(at, left, point);
 }
 
+/* Controls could drive the terminal, and separators would break the line apart. */
+static bool printable(uint32_t point)
+{
+    return point >= 0x20 && point != 0x7f && !(point >= 0x80 && point < 0xa0) && point != 0x2028 &&
+           point != 0x2029 && !(point >= 0x202a && point <= 0x202e) && point != 0xfeff;
+}
+
+void text_print(struct buffer *out, struct bytes bytes)
+{
+    const uint8_t *at = bytes.data;
+    for (size_t left = bytes.size, size; left > 0; at += size, left -= size) {
+        uint32_t point;
+        size = text_character_size(at, left, &point);
+        if (size > 0 && printable(point) && point != '\\') {
+            buffer_append(out, at, size);
+            continue;
+        }
+        size = size == 0 ? 1 : size;
+        for (size_t i = 0; i < size; i++) {
+            buffer_format(out, "\\x%02x", at[i]);
+        }
+    }
+}
+
 void text_print_json(struct buffer *out, struct bytes bytes)
 {
     const uint8_t *at = bytes.data;

@@ -11,10 +11,10 @@ leat_room(input
 add_executable(topology
     command_config.c command_help.c command_line.c commands.c main.c stop.c
     case_run.c case_steps.c
-    advice.c check.c consume.c csv_output.c describe.c lag.c operators.c outlets.c positions.c
+    check.c consume.c csv_output.c describe.c lag.c operators.c outlets.c
     produce.c produce_input.c reset.c run.c schema.c state.c state_save.c state_tasks.c test.c topics.c verify.c
-    verify_store.c verify_task.c version.c)
-target_link_libraries(topology PRIVATE leat_flags leat_input leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
+    version.c)
+target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
     leat_topology leat_base Jansson::Jansson)
 target_compile_options(topology PRIVATE ${leat_whole_program})
 target_link_options(topology PRIVATE ${leat_whole_program})

@@ -5,11 +5,9 @@
  * (advice.h), and what databases say about the statements of sinks. Creates nothing.
  * It tells all mistakes at once, in order of lines, but none that only follows from another.
  */
+#include "admin/online_check.h"
 #include "base/bytes.h"
-#include "cli/advice.h"
 #include "cli/cli.h"
-#include "cli/outlets.h"
-#include "engine/prepare.h"
 #include "task/program.h"
 
 #include <jansson.h>
@@ -23,26 +21,6 @@ static const struct option_spec options[] = {
     {"online", NULL,
      "ask the broker too: topics, partitions; and databases of sinks: their statements", NULL},
     {0}};
-
-/* Just what `run` would refuse before it starts, or when its outlets connect; and warnings. */
-static enum status check_online(const struct program *program, struct error_list *mistakes,
-                                json_t *warnings, struct error *error)
-{
-    struct broker *broker = NULL;
-    struct prepared_topics topics;
-    enum status status = outlets_check(program, mistakes, error);
-    if (status == STATUS_OK && mistakes->count == 0) {
-        status = command_broker(program->config, SETTINGS_READ, &broker, error);
-    }
-    if (status != STATUS_OK || mistakes->count > 0) {
-        return status;
-    }
-    status = prepare_topics(program, broker, false, false, &topics, error);
-    prepare_finish(&topics);
-    status = status == STATUS_OK ? advice_give(program, broker, warnings, error) : status;
-    broker_close(broker);
-    return status;
-}
 
 /* A file's name, and an error that shows it, may be any bytes. */
 static json_t *text_json(const char *text)
@@ -169,7 +147,7 @@ static int run_check(const struct command_line *line)
         status = program_check(program, &error);
     }
     if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
-        status = check_online(program, &mistakes, warnings, &error);
+        status = online_check(program, &mistakes, warnings, &error);
     }
     if (status == STATUS_BAD_CONFIG) {
         status = error_collect(&mistakes, status, &error);

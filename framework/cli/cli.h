@@ -76,14 +76,20 @@ enum status command_config_mistakes(const struct command_line *line, size_t inde
 /** Opens the broker the config names (checks the Kafka properties with kafka_property_refusal). */
 enum status command_broker(const struct config *config, enum settings_use use,
                            struct broker **broker, struct error *error);
+/** What a command needs that looks at an application from outside. */
+struct command_job {
+    struct config *config;
+    struct program *program;
+    struct broker *broker;
+};
+
+/** Loads argument 0 with its plugins, and opens its broker. Close it in any case. */
+enum status command_job_open(const struct command_line *line, enum settings_use use,
+                             struct command_job *job, struct error *error);
+void command_job_close(struct command_job *job);
 /** --format, --json and --key-separator of a command for records. EXIT_DONE or EXIT_USAGE. */
 int command_record_format(const struct command_line *line, enum record_format *format,
                           const char **separator);
-/** `; did you mean "x"?` for the broker's topic whose name is nearest, or "". */
-struct value_hint command_topic_hint(struct broker *broker, const char *name);
-/** Says that the topic does not exist, which name is near, and how to create it. */
-enum status command_topic_missing(struct broker *broker, const struct config *config,
-                                  const char *name, struct error *error);
 /** Prints it as one line and takes it over. Main notices at the end what could not be written. */
 void command_print_json(json_t *json);
 /** Prints `topology: text` to stderr and returns the exit code for the error: 2 for

@@ -2,6 +2,7 @@
 /* Command config: the topology file, the broker, the options and the failures that commands share.
  * See cli.h. */
 #include "cli/command_line.h"
+#include "task/program.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,6 +46,24 @@ enum status command_broker(const struct config *config, enum settings_use use,
                            struct broker **broker, struct error *error)
 {
     return settings_open_broker(config, use, broker, error);
+}
+
+enum status command_job_open(const struct command_line *line, enum settings_use use,
+                             struct command_job *job, struct error *error)
+{
+    *job = (struct command_job){0};
+    enum status status = command_config(line, 0, &job->config, error);
+    if (status == STATUS_OK) {
+        status = program_load(job->config, &job->program, error);
+    }
+    return status == STATUS_OK ? command_broker(job->config, use, &job->broker, error) : status;
+}
+
+void command_job_close(struct command_job *job)
+{
+    broker_close(job->broker);
+    program_destroy(job->program);
+    config_destroy(job->config);
 }
 
 int command_record_format(const struct command_line *line, enum record_format *format,

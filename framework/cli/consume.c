@@ -3,6 +3,7 @@
  * Command consume: prints the records of a topic. Knows the broker only by broker.h: a plain reader
  * without a group. The end of a partition is what the broker says by its END, never arithmetic.
  */
+#include "admin/topics.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/value.h"
@@ -176,7 +177,7 @@ static enum status consume_open(struct consume *consume, struct error *error)
     struct broker_topic facts;
     enum status status = broker_topic_get(consume->broker, consume->topic, &facts, error);
     if (status == STATUS_NOT_FOUND) {
-        struct value_hint hint = command_topic_hint(consume->broker, consume->topic);
+        struct value_hint hint = topic_hint(consume->broker, consume->topic);
         return error_set(
             error, STATUS_FATAL, ERROR_NO_TOPIC, "topic %s does not exist%s", consume->topic,
             hint.text[0] == 0 ? "; the command topics lists those that do" : hint.text);

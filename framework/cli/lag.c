@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Command lag: how far an application has read each partition, whichever instance does, running or
  * not. */
+#include "admin/positions.h"
 #include "base/clock.h"
-#include "cli/positions.h"
-#include "cli/text.h"
+#include "cli/cli.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -116,17 +116,30 @@ static void print_json(const struct positions *positions, int64_t now_ms)
     }
 }
 
-static int run_lag(const struct command_line *line)
+static enum status show(const struct command_line *line, const struct command_job *job,
+                        struct error *error)
 {
     struct positions positions;
-    struct error error;
-    enum status status = positions_open(line, SETTINGS_READ, true, &positions, &error);
-    status = status == STATUS_OK ? positions_look(&positions, false, &error) : status;
+    enum status status = positions_open(job->program, job->broker, true, &positions, error);
     if (status == STATUS_OK) {
-        int64_t now_ms = clock_wall_ms(clock_system());
-        (command_json(line) ? print_json : print_table)(&positions, now_ms);
+        status = positions_look(&positions, false, error);
+    }
+    if (status == STATUS_OK) {
+        (command_json(line) ? print_json : print_table)(&positions, clock_wall_ms(clock_system()));
     }
     positions_close(&positions);
+    return status;
+}
+
+static int run_lag(const struct command_line *line)
+{
+    struct command_job job;
+    struct error error;
+    enum status status = command_job_open(line, SETTINGS_READ, &job, &error);
+    if (status == STATUS_OK) {
+        status = show(line, &job, &error);
+    }
+    command_job_close(&job);
     return status == STATUS_OK ? EXIT_DONE : command_failed(&error);
 }
 

@@ -2,7 +2,6 @@
 #include "cli/outlets.h"
 
 #include "base/bytes.h"
-#include "outlet/outlet.h"
 
 #include <stdlib.h>
 
@@ -102,47 +101,4 @@ void outlets_close(struct outlets *outlets)
         writer_destroy(outlets->companions[i].self);
         outlets->companions[i].self = NULL;
     }
-}
-
-/* ---- Before a run ---- */
-
-static enum status check_outlet(const struct program *program, size_t index, struct error *error)
-{
-    const struct config_sink *sink = &program->config->sinks[index];
-    const struct outlet_options options = {
-        .plugin = program_outlet(program, index),
-        .parameters = program_outlet_parameters(program, index),
-        .application = program->config->application,
-        .sink = sink->name,
-        .directory = program->config->directory,
-        .timeout_ms = sink->timeout_ms,
-        .clock = clock_system(),
-        .warnings = program->warnings,
-    };
-    struct outlet *outlet = NULL;
-    struct error why;
-    enum status status = outlet_open(&options, &outlet, &why);
-    outlet_close(outlet);
-    if (status != STATUS_OK) {
-        *error = why;
-    }
-    return status == STATUS_FATAL ? place_error(sink->place, error, "%s", why.text) : status;
-}
-
-enum status outlets_check(const struct program *program, struct error_list *mistakes,
-                          struct error *error)
-{
-    enum status first = STATUS_OK;
-    for (uint32_t i = 0; i < program->graph->outlet_count; i++) {
-        struct error found;
-        uint32_t node = program->graph->outlets[i].node;
-        enum status status =
-            check_outlet(program, program->graph->nodes[node].config_index, &found);
-        status = status == STATUS_BAD_CONFIG ? error_collect(mistakes, status, &found) : status;
-        if (first == STATUS_OK && status != STATUS_OK) {
-            first = status;
-            *error = found;
-        }
-    }
-    return first;
 }

@@ -21,9 +21,4 @@ void outlets_open(struct outlets *outlets, const struct program *program, struct
                   enum continue_from from);
 void outlets_close(struct outlets *outlets);
 
-/** Connects each sink as a run would, which finds mistakes in its statements: they go to
- * `mistakes`. STATUS_RETRY: a database cannot be reached now. */
-enum status outlets_check(const struct program *program, struct error_list *mistakes,
-                          struct error *error);
-
 #endif

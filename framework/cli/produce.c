@@ -8,6 +8,7 @@
  * whenever no more input waits. With --transactional, stdin gets the first pass too, because an
  * open transaction must not wait for its input.
  */
+#include "admin/topics.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "cli/cli.h"
@@ -170,7 +171,7 @@ static enum status find_topic(struct produce *produce, struct error *error)
     enum status status =
         broker_topic_get(produce->broker, produce->topic_name, &produce->facts, error);
     if (status == STATUS_NOT_FOUND) {
-        return command_topic_missing(produce->broker, produce->config, produce->topic_name, error);
+        return topic_missing(produce->broker, produce->config, produce->topic_name, error);
     }
     produce->partitions = produce->facts.partition_count;
     return status;

@@ -10,8 +10,6 @@
 #include "base/bytes.h"
 #include "base/text.h"
 
-/** Printable UTF-8 as it is; any other byte, and the backslash, as \xNN. */
-void text_print(struct buffer *out, struct bytes bytes);
 /** `"NAME":"..."`; `"NAME_base64":"..."` for bytes that are not UTF-8; `"NAME":null`. */
 void text_print_field(struct buffer *out, const char *name, struct bytes bytes);
 

@@ -4,18 +4,16 @@
  * that each input counts once in state, timers and offsets. Outputs and stateless tasks are not
  * covered, and the command says so.
  */
+#include "admin/verify.h"
 #include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/stop.h"
-#include "cli/text.h"
-#include "cli/verify_task.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 static const struct option_spec options[] = {
     {"partition", "N", "only the tasks of one partition", NULL}, {0}};
@@ -308,33 +306,13 @@ static bool verify_one(struct verify *verify, struct report *report, uint32_t su
                                    error.code != ERROR_TIMED_OUT);
 }
 
-static enum status count_partitions(struct verify *verify, struct error *error)
-{
-    const struct graph *graph = verify->program->graph;
-    enum status status = STATUS_OK;
-    verify->partitions = memory_allocate(graph->topic_count * sizeof *verify->partitions);
-    for (uint32_t t = 0; t < graph->topic_count && status == STATUS_OK; t++) {
-        struct broker_topic facts = {0};
-        if (graph_is_input(&graph->topics[t])) {
-            status = broker_topic_get(verify->broker, graph->topics[t].name, &facts, error);
-            verify->partitions[t] = status == STATUS_OK ? facts.partition_count : 0;
-            status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
-        }
-    }
-    return status;
-}
-
 static int verify_all(struct verify *verify, struct report *report)
 {
     const struct graph *graph = verify->program->graph;
     bool more = true;
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
         const struct graph_sub_topology *sub = &graph->sub_topologies[s];
-        int32_t tasks = 0;
-        for (uint32_t i = 0; i < sub->input_count; i++) {
-            int32_t partitions = verify->partitions[sub->inputs[i]];
-            tasks = partitions > tasks ? partitions : tasks;
-        }
+        int32_t tasks = verify_task_count(verify, s);
         for (int32_t p = 0; p < tasks; p++) {
             if (!sub->stateful) {
                 report->stateless += 1;
@@ -353,40 +331,26 @@ static int verify_all(struct verify *verify, struct report *report)
 static int run_verify(const struct command_line *line)
 {
     struct error error = {0};
-    struct config *config = NULL;
-    struct program *program = NULL;
+    struct command_job job;
     struct verify verify = {0};
     struct report report = {.line = line, .partition = -1};
-    const struct consumer_options plain = {0};
     const char *partition = command_option(line, "partition");
     if (partition != NULL && (!value_parse_integer(partition, &report.partition) ||
                               report.partition < 0 || report.partition > INT32_MAX)) {
         return command_usage(line, "--partition expects a whole number, found \"%s\"", partition);
     }
-    enum status status = command_config(line, 0, &config, &error);
-    status = status == STATUS_OK ? program_load(config, &program, &error) : status;
-    if (status == STATUS_OK) {
-        status = command_broker(config, SETTINGS_READ, &verify.broker, &error);
-    }
+    enum status status = command_job_open(line, SETTINGS_READ, &job, &error);
     stop_prepare();
-    verify.program = report.program = program;
-    status = status == STATUS_OK ? count_partitions(&verify, &error) : status;
+    report.program = job.program;
     if (status == STATUS_OK) {
-        status = consumer_open(verify.broker, &plain, &verify.consumer, &error);
+        status = verify_open(&verify, job.program, job.broker, stop_asked, &error);
     }
     int code = status == STATUS_OK ? verify_all(&verify, &report) : command_failed(&error);
     if (status != STATUS_OK && code == EXIT_FAILED) {
         tell_end(&report, false, "nothing is proved: nothing could be read", "everything");
     }
-    consumer_close(verify.consumer);
-    broker_close(verify.broker);
-    if (verify.scratch != NULL) {
-        (void)rmdir(verify.scratch);
-    }
-    free(verify.scratch);
-    free(verify.partitions);
-    program_destroy(program);
-    config_destroy(config);
+    verify_close(&verify);
+    command_job_close(&job);
     return code;
 }
 

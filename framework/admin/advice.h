@@ -3,8 +3,8 @@
  * Advice: what a Kafka cluster may do to the records of a topology, though everything is there and
  * `run` would start: lose them with a disk, elect a leader that lacks them, delete them too early.
  */
-#ifndef LEAT_CLI_ADVICE_H
-#define LEAT_CLI_ADVICE_H
+#ifndef LEAT_ADMIN_ADVICE_H
+#define LEAT_ADMIN_ADVICE_H
 
 #include "broker/broker.h"
 #include "task/program.h"

@@ -3,11 +3,11 @@
  * Positions: where an application stands in each partition that it reads, and who reads it, whether
  * it runs or not. `lag` prints it, `reset` begins from it.
  */
-#ifndef LEAT_CLI_POSITIONS_H
-#define LEAT_CLI_POSITIONS_H
+#ifndef LEAT_ADMIN_POSITIONS_H
+#define LEAT_ADMIN_POSITIONS_H
 
 #include "base/arena.h"
-#include "cli/cli.h"
+#include "broker/broker.h"
 #include "task/program.h"
 
 struct position {
@@ -25,8 +25,8 @@ struct position {
 };
 
 struct positions {
-    struct config *config;
-    struct program *program;
+    const struct config *config;
+    const struct program *program;
     struct broker *broker;
     struct arena arena;
     bool outlets;           /* of sinks that outlets write, too */
@@ -36,10 +36,9 @@ struct positions {
     size_t member_count;
 };
 
-/** Loads argument 0 of the line and asks its broker. `outlets`: of sinks that outlets write, too.
- * STATUS_FATAL/ERROR_NO_TOPIC: a source is not
- * there. Close it in any case. */
-enum status positions_open(const struct command_line *line, enum settings_use use, bool outlets,
+/** Asks the broker. `outlets` adds the groups of database sinks. STATUS_FATAL/ERROR_NO_TOPIC: a
+ * source does not exist. positions_close is due in any case. */
+enum status positions_open(const struct program *program, struct broker *broker, bool outlets,
                            struct positions *positions, struct error *error);
 void positions_close(struct positions *positions);
 /** Asks again who is in the groups. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/advice.h"
+#include "admin/advice.h"
 
 #include "base/bytes.h"
 #include "base/clock.h"

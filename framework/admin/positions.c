@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/positions.h"
+#include "admin/positions.h"
 
+#include "admin/topics.h"
 #include "base/clock.h"
 #include "engine/owner.h"
 
@@ -38,7 +39,7 @@ static enum status find_topic(struct positions *positions, const struct graph_to
     enum status status = broker_topic_get(positions->broker, topic->name, &found, error);
     if (status == STATUS_NOT_FOUND &&
         (topic->role == TOPIC_SOURCE || topic->role == TOPIC_OUTSIDE)) {
-        return command_topic_missing(positions->broker, positions->config, topic->name, error);
+        return topic_missing(positions->broker, positions->config, topic->name, error);
     }
     if (status == STATUS_NOT_FOUND) {
         add(positions, topic, reader, -1);
@@ -329,21 +330,14 @@ static enum status ask(struct positions *positions, struct error *error)
     return status == STATUS_OK ? positions_members(positions, error) : status;
 }
 
-enum status positions_open(const struct command_line *line, enum settings_use use, bool outlets,
+enum status positions_open(const struct program *program, struct broker *broker, bool outlets,
                            struct positions *positions, struct error *error)
 {
-    *positions = (struct positions){.outlets = outlets};
+    *positions = (struct positions){
+        .config = program->config, .program = program, .broker = broker, .outlets = outlets};
     arena_init(&positions->arena, 0);
-    enum status status = command_config(line, 0, &positions->config, error);
-    status =
-        status == STATUS_OK ? program_load(positions->config, &positions->program, error) : status;
-    status = status == STATUS_OK ? command_broker(positions->config, use, &positions->broker, error)
-                                 : status;
-    if (status != STATUS_OK) {
-        return status;
-    }
     int64_t until_ms = clock_monotonic_ms(clock_system()) + LOOK_MS;
-    status = ask(positions, error);
+    enum status status = ask(positions, error);
     while (status == STATUS_RETRY && clock_monotonic_ms(clock_system()) < until_ms) {
         clock_sleep_ms(clock_system(), AGAIN_MS); /* a coordinator that has just begun */
         status = ask(positions, error);
@@ -353,9 +347,6 @@ enum status positions_open(const struct command_line *line, enum settings_use us
 
 void positions_close(struct positions *positions)
 {
-    broker_close(positions->broker);
-    program_destroy(positions->program);
-    config_destroy(positions->config);
     arena_finish(&positions->arena);
     free(positions->items);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Verify task: reads the changelog of one task once, and compares it with itself, with the offsets
+ * Verify: reads the changelog of each task once, and compares it with itself, with the offsets
  * that the group has committed, and with the task's store on this machine. Also while it runs.
  *
  * Invariants
@@ -9,8 +9,8 @@
  *  - What changes meanwhile is no difference. The offsets and the store are looked at when the
  *    changelog was read to its end. Then it is read on until it holds what they name.
  */
-#ifndef LEAT_CLI_VERIFY_TASK_H
-#define LEAT_CLI_VERIFY_TASK_H
+#ifndef LEAT_ADMIN_VERIFY_H
+#define LEAT_ADMIN_VERIFY_H
 
 #include "engine/audit.h"
 #include "state/sorted_load.h"
@@ -24,7 +24,8 @@ struct verify {
     struct consumer *consumer; /* a plain reader */
     int32_t *partitions;       /* by index of graph->topics, of those read */
     char *scratch;             /* folder of temporary files; NULL until one is needed */
-    bool stopped;              /* somebody asked for it */
+    bool (*stop_asked)(void);
+    bool stopped; /* somebody asked for it */
 };
 
 /** A stamp as it was read. */
@@ -80,26 +81,17 @@ struct verify_task {
     char *differences[VERIFY_TOLD];
 };
 
+/** `stop_asked` is polled while a changelog is read. verify_close is due in any case. */
+enum status verify_open(struct verify *verify, const struct program *program, struct broker *broker,
+                        bool (*stop_asked)(void), struct error *error);
+void verify_close(struct verify *verify);
+/** A sub-topology has one task for each partition of its widest input. */
+int32_t verify_task_count(const struct verify *verify, uint32_t sub_topology);
+
 struct verify_task *verify_task_create(struct verify *verify, uint32_t sub_topology,
                                        int32_t partition);
 void verify_task_destroy(struct verify_task *task);
 /** Fills what was found. An error: something could not be read, and nothing is proved. */
 enum status verify_task_run(struct verify_task *task, struct error *error);
-/** Notes a difference. */
-void verify_differ(struct verify_task *task, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-/* ---- verify_store.c ---- */
-
-/** Opens the store that `instance` has of the task, if there is one. */
-enum status verify_store_open(struct verify_task *task, const char *instance, struct error *error);
-void verify_store_close(struct verify_store *store);
-/** Takes a record of the changelog. */
-enum status verify_store_add(struct verify_task *task, const char *table, struct bytes key,
-                             const struct broker_record *record, struct error *error);
-/** Takes a snapshot, which lasts until the end: finds position and stamp. */
-enum status verify_store_look(struct verify_task *task, struct error *error);
-/** Compares it with what was taken. */
-enum status verify_store_compare(struct verify_task *task, struct error *error);
 
 #endif

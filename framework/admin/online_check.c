@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/online_check.h"
+
+#include "admin/advice.h"
+#include "engine/prepare.h"
+#include "engine/settings.h"
+#include "outlet/outlet.h"
+
+static enum status check_sink(const struct program *program, size_t index, struct error *error)
+{
+    const struct config_sink *sink = &program->config->sinks[index];
+    const struct outlet_options options = {
+        .plugin = program_outlet(program, index),
+        .parameters = program_outlet_parameters(program, index),
+        .application = program->config->application,
+        .sink = sink->name,
+        .directory = program->config->directory,
+        .timeout_ms = sink->timeout_ms,
+        .clock = clock_system(),
+        .warnings = program->warnings,
+    };
+    struct outlet *outlet = NULL;
+    struct error why;
+    enum status status = outlet_open(&options, &outlet, &why);
+    outlet_close(outlet);
+    if (status != STATUS_OK) {
+        *error = why;
+    }
+    return status == STATUS_FATAL ? place_error(sink->place, error, "%s", why.text) : status;
+}
+
+static enum status check_sinks(const struct program *program, struct error_list *mistakes,
+                               struct error *error)
+{
+    enum status first = STATUS_OK;
+    for (uint32_t i = 0; i < program->graph->outlet_count; i++) {
+        struct error found;
+        uint32_t node = program->graph->outlets[i].node;
+        enum status status = check_sink(program, program->graph->nodes[node].config_index, &found);
+        status = status == STATUS_BAD_CONFIG ? error_collect(mistakes, status, &found) : status;
+        if (first == STATUS_OK && status != STATUS_OK) {
+            first = status;
+            *error = found;
+        }
+    }
+    return first;
+}
+
+enum status online_check(const struct program *program, struct error_list *mistakes,
+                         json_t *warnings, struct error *error)
+{
+    struct broker *broker = NULL;
+    struct prepared_topics topics;
+    enum status status = check_sinks(program, mistakes, error);
+    if (status == STATUS_OK && mistakes->count == 0) {
+        status = settings_open_broker(program->config, SETTINGS_READ, &broker, error);
+    }
+    if (status != STATUS_OK || mistakes->count > 0) {
+        return status;
+    }
+    status = prepare_topics(program, broker, false, false, &topics, error);
+    prepare_finish(&topics);
+    status = status == STATUS_OK ? advice_give(program, broker, warnings, error) : status;
+    broker_close(broker);
+    return status;
+}

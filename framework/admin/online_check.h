@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What `check --online` asks of databases and of the broker. It creates nothing. */
+#ifndef LEAT_ADMIN_ONLINE_CHECK_H
+#define LEAT_ADMIN_ONLINE_CHECK_H
+
+#include "task/program.h"
+
+#include <jansson.h>
+
+/** Finds what `run` would refuse when it starts or when its sinks connect. What the topology file
+ * has wrong goes to `mistakes`, and the texts of advice.h to the array `warnings`. STATUS_RETRY: a
+ * database cannot be reached now. */
+enum status online_check(const struct program *program, struct error_list *mistakes,
+                         json_t *warnings, struct error *error);
+
+#endif

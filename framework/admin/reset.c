@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/reset.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "engine/owner.h"
+
+#include <fts.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+enum { GRACE_MS = 5000, AGAIN_MS = 500, UNANSWERED_MS = 30000 };
+
+/* A repartition starts at its log end offset, so whatever is unread in it is dropped. */
+static enum status find_offset(const struct reset *reset, const struct position *position,
+                               int64_t *offset, struct error *error)
+{
+    struct broker *broker = reset->positions.broker;
+    const char *topic = position->topic->name;
+    int64_t unused = 0;
+    if (position->partition < 0) {
+        *offset = -1;
+        return STATUS_OK;
+    }
+    if (position->topic->role == TOPIC_REPARTITION) {
+        return broker_log_range(broker, topic, position->partition, &unused, offset, error);
+    }
+    if (reset->to.beginning) {
+        return broker_log_range(broker, topic, position->partition, offset, &unused, error);
+    }
+    if (reset->to.end) {
+        *offset = position->end;
+        return STATUS_OK;
+    }
+    return broker_offset_at(broker, topic, position->partition, reset->to.time_ms, offset, error);
+}
+
+static enum status find_offsets(struct reset *reset, bool sources_too, struct error *error)
+{
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < reset->positions.count && status == STATUS_OK; i++) {
+        const struct position *position = &reset->positions.items[i];
+        if (sources_too || position->topic->role == TOPIC_REPARTITION) {
+            status = find_offset(reset, position, &reset->offsets[i], error);
+        }
+    }
+    return status;
+}
+
+enum status reset_plan(struct reset *reset, const struct program *program, struct broker *broker,
+                       struct reset_target to, struct error *error)
+{
+    *reset = (struct reset){.to = to};
+    enum status status = positions_open(program, broker, false, &reset->positions, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    reset->offsets = memory_allocate(reset->positions.count * sizeof *reset->offsets);
+    return find_offsets(reset, true, error);
+}
+
+/* The ends of the repartitions are fetched again once the group is empty: the open transactions of
+   members that have left write nothing behind them. `members` gets the names of the others. */
+static enum status commit_offsets(struct reset *reset, struct buffer *members, struct error *error)
+{
+    struct positions *positions = &reset->positions;
+    enum status status = positions_members(positions, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (positions->member_count > 0) {
+        members->size = 0;
+        positions_names(positions, members);
+        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
+                         "%s runs as instance %s: stop it first; nothing was changed",
+                         positions->config->application, buffer_text(members));
+    }
+    status = find_offsets(reset, false, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    struct broker_offset *offsets = memory_allocate(positions->count * sizeof *offsets);
+    size_t count = 0;
+    for (size_t i = 0; i < positions->count; i++) {
+        if (reset->offsets[i] >= 0) {
+            offsets[count++] = (struct broker_offset){positions->items[i].topic->name,
+                                                      positions->items[i].partition,
+                                                      reset->offsets[i], OWNER_RESET};
+        }
+    }
+    status = broker_set_offsets(positions->broker, positions->config->application, offsets, count,
+                                error);
+    free(offsets);
+    return status;
+}
+
+/* A static member (KIP-345) that has stopped, and any member that was killed, stays in the group
+   until its session times out. Until then it looks like one that runs. */
+enum status reset_execute(struct reset *reset, struct error *error)
+{
+    if (reset->positions.count == 0) {
+        return STATUS_OK;
+    }
+    /* Reading the topics shows a missing right before anything is changed. */
+    enum status status = positions_look(&reset->positions, true, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    int64_t session_ms = reset->positions.config->broker.session_timeout_ms + GRACE_MS;
+    int64_t begun_ms = clock_monotonic_ms(clock_system());
+    struct buffer members = {0};
+    for (bool logged = false;; clock_sleep_ms(clock_system(), AGAIN_MS)) {
+        status = commit_offsets(reset, &members, error);
+        bool runs = status == STATUS_ABORT && error->code == ERROR_NOT_OWNER;
+        int64_t limit_ms = runs ? session_ms : status == STATUS_RETRY ? UNANSWERED_MS : 0;
+        if (status == STATUS_OK || clock_monotonic_ms(clock_system()) - begun_ms >= limit_ms) {
+            break;
+        }
+        if (runs && !logged) {
+            log_info("group",
+                     "waiting up to %" PRId64 " s for instance %s: it runs, or has stopped within "
+                     "its session time-out",
+                     session_ms / 1000, buffer_text(&members));
+            logged = true;
+        }
+    }
+    buffer_finish(&members);
+    return status;
+}
+
+void reset_finish(struct reset *reset)
+{
+    positions_close(&reset->positions);
+    free(reset->offsets);
+}
+
+int64_t reset_store_size(const struct reset *reset)
+{
+    const struct config *config = reset->positions.config;
+    char *directory = memory_format("%s/%s", config->state.directory, config->application);
+    char *const roots[] = {directory, NULL};
+    FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+    int64_t size = 0;
+    const FTSENT *entry;
+    while (tree != NULL && (entry = fts_read(tree)) != NULL) {
+        if (entry->fts_info == FTS_F && strcmp(entry->fts_name, "data.mdb") == 0) {
+            size += (int64_t)entry->fts_statp->st_blocks * 512;
+        }
+    }
+    if (tree != NULL) {
+        (void)fts_close(tree);
+    }
+    free(directory);
+    return size;
+}
