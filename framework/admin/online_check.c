@@ -16,6 +16,7 @@ static enum status check_sink(const struct program *program, size_t index, struc
         .sink = sink->name,
         .directory = program->config->directory,
         .timeout_ms = sink->timeout_ms,
+        .delivery = sink->delivery,
         .clock = clock_system(),
         .warnings = program->warnings,
     };

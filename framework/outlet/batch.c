@@ -33,10 +33,25 @@ void input_keep(struct writer *writer, struct input *input, const struct broker_
         input->first = 0;
     }
     input->since_us = input->count == 0 ? writer->now_us : input->since_us;
-    *input_held(input, input->count++) = (struct held){.record = *record};
+    *input_held(input, input->count++) =
+        (struct held){.record = *record, .left_out = record->offset < input->handled.to};
     size_t size = record->key.size + record->value.size;
     input->size += size;
     writer->held_size += size;
+}
+
+void input_resume(struct writer *writer, struct input *input)
+{
+    int64_t offset = input->position.offset;
+    int64_t written = offset - input->unanswered.first;
+    if (offset >= input->unanswered.to || written > input->unanswered.count) {
+        written = input->unanswered.count;
+    }
+    writer_report_add(&writer->options.report->records, written > 0 ? written : 0);
+    input->unanswered.count = 0;
+    if (offset != input->handled.from) {
+        input->handled.to = 0;
+    }
 }
 
 void input_drop(struct writer *writer, struct input *input, size_t count)
@@ -64,6 +79,10 @@ static enum status refuse(struct writer *writer, struct input *input, size_t ind
     struct held *held = input_held(input, index);
     const struct config_sink *sink = writer->sink;
     ensure(!held->left_out && index < input->count);
+    if (why->status == STATUS_FATAL) {
+        *error = *why;
+        return STATUS_FATAL;
+    }
     if (sink->on_error == CONFIG_ON_ERROR_FAIL) {
         return error_set(error, STATUS_FATAL, ERROR_OTHER,
                          "sink \"%s\": topic %s partition %" PRId32 " offset %" PRId64
@@ -85,9 +104,12 @@ static enum status refuse(struct writer *writer, struct input *input, size_t ind
     writer_report_add(letter ? &report->letters : &report->skipped, 1);
     writer_report_trouble(report, letter ? WRITER_LETTER : WRITER_SKIPPED,
                           clock_wall_ms(writer->options.clock), text);
-    log_debug("outlet", "bad record: %s topic=%s partition=%" PRId32 " offset=%" PRId64, why->text,
-              input->topic, input->partition, held->record.offset);
+    log_warn("outlet", "%s topic %s partition %" PRId32 " offset %" PRId64 ": %s sink=%s",
+             letter ? "dead letter for" : "skipped", input->topic, input->partition,
+             held->record.offset, why->text, sink->name);
     held->left_out = true;
+    input->handled.from = input->position.offset;
+    input->handled.to = held->record.offset + 1;
     input->before = input->limit = SIZE_MAX;
     return STATUS_OK;
 }
@@ -142,12 +164,17 @@ static size_t collect(struct writer *writer, struct input *input, size_t count, 
 }
 
 enum { DELAYS = 64 }; /* of so many records of a batch at most */
+enum { LONGEST_PAUSE_MS = 24 * 3600 * 1000 };
 
 /* The first `count` records of the batch are written. */
-static void tell_written(const struct writer *writer, const struct input *input,
-                         const leat_batch *batch, size_t count)
+static void tell_written(struct writer *writer, struct input *input, const leat_batch *batch,
+                         size_t count)
 {
     struct writer_report *report = writer->options.report;
+    if (atomic_load(&report->state) == WRITER_TROUBLED) {
+        writer_recovered(writer);
+    }
+    input->handled.to = 0;
     int64_t wall_ms = clock_wall_ms(writer->options.clock);
     size_t every = count / DELAYS + 1;
     for (size_t i = 0; i < count; i += every) {
@@ -179,7 +206,8 @@ static size_t pass_written(struct writer *writer, struct input *input, const lea
     return written;
 }
 
-/* The outlet has refused the batch for a record in it. */
+/* The outlet has refused the batch for a record in it. The records before that one are written
+   first, also if the error then stops the run. */
 static enum status sort_out(struct writer *writer, struct input *input, const leat_batch *batch,
                             size_t covered, const struct error *why, struct error *error)
 {
@@ -192,6 +220,14 @@ static enum status sort_out(struct writer *writer, struct input *input, const le
     (void)pass_written(writer, input, batch);
     if (status != STATUS_OK) {
         return status;
+    }
+    size_t kept = 0; /* by an outlet that cannot undo, and has moved the position over them */
+    while (writer->sink->delivery == CONFIG_EXACTLY_ONCE && kept < batch->count &&
+           batch->records[kept].offset < input->position.offset) {
+        kept++;
+    }
+    if (kept > 0) {
+        tell_written(writer, input, batch, kept);
     }
     if (!known && batch->count > 1) {
         input->limit = covered / 2;
@@ -213,6 +249,12 @@ static enum status unanswered(struct writer *writer, struct input *input, const 
                               size_t covered, bool late, struct error *error)
 {
     size_t written = pass_written(writer, input, batch);
+    bool paused = batch->retry_after_ms > 0;
+    if (paused) {
+        writer->paused_us = writer->now_us + 1000 * (batch->retry_after_ms < LONGEST_PAUSE_MS
+                                                         ? batch->retry_after_ms
+                                                         : LONGEST_PAUSE_MS);
+    }
     if (late && covered > 1) {
         input->limit = written > 0 ? written : covered / 2;
     }
@@ -225,17 +267,32 @@ static enum status unanswered(struct writer *writer, struct input *input, const 
         writer_report_add(&writer->options.report->lost,
                           one ? 1 : (int64_t)(batch->count - batch->written));
         writer_stopped(writer, WRITER_SKIPPED, error);
-        return STATUS_OK;
+        return paused ? STATUS_RETRY : STATUS_OK;
     }
+    if (writer->sink->delivery == CONFIG_EXACTLY_ONCE && batch->count > 0) {
+        input->unanswered.first = batch->records[0].offset;
+        input->unanswered.to = batch->to.offset;
+        input->unanswered.count = (int64_t)batch->count;
+    }
+    if (written == 0) {
+        return STATUS_RETRY;
+    }
+    /* The group must know, since the rest may be read again. */
     struct error why = *error;
-    if (written > 0) { /* the group must know, since the rest is read again */
-        enum status status = positions_publish(writer, error);
-        if (status != STATUS_OK || late) {
-            return status;
-        }
+    enum status status = positions_publish(writer, error);
+    if (status != STATUS_OK) {
+        return status;
     }
     *error = why;
-    return STATUS_RETRY;
+    if (paused) {
+        return STATUS_RETRY;
+    }
+    /* The destination has just accepted records, so one more try follows without a pause. */
+    struct writer_report *report = writer->options.report;
+    writer_report_add(&report->retries, 1);
+    writer_report_trouble(report, WRITER_RETRIED, clock_wall_ms(writer->options.clock), why.text);
+    log_debug("outlet", "%s", why.text);
+    return STATUS_OK;
 }
 
 static bool any_good(const struct input *input, size_t count)
@@ -276,12 +333,17 @@ enum status input_write(struct writer *writer, struct input *input, struct error
     batch.to.offset = last->offset + 1;
     batch.to.hash = position_hash(last);
     batch.records = writer->records;
+    enum status status = positions_probe(writer, input, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
     struct error why;
     int64_t began_us = clock_monotonic_us(writer->options.clock);
-    enum status status = positions_move(writer, input, &batch, &why);
+    batch.bad = batch.count;
+    status = positions_move(writer, input, &batch, &why);
     writer->now_us = clock_monotonic_us(writer->options.clock);
     writer_report_add(&writer->options.report->write_us, writer->now_us - began_us);
-    if (status == STATUS_BAD_RECORD) {
+    if (status == STATUS_BAD_RECORD || (status == STATUS_FATAL && batch.bad < batch.count)) {
         return sort_out(writer, input, &batch, covered, &why, error);
     }
     if (status != STATUS_OK) {
@@ -289,9 +351,6 @@ enum status input_write(struct writer *writer, struct input *input, struct error
         bool late = writer->now_us - began_us >= writer->sink->timeout_ms * 1000;
         return status == STATUS_RETRY ? unanswered(writer, input, &batch, covered, late, error)
                                       : status;
-    }
-    if (atomic_load(&writer->options.report->state) == WRITER_TROUBLED) {
-        writer_recovered(writer);
     }
     if (pass_written(writer, input, &batch) > 0) {
         return STATUS_OK; /* there was no time for the others */

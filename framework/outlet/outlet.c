@@ -26,8 +26,25 @@ struct outlet {
 
 /* ---- What the plugin may call ---- */
 
+static bool declares(const struct plugin *plugin, const char *name)
+{
+    for (uint32_t i = 0; i < plugin->param_count; i++) {
+        if (strcmp(plugin->params[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static const char *host_param_string(leat_context *context, const char *name)
 {
+    static const char *const deliveries[] = {[CONFIG_EXACTLY_ONCE] = "exactly_once",
+                                             [CONFIG_AT_LEAST_ONCE] = "at_least_once",
+                                             [CONFIG_AT_MOST_ONCE] = "at_most_once"};
+    /* A plugin that is older than this parameter may have its own of that name. */
+    if (strcmp(name, "delivery") == 0 && !declares(context->options->plugin, name)) {
+        return deliveries[context->options->delivery];
+    }
     if (strcmp(name, "application") == 0) {
         return context->options->application;
     }
@@ -148,23 +165,27 @@ static leat_context *begin(struct outlet *outlet)
     return &outlet->context;
 }
 
-/* What each call may answer. */
+/* Translates what every call may answer. `record` is the one that failed, or NULL. */
 static enum status answer(const struct outlet *outlet, leat_status status, const char *call,
-                          struct error *error)
+                          const leat_record *record, struct error *error)
 {
-    const char *text = outlet->context.text;
-    const char *sink = outlet->options.sink;
-    const char *name = outlet->options.plugin->descriptor.name;
     if (status == LEAT_OK) {
         return STATUS_OK;
     }
+    const char *text = outlet->context.text;
+    const char *name = outlet->options.plugin->descriptor.name;
+    enum status result = status == LEAT_ERR_RETRY ? STATUS_RETRY : STATUS_FATAL;
     if (*text != 0) {
-        return error_set(error, status == LEAT_ERR_RETRY ? STATUS_RETRY : STATUS_FATAL, ERROR_OTHER,
-                         "sink \"%s\": %s: %s", sink, name, text);
+        (void)error_set(error, result, ERROR_OTHER, "%s: %s", name, text);
+    } else {
+        (void)error_set(error, result, ERROR_OTHER, "%s: %s answered %" PRId32 " without a text",
+                        name, call, status);
     }
-    return error_set(error, status == LEAT_ERR_RETRY ? STATUS_RETRY : STATUS_FATAL, ERROR_OTHER,
-                     "sink \"%s\": %s: %s answered %" PRId32 " without a text", sink, name, call,
-                     status);
+    if (record != NULL) {
+        (void)error_prefix(error, "topic %s partition %" PRId32 " offset %" PRId64, record->topic,
+                           record->partition, record->offset);
+    }
+    return error_prefix(error, "sink \"%s\"", outlet->options.sink);
 }
 
 enum status outlet_open(const struct outlet_options *options, struct outlet **out,
@@ -178,7 +199,7 @@ enum status outlet_open(const struct outlet_options *options, struct outlet **ou
     arena_init(&outlet->context.arena, 1 << 20);
     leat_status status = options->plugin->outlet.open(begin(outlet), &outlet->self);
     outlet->open = status == LEAT_OK;
-    enum status answered = answer(outlet, status, "open", error);
+    enum status answered = answer(outlet, status, "open", NULL, error);
     if (!outlet->open) {
         outlet_close(outlet);
         outlet = NULL;
@@ -205,7 +226,7 @@ enum status outlet_position(struct outlet *outlet, leat_position *position, stru
     ensure(outlet->open && plugin->position != NULL && position->topic != NULL);
     position->offset = -1;
     position->hash = 0;
-    return answer(outlet, plugin->position(outlet->self, begin(outlet), position), "position",
+    return answer(outlet, plugin->position(outlet->self, begin(outlet), position), "position", NULL,
                   error);
 }
 
@@ -214,11 +235,13 @@ enum status outlet_write(struct outlet *outlet, leat_batch *batch, struct error 
     ensure(outlet->open && (batch->count == 0 || batch->records != NULL));
     batch->bad = batch->count;
     batch->written = 0;
+    batch->retry_after_ms = 0;
     leat_status status = outlet->options.plugin->outlet.write(outlet->self, begin(outlet), batch);
     if (status == LEAT_MOVED || (status == LEAT_ERR_RECORD && batch->count > 0)) {
         const char *text = outlet->context.text;
         return error_set(error, status == LEAT_MOVED ? STATUS_ABORT : STATUS_BAD_RECORD,
                          ERROR_OTHER, "%s", *text != 0 ? text : "the outlet refused it");
     }
-    return answer(outlet, status, "write", error);
+    const leat_record *failed = batch->bad < batch->count ? &batch->records[batch->bad] : NULL;
+    return answer(outlet, status, "write", failed, error);
 }

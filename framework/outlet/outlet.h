@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "base/warnings.h"
 #include "plugin/plugin.h"
+#include "topology/config.h"
 
 /** What an instance is made of; all of it outlives the instance. */
 struct outlet_options {
@@ -18,6 +19,7 @@ struct outlet_options {
     const char *application, *sink;
     const char *directory; /* of the topology file: what relative paths begin at */
     int64_t timeout_ms;
+    enum config_delivery delivery;
     struct clock *clock;
     /** Adds to a count of the outlet; NULL = nobody counts. */
     void (*count)(void *opaque, const char *name, int64_t delta);
@@ -37,7 +39,8 @@ void outlet_close(struct outlet *outlet);
 enum status outlet_position(struct outlet *outlet, leat_position *position, struct error *error);
 /** Moves the position and writes the records, or does nothing. STATUS_ABORT: the position is
  * another one than the batch begins at. STATUS_BAD_RECORD: see leat_outlet. STATUS_RETRY: what
- * became of it only the position tells. */
+ * became of it only the position tells. The text of that and of STATUS_FATAL names the record, if
+ * the plugin has set `bad`. */
 enum status outlet_write(struct outlet *outlet, leat_batch *batch, struct error *error);
 
 #endif

@@ -36,6 +36,15 @@ struct input {
     size_t limit;     /* records of the next batch, while a bad one is sought or time ran out */
     size_t before;    /* so many held ones before a bad one; SIZE_MAX: none is known */
     struct error bad; /* what is wrong with that */
+    /* While the position is `from`, the error policy has dealt with the records below `to`. They
+       are not skipped or dead-lettered again when a retry reads them again. */
+    struct {
+        int64_t from, to;
+    } handled;
+    /* The last batch, if it got no answer. The next position tells how much of it was written. */
+    struct {
+        int64_t first, to, count;
+    } unanswered;
     int64_t asked_us; /* when the position was last known */
     int64_t mark;     /* of the sink's own topic: below it all was written at mark_ms; -1: none */
     int64_t mark_ms;  /* wall clock: who has the partition next goes on with it */
@@ -58,6 +67,7 @@ struct writer {
     bool *settled;      /* by topic of the outlet: --continue-from has been answered */
     int64_t now_us;     /* monotonic; of this turn */
     int64_t retry_us;   /* not before */
+    int64_t paused_us;  /* the destination has asked not to be called before this time */
     int64_t backoff_ms; /* 0: the last call went well */
     int64_t told_us;    /* a trouble was last logged */
     int64_t away_us;    /* a trouble of the broker was last logged */
@@ -89,6 +99,8 @@ void writer_recovered(struct writer *writer);
 /* ---- batch.c ---- */
 
 void input_keep(struct writer *writer, struct input *input, const struct broker_record *record);
+/** Called when the position of the input has been read again. */
+void input_resume(struct writer *writer, struct input *input);
 /** Releases the first `count` held records. */
 void input_drop(struct writer *writer, struct input *input, size_t count);
 /** Writes a batch of the input's records, or decides about a bad one. STATUS_ABORT: the records
@@ -103,6 +115,8 @@ enum status positions_find(struct writer *writer, struct error *error);
 /** Asks for the position of one that is known, to see that nobody moved it. STATUS_ABORT: somebody
  * did. */
 enum status positions_check(struct writer *writer, struct input *input, struct error *error);
+/** With at_most_once, makes sure that the connection works before a batch is staked on it. */
+enum status positions_probe(struct writer *writer, const struct input *input, struct error *error);
 /** Writes the batch and moves the position, in the order that `delivery` asks for. As outlet_write.
  */
 enum status positions_move(struct writer *writer, struct input *input, leat_batch *batch,

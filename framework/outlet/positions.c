@@ -16,9 +16,9 @@
 
 enum { ANSWER_MS = 5000 };
 
-/* What the metadata of an offset say: the position, the mark of the input, and who committed it
-   (for `topology lag`). */
-#define METADATA "position=%" PRId64 " mark=%" PRId64 "@%" PRId64 " instance=%s"
+/* What the metadata of an offset say: the position, the mark of the input, whether a record has had
+   a time, and who committed it (for `topology lag`). */
+#define METADATA "position=%" PRId64 " mark=%" PRId64 "@%" PRId64 "%s instance=%s"
 
 static bool is_exact(const struct writer *writer)
 {
@@ -81,6 +81,15 @@ static int64_t told_position(const struct broker_offset *offset)
                                                                          : offset->offset;
 }
 
+/* Only a source that reads its timestamps from a field needs has_time after a restart. */
+static const char *time_field(const struct writer *writer, bool has_time)
+{
+    if (writer->source == NULL || writer->source->timestamp == NULL) {
+        return "";
+    }
+    return has_time ? " timed=1" : " timed=0";
+}
+
 /* What nobody need write any more. */
 static int64_t passed(const struct input *input)
 {
@@ -113,7 +122,8 @@ enum status positions_publish(struct writer *writer, struct error *error)
         offsets[i] =
             (struct broker_offset){input->topic, input->partition, position_shown(input), ""};
         (void)snprintf(offsets[i].metadata, sizeof offsets[i].metadata, METADATA, passed(input),
-                       input->mark, input->mark_ms, writer->config->instance);
+                       input->mark, input->mark_ms, time_field(writer, input->has_time),
+                       writer->config->instance);
     }
     enum status status = STATUS_OK;
     if (writer->input_count > 0) {
@@ -136,11 +146,12 @@ void positions_leave(struct writer *writer)
 
 /* Commits one position before or behind a write: then it is the truth. A mark follows with the next
    positions_publish. */
-static enum status claim(struct writer *writer, const leat_position *position, struct error *error)
+static enum status claim(struct writer *writer, const leat_position *position, bool has_time,
+                         struct error *error)
 {
     struct broker_offset offset = {position->topic, position->partition, position->offset, ""};
     (void)snprintf(offset.metadata, sizeof offset.metadata, METADATA, position->offset, INT64_C(-1),
-                   INT64_C(0), writer->config->instance);
+                   INT64_C(0), time_field(writer, has_time), writer->config->instance);
     return commit(writer, &offset, 1, writer->sink->timeout_ms, error);
 }
 
@@ -153,7 +164,7 @@ static enum status store(struct writer *writer, const leat_position *from, int64
     batch.to.offset = offset;
     batch.to.hash = 0;
     enum status status = is_exact(writer) ? outlet_write(writer->outlet, &batch, error)
-                                          : claim(writer, &batch.to, error);
+                                          : claim(writer, &batch.to, from->offset > 0, error);
     return status == STATUS_ABORT && is_exact(writer) ? STATUS_OK : status; /* another did it */
 }
 
@@ -370,7 +381,7 @@ static enum status place_input(struct writer *writer, struct input *input,
     *settled(writer, input->topic) = *settled(writer, input->topic) || status == STATUS_OK;
     int64_t offset = input->position.offset;
     input->unproved = input->position.hash != 0 && offset > start;
-    /* A sink stores no time, so any record that it has passed before counts as having had one. */
+    /* Unless the group knows better (take_told), any earlier record counts as having had a time. */
     input->has_time = input->unproved || (offset > start && !is_exact(writer));
     input->claimed = offset;
     input->before = SIZE_MAX;
@@ -422,6 +433,10 @@ static void take_told(const struct writer *writer, struct input *input,
                  " are written again sink=%s",
                  back, input->topic, input->partition, writer->sink->name);
     }
+    const char *timed = strstr(told->metadata, " timed=");
+    if (timed != NULL && back == 0) {
+        input->has_time = timed[strlen(" timed=")] == '1';
+    }
     if (sscanf(told->metadata, "position=%*d mark=%" SCNd64 "@%" SCNd64, &input->mark,
                &input->mark_ms) != 2 ||
         input->mark > input->position.offset) {
@@ -435,6 +450,7 @@ static enum status ask_group(struct writer *writer, struct error *error)
     enum status status = read_inputs(writer, &offsets, error);
     for (size_t i = 0; i < writer->input_count && status == STATUS_OK; i++) {
         take_told(writer, &writer->inputs[i], &offsets[i]);
+        input_resume(writer, &writer->inputs[i]);
     }
     free(offsets);
     return status;
@@ -489,6 +505,23 @@ enum status positions_check(struct writer *writer, struct input *input, struct e
     return STATUS_OK;
 }
 
+enum status positions_probe(struct writer *writer, const struct input *input, struct error *error)
+{
+    if (writer->sink->delivery != CONFIG_AT_MOST_ONCE ||
+        writer->options.plugin->outlet.position == NULL) {
+        return STATUS_OK;
+    }
+    /* The first call finds a connection that the server has closed, and the second one connects.
+       Other errors are left to the write, which needs no position. */
+    leat_position unused = input->position;
+    for (int tries = 0; tries < 2; tries++) {
+        if (outlet_position(writer->outlet, &unused, error) != STATUS_RETRY) {
+            return STATUS_OK;
+        }
+    }
+    return STATUS_RETRY;
+}
+
 enum status positions_move(struct writer *writer, struct input *input, leat_batch *batch,
                            struct error *error)
 {
@@ -499,7 +532,7 @@ enum status positions_move(struct writer *writer, struct input *input, leat_batc
     bool behind = writer->sink->delivery == CONFIG_AT_LEAST_ONCE;
     enum status status = STATUS_OK;
     if (!behind && to.offset > input->claimed) {
-        status = claim(writer, &to, error);
+        status = claim(writer, &to, input->has_time, error);
         if (status != STATUS_OK) {
             return status == STATUS_ABORT || status == STATUS_RETRY ? STATUS_ABORT : status;
         }
@@ -510,12 +543,13 @@ enum status positions_move(struct writer *writer, struct input *input, leat_batc
         status = outlet_write(writer->outlet, batch, error);
     }
     batch->to = to;
-    if (!behind && status == STATUS_FATAL) { /* they were tried, so they are not given back */
-        input->position.offset = to.offset;
+    if (!behind && status == STATUS_FATAL && batch->bad >= batch->count) {
+        input->position.offset = to.offset; /* any may be written, so none is given back */
     }
     bool all = batch->written == 0 ||
                batch->written >= batch->count; /* else positions_publish tells how far it came */
-    return status == STATUS_OK && behind && all ? claim(writer, &to, error) : status;
+    return status == STATUS_OK && behind && all ? claim(writer, &to, input->has_time, error)
+                                                : status;
 }
 
 /* ---- The end ---- */

@@ -325,21 +325,26 @@ static void delete_written(struct writer *writer)
         return;
     }
     writer->marked_us = writer->now_us;
+    struct broker_position *ends = memory_allocate((writer->input_count + 1) * sizeof *ends);
+    size_t count = 0;
     for (size_t i = 0; i < writer->input_count; i++) {
         struct input *input = &writer->inputs[i];
         if (input->mark >= 0 && wall_ms - input->mark_ms < writer->sink->keep_ms) {
             continue;
         }
-        if (input->mark > 0 &&
-            broker_delete_records(writer->options.broker, input->topic, input->partition,
-                                  input->mark, &error) != STATUS_OK) {
-            log_warn("outlet", "records of %s are not deleted: %s", input->topic, error.text);
-            return; /* the others wait for the next time, not for this broker */
+        if (input->mark > 0) {
+            ends[count++] = (struct broker_position){input->topic, input->partition, input->mark};
         }
         input->mark = input->position.offset;
         input->mark_ms = wall_ms;
         writer->uncommitted = true;
     }
+    /* After a failure the records stay until the next mark is due. */
+    if (broker_purge(writer->options.broker, ends, count, &error) != STATUS_OK) {
+        log_warn("outlet", "written records are not deleted: %s sink=%s", error.text,
+                 writer->sink->name);
+    }
+    free(ends);
 }
 
 /* What is to be done now and then. */
@@ -384,6 +389,9 @@ static void rest(struct writer *writer, const struct error *error)
     bool again =
         error->status != STATUS_ABORT; /* moved: somebody else got on, so no need to wait */
     writer->doubtful = writer->doubtful || (again && writer->reading);
+    if (again && writer->sink->delivery == CONFIG_AT_MOST_ONCE) {
+        positions_leave(writer);
+    }
     drop_all(writer);
     if (writer->reading) {
         struct error ignored;
@@ -421,6 +429,7 @@ static enum status start_reading(struct writer *writer, struct error *error)
             .sink = writer->sink->name,
             .directory = writer->config->directory,
             .timeout_ms = writer->sink->timeout_ms,
+            .delivery = writer->sink->delivery,
             .clock = writer->options.clock,
             .count = count,
             .opaque = writer->options.report,
@@ -442,7 +451,9 @@ static int64_t wait_ms(const struct writer *writer)
 {
     int64_t wait = writer->ends != NULL ? TURN_MS / 5 : TURN_MS;
     if (writer->owned && !writer->reading) {
-        int64_t rest_ms = (writer->retry_us - writer->now_us) / 1000 + 1;
+        int64_t until_us =
+            writer->retry_us > writer->paused_us ? writer->retry_us : writer->paused_us;
+        int64_t rest_ms = (until_us - writer->now_us) / 1000 + 1;
         return rest_ms < wait ? rest_ms : wait;
     }
     for (size_t i = 0; i < writer->input_count; i++) {
@@ -490,7 +501,7 @@ static enum status turn(struct writer *writer, struct error *error)
     status = take_event(writer, &event, error);
     /* Behind the poll, which alone tells that the partitions are another's now. */
     if (status == STATUS_OK && writer->owned && !writer->reading &&
-        writer->now_us >= writer->retry_us) {
+        writer->now_us >= writer->retry_us && writer->now_us >= writer->paused_us) {
         return start_reading(writer, error);
     }
     if (status == STATUS_OK && writer->reading) {

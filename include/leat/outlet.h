@@ -20,12 +20,15 @@
  * disk). The host asks for the position again after a while, and the outlet connects by itself.
  * LEAT_ERR_FATAL: the run stops with the text. `write` has two more: LEAT_MOVED and
  * LEAT_ERR_RECORD. Set the text with leat_fail. No call takes longer than the parameter `timeout`.
+ * A fault of the set-up (a password, a right, an address) is LEAT_ERR_FATAL and never
+ * LEAT_ERR_RECORD, with which `on_error` could drop every record.
  *
  * **What of leat/operator.h works here:** leat_param_* (in open only), leat_fail, leat_log,
  * leat_count, leat_warn_once, leat_expect, leat_expect_text, leat_scratch, leat_wall_time and
- * leat_node, which is the name of the sink. Three parameters come from the host: `application` (a
- * string), `directory` (a string: that of the topology file, where relative paths begin) and
- * `timeout` (ms). An instance is called by one thread; instances run in parallel.
+ * leat_node, which is the name of the sink. Four parameters come from the host: `application` (a
+ * string), `directory` (a string: that of the topology file, where relative paths begin), `timeout`
+ * (ms) and, since ABI 0.3, `delivery` (a string, as in the topology file). An instance is called by
+ * one thread; instances run in parallel.
  *
  * leat_outlet_prove (leat/testing.h) tries an outlet on its real destination.
  */
@@ -62,11 +65,17 @@ typedef struct leat_batch {
     leat_position to;
     const leat_record *records; /**< in order */
     size_t count;               /**< may be 0: then the position alone moves */
-    size_t bad; /**< out, with LEAT_ERR_RECORD: the index of the bad one. `count` = not known */
+    /** Out, with LEAT_ERR_RECORD: the index of the bad one. `count` = not known. With
+     *  LEAT_ERR_FATAL it may name the record at which the error arose, if neither that record nor
+     *  anything behind it was written. */
+    size_t bad;
     /** Out, with a failure while no position is kept: so many are written all the same, the first
      *  ones; with LEAT_OK too, if there was no time for the others. With LEAT_ERR_RETRY `bad` is
      *  then the one that may be, if none behind it is. */
     size_t written;
+    /** Out, with LEAT_ERR_RETRY: the destination has asked for a pause of this length. Since ABI
+     *  0.3. */
+    int64_t retry_after_ms;
 } leat_batch;
 
 /** The descriptor. Static: it and all it points to live as long as the plugin is loaded. */
@@ -76,7 +85,8 @@ typedef struct leat_outlet {
     const leat_param *params; /**< ends with a zero element; NULL = none */
     /** Connects and prepares. `*self` is handed to the other callbacks. */
     leat_status (*open)(leat_context *, void **self);
-    /** Fills offset and hash for topic and partition. NULL without LEAT_OUTLET_POSITIONS. */
+    /** Fills offset and hash for topic and partition. NULL without LEAT_OUTLET_POSITIONS. With
+     *  at_most_once the host calls it before each batch, only to test the connection. */
     leat_status (*position)(void *self, leat_context *, leat_position *);
     /** Writes the records and stores `to`, or does nothing. LEAT_ERR_RECORD: a record is bad, and
      *  neither it nor anything behind it was written. An outlet that cannot undo may have written

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/network.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -29,6 +30,10 @@ short network_wait(int socket, short events, int64_t deadline_ms)
 
 bool network_is_local(const char *host)
 {
-    return *host == 0 || *host == '/' || strcmp(host, "localhost") == 0 ||
-           strcmp(host, "::1") == 0 || strncmp(host, "127.", 4) == 0;
+    /* A name such as 127.example.org may lead anywhere. */
+    struct in_addr address;
+    if (host[strspn(host, "0123456789.")] == 0 && inet_aton(host, &address) != 0) {
+        return ntohl(address.s_addr) >> 24 == 127;
+    }
+    return *host == 0 || *host == '/' || strcmp(host, "localhost") == 0 || strcmp(host, "::1") == 0;
 }

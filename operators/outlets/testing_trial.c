@@ -42,6 +42,7 @@ enum status trial_open(struct trial *trial, const char *const *params)
         .sink = trial->sink == NULL ? "accounts" : trial->sink,
         .directory = ".",
         .timeout_ms = trial->timeout_ms == 0 ? TIMEOUT_MS : trial->timeout_ms,
+        .delivery = trial->delivery,
         .clock = clock_system(),
     };
     trial->at = (leat_position){.topic = "orders", .partition = 3};
@@ -107,6 +108,7 @@ enum status trial_write(struct trial *trial)
     enum status status = outlet_write(trial->outlet, &batch, &trial->error);
     trial->at = status == STATUS_OK ? batch.to : trial->at;
     trial->bad = batch.bad;
+    trial->retry_after_ms = batch.retry_after_ms;
     trial->count = 0;
     return status;
 }

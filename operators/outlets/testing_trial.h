@@ -17,6 +17,7 @@ struct trial {
     const char *const *usual; /* parameters that hold unless a test gives them: names and values */
     const char *sink;         /* NULL: "accounts" */
     int64_t timeout_ms;       /* 0: 10 s */
+    enum config_delivery delivery;
     struct plugin *plugin;
     struct parameters *parameters;
     struct outlet *outlet;
@@ -24,6 +25,7 @@ struct trial {
     leat_position at;
     leat_record records[TRIAL_MOST];
     size_t count, bad;
+    int64_t retry_after_ms;
 };
 
 enum status trial_open(struct trial *trial, const char *const *params);

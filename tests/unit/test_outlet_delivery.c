@@ -41,6 +41,53 @@ Test(outlet_delivery, skips_bad_records)
     case_expect_rows(20);
     cr_assert_eq(atomic_load(&writer_case.report.skipped), 4);
     cr_assert_eq(memory_position("in", 0).offset, 24);
+    case_expect_log("skipped topic in partition 0 offset 11: it is bad sink=out");
+    case_expect_log("skipped topic in partition 0 offset 12: it is bad sink=out");
+}
+
+/* Like Redis, it undoes nothing and moves the position up to the bad record. */
+static leat_status write_up_to_bad(void *self, leat_context *ctx, leat_batch *batch)
+{
+    leat_status status = memory_outlet.write(self, ctx, batch);
+    if (status == LEAT_ERR_RECORD && batch->bad > 0) {
+        leat_batch good = *batch;
+        good.count = batch->bad;
+        good.to.offset = batch->records[batch->bad].offset;
+        good.to.hash = 0;
+        cr_assert_eq(memory_outlet.write(self, ctx, &good), LEAT_OK);
+    }
+    return status;
+}
+
+Test(outlet_delivery, counts_the_records_that_were_written_before_a_bad_one)
+{
+    leat_outlet outlet = memory_outlet;
+    outlet.write = write_up_to_bad;
+    case_open((struct case_keys){.sink = ",'on_error':'skip'", .outlet = &outlet});
+    send_some_bad();
+    case_run_well();
+    case_expect_rows(20);
+    cr_assert_eq(atomic_load(&writer_case.report.records), 20);
+}
+
+static leat_status fail_once_behind_bad(leat_context *ctx, const leat_batch *batch)
+{
+    static bool failed;
+    if (failed || batch->count == 0 || batch->records[0].offset != 1) {
+        return LEAT_OK;
+    }
+    failed = true;
+    return leat_fail(ctx, LEAT_ERR_RETRY, "not now");
+}
+
+Test(outlet_delivery, skips_a_record_once_although_the_batch_behind_it_is_retried)
+{
+    case_open((struct case_keys){.sink = ",'on_error':'skip'"});
+    send_some_bad();
+    memory.before = fail_once_behind_bad;
+    case_run_well();
+    case_expect_rows(20);
+    cr_assert_eq(atomic_load(&writer_case.report.skipped), 4);
 }
 
 Test(outlet_delivery, finds_bad_records_whose_numbers_are_not_told)
@@ -273,4 +320,140 @@ Test(outlet_delivery, does_not_try_again_what_failed_for_good_with_at_most_once)
     memory.after = NULL;
     case_run_well();
     case_expect_all();
+}
+
+/* ---- A service that takes one record after the other ---- */
+
+static struct {
+    int requests;
+    int troubled; /* calls that followed a pause of the writer */
+    int every;    /* each request with a multiple of this number fails */
+    leat_status failure;
+    int64_t retry_after_ms;
+    int64_t failed_ms, least_pause_ms;
+} service = {.least_pause_ms = INT64_MAX};
+
+static leat_status write_to_service(void *self, leat_context *ctx, leat_batch *batch)
+{
+    int64_t pause_ms = leat_wall_time(ctx) - service.failed_ms;
+    service.least_pause_ms = pause_ms < service.least_pause_ms ? pause_ms : service.least_pause_ms;
+    service.troubled += atomic_load(&writer_case.report.state) == WRITER_TROUBLED;
+    for (size_t i = 0; i < batch->count; i++) {
+        if (++service.requests % service.every == 0) {
+            batch->bad = batch->written = i;
+            batch->retry_after_ms = service.retry_after_ms;
+            service.failed_ms = leat_wall_time(ctx);
+            return leat_fail(ctx, service.failure, "refused");
+        }
+        leat_batch one = {.records = &batch->records[i], .count = 1};
+        cr_assert_eq(memory_plain_outlet.write(self, ctx, &one), LEAT_OK);
+    }
+    return LEAT_OK;
+}
+
+static void open_service(const char *sink, int every, leat_status failure)
+{
+    static leat_outlet outlet;
+    outlet = memory_plain_outlet;
+    outlet.write = write_to_service;
+    service.every = every;
+    service.failure = failure;
+    case_open((struct case_keys){.sink = sink, .outlet = &outlet});
+}
+
+Test(outlet_delivery, does_not_pause_while_the_service_accepts_records_between_its_failures)
+{
+    open_service(",'delivery':'at_least_once'", 10, LEAT_ERR_RETRY);
+    case_send(0, 400);
+    case_run_well();
+    case_expect_all();
+    cr_assert_eq(atomic_load(&writer_case.report.retries), 44);
+    cr_assert_eq(service.troubled, 0);
+}
+
+Test(outlet_delivery, waits_as_long_as_the_service_asks_with_at_least_once)
+{
+    open_service(",'delivery':'at_least_once'", 4, LEAT_ERR_RETRY);
+    service.retry_after_ms = 400;
+    case_send(0, 5);
+    case_run_well();
+    case_expect_all();
+    cr_assert_geq(service.least_pause_ms, 399);
+    case_expect_log("topic in partition 0 offset 3: memory_plain: refused");
+}
+
+Test(outlet_delivery, waits_as_long_as_the_service_asks_and_loses_one_record_with_at_most_once)
+{
+    open_service(",'delivery':'at_most_once'", 4, LEAT_ERR_RETRY);
+    service.retry_after_ms = 400;
+    case_send(0, 7);
+    case_run_well();
+    case_expect_rows(6);
+    cr_assert_geq(service.least_pause_ms, 399);
+    cr_assert_eq(atomic_load(&writer_case.report.lost), 1);
+}
+
+static void expect_stop_without_loss(const char *sink)
+{
+    open_service(sink, 4, LEAT_ERR_FATAL);
+    case_send(0, 6);
+    case_expect_error("sink \"out\": topic in partition 0 offset 3: memory_plain: refused");
+    case_run_well();
+    case_expect_all();
+}
+
+Test(outlet_delivery, names_the_record_of_a_fatal_error_and_resumes_there_with_at_least_once)
+{
+    expect_stop_without_loss(",'delivery':'at_least_once','on_error':'skip'");
+}
+
+Test(outlet_delivery, names_the_record_of_a_fatal_error_and_resumes_there_with_at_most_once)
+{
+    expect_stop_without_loss(",'delivery':'at_most_once','on_error':'skip'");
+}
+
+/* ---- A connection that the server has closed ---- */
+
+/* So many calls fail, whichever they are. */
+static leat_status use_connection(leat_context *ctx, const leat_batch *batch)
+{
+    (void)batch;
+    return troubles-- > 0 ? leat_fail(ctx, LEAT_ERR_RETRY, "the connection was lost") : LEAT_OK;
+}
+
+static leat_status ask_over_connection(void *self, leat_context *ctx, leat_position *position)
+{
+    leat_status status = use_connection(ctx, NULL);
+    return status == LEAT_OK ? memory_outlet.position(self, ctx, position) : status;
+}
+
+Test(outlet_delivery, loses_no_batch_to_a_closed_connection_or_an_outage_with_at_most_once)
+{
+    leat_outlet outlet = memory_outlet;
+    outlet.position = ask_over_connection;
+    case_open((struct case_keys){.sink = ",'delivery':'at_most_once'", .outlet = &outlet});
+    memory.before = use_connection;
+    for (int failures = 1; failures <= 3; failures += 2) {
+        case_send(0, 5);
+        troubles = failures;
+        case_run_well();
+        case_expect_all();
+    }
+}
+
+/* ---- Timestamps in seconds ---- */
+
+Test(outlet_delivery, refuses_seconds_after_a_restart_until_a_record_has_had_a_time)
+{
+    case_open((struct case_keys){.source = ",'timestamp':'t'", .sink = ",'on_error':'skip'"});
+    for (int run = 0; run < 2; run++) {
+        case_send_value(0, "{\"t\":1714554300}");
+        case_run_well();
+        case_expect_rows(0);
+    }
+    case_send_value(0, "{\"t\":5}");
+    case_run_well();
+    case_send_value(0, "{\"t\":1714554300}");
+    case_run_well();
+    case_expect_rows(2);
 }

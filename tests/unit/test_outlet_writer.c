@@ -34,6 +34,7 @@ Test(outlet_writer, writes_once_what_it_got_no_answer_for)
     case_run_well();
     case_expect_all();
     cr_assert_eq(atomic_load(&writer_case.report.retries), 2);
+    cr_assert_eq(atomic_load(&writer_case.report.records), 30);
     case_expect_log("nothing is written for now, it is tried again: sink \"out\": memory: the line "
                     "is cut sink=out");
     case_expect_log("it writes again sink=out");
