@@ -45,7 +45,10 @@ static void print_good(const struct command_line *line, const struct program *pr
     ensure(program != NULL);
     const struct config *config = program->config;
     bool online = command_flag(line, "online");
-    size_t nodes = program->graph->node_count;
+    size_t nodes = 0;
+    for (uint32_t i = 0; i < program->graph->node_count; i++) {
+        nodes += !graph_is_part(program->graph, i);
+    }
     size_t parts = program->graph->sub_topology_count;
     size_t outlets = program->graph->outlet_count;
     ensure(parts + outlets > 0);

@@ -85,6 +85,68 @@ static json_t *describe_parameters(const struct plugin *plugin, const struct par
     return params;
 }
 
+/* ---- The parts of a node, in the order in which a record passes them ---- */
+
+static json_t *add_part(json_t *parts, const char *kind, const char *port, struct buffer *text)
+{
+    json_t *part = json_pack("{s:s, s:s?}", "kind", kind, "input", port);
+    buffer_format(text, "    %-10s %s%s", kind, port == NULL ? "" : port, port == NULL ? "" : ": ");
+    (void)json_array_append_new(parts, part);
+    return part;
+}
+
+static void describe_clause(const struct config_clauses *clauses, const char *port, json_t *parts,
+                            struct buffer *text)
+{
+    const struct config_clause *clause = config_clause_for(clauses, port);
+    if (clause == NULL) {
+        return;
+    }
+    const struct value *value = &clause->given.value;
+    bool list = value->kind == VALUE_LIST;
+    json_t *expressions = json_array();
+    (void)json_object_set_new(add_part(parts, clause->given.name, clause->port, text),
+                              "expressions", expressions);
+    for (size_t i = 0; i < (list ? value->item_count : 1); i++) {
+        const char *expression = list ? value->items[i] : value->text;
+        buffer_append_text(text, i == 0 ? "" : ", ");
+        text_print_json(text, bytes_of(expression));
+        (void)json_array_append_new(expressions, json_string(expression));
+    }
+    buffer_append_text(text, "\n");
+}
+
+static json_t *describe_node_parts(const struct program *program,
+                                   const struct config_operator *node, struct buffer *text)
+{
+    json_t *parts = json_array();
+    for (size_t i = 0; i < node->input_count; i++) {
+        const struct config_input *input = &node->inputs[i];
+        describe_clause(&node->where, input->port, parts, text);
+        describe_clause(&node->by, input->port, parts, text);
+        if (input->rows != NULL) {
+            const leat_store_spec *store =
+                program->plugins[input->rows - program->config->operators]->stores;
+            (void)json_object_set_new(add_part(parts, "rows", NULL, text), "store",
+                                      json_string(store->name));
+            buffer_format(text, "store %s/%s: %s\n", node->name, store->name, store->summary);
+        }
+        if (input->repartition != NULL) {
+            json_t *part = add_part(parts, "repartition",
+                                    config_clause_for(&node->by, input->port)->port, text);
+            (void)json_object_set_new(part, "name", json_string(input->repartition->name));
+            (void)json_object_set_new(part, "topic", json_string(input->repartition->topic));
+            buffer_format(text, "%s, topic %s\n", input->repartition->name,
+                          input->repartition->topic);
+        }
+    }
+    describe_clause(&node->having, NULL, parts, text);
+    describe_clause(&node->select, NULL, parts, text);
+    return parts;
+}
+
+/* ---- Nodes ---- */
+
 static json_t *describe_operator(const struct program *program, const struct graph_node *node,
                                  struct buffer *text)
 {
@@ -104,18 +166,19 @@ static json_t *describe_operator(const struct program *program, const struct gra
                       given->backoff_ms);
     }
     buffer_append_text(text, "\n");
+    json_t *parts = describe_node_parts(program, given, text);
     json_t *params = describe_parameters(plugin, program->parameters[node->config_index], text);
     for (uint32_t i = 0; i < plugin->store_count; i++) {
         buffer_format(text, "    store      %s/%s: %s\n", node->name, plugin->stores[i].name,
                       plugin->stores[i].summary == NULL ? "" : plugin->stores[i].summary);
         (void)json_array_append_new(stores, json_string(plugin->stores[i].name));
     }
-    return json_pack("{s:s, s:s, s:o, s:s, s:o?, s:o?, s:o, s:o, s:s, s:I, s:I}", "name",
+    return json_pack("{s:s, s:s, s:o, s:s, s:o?, s:o?, s:o, s:o, s:s, s:I, s:I, s:o}", "name",
                      node->name, "kind", "operator", "from", from, "use", plugin->descriptor.name,
                      "version", json_string(plugin->descriptor.version), "file",
                      json_string(plugin->file), "params", params, "stores", stores, "on_error",
                      on_error, "retries", (json_int_t)given->retries, "backoff_ms",
-                     (json_int_t)given->backoff_ms);
+                     (json_int_t)given->backoff_ms, "parts", parts);
 }
 
 static json_t *describe_sink(const struct config_sink *sink, struct buffer *text)
@@ -193,7 +256,12 @@ static json_t *describe_part(const struct program *program, const struct graph_s
     json_t *inputs = describe_inputs(program->graph, part, text);
     for (uint32_t i = 0; i < part->node_count; i++) {
         const struct graph_node *node = &program->graph->nodes[part->nodes[i]];
-        (void)json_array_append_new(nodes, describe_node(program, node, text));
+        if (!graph_is_part(program->graph, part->nodes[i])) {
+            (void)json_array_append_new(nodes, describe_node(program, node, text));
+        } else if (node->kind == GRAPH_REPARTITION) {
+            buffer_format(text, "  writes       %s (repartition %s)\n",
+                          program->graph->topics[node->topic].name, node->name);
+        }
     }
     if (part->stateful) {
         buffer_format(text, "  changelog    %s\n  directory    %s/%s/%s/%s-N\n", part->changelog,
@@ -252,6 +320,15 @@ static json_t *describe_outlet(const struct program *program, const struct graph
 
 /* ---- Internal topics ---- */
 
+static bool follows_other_inputs(const struct graph *graph, const struct graph_topic *topic)
+{
+    bool follows = false;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        follows = follows || graph_sets_partitions(graph, &graph->topics[t], topic);
+    }
+    return follows;
+}
+
 /* Each where it is read. */
 static void describe_topic(const struct graph *graph, const struct graph_topic *topic,
                            json_t *topics, struct buffer *text)
@@ -270,7 +347,8 @@ static void describe_topic(const struct graph *graph, const struct graph_topic *
                       changelog ? graph->topics[part->inputs[0]].name
                       : topic->partition == CONFIG_PARTITION_ALL
                           ? "the topics that are read with it"
-                          : "the largest source above it");
+                      : follows_other_inputs(graph, topic) ? "the inputs of its node without by"
+                                                           : "the largest source above it");
     }
     buffer_append_text(text, changelog ? ", compacted\n" : "\n");
     (void)json_array_append_new(

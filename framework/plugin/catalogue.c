@@ -18,6 +18,12 @@ static const char suffix[] = ".so";
 static const char *const packaged[] = {"mysql", "postgresql", "redis"};
 enum { PACKAGED_COUNT = sizeof packaged / sizeof *packaged };
 
+/* Plugins that loading puts around a node. No file names them, so no list shows them. */
+static bool is_part(const char *name)
+{
+    return strcmp(name, "part_clause") == 0 || strcmp(name, "part_rows") == 0;
+}
+
 /* Operator files by name: `name` is what "use" calls them. */
 struct entry {
     char *name, *file;
@@ -140,7 +146,8 @@ static void scan_directory(struct entries *entries, const char *directory)
             continue;
         }
         char *name = memory_format("%.*s", (int)(size - (sizeof suffix - 1)), file->d_name);
-        if (entries_have(entries, name)) { /* an earlier folder wins, as in the lookup */
+        if (is_part(name) ||
+            entries_have(entries, name)) { /* an earlier folder wins, as in the lookup */
             free(name);
             continue;
         }

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "task/node_parts.h"
 #include "task/task.h"
 
 #include <stdio.h>
@@ -108,6 +109,9 @@ static enum status check_parameters(struct program *program, size_t index, struc
     if (program->plugins[index] == NULL || (user.params == NULL && user.param_count > 0)) {
         return STATUS_OK; /* the plugin or its parameters were refused already */
     }
+    if (index < program->config->operator_count && program->config->operators[index].owner) {
+        return node_parts_parameters(program, index, error);
+    }
     const struct parameters_given given = {user.params, user.param_count, user.place,
                                            program->config->mistakes};
     return parameters_check(program->plugins[index], &given, &program->parameters[index], error);
@@ -165,6 +169,25 @@ static enum status build_graph(struct program *program, struct error *error)
     return status;
 }
 
+static enum status check_init(const struct program *program, uint32_t index,
+                              struct graph_time_use *time_use, struct error *error);
+
+/* A mistake in an expression is one of the file, so every command reports it with its line. Where
+   mistakes are collected, program_check does that. */
+static enum status check_clauses(const struct program *program, struct error *error)
+{
+    const struct config *config = program->config;
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < config->operator_count && status == STATUS_OK; i++) {
+        enum config_part part = config->operators[i].part;
+        if (part == CONFIG_PART_BEFORE || part == CONFIG_PART_AFTER) {
+            struct graph_time_use ignored;
+            status = check_init(program, i, &ignored, error);
+        }
+    }
+    return status;
+}
+
 /* descriptor NULL: every operator by its "use". */
 static enum status program_make(const struct config *config, const leat_operator *descriptor,
                                 struct program **program, struct error *error)
@@ -189,6 +212,9 @@ static enum status program_make(const struct config *config, const leat_operator
         status = error_collect(config->mistakes, build_graph(made, error), error);
     }
     made->late = made->graph == NULL ? NULL : late_create(made->graph);
+    if (status == STATUS_OK && config->mistakes == NULL) {
+        status = check_clauses(made, error);
+    }
     if (status != STATUS_OK) {
         program_destroy(made);
         made = NULL;
@@ -231,9 +257,13 @@ static enum status check_init(const struct program *program, uint32_t index,
     ensure(task->store == NULL); /* reads of its tables find nothing */
     enum status status = task_open_instances(task, clock_wall_ms(clock_system()), error);
     *time_use = task->instances[0].time_use;
+    if (status != STATUS_OK &&
+        node_parts_blame(node, task->instances[0].fail_text, error) == STATUS_NOT_FOUND) {
+        (void)place_error(node->place, error, "%s", error->text);
+    }
     task_destroy(task);
     meters_finish(&meters);
-    return status == STATUS_OK ? status : place_error(node->place, error, "%s", error->text);
+    return status == STATUS_OK ? STATUS_OK : STATUS_BAD_CONFIG;
 }
 
 enum status program_check(const struct program *program, struct error *error)
@@ -241,7 +271,8 @@ enum status program_check(const struct program *program, struct error *error)
     const struct config *config = program->config;
     enum status status = STATUS_OK;
     for (size_t i = 0; i < config->operator_count && status == STATUS_OK; i++) {
-        if (program->parameters[i] != NULL) {
+        /* The part for rows has the parameters of its node, and so the same mistakes. */
+        if (program->parameters[i] != NULL && config->operators[i].part != CONFIG_PART_ROWS) {
             struct graph_time_use ignored;
             status = check_init(program, (uint32_t)i, &ignored, error);
             status = error_collect(config->mistakes, status, error);

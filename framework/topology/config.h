@@ -60,10 +60,37 @@ struct config_feeds {
     const struct place *place; /* of the whole */
 };
 
+/**
+ * `where`, `by`, `having`, `select` and `table` of an operator node are expanded into *parts*:
+ * operators and repartitions that stand behind those of the file in the arrays of the config. A
+ * record passes `before`, `rows` and `repartition` of its input, then the node, and from the first
+ * output `after`. Operator parts have the name and the error policy of their node. No part has
+ * feeds, and no feed can name one: the graph links them.
+ */
+enum config_part {
+    CONFIG_PART_NONE,   /* The file has this node. */
+    CONFIG_PART_BEFORE, /* It evaluates `where` and `by` of one input. */
+    CONFIG_PART_ROWS,   /* It keeps the rows of a table for `aggregate`. */
+    CONFIG_PART_AFTER   /* It evaluates `having` and `select`. */
+};
+
+/** One of these keys, or one entry of its object form. */
+struct config_clause {
+    const char *port;         /* NULL: it is no entry of an object. */
+    struct named_value given; /* `by` and `select` are always lists. */
+};
+
+struct config_clauses {
+    const struct config_clause *items;
+    size_t count;
+};
+
 /** An entry of an object form `"from": {"left": [...]}`; port NULL for the list form. */
 struct config_input {
     const char *port;
     struct config_feeds from;
+    const struct config_operator *before, *rows; /* Each of these parts may be NULL. */
+    const struct config_repartition *repartition;
 };
 
 struct config_source {
@@ -92,6 +119,13 @@ struct config_operator {
     int64_t retries, backoff_ms;
     bool per_partition; /* a key may have state in several tasks */
     const struct place *place;
+    struct config_clauses where, by, having, select;
+    int32_t partitions;                  /* Of the repartitions of `by`; 0 = not given. */
+    bool table;                          /* As it stands beside `use`. `params` have it too. */
+    const struct config_operator *after; /* This part may be NULL. */
+    enum config_part part;
+    const struct config_operator *owner; /* The node that this is a part of, or NULL. */
+    const char *port; /* The input that a part stands before; NULL = the first. */
 };
 
 struct config_repartition {
@@ -103,6 +137,7 @@ struct config_repartition {
     enum leat_partitioner partitioner;
     int64_t idle_ms;
     const struct place *place;
+    const struct config_operator *owner; /* The node whose `by` this is a part of, or NULL. */
 };
 
 struct config_sink {
@@ -185,6 +220,12 @@ enum status config_parse(const char *text, size_t size, const char *file,
                          struct error *error);
 /** Takes NULL. */
 void config_destroy(struct config *config);
+
+/** The clause that applies to an input, which is NULL in the list form of `from`; or NULL. */
+const struct config_clause *config_clause_for(const struct config_clauses *clauses,
+                                              const char *input);
+/** Whether the node uses `aggregate`, which applies `having` itself and has a part for `table`. */
+bool config_uses_aggregate(const struct config_operator *node);
 
 /** One effective setting. */
 struct config_setting {

@@ -26,12 +26,36 @@ static void add_node(struct graph *graph, enum graph_kind kind, const char *name
                      const struct place *place, size_t index)
 {
     ensure(name != NULL && index < UINT32_MAX);
-    graph->nodes[graph->node_count++] = (struct graph_node){.kind = kind,
-                                                            .name = name,
-                                                            .place = place,
-                                                            .config_index = (uint32_t)index,
-                                                            .sub_topology = GRAPH_NONE,
-                                                            .topic = GRAPH_NONE};
+    graph->nodes[graph->node_count] = (struct graph_node){.kind = kind,
+                                                          .name = name,
+                                                          .place = place,
+                                                          .owner = graph->node_count,
+                                                          .config_index = (uint32_t)index,
+                                                          .sub_topology = GRAPH_NONE,
+                                                          .topic = GRAPH_NONE};
+    graph->node_count++;
+}
+
+static uint32_t operator_node(const struct config *config, const struct config_operator *node)
+{
+    return (uint32_t)(config->source_count + (size_t)(node - config->operators));
+}
+
+static uint32_t repartition_node(const struct config *config, const struct config_repartition *node)
+{
+    return (uint32_t)(config->source_count + config->operator_count +
+                      (size_t)(node - config->repartitions));
+}
+
+static void set_owner(const struct config *config, struct graph_node *node)
+{
+    const struct config_operator *owner =
+        node->kind == GRAPH_OPERATOR      ? config->operators[node->config_index].owner
+        : node->kind == GRAPH_REPARTITION ? config->repartitions[node->config_index].owner
+                                          : NULL;
+    if (owner != NULL) {
+        node->owner = operator_node(config, owner);
+    }
 }
 
 /* A sink has no output; sources and repartitions have one without a name. */
@@ -79,9 +103,12 @@ static void add_nodes(struct graph_build *build)
     for (uint32_t i = 0; i < graph->node_count; i++) {
         struct graph_node *node = &graph->nodes[i];
         add_outputs(node, node->kind == GRAPH_OPERATOR ? &build->shapes[node->config_index] : NULL);
-        build->names[i] = (struct graph_name){node->name, i};
+        set_owner(config, node);
+        if (!graph_is_part(graph, i)) {
+            build->names[build->name_count++] = (struct graph_name){node->name, i};
+        }
     }
-    qsort(build->names, size, sizeof *build->names, compare_names);
+    qsort(build->names, build->name_count, sizeof *build->names, compare_names);
 }
 
 /* One feed: what it says, and who is fed. */
@@ -99,7 +126,8 @@ static enum status unknown_feed(const struct graph_build *build, const struct fe
     const char **candidates = memory_allocate(graph->node_count * sizeof *candidates);
     size_t count = 0;
     for (uint32_t i = 0; i < graph->node_count; i++) {
-        if (graph->nodes[i].kind != GRAPH_SINK && i != feed->reader) {
+        if (graph->nodes[i].kind != GRAPH_SINK && !graph_is_part(graph, i) &&
+            i != graph->nodes[feed->reader].owner) {
             candidates[count++] = graph->nodes[i].name;
         }
     }
@@ -159,19 +187,36 @@ static enum status find_output(const struct graph_build *build, const struct fee
     return find_port(build, feed->place, port, what, shape->outputs, shape->output_count, output);
 }
 
+static void append_edge(struct graph_output *output, struct graph_edge edge)
+{
+    output->edges = memory_resize(output->edges, (output->edge_count + 1) * sizeof *output->edges);
+    output->edges[output->edge_count++] = edge;
+}
+
+/* Readers of the first output of a node with `having` or `select` read the part behind it. */
+static struct graph_output *read_output(const struct graph_build *build,
+                                        const struct graph_node *node, uint32_t index)
+{
+    ensure(index < node->output_count);
+    const struct config *config = build->config;
+    if (node->kind == GRAPH_OPERATOR && index == 0 && config->operators[node->config_index].after) {
+        node = &build->graph
+                    ->nodes[operator_node(config, config->operators[node->config_index].after)];
+    }
+    return &node->outputs[index];
+}
+
 static enum status add_edge(const struct graph_build *build, const struct feed *feed,
                             const struct graph_node *node, uint32_t output_index)
 {
-    struct graph_output *output = &node->outputs[output_index];
-    ensure(output_index < node->output_count);
+    struct graph_output *output = read_output(build, node, output_index);
     for (uint32_t i = output->edge_count; i > 0 && output->edges[i - 1].node == feed->reader; i--) {
         if (output->edges[i - 1].input == feed->input && !is_unknown(build, node)) {
             return place_error(feed->place, build->error,
                                "expected every feed once, found \"%s\" again", feed->name);
         }
     }
-    output->edges = memory_resize(output->edges, (output->edge_count + 1) * sizeof *output->edges);
-    output->edges[output->edge_count++] = (struct graph_edge){feed->reader, feed->input};
+    append_edge(output, (struct graph_edge){feed->reader, feed->input});
     return STATUS_OK;
 }
 
@@ -179,7 +224,7 @@ static const struct graph_name *find_name(const struct graph_build *build, const
 {
     struct graph_name wanted = {.name = name};
     ensure(build->names != NULL);
-    return bsearch(&wanted, build->names, build->graph->node_count, sizeof wanted, compare_names);
+    return bsearch(&wanted, build->names, build->name_count, sizeof wanted, compare_names);
 }
 
 static enum status resolve_feed(const struct graph_build *build, const struct feed *feed)
@@ -227,6 +272,24 @@ static enum status resolve_feeds(const struct graph_build *build, const struct c
     return status;
 }
 
+/* Links the parts in front of an input, and returns where its feeds enter. */
+static struct graph_edge link_parts(const struct graph_build *build,
+                                    const struct config_input *input, struct graph_edge entry)
+{
+    const struct config *config = build->config;
+    const uint32_t parts[] = {
+        input->repartition == NULL ? GRAPH_NONE : repartition_node(config, input->repartition),
+        input->rows == NULL ? GRAPH_NONE : operator_node(config, input->rows),
+        input->before == NULL ? GRAPH_NONE : operator_node(config, input->before)};
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        if (parts[i] != GRAPH_NONE) {
+            append_edge(&build->graph->nodes[parts[i]].outputs[0], entry);
+            entry = (struct graph_edge){.node = parts[i]};
+        }
+    }
+    return entry;
+}
+
 static enum status resolve_operator(const struct graph_build *build, uint32_t reader)
 {
     ensure(build->shapes != NULL);
@@ -234,7 +297,11 @@ static enum status resolve_operator(const struct graph_build *build, uint32_t re
     const struct config_operator *reading = &build->config->operators[index];
     const struct graph_shape *shape = &build->shapes[index];
     enum status status = STATUS_OK;
-    ensure(reading->input_count > 0 || build->config->mistakes != NULL);
+    ensure(reading->input_count > 0 || reading->owner != NULL || build->config->mistakes != NULL);
+    if (reading->after != NULL) {
+        append_edge(&build->graph->nodes[reader].outputs[0],
+                    (struct graph_edge){.node = operator_node(build->config, reading->after)});
+    }
     for (size_t i = 0; i < reading->input_count && status == STATUS_OK; i++) {
         const struct config_input *input = &reading->inputs[i];
         uint32_t port = shape->input_count == 0 ? (uint32_t)i : 0;
@@ -243,7 +310,8 @@ static enum status resolve_operator(const struct graph_build *build, uint32_t re
                                shape->inputs, shape->input_count, &port);
         }
         if (status == STATUS_OK) {
-            status = resolve_feeds(build, &input->from, reader, port);
+            struct graph_edge entry = link_parts(build, input, (struct graph_edge){reader, port});
+            status = resolve_feeds(build, &input->from, entry.node, entry.input);
         }
         status = error_collect(build->config->mistakes, status, build->error);
     }

@@ -11,7 +11,7 @@
  *  - A sink that an outlet writes is fed by a source alone and reads its topics itself, or it has a
  *    topic of its own between, which is written like that of any sink.
  *  - `topics` has all that the application reads or writes: those of sources, then repartitions in
- *    `order` (first those by key), sinks, those that outlets alone read, that of dead letters,
+ *    `order` (first those by key; parts where their node stands), sinks, those that outlets alone read, that of dead letters,
  *    changelogs. Whoever needs to know a
  *    topic has its index there. A topic that is used twice (read and written, or written by two
  *    sinks) has two rows.
@@ -108,10 +108,11 @@ struct graph_node {
     enum graph_kind kind;
     const char *name;
     const struct place *place;
-    uint32_t config_index;        /* into config->sources, operators, ... by kind */
-    uint32_t sub_topology;        /* where it runs; of a repartition and sink: where it is written.
+    uint32_t owner;        /* the node that it is a part of (config.h), or else its own index */
+    uint32_t config_index; /* into config->sources, operators, ... by kind */
+    uint32_t sub_topology; /* where it runs; of a repartition and sink: where it is written.
                               GRAPH_NONE: outlets alone read this source, or this sink reads one */
-    uint32_t topic;               /* the first of a source; GRAPH_NONE: an operator */
+    uint32_t topic;        /* the first of a source; GRAPH_NONE: an operator */
     struct graph_output *outputs; /* a source's and repartition's one output; an operator's ports */
     uint32_t output_count;
     bool has_store, has_timers; /* of an operator; the second means a timer callback */
@@ -170,6 +171,10 @@ void graph_destroy(struct graph *graph);
 bool graph_is_input(const struct graph_topic *topic);
 /** Whether a stateful sub-topology reads, through repartitions, what this one writes. */
 bool graph_feeds_state(const struct graph *graph, uint32_t sub_topology);
+/** Whether `topic` is a repartition of `by`, and its node reads `other` on an input without `by`.
+ * Both then need one partition count. `other` comes first in `topics`. */
+bool graph_sets_partitions(const struct graph *graph, const struct graph_topic *other,
+                           const struct graph_topic *topic);
 /** Works out again what depends on `time_use` of the nodes. No task may exist yet. */
 void graph_plan_time(struct graph *graph);
 bool graph_reaches(const struct graph *graph, uint32_t from, uint32_t to, enum graph_reach how);
@@ -181,7 +186,12 @@ static inline bool graph_fills_first(const struct graph_topic *topic)
 {
     return topic->role == TOPIC_REPARTITION && topic->first && !topic->looped;
 }
-/** Node index by name, GRAPH_NONE if unknown. */
+/** Whether the node is a part of another. An operator part has the name of that node. */
+static inline bool graph_is_part(const struct graph *graph, uint32_t node)
+{
+    return graph->nodes[node].owner != node;
+}
+/** Node index by name, GRAPH_NONE if unknown. It is never that of an operator part. */
 uint32_t graph_find(const struct graph *graph, const char *name);
 /** Index of the topic that tasks read, by its name; GRAPH_NONE if none does. */
 uint32_t graph_find_input(const struct graph *graph, const char *topic);

@@ -18,7 +18,8 @@ struct graph_build {
     const struct config *config;
     const struct graph_shape *shapes;
     struct graph *graph;
-    struct graph_name *names; /* of all nodes, in byte order */
+    struct graph_name *names; /* of all nodes but parts, in byte order */
+    uint32_t name_count;
     struct error *error;
 };
 

@@ -59,7 +59,9 @@ static enum status cycle_error(const struct graph_build *build, const uint32_t *
     struct buffer text = {0};
     for (uint32_t i = 0; i <= count; i++) { /* members run against the flow */
         uint32_t member = members[(start + count - i % count) % count];
-        buffer_format(&text, "%s%s", i == 0 ? "" : " -> ", graph->nodes[member].name);
+        if (!graph_is_part(graph, member)) {
+            buffer_format(&text, "%s%s", i == 0 ? "" : " -> ", graph->nodes[member].name);
+        }
     }
     enum status status = place_error(graph->nodes[first].place, build->error,
                                      "expected no cycle, found %s", buffer_text(&text));

@@ -143,19 +143,22 @@ static struct graph_topic *add_topic(struct graph *graph, enum topic_role role, 
     return topic;
 }
 
+/* Those of `by` come where their node stands, since their partition count follows from all that is
+   above that node. */
 static void add_repartitions(struct graph *graph, enum config_partition partition)
 {
+    const struct config *config = graph->config;
+    uint32_t first = (uint32_t)(config->source_count + config->operator_count);
     for (uint32_t i = 0; i < graph->node_count; i++) {
-        const struct graph_node *node = &graph->nodes[graph->order[i]];
-        const struct config_repartition *given =
-            node->kind != GRAPH_REPARTITION ? NULL
-                                            : &graph->config->repartitions[node->config_index];
-        if (given != NULL && given->partition == partition) {
-            struct graph_topic *topic =
-                add_topic(graph, TOPIC_REPARTITION, given->topic, graph->order[i]);
-            topic->partitions = given->partitions;
-            topic->partition = partition;
-            topic->partitioner = given->partitioner;
+        for (uint32_t r = 0; r < config->repartition_count; r++) {
+            const struct config_repartition *given = &config->repartitions[r];
+            if (graph->nodes[first + r].owner == graph->order[i] && given->partition == partition) {
+                struct graph_topic *topic =
+                    add_topic(graph, TOPIC_REPARTITION, given->topic, first + r);
+                topic->partitions = given->partitions;
+                topic->partition = partition;
+                topic->partitioner = given->partitioner;
+            }
         }
     }
 }
@@ -334,6 +337,18 @@ enum status graph_divide(const struct graph_build *build)
         status = graph->sub_topologies[i].stateful ? add_changelog(build, i) : STATUS_OK;
     }
     return status;
+}
+
+bool graph_sets_partitions(const struct graph *graph, const struct graph_topic *other,
+                           const struct graph_topic *topic)
+{
+    if (topic->role != TOPIC_REPARTITION || !graph_is_part(graph, topic->node) ||
+        !graph_is_input(other) || other->partition == CONFIG_PARTITION_ALL) {
+        return false;
+    }
+    uint32_t owner = graph->nodes[topic->node].owner;
+    return graph->nodes[other->node].owner != owner &&
+           graph_reaches(graph, other->node, owner, GRAPH_IN_TASK);
 }
 
 bool graph_feeds_state(const struct graph *graph, uint32_t sub_topology)

@@ -315,13 +315,14 @@ static const leat_param params[] = {
 };
 
 static const leat_port inputs[] = {
-    {"left", "a table: the newest JSON value of each key; null removes the row"},
-    {"right", "a table, the same"},
+    {"left", "a table: the newest JSON value of each key; null removes the row", .table = true},
+    {"right", "a table, the same", .table = true},
     {0},
 };
 
 static const leat_port outputs[] = {
-    {"out", "a table of {\"left\":...,\"right\":...}; null when a result ceases to exist"},
+    {"out", "a table of {\"left\":...,\"right\":...}; null when a result ceases to exist",
+     .table = true},
     {0},
 };
 

@@ -18,7 +18,7 @@ static const char *const base =
     "{ \"application\": \"app\", \"broker\": {}, \"state\": {}, \"commit\": {},\n"
     "  \"internal_topics\": {}, \"callback_timeout\": \"1h\",\n"
     "  \"sources\": { \"n\": { \"topic\": \"a\", \"timestamp\": \"t\" } },\n"
-    "  \"operators\": { \"o\": { \"use\": \"u\", \"from\": \"n\" } },\n"
+    "  \"operators\": { \"o\": { \"use\": \"u\", \"from\": \"n\", \"by\": \"k\" } },\n"
     "  \"repartitions\": { \"r\": { \"from\": \"n\" } },\n"
     "  \"sinks\": { \"s\": { \"topic\": \"b\", \"from\": \"n\" },\n"
     "                \"outlet\": { \"use\": \"u\", \"from\": \"n\", \"commit\": {} } } }";

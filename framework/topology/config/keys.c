@@ -278,6 +278,39 @@ static const struct config_key operator_keys[] = {
      MEMBER(struct config_operator, per_partition),
      .summary = "`true` says that a key may have state in several partitions, and turns off the "
                 "check for that"},
+    {.name = "where",
+     .type = KEY_CLAUSE,
+     .takes_ports = true,
+     MEMBER(struct config_operator, where),
+     .summary = "an SQL expression; other records are left out before the node. With several "
+                "inputs `{\"input\": ...}`"},
+    {.name = "by",
+     .type = KEY_CLAUSE,
+     .takes_list = true,
+     .takes_ports = true,
+     MEMBER(struct config_operator, by),
+     .summary = "an expression, or a list of them, that replaces the key before the node; then "
+                "records are regrouped. With several inputs `{\"input\": ...}`"},
+    {.name = "having",
+     .type = KEY_CLAUSE,
+     MEMBER(struct config_operator, having),
+     .summary = "an expression over the node's first output; other results are left out"},
+    {.name = "select",
+     .type = KEY_CLAUSE,
+     .takes_list = true,
+     MEMBER(struct config_operator, select),
+     .summary = "result columns over the node's first output, or a list of them"},
+    {.name = "partitions",
+     .type = KEY_INTEGER,
+     .minimum = 1,
+     .maximum = 10000,
+     MEMBER(struct config_operator, partitions),
+     .summary = "of the repartitions of `by`; when absent, as many as the inputs without `by` "
+                "have, or else the largest source above"},
+    {.name = "table",
+     .type = KEY_BOOLEAN,
+     MEMBER(struct config_operator, table),
+     .summary = "the same as the parameter `table` of `sql` and `aggregate`: the input is a table"},
     {0}};
 
 static const struct config_key repartition_keys[] = {

@@ -25,6 +25,7 @@ enum config_key_type {
     KEY_SIZE,     /* int64_t bytes */
     KEY_BOOLEAN,  /* bool */
     KEY_CHOICE,   /* one of `choices`; bool or enum */
+    KEY_CLAUSE,   /* struct config_clauses; see `takes_list` and `takes_ports` */
     KEY_TOPIC,    /* one topic, into const char ** and count */
     KEY_PATHS,    /* list of KEY_PATH; const char ** and count */
     KEY_TOPICS,   /* a list of topics, the same */
@@ -47,6 +48,7 @@ struct config_key {
     const char *name;
     enum config_key_type type;
     bool required;
+    bool takes_list, takes_ports; /* KEY_CLAUSE: also a list of texts, or an object by input */
     const char *default_text; /* as it would stand in the file; NULL = none, or made (summary) */
     int64_t minimum, maximum;
     const char *extra;                   /* KEY_TEXT: allowed beside letters and digits */

@@ -32,6 +32,13 @@ enum status config_read_inputs(const struct config_reader *reader, const struct 
 enum status config_read_params(const struct config_reader *reader, const struct config_node *node,
                                const struct config_key *key, void *base, struct error *error);
 
+/* config/clauses.c */
+enum status config_read_clauses(const struct config_reader *reader, const struct config_node *node,
+                                const struct config_key *key, void *base, struct error *error);
+/** Adds the parts of all operator nodes, once these have their defaults. */
+enum status config_add_parts(const struct config_reader *reader, struct config *config,
+                             struct error *error);
+
 /* config/properties.c */
 enum status config_read_properties(const struct config_reader *reader,
                                    const struct config_node *node, const struct config_key *key,

@@ -114,7 +114,7 @@ static enum status check_retries(const struct config_reader *reader, const struc
     ensure(config->callback_timeout_ms > 0);
     for (size_t i = 0; i < config->operator_count; i++) {
         const struct config_operator *tried = &config->operators[i];
-        if (tried->retries > 0 &&
+        if (tried->owner == NULL && tried->retries > 0 &&
             tried->backoff_ms > config->callback_timeout_ms / 2 / tried->retries) {
             char limit[32];
             config_key_format(KEY_DURATION, config->callback_timeout_ms, limit, sizeof limit);
@@ -372,7 +372,8 @@ static const char *internal_owner(const struct config *config, const char *topic
     ensure(topic != NULL);
     for (size_t i = 0; i < config->repartition_count; i++) {
         if (strcmp(config->repartitions[i].topic, topic) == 0) {
-            return config->repartitions[i].name;
+            const struct config_operator *owner = config->repartitions[i].owner;
+            return owner != NULL ? owner->name : config->repartitions[i].name;
         }
     }
     return NULL;
@@ -517,11 +518,17 @@ enum status config_check_rules(const struct config_reader *reader, struct config
     enum status status = check_names(reader, config, error);
     status = status == STATUS_OK ? check_sources(reader, error) : status;
     status = status == STATUS_OK ? config_check_sinks(reader, config, error) : status;
-    if (status != STATUS_OK || error_count(reader->mistakes) > 0) {
+    if (status != STATUS_OK) {
         return status;
+    }
+    if (error_count(reader->mistakes) > 0) { /* Expressions can be checked all the same. */
+        return config_add_parts(reader, config, error);
     }
     ensure(config->application != NULL);
     status = fill_defaults(reader, config, error);
+    if (status == STATUS_OK) {
+        status = config_add_parts(reader, config, error);
+    }
     if (status == STATUS_OK) {
         status = config_open_times(reader, config, error);
     }

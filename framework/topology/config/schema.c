@@ -143,6 +143,17 @@ static json_t *inputs_schema(void)
     return either(reference("from"), ports);
 }
 
+static json_t *clause_schema(const struct config_key *key)
+{
+    const char *one = key->takes_list ? "expressions" : "expression";
+    if (!key->takes_ports) {
+        return reference(one);
+    }
+    json_t *ports = open_object(reference(one));
+    put(ports, "minProperties", json_integer(1));
+    return either(reference(one), ports);
+}
+
 static json_t *key_schema(const struct config_key *key)
 {
     switch (key->type) {
@@ -163,6 +174,8 @@ static json_t *key_schema(const struct config_key *key)
         return or_variable(json_pack("{s:s}", "type", "boolean"));
     case KEY_CHOICE:
         return choice_schema(key);
+    case KEY_CLAUSE:
+        return clause_schema(key);
     case KEY_OBJECT:
         return object_schema(key->keys);
     case KEY_ENTRIES:
@@ -280,6 +293,9 @@ static json_t *definitions(void)
     json_t *text = json_object();
     put(text, "type", json_string("string"));
     put(all, "parameter", either(type_list(scalars), list_schema(text, 0)));
+    put(all, "expression", string_with("pattern", "[^ \\t\\r\\n]"));
+    put(all, "expressions",
+        either(reference("expression"), list_schema(reference("expression"), 1)));
     put(all, "setting", type_list(scalars));
     put(all, "secret", secret_schema());
     put(all, "property", either(reference("setting"), reference("secret")));

@@ -148,6 +148,25 @@ static enum status set_named(const struct set *set, struct config_node *node,
                                                                               : KEY_TEXT);
 }
 
+/* An expression has commas of its own, so a list is written as JSON. */
+static enum status set_clause(const struct set *set, struct config_node *node,
+                              const struct config_key *key, const char *const *names, size_t count)
+{
+    if (count > (key->takes_ports ? 1 : 0)) {
+        return set_error(set, "= after \"%s\", which holds one value, found \".%.40s\"",
+                         set->names[set->count - 2], names[count - 1]);
+    }
+    if (count == 1) {
+        enum status status = config_expect(set->reader, node, NODE_OBJECT, "an object", set->error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        node = enter(set, node, names[0]);
+    }
+    bool object = *set->value == '{';
+    return put_value(set, node, object ? KEY_OBJECT : is_text_list(set) ? KEY_PATHS : KEY_TEXT);
+}
+
 /* What `name` means below `key`: an object of the tables, or the nodes of one kind, of which only
  * those of the file may be named. */
 static enum status find_key(const struct set *set, const struct config_node *node, const char *name,
@@ -206,6 +225,9 @@ static enum status set_path(const struct set *set)
             config_node_drop(node, key.type == KEY_TOPIC ? "topics" : "topic");
         }
         node = enter(set, node, name);
+        if (key.type == KEY_CLAUSE) {
+            return set_clause(set, node, &key, &set->names[i + 1], set->count - i - 1);
+        }
     }
     return put_value(set, node, key.type);
 }
