@@ -5,6 +5,7 @@
 #include "state/directory.h"
 
 #include "base/bytes.h"
+#include "base/file_system.h"
 #include "state/directory_files.h"
 
 #include <errno.h>
@@ -16,10 +17,9 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
-enum { MARKER_LIMIT = 128 };
+enum { MARKER_LIMIT = 128, HOLDER_SIZE = 64 };
 
 static const char marker_pending[] = "boot.new";
 
@@ -95,46 +95,20 @@ enum status directory_make(const char *path, struct error *error)
     return status;
 }
 
-/* File systems of other machines: flock and mmap do not keep their promises there. */
-static const char *network_file_system(long type)
+/* Identifies the pid namespace of this process; 0 if there is no /proc. */
+static unsigned long long pid_namespace(void)
 {
-    static const struct {
-        unsigned long type;
-        const char *name;
-    } known[] = {{0x6969, "NFS"},      {0x517B, "SMB"},        {0xFF534D42, "CIFS"},
-                 {0xFE534D42, "SMB2"}, {0x73757245, "Coda"},   {0x5346414F, "AFS"},
-                 {0x564C, "NCP"},      {0x0BD00BD0, "Lustre"}, {0x00C36400, "Ceph"},
-                 {0x47504653, "GPFS"}};
-    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-        if ((uint32_t)type == (uint32_t)known[i].type) {
-            return known[i].name;
-        }
-    }
-    return NULL;
+    struct stat facts;
+    return stat("/proc/self/ns/pid", &facts) == 0 ? facts.st_ino : 0;
 }
 
-static enum status refuse_network(int folder, const char *path, struct error *error)
-{
-    ensure(folder >= 0);
-    struct statfs file_system;
-    if (fstatfs(folder, &file_system) != 0) {
-        return directory_failed(error, errno, "asking the file system of", path);
-    }
-    const char *name = network_file_system((long)file_system.f_type);
-    if (name != NULL) {
-        return error_set(error, STATUS_FATAL, ERROR_CONFIG,
-                         "%s is on a network file system (%s), where locks and memory maps do not "
-                         "hold; set state.directory to a local disk",
-                         path, name);
-    }
-    return STATUS_OK;
-}
-
-/* The pid in the lock file if that process lives, else 0: a text may be a dead holder's. */
+/* The pid in the lock file if that process lives, else 0: a text may be a dead holder's. The pid of
+   another namespace means nothing here, and may even be that of this process. */
 static pid_t read_holder(int lock)
 {
+    static const char mark[] = "\nnamespace ";
     ensure(lock >= 0);
-    char text[32] = {0};
+    char text[HOLDER_SIZE] = {0};
     if (pread(lock, text, sizeof text - 1, 0) <= 0) {
         return 0;
     }
@@ -143,13 +117,16 @@ static pid_t read_holder(int lock)
     if (end == text || pid <= 0 || pid > INT_MAX || (kill((pid_t)pid, 0) != 0 && errno == ESRCH)) {
         return 0;
     }
-    return (pid_t)pid;
+    bool foreign = strncmp(end, mark, strlen(mark)) == 0 &&
+                   strtoull(end + strlen(mark), NULL, 10) != pid_namespace();
+    return foreign ? 0 : (pid_t)pid;
 }
 
 static enum status write_holder(int lock, const char *path, struct error *error)
 {
-    char text[32];
-    int size = snprintf(text, sizeof text, "%ld\n", (long)getpid());
+    char text[HOLDER_SIZE];
+    int size =
+        snprintf(text, sizeof text, "%ld\nnamespace %llu\n", (long)getpid(), pid_namespace());
     ensure(size > 0 && (size_t)size < sizeof text);
     if (ftruncate(lock, 0) != 0) {
         return directory_failed(error, errno, "writing the lock of", path);
@@ -183,6 +160,12 @@ static enum status take_lock(struct directory *directory, pid_t *holder, struct 
             }
             if (holder != NULL) {
                 *holder = pid;
+            }
+            if (pid == 0) {
+                return error_set(error, STATUS_RETRY, ERROR_LOCKED,
+                                 "%s is locked by another process, perhaps in another container; "
+                                 "two instances may not share it",
+                                 directory->path);
             }
             return error_set(error, STATUS_RETRY, ERROR_LOCKED,
                              "%s is locked by %s %ld; two instances may not share it",
@@ -221,7 +204,7 @@ enum status directory_lock(const char *path, struct directory **directory, pid_t
         status = directory_failed(error, errno, "opening folder", path);
     }
     if (status == STATUS_OK) {
-        status = refuse_network(made->folder, path, error);
+        status = file_system_check(path, "state.directory", true, error);
     }
     if (status == STATUS_OK) {
         status = take_lock(made, holder, error);

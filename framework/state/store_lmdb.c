@@ -12,6 +12,7 @@
 #include "state/store_lmdb.h"
 
 #include "base/clock.h"
+#include "base/file_system.h"
 #include "base/log.h"
 
 #include <errno.h>
@@ -81,6 +82,12 @@ enum status lmdb_failed(const struct lmdb_store *store, int code, const char *wh
                          : code == MDB_READERS_FULL ? "at most 126 readers at a time"
                          : code == MDB_TXN_FULL     ? "lower commit.records and commit.size"
                                                     : "raise ulimit -n");
+    case EAGAIN:
+        return file_system_pid_taken(path, error);
+    case ENOLCK:
+        return error_set(error, STATUS_FATAL, ERROR_IO,
+                         "%s: store %s: %s; its file system must have locks", what, path,
+                         mdb_strerror(code));
     case ENOMEM:
         return error_set(error, STATUS_FATAL, ERROR_MEMORY,
                          "%s: no address space to map store %s; raise ulimit -v", what, path);

@@ -2,6 +2,7 @@
 /* Directories of the local broker that must not be trusted: each ends in an error that names the
  * directory and the remedy, never in a signal or an assert, which would end this program. */
 #include "base/lmdb_check.h"
+#include "base/log.h"
 #include "broker/local/log.h"
 #include "broker/local/opening.h"
 #include "broker_steps.h"
@@ -12,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 enum { PATIENCE_MS = 60000, PAGE = 4096 };
@@ -185,4 +187,67 @@ Test(broker_local_damage, rows_that_cannot_be_are_corrupt_and_not_an_assert)
     local_read_end(environment, txn);
     local_environment_close(environment);
     broker_close(broker);
+}
+
+/* ---- Shared volumes ---- */
+
+Test(broker_local_damage, a_process_with_the_same_pid_is_a_lock)
+{
+    struct broker *broker = NULL;
+    struct broker_settings settings = settings_of();
+    char *path = memory_format("%s/lock.mdb", folder);
+    int other = open(path, O_RDWR);
+    struct flock byte = {.l_type = F_WRLCK, .l_start = getpid(), .l_len = 1};
+    cr_assert_eq(fcntl(other, F_OFD_SETLK, &byte), 0);
+    settings.read_only = true;
+    cr_assert_eq(broker_local_open(&settings, &broker, &error), STATUS_FATAL);
+    cr_assert_eq(error.code, ERROR_LOCKED, "%s", error.text);
+    cr_assert_not_null(strstr(error.text, "the same pid"), "%s", error.text);
+    (void)close(other);
+    free(path);
+}
+
+static long mounted_type;
+
+/* Replaces the C library's, because a test cannot mount NFS. */
+int statfs(const char *path, struct statfs *facts)
+{
+    (void)path;
+    *facts = (struct statfs){.f_type = mounted_type};
+    return 0;
+}
+
+static void keep_line(void *lines, const char *line)
+{
+    buffer_format(lines, "%s\n", line);
+}
+
+static void expect_opened_with_warning(const char *part)
+{
+    struct broker *broker = NULL;
+    struct buffer lines = {0};
+    log_set_sink(keep_line, &lines);
+    cr_assert_eq(try_open(&broker), STATUS_OK, "%s", error.text);
+    broker_close(broker);
+    log_set_sink(NULL, NULL);
+    cr_assert_not_null(strstr(buffer_text(&lines), part), "%s", buffer_text(&lines));
+    buffer_finish(&lines);
+}
+
+Test(broker_local_damage, nfs_is_refused_for_a_new_log_and_warned_of_for_an_old_one)
+{
+    struct broker *broker = NULL;
+    mounted_type = 0x6969;
+    expect_opened_with_warning("(NFS)");
+    cr_assert_eq(unlink(file), 0);
+    cr_assert_eq(try_open(&broker), STATUS_FATAL);
+    cr_assert_not_null(strstr(error.text, "set broker.directory to a local disk"), "%s",
+                       error.text);
+}
+
+Test(broker_local_damage, fuse_is_warned_of)
+{
+    mounted_type = 0x65735546;
+    cr_assert_eq(unlink(file), 0);
+    expect_opened_with_warning("(FUSE)");
 }

@@ -120,6 +120,21 @@ Test(directory, has_one_owner_in_a_process)
     directory_unlock(second);
 }
 
+Test(directory, does_not_take_a_holder_in_another_pid_namespace_for_this_process)
+{
+    struct directory *first;
+    struct directory *second;
+    pid_t holder = -1;
+    char text[64];
+    ok(directory_lock(path, &first, NULL, &error));
+    (void)snprintf(text, sizeof text, "%ld\nnamespace 1\n", (long)getpid());
+    write_text("lock", text);
+    cr_assert_eq(directory_lock(path, &second, &holder, &error), STATUS_RETRY);
+    cr_assert_eq(holder, 0);
+    cr_assert_not_null(strstr(error.text, "another process"), "%s", error.text);
+    directory_unlock(first);
+}
+
 Test(directory, names_the_process_that_holds_it_and_is_free_after_its_death)
 {
     int ends[2];

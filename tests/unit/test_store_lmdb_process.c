@@ -11,6 +11,7 @@
 
 #include <criterion/criterion.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -382,4 +383,29 @@ Test(store_lmdb_process, a_file_size_limit_is_a_full_disk)
         write_until_full();
     }
     cr_assert_eq(exit_of(pid), ERROR_DISK_FULL);
+}
+
+/* A process in another pid namespace holds the same byte. The lock of an open file description
+   conflicts with LMDB's in the same way. */
+Test(store_lmdb_process, a_process_with_the_same_pid_is_a_lock_and_no_damage)
+{
+    struct store *store;
+    struct store_table *table;
+    ok(open_store(false, true, &store, &table));
+    write_round(store, table, 7);
+    store_close(store);
+    char *path = memory_format("%s/lock.mdb", folder);
+    int other = open(path, O_RDWR);
+    struct flock byte = {.l_type = F_WRLCK, .l_start = getpid(), .l_len = 1};
+    cr_assert_eq(fcntl(other, F_OFD_SETLK, &byte), 0);
+    for (int read_only = 0; read_only < 2; read_only++) {
+        cr_assert_eq(open_store(read_only, true, &store, &table), STATUS_FATAL);
+        cr_assert_eq(error.code, ERROR_LOCKED, "%s", error.text);
+        cr_assert_not_null(strstr(error.text, "the same pid"), "%s", error.text);
+    }
+    (void)close(other);
+    ok(open_store(false, true, &store, &table));
+    cr_assert_eq(read_round(store, table), 7);
+    store_close(store);
+    free(path);
 }

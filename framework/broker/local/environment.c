@@ -2,6 +2,7 @@
 #include "broker/local/environment.h"
 
 #include "base/clock.h"
+#include "base/file_system.h"
 
 #include <errno.h>
 #include <string.h>
@@ -42,6 +43,8 @@ enum status local_failed(struct local_environment *environment, int result, cons
     case EROFS:
         return error_set(error, STATUS_FATAL, ERROR_DENIED, "%s: %s: %s", place, what,
                          mdb_strerror(result));
+    case EAGAIN:
+        return file_system_pid_taken(place, error);
     case MDB_READERS_FULL:
         return error_set(error, STATUS_FATAL, ERROR_LIMIT,
                          "%s: %s: more than %d readers; run fewer workers on one local broker",

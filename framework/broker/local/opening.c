@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "broker/local/opening.h"
 
+#include "base/file_system.h"
 #include "base/lmdb_check.h"
 #include "broker/local/upkeep.h"
 
@@ -189,7 +190,15 @@ static enum status open_locked(struct local_environment *environment, struct err
 static enum status open_writing(struct local_environment *environment, struct error *error)
 {
     ensure(!environment->read_only);
-    enum status status = local_lock_open(&environment->lock, environment->directory, error);
+    /* A log that an earlier release made on a network file system must still open. */
+    char *path = memory_format("%s/%s", environment->directory, LMDB_FILE);
+    bool fresh = access(path, F_OK) != 0;
+    free(path);
+    enum status status =
+        file_system_check(environment->directory, "broker.directory", fresh, error);
+    if (status == STATUS_OK) {
+        status = local_lock_open(&environment->lock, environment->directory, error);
+    }
     if (status == STATUS_OK) {
         status = open_locked(environment, error);
     }
