@@ -11,65 +11,14 @@ static enum status run_writer(void *self, const atomic_int *stop, const atomic_b
     return writer_run(self, stop, fed, error);
 }
 
-static void add_totals(const struct board_others *others, struct board_totals *totals)
-{
-    const struct outlets *outlets = (const struct outlets *)others;
-    for (size_t i = 0; i < outlets->count; i++) {
-        const struct writer_report *report = &outlets->reports[i];
-        int64_t written = report_read(&report->records);
-        int64_t skipped = report_read(&report->skipped) + report_read(&report->lost);
-        int64_t letters = report_read(&report->letters);
-        totals->records_in += written + skipped + letters;
-        totals->records_out += written;
-        totals->skipped += skipped;
-        totals->letters += letters;
-        totals->commits += report_read(&report->batches);
-        for (size_t b = 0; b < HISTOGRAM_BUCKETS; b++) {
-            totals->delays[b] += report_read(&report->delays.buckets[b]);
-        }
-    }
-}
-
-static const struct config_sink *sink_of(const struct graph *graph, uint32_t outlet)
-{
-    return &graph->config->sinks[graph->nodes[graph->outlets[outlet].node].config_index];
-}
-
-void outlets_init(struct outlets *outlets, const struct program *program)
+void outlets_open(struct runtime_options *run, const struct program *program, struct broker *broker)
 {
     const struct graph *graph = program->graph;
-    size_t count = 0;
-    for (uint32_t i = 0; i < graph->outlet_count; i++) {
-        count += sink_of(graph, i)->workers;
-    }
-    *outlets = (struct outlets){
-        .others = {add_totals},
-        .reports = memory_allocate(count * sizeof *outlets->reports),
-        .companions = memory_allocate(count * sizeof *outlets->companions),
-    };
-    for (uint32_t i = 0; i < graph->outlet_count; i++) {
-        for (uint32_t w = 0; w < sink_of(graph, i)->workers; w++) {
-            writer_report_init(&outlets->reports[outlets->count++], graph->outlets[i].node);
-        }
-    }
-    ensure(outlets->count == count);
-}
-
-void outlets_finish(struct outlets *outlets)
-{
-    for (size_t i = 0; i < outlets->count; i++) {
-        writer_report_finish(&outlets->reports[i]);
-    }
-    free(outlets->reports);
-    free(outlets->companions);
-    *outlets = (struct outlets){0};
-}
-
-void outlets_open(struct outlets *outlets, const struct program *program, struct broker *broker,
-                  enum continue_from from)
-{
-    const struct graph *graph = program->graph;
-    size_t at = 0;
+    enum continue_from from = run->continue_from;
+    uint32_t workers = metrics_worker_count(run->metrics);
+    uint32_t at = 0;
+    run->companion_count = metrics_thread_count(run->metrics) - workers;
+    run->companions = memory_allocate(run->companion_count * sizeof *run->companions);
     for (uint32_t i = 0; i < graph->outlet_count; i++) {
         uint32_t sink = graph->nodes[graph->outlets[i].node].config_index;
         struct writer_options options = {
@@ -87,18 +36,18 @@ void outlets_open(struct outlets *outlets, const struct program *program, struct
         for (uint32_t w = 0; w < program->config->sinks[sink].workers; w++, at++) {
             struct writer *writer = NULL;
             options.index = w;
-            options.report = &outlets->reports[at];
+            options.recorder = metrics_recorder(run->metrics, workers + at);
             writer_create(&options, &writer);
-            outlets->companions[at] = (struct companion){run_writer, writer};
+            run->companions[at] = (struct companion){run_writer, writer};
         }
     }
-    ensure(at == outlets->count);
+    ensure(at == run->companion_count);
 }
 
-void outlets_close(struct outlets *outlets)
+void outlets_close(struct runtime_options *run)
 {
-    for (size_t i = 0; i < outlets->count; i++) {
-        writer_destroy(outlets->companions[i].self);
-        outlets->companions[i].self = NULL;
+    for (size_t i = 0; i < run->companion_count; i++) {
+        writer_destroy(run->companions[i].self);
     }
+    free(run->companions);
 }

@@ -6,19 +6,9 @@
 #include "engine/runtime.h"
 #include "outlet/writer.h"
 
-struct outlets {
-    struct board_others others; /* first: what they add to the board */
-    struct writer_report *reports;
-    struct companion *companions; /* one a report */
-    size_t count;
-};
-
-/** Makes the reports, which are there before the run and after it. */
-void outlets_init(struct outlets *outlets, const struct program *program);
-void outlets_finish(struct outlets *outlets);
-/** Makes the writers, for one run. */
-void outlets_open(struct outlets *outlets, const struct program *program, struct broker *broker,
-                  enum continue_from from);
-void outlets_close(struct outlets *outlets);
+/** Makes the writers for one run, and sets them as the companions of `run`. */
+void outlets_open(struct runtime_options *run, const struct program *program,
+                  struct broker *broker);
+void outlets_close(struct runtime_options *run);
 
 #endif

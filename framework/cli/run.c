@@ -55,38 +55,31 @@ static int serve_and_run(const struct command_line *line, const struct program *
     struct error error;
     struct serve *serve = NULL;
     struct broker *broker = NULL;
-    struct outlets outlets;
-    outlets_init(&outlets, program);
-    struct board *board = board_create(program);
-    board->others = &outlets.others;
-    options->board = shown->board = board;
-    options->companions = outlets.companions;
-    options->companion_count = outlets.count;
-    shown->writers = outlets.reports;
-    shown->writer_count = outlets.count;
-    board_set_phase(board, BOARD_CONNECTING);
+    struct metrics *metrics = metrics_create(program->graph);
+    shown->program = program;
+    options->metrics = shown->metrics = metrics;
+    metrics_set_phase(metrics, PROCESS_CONNECTING);
     enum status status = serve_open(shown, &serve, &error);
     if (status == STATUS_OK) {
         status = command_broker(program->config, SETTINGS_RUN, &broker, &error);
     }
     if (status == STATUS_OK) {
-        board_set_phase(board, BOARD_STARTING);
+        metrics_set_phase(metrics, PROCESS_STARTING);
         serve_set_broker(serve, broker);
-        outlets_open(&outlets, program, broker, options->continue_from);
+        outlets_open(options, program, broker);
         status = runtime_run(program, broker, options, &error);
-        outlets_close(&outlets);
+        outlets_close(options);
     }
     if (status != STATUS_OK) {
-        board_fail(board, error.text);
+        metrics_fail(metrics, error.text);
     } else {
-        board_set_phase(board, BOARD_STOPPING); /* also at the end of its input */
+        metrics_set_phase(metrics, PROCESS_STOPPING); /* also at the end of its input */
     }
     serve_rest(serve);
     int code = status == STATUS_OK ? EXIT_DONE : run_failed(line, &error);
     broker_close(broker);
     serve_close(serve);
-    board_destroy(board);
-    outlets_finish(&outlets);
+    metrics_destroy(metrics);
     return code;
 }
 

@@ -11,6 +11,7 @@
 #include "engine/parts.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { END_CHECK_MS = 20, CLOSE_SLICE_US = 100000, IDLE_POSITIONS_US = 1000000 };
 
@@ -104,13 +105,13 @@ static enum status count_open_timers(struct worker *worker, struct error *error)
          grant = grant->next) {
         struct task *task = grant->task;
         bool wanted = false;
+        memset(counts, 0, graph->node_count * sizeof *counts);
         for (size_t i = 0; i < task->instance_count; i++) {
             wanted = wanted || late_wants_timers(task->instances[i].graph_node);
-            counts[task->instances[i].node] = 0;
         }
         if (wanted && task->store != NULL) {
             status = task_count_timers(task, counts, error);
-            report_open_timers(worker->report, grant->row, counts, grant->state == GRANT_RUNNING);
+            recorder_open_timers(grant->row, counts, grant->state == GRANT_RUNNING);
         }
     }
     free(counts);

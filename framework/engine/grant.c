@@ -2,7 +2,7 @@
 #include "engine/grant.h"
 
 #include "base/log.h"
-#include "engine/report.h"
+#include "metrics/metrics.h"
 #include "topology/source_time.h"
 
 #include <stdlib.h>
@@ -38,18 +38,18 @@ void grant_set_state(struct grant *grant, enum grant_state state)
               grant->task->name);
     grant->state = state;
     grant->blocked = (struct blocked){0};
-    enum report_state told = state == GRANT_RUNNING     ? REPORT_RUNNING
-                             : state == GRANT_RESTORING ? REPORT_RESTORING
-                                                        : REPORT_WAITING;
-    atomic_store_explicit(&grant->row->state, told, memory_order_relaxed);
+    enum task_phase told = state == GRANT_RUNNING     ? PHASE_RUNNING
+                           : state == GRANT_RESTORING ? PHASE_RESTORING
+                                                      : PHASE_WAITING;
+    atomic_store_explicit(&grant->row->phase, told, memory_order_relaxed);
 }
 
 void grant_tell(struct grant *grant)
 {
     for (size_t i = 0; i < grant->input_count; i++) {
         const struct input *input = &grant->inputs[i];
-        report_write(&grant->row->inputs[input->position].time_ms, input->logged_ms);
-        report_write(&grant->row->inputs[input->position].committed, input->committed);
+        gauge_set(&input->row->time_ms, input->logged_ms);
+        gauge_set(&input->row->committed, input->committed);
     }
 }
 
@@ -62,14 +62,14 @@ void grant_count(struct grant *grant)
         meters->open[meter_slot(input->node, METER_IN)] += source ? input->taken : 0;
         meters->open[meter_slot(input->node, METER_OUT)] +=
             input->taken - (source ? input->bad : 0);
-        report_add(&grant->row->records, input->taken);
+        gauge_set(&grant->row->records, gauge_get(&grant->row->records) + input->taken);
         input->taken = input->bad = 0;
     }
 }
 
 /* ---- Making ---- */
 
-struct grant *grant_create(struct task *task, struct report_task *row)
+struct grant *grant_create(struct task *task, struct task_metrics *row)
 {
     ensure(task->store == NULL);
     struct grant *grant = memory_allocate(sizeof *grant);
@@ -79,7 +79,7 @@ struct grant *grant_create(struct task *task, struct report_task *row)
     return grant;
 }
 
-void grant_add_input(struct grant *grant, uint32_t topic)
+void grant_add_input(struct grant *grant, uint32_t topic, struct recorder *recorder)
 {
     ensure(grant->state != GRANT_RUNNING);
     const struct program *program = grant->task->program;
@@ -104,6 +104,8 @@ void grant_add_input(struct grant *grant, uint32_t topic)
         .committed = BROKER_NO_OFFSET,
         .logged_ms = -1,
         .end = -1,
+        .row = recorder_partition(recorder, read->node, read->name, grant->task->partition,
+                                  grant->row),
     };
 }
 
@@ -127,7 +129,7 @@ static void rest_store(struct grant *grant)
 void grant_destroy(struct grant *grant)
 {
     ensure(grant->restore == NULL);
-    atomic_store_explicit(&grant->row->state, REPORT_AWAY, memory_order_relaxed);
+    atomic_store_explicit(&grant->row->phase, PHASE_UNASSIGNED, memory_order_relaxed);
     if (grant->state == GRANT_RUNNING || grant->state == GRANT_SUSPENDED) {
         key_watch_save(grant->keys, grant->sequence);
     }
@@ -139,6 +141,7 @@ void grant_destroy(struct grant *grant)
     for (size_t i = 0; i < grant->input_count; i++) {
         ensure(grant->inputs[i].buffer_count == 0);
         free(grant->inputs[i].buffer);
+        gauge_set(&grant->inputs[i].row->assigned, 0);
     }
     free(grant->inputs);
     buffer_finish(&grant->position_stamp);

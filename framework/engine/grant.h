@@ -18,6 +18,7 @@
 #include "engine/changelog.h"
 #include "engine/key_watch.h"
 #include "engine/owner.h"
+#include "metrics/metrics.h"
 #include "state/directory.h"
 #include "task/task.h"
 
@@ -33,7 +34,6 @@ enum grant_state {
 
 struct restore;
 struct replacement;
-struct report_task;
 struct watermark;
 
 /** A record that waits for its turn among several inputs. */
@@ -60,6 +60,7 @@ struct input {
     int64_t end;         /* position of the last END event; -1 none */
     int64_t end_us;      /* when it came (monotonic) */
     bool paused;
+    struct partition_metrics *row;
     struct waiting *buffer; /* ring, only of tasks with several inputs */
     size_t buffer_first, buffer_count, buffer_capacity;
     int64_t buffer_size; /* bytes */
@@ -81,8 +82,8 @@ struct blocked {
 
 struct grant {
     struct task *task;
-    struct report_task *row; /* what others see of the task */
-    struct grant *next;      /* in the worker's list */
+    struct task_metrics *row; /* what others see of the task */
+    struct grant *next;       /* in the worker's list */
     enum grant_state state;
     struct input *inputs;
     size_t input_count;
@@ -120,11 +121,11 @@ struct grant {
 #define GRANT_INCOMPLETE "incomplete"
 
 /** Takes a new task. The grant is in GRANT_OPENING, and its inputs are to be added. */
-struct grant *grant_create(struct task *task, struct report_task *row);
+struct grant *grant_create(struct task *task, struct task_metrics *row);
 /** Closes the task and its store, gives the directory back, frees. Buffered records must be
  * released before. */
 void grant_destroy(struct grant *grant);
-void grant_add_input(struct grant *grant, uint32_t topic);
+void grant_add_input(struct grant *grant, uint32_t topic, struct recorder *recorder);
 
 /** Whether `topology reset` has set the committed offsets, and no whole state was claimed since. */
 bool grant_was_reset(const struct grant *grant);

@@ -107,7 +107,7 @@ enum status group_assigned(struct worker *worker, const struct broker_partition 
     int64_t calm_us = recovery->calm_since_us == 0 ? 0 : worker->now.us - recovery->calm_since_us;
     recovery->settled =
         recovery->settled || calm_us > worker->config->broker.session_timeout_ms * INT64_C(2000);
-    report_add(&worker->report->rebalances, 1);
+    recorder_add(worker->report, COUNTER_REBALANCES, 1);
     inputs_set_membership(&worker->inputs, MEMBERSHIP_OFFERED);
     worker->inputs.offered_us = worker->now.us;
     for (struct grant **link = &worker->grants; *link != NULL;) {
@@ -136,8 +136,8 @@ enum status group_assigned(struct worker *worker, const struct broker_partition 
         if (grant == NULL) {
             grant = grant_create(task_create(worker->options.program, sub, partitions[i].partition,
                                              worker->outputs.partitions, &worker->random,
-                                             &worker->report->meters),
-                                 report_task(worker->report, sub, partitions[i].partition));
+                                             recorder_meters(worker->report)),
+                                 recorder_task(worker->report, sub, partitions[i].partition));
             grant->keys = key_watch_create(worker->options.key_guard, grant->task,
                                            worker->options.topics[topic].partition_count);
             grant->watermark = watermark_create(worker->watermarks, grant->task);
@@ -145,7 +145,7 @@ enum status group_assigned(struct worker *worker, const struct broker_partition 
             worker->grants = grant;
         }
         if (!grant->resuming) {
-            grant_add_input(grant, topic);
+            grant_add_input(grant, topic, worker->report);
         }
     }
     log_info("group", "assigned partitions=%zu", count);

@@ -44,7 +44,7 @@ struct judged *judged_note(struct judgements *judgements, const struct unit *uni
     buffer_append(&judged->timer, unit->timer.data, unit->timer.size);
     judged->late = 0;
     judged->bad = judged->stays = false;
-    judged->cut = LETTER_WHOLE;
+    judged->cut = 0;
     return judged;
 }
 

@@ -37,9 +37,8 @@ struct judged {
 struct judgements {
     struct judged items[JUDGED_LIMIT]; /* several partitions may each have one at once */
     uint32_t count;
-    int retries;       /* of the unit that is being retried */
-    int64_t letter_us; /* when the log last told of a dead letter; 0 = never */
-    int untold;        /* dead letters since then */
+    int retries; /* of the unit that is being retried */
+    struct error_policy *policy;
 };
 
 void judged_finish(struct judgements *judgements);

@@ -60,7 +60,7 @@ static enum status move_aside(struct worker *worker, struct grant *grant, const 
     task_detach_store(task);
     log_warn("recovery", "store moved aside, the changelog will rebuild it: %s task=%s", why,
              task->name);
-    report_trouble(worker->report, TROUBLE_RESTORED, GRAPH_NONE, now_wall_ms(&worker->now), why);
+    recorder_error(worker->report, RECENT_RESTORED, GRAPH_NONE, now_wall_ms(&worker->now), why);
     enum status status = directory_move_aside(grant->directory, error);
     task->suspect = false;
     return status;

@@ -55,14 +55,10 @@ enum status outputs_ready(struct worker *worker, int64_t timeout_ms, struct erro
    Nothing less can be written, so else the run ends. */
 static enum status judge_letter(struct judged *judged, struct error *error)
 {
-    unsigned cut = error->code == ERROR_TOO_LARGE       ? LETTER_WITHOUT_VALUE
-                   : error->code == ERROR_BAD_TIMESTAMP ? LETTER_WITHOUT_TIME
-                                                        : LETTER_WHOLE;
-    if (cut == LETTER_WHOLE || (judged->cut & cut) != 0) {
+    if (!dead_letter_shrink(&judged->cut, error->code)) {
         error->status = STATUS_FATAL;
         return error_prefix(error, "a dead letter was refused");
     }
-    judged->cut |= cut;
     return STATUS_ABORT;
 }
 

@@ -19,7 +19,7 @@ struct worker {
     const struct config *config;
     const struct graph *graph;
     struct random random;
-    struct report *report;
+    struct recorder *report;
     char transactional_id[BROKER_METADATA_SIZE];
     char instance_id[128];
 

@@ -219,7 +219,7 @@ static enum status restore_tasks(struct worker *worker, struct error *error)
         budget_ms = budget_ms < RESTORE_LEAST_MS ? RESTORE_LEAST_MS : budget_ms;
         budget_ms = budget_ms > RESTORE_MOST_MS ? RESTORE_MOST_MS : budget_ms;
     }
-    int before = meters_turn_to(&worker->report->meters, BUSY_RESTORE);
+    int before = meters_turn_to(recorder_meters(worker->report), BUSY_RESTORE);
     enum status status = STATUS_OK;
     for (struct grant *grant = worker->grants; grant != NULL && status == STATUS_OK;
          grant = grant->next) {
@@ -227,7 +227,7 @@ static enum status restore_tasks(struct worker *worker, struct error *error)
             status = restore_step(worker, grant, budget_ms, error);
         }
     }
-    (void)meters_turn_to(&worker->report->meters, before);
+    (void)meters_turn_to(recorder_meters(worker->report), before);
     return status;
 }
 
@@ -441,7 +441,7 @@ enum status recovery_begin(struct worker *worker, const struct error *cause, str
     }
     worker->recovery.calm_since_us = 0;
     log_warn("recovery", "recovering: %s", cause->text);
-    report_trouble(worker->report, TROUBLE_ABORTED, GRAPH_NONE, now_wall_ms(&worker->now),
+    recorder_error(worker->report, RECENT_ABORTED, GRAPH_NONE, now_wall_ms(&worker->now),
                    cause->text);
     if (slow_death) {
         worker->outputs.unit_limit = 1;
@@ -461,7 +461,7 @@ enum status recovery_begin(struct worker *worker, const struct error *cause, str
                                           ? 5000
                                           : worker->recovery.backoff_ms * 2;
         if (worker->inputs.membership != MEMBERSHIP_REVOKED) {
-            (void)meters_turn_to(&worker->report->meters, BUSY_IDLE);
+            (void)meters_turn_to(recorder_meters(worker->report), BUSY_IDLE);
             now_sleep(&worker->now, worker->recovery.backoff_ms);
         }
     }

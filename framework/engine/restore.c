@@ -80,7 +80,7 @@ static enum status restore_finish(struct worker *worker, struct grant *grant, st
     log_info("recovery", "restored records=%" PRIu64 " ms=%" PRId64 " sequence=%" PRIu64 " task=%s",
              restore->records, (worker->now.us - restore->began_us) / 1000, grant->sequence,
              task->name);
-    report_add(&worker->report->restores, restore->records > 0);
+    recorder_add(worker->report, COUNTER_RESTORES, restore->records > 0);
     task_end_unit(task);
     restore_end(worker, grant);
     grant_set_state(grant, GRANT_READY);
@@ -100,8 +100,8 @@ static void tell_progress(const struct grant *grant)
             restore->records == 0 ? 0 : (double)restore->built / (double)restore->records;
         done = done / 4 * 3 + (int64_t)(built * (double)total / 4);
     }
-    report_write(&grant->row->restore_total, total);
-    report_write(&grant->row->restored, done < total ? done : total);
+    gauge_set(&grant->row->restore_total, total);
+    gauge_set(&grant->row->restored, done < total ? done : total);
 }
 
 /* ---- The beginning: R5, R6 ---- */
@@ -114,7 +114,7 @@ static enum status restart_from_log_start(struct worker *worker, struct grant *g
     log_info("recovery",
              "the store is kept aside and replayed from the changelog's start: %s task=%s", why,
              grant->task->name);
-    report_trouble(worker->report, TROUBLE_RESTORED, GRAPH_NONE, now_wall_ms(&worker->now), why);
+    recorder_error(worker->report, RECENT_RESTORED, GRAPH_NONE, now_wall_ms(&worker->now), why);
     restore_end(worker, grant);
     grant_abort(grant);
     grant->stray = grant_load_position(grant, error) == STATUS_OK && grant->whole &&
@@ -487,7 +487,7 @@ enum status restore_step(struct worker *worker, struct grant *grant, int64_t bud
                          ? STATUS_OK
                          : replay(worker, grant, &event.record, error);
             consumer_release(worker->inputs.consumer, &event.record);
-            report_add(&worker->report->restored_records, 1);
+            recorder_add(worker->report, COUNTER_RESTORED_RECORDS, 1);
             break;
         case CONSUMER_END:
             grant->replay.next =

@@ -28,7 +28,7 @@ struct member {
     enum status status;
     struct error error;
     atomic_int *stop;
-    struct board *board;
+    struct metrics *metrics;
     char crash_stack[CRASH_STACK_SIZE];
 };
 
@@ -42,7 +42,7 @@ static void *member_main(void *argument)
                          : member->companion->run(member->companion->self, member->stop,
                                                   member->fed, &member->error);
     if (member->status != STATUS_OK) {
-        board_fail(member->board, member->error.text);
+        metrics_fail(member->metrics, member->error.text);
         int running = 0;
         (void)atomic_compare_exchange_strong(member->stop, &running, 1); /* one fails, all stop */
     }
@@ -127,51 +127,41 @@ static long long find_lag(struct broker *broker, const struct graph *graph,
     return known ? lag : -1;
 }
 
-static void print_statistics(const struct board *board, long long lag)
+static void print_count(void *line, const char *node, const char *name, int64_t sum)
 {
-    const struct graph *graph = board->program->graph;
-    struct board_totals sums;
+    buffer_format(line, " %s%s%s=%" PRId64, node, *node == 0 ? "" : ".", name, sum);
+}
+
+static void print_statistics(const struct metrics *metrics, long long lag)
+{
+    struct metrics_totals sums = metrics_totals(metrics);
     struct buffer rest = {0};
-    board_sum(board, &sums);
     if (lag >= 0) {
         buffer_format(&rest, " lag=%lld", lag);
     }
-    for (uint32_t w = 0; w < board->report_count; w++) {
-        const struct meters *meters = &board->reports[w]->meters;
-        int64_t sum = 0;
-        for (size_t n = 0; n < meters_name_count(meters); n++) {
-            const struct meter_name *name = &meters->names[n];
-            if (board_count(board, w, n, &sum)) {
-                buffer_format(&rest, " %s%s%s=%" PRId64,
-                              name->node == GRAPH_NONE ? "" : graph->nodes[name->node].name,
-                              name->node == GRAPH_NONE ? "" : ".", name->text, sum);
-            }
-        }
-    }
+    metrics_each_count(metrics, false, print_count, &rest);
     log_info("statistics",
              "records_in=%" PRId64 " records_out=%" PRId64 " commits=%" PRId64 " aborts=%" PRId64
              " restores=%" PRId64 " skipped=%" PRId64 " dead_letters=%" PRId64 "%s",
-             sums.records_in, sums.records_out, sums.commits, sums.aborts, sums.restores,
-             sums.skipped, sums.letters, buffer_text(&rest));
+             sums.records_in, sums.records_out, sums.commits, sums.counters[COUNTER_ABORTS],
+             sums.counters[COUNTER_RESTORES], sums.skipped, sums.dead_letters, buffer_text(&rest));
     buffer_finish(&rest);
 }
 
-static void warn_late(const struct board *board, bool end)
+static void warn_late(const struct program *program, const struct metrics *metrics, bool end)
 {
-    const struct program *program = board->program;
     for (uint32_t node = 0; node < program->graph->node_count; node++) {
-        struct late_counts counts = {board_meter(board, node, METER_LATE_DROPPED),
-                                     board_meter(board, node, METER_LATE_PARTIAL)};
+        struct late_counts counts = {metrics_meter(metrics, node, METER_LATE_DROPPED),
+                                     metrics_meter(metrics, node, METER_LATE_PARTIAL)};
         late_warn(program->late, node, counts, clock_monotonic_ms(clock_system()), end);
     }
 }
 
-static void warn_open_windows(const struct board *board)
+static void warn_open_windows(const struct graph *graph, const struct metrics *metrics)
 {
-    const struct graph *graph = board->program->graph;
     for (uint32_t node = 0; node < graph->node_count; node++) {
         if (late_wants_timers(&graph->nodes[node])) {
-            late_warn_open(&graph->nodes[node], board_open_timers(board, node));
+            late_warn_open(&graph->nodes[node], metrics_open_timers(metrics, node));
         }
     }
 }
@@ -207,14 +197,14 @@ static void supervise(struct member *members, size_t count, size_t workers,
         int signal = sigtimedwait(signals, NULL, &wait);
         if (signal > 0) {
             int before = atomic_fetch_add(stop, 1);
-            board_set_phase(options->board, BOARD_STOPPING);
+            metrics_set_phase(options->metrics, PROCESS_STOPPING);
             log_info("runtime", "%s", before == 0 ? "stopping" : "stopping now");
         }
-        warn_late(options->board, false);
+        warn_late(worker->program, options->metrics, false);
         int64_t now_ms = clock_monotonic_ms(clock);
         if (options->stats_interval_ms > 0 && now_ms - printed_ms >= options->stats_interval_ms) {
             printed_ms = now_ms;
-            print_statistics(options->board,
+            print_statistics(options->metrics,
                              find_lag(worker->broker, worker->program->graph, worker->topics));
         }
     }
@@ -224,7 +214,7 @@ static enum status run_members(const struct program *program, struct broker *bro
                                const struct runtime_options *options, const sigset_t *signals,
                                const struct prepared_topics *topics, struct error *error)
 {
-    size_t workers = options->board->report_count;
+    size_t workers = metrics_worker_count(options->metrics);
     size_t count = workers + options->companion_count;
     ensure(count > 0);
     struct member *members = memory_allocate(count * sizeof *members);
@@ -247,11 +237,11 @@ static enum status run_members(const struct program *program, struct broker *bro
     for (size_t i = 0; i < count; i++) {
         members[i].stop = &stop;
         members[i].fed = &fed;
-        members[i].board = options->board;
+        members[i].metrics = options->metrics;
         if (i < workers) {
             worker.seed = random_system_seed();
             worker.index = (uint32_t)i;
-            worker.report = options->board->reports[i];
+            worker.recorder = metrics_recorder(options->metrics, (uint32_t)i);
             worker_create(&worker, &members[i].worker);
         } else {
             members[i].companion = &options->companions[i - workers];
@@ -269,16 +259,16 @@ static enum status run_members(const struct program *program, struct broker *bro
             *error = members[i].error;
         }
     }
-    warn_late(options->board, true);
+    warn_late(program, options->metrics, true);
     bool complete = options->until_end && atomic_load(&stop) == 0;
     if (status == STATUS_OK) {
         status = key_guard_finish(worker.key_guard, complete, error);
     }
     if (status == STATUS_OK && complete) {
-        warn_open_windows(options->board);
+        warn_open_windows(program->graph, options->metrics);
         warnings_end(program->warnings);
     }
-    print_statistics(options->board, -1);
+    print_statistics(options->metrics, -1);
     for (size_t i = 0; i < count; i++) {
         worker_destroy(members[i].worker);
     }
@@ -343,8 +333,8 @@ enum status runtime_run(const struct program *program, struct broker *broker,
     if (status == STATUS_OK) {
         log_info("runtime", "starting application=%s instance=%s workers=%" PRIu32,
                  program->config->application, program->config->instance, program->config->workers);
-        board_set_tasks(options->board, count_tasks(program->graph, topics.items));
-        board_set_phase(options->board, BOARD_RUNNING);
+        metrics_set_task_total(options->metrics, count_tasks(program->graph, topics.items));
+        metrics_set_phase(options->metrics, PROCESS_RUNNING);
         status = run_members(program, broker, options, &signals, &topics, error);
     }
     prepare_finish(&topics);

@@ -6,8 +6,8 @@
 #ifndef LEAT_ENGINE_RUNTIME_H
 #define LEAT_ENGINE_RUNTIME_H
 
-#include "engine/board.h"
 #include "engine/worker.h"
+#include "metrics/metrics.h"
 
 /** A further thread of the run. */
 struct companion {
@@ -22,8 +22,8 @@ struct runtime_options {
     bool until_end, close_windows;
     enum continue_from continue_from;
     int64_t stats_interval_ms; /* 0 = never */
-    struct board *board;       /* of the same program */
-    const struct companion *companions;
+    struct metrics *metrics;   /* of the same program */
+    struct companion *companions;
     size_t companion_count;
 };
 

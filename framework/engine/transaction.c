@@ -489,7 +489,7 @@ enum status transaction_commit(struct worker *worker, struct error *error)
 {
     struct transaction *transaction = &worker->outputs.transaction;
     ensure(transaction->state == TRANSACTION_OPEN);
-    int before = meters_turn_to(&worker->report->meters, BUSY_COMMIT);
+    int before = meters_turn_to(recorder_meters(worker->report), BUSY_COMMIT);
     now_tick(&worker->now);
     int64_t began_us = worker->now.us;
     enum status status = worker_guard_keys(worker, error);
@@ -513,8 +513,8 @@ enum status transaction_commit(struct worker *worker, struct error *error)
     reset(worker);
     transaction->committed_us = worker->now.us;
     transaction->gap_until_us = worker->now.us + worker->outputs.producer->gap_us;
-    report_commit(worker->report, now_wall_ms(&worker->now), worker->now.us - began_us);
-    (void)meters_turn_to(&worker->report->meters, before);
+    recorder_commit(worker->report, now_wall_ms(&worker->now), worker->now.us - began_us);
+    (void)meters_turn_to(recorder_meters(worker->report), before);
     return status == STATUS_OK ? retire_if_suspect(worker, error) : status;
 }
 
@@ -540,9 +540,9 @@ bool transaction_abort(struct worker *worker)
         usable = status == STATUS_OK && !producer_suspect(worker->outputs.producer);
         transaction->gap_until_us = worker->now.us + worker->outputs.producer->gap_us;
         set_state(transaction, TRANSACTION_IDLE);
-        report_add(&worker->report->aborts, 1);
+        recorder_add(worker->report, COUNTER_ABORTS, 1);
     }
-    report_abort(worker->report);
+    recorder_abort(worker->report);
     reset(worker);
     return usable;
 }

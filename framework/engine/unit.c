@@ -59,7 +59,7 @@ static void write_letter(struct worker *worker, const struct bad *bad, const str
         .attempts = !bad->refused      ? worker->judged.retries + 1
                     : judged->late > 0 ? judged->late
                                        : 1,
-        .cut = judged == NULL ? LETTER_WHOLE : judged->cut,
+        .omit = judged == NULL ? 0 : judged->cut,
     };
     letter_stage(task, &letter);
 }
@@ -70,33 +70,6 @@ static uint32_t blamed_node(const struct bad *bad)
     const struct grant *grant = bad->unit->grant;
     uint32_t input = bad->unit->input == UINT32_MAX ? 0 : bad->unit->input;
     return bad->refused ? grant->inputs[input].node : grant->task->failed_node;
-}
-
-static void tell_bad(struct worker *worker, uint32_t node, enum meter meter, enum trouble_kind kind,
-                     const char *place, const struct error *why)
-{
-    char text[sizeof why->text];
-    (void)snprintf(text, sizeof text, "%.*s: %.*s", (int)PLACE_SIZE, place,
-                   (int)(sizeof text - PLACE_SIZE - 3), why->text);
-    meters_count(&worker->report->meters, node, meter);
-    report_trouble(worker->report, kind, node, now_wall_ms(&worker->now), text);
-}
-
-/* Each dead letter says what was wrong, so the log has one line a second at most. */
-static void log_letter(struct worker *worker, const char *place, const struct error *why)
-{
-    struct judgements *judged = &worker->judged;
-    judged->untold += 1;
-    if (judged->letter_us != 0 && worker->now.us - judged->letter_us < 1000000) {
-        return;
-    }
-    char more[64] = "";
-    if (judged->untold > 1) {
-        (void)snprintf(more, sizeof more, " (and %d more since the last line)", judged->untold - 1);
-    }
-    log_warn("task", "dead letter for %s: %s%s", place, why->text, more);
-    judged->letter_us = worker->now.us;
-    judged->untold = 0;
 }
 
 /* The policy of a bad unit, after its retries. STATUS_OK: go on without it; its dead letter, if it
@@ -110,15 +83,12 @@ static enum status policy(struct worker *worker, const struct bad *bad, struct e
         bad->refused ? NULL : letter_operator(bad->unit->grant->task);
     uint32_t node = blamed_node(bad);
     enum config_on_error on_error = failed == NULL ? worker->config->on_error : failed->on_error;
-    if (on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
-        tell_bad(worker, node, METER_LETTERS, TROUBLE_LETTER, place, error);
-        log_letter(worker, place, error);
-        write_letter(worker, bad, error);
-        return STATUS_OK;
-    }
-    if (on_error == CONFIG_ON_ERROR_SKIP) {
-        tell_bad(worker, node, METER_SKIPPED, TROUBLE_SKIPPED, place, error);
-        log_warn("task", "skipped %s: %s", place, error->text);
+    if (on_error != CONFIG_ON_ERROR_FAIL) {
+        error_policy_report(worker->judged.policy, on_error, node, place, error->text,
+                            worker->now.us, now_wall_ms(&worker->now));
+        if (on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
+            write_letter(worker, bad, error);
+        }
         return STATUS_OK;
     }
     struct error why = *error;
@@ -153,8 +123,8 @@ static bool retry_unit(struct worker *worker, struct task *task, enum status *st
         return false;
     }
     worker->judged.retries += 1;
-    meters_count(&worker->report->meters, task->failed_node, METER_RETRIES);
-    report_trouble(worker->report, TROUBLE_RETRIED, task->failed_node, now_wall_ms(&worker->now),
+    recorder_count(worker->report, task->failed_node, METER_RETRIES, 1);
+    recorder_error(worker->report, RECENT_RETRIED, task->failed_node, now_wall_ms(&worker->now),
                    error->text);
     log_info("task", "retry %d of %" PRId64 ": %s", worker->judged.retries, failed->retries,
              error->text);
@@ -163,9 +133,9 @@ static bool retry_unit(struct worker *worker, struct task *task, enum status *st
         *status =
             transaction_commit(worker, error); /* what is done does not wait for the back-off */
     }
-    int before = meters_turn_to(&worker->report->meters, BUSY_IDLE);
+    int before = meters_turn_to(recorder_meters(worker->report), BUSY_IDLE);
     now_sleep(&worker->now, failed->backoff_ms);
-    (void)meters_turn_to(&worker->report->meters, before);
+    (void)meters_turn_to(recorder_meters(worker->report), before);
     return *status == STATUS_OK;
 }
 
@@ -429,7 +399,7 @@ enum status unit_run_record(struct worker *worker, struct grant *grant, struct i
 {
     ensure(grant->state == GRANT_RUNNING && record->offset >= input->next);
     struct error undated;
-    (void)meters_turn_to(&worker->report->meters, (int)input->node);
+    (void)meters_turn_to(recorder_meters(worker->report), (int)input->node);
     leat_record given = record_of(input, record);
     bool dated = input->dated == NULL || date(worker, grant, input, dated_ms, &given, &undated);
     if (dated) {
@@ -473,7 +443,7 @@ enum status unit_run_record(struct worker *worker, struct grant *grant, struct i
     worker->judged.retries = 0;
     worker->outputs.transaction.units += 1;
     worker->outputs.transaction.size += (int64_t)(record->key.size + record->value.size);
-    report_sample(worker->report, input->node, record->timestamp_ms);
+    recorder_sample(worker->report, input->node, record->timestamp_ms);
     input->logged_ms = record->timestamp_ms;
     input->taken += 1;
     input->bad += clean ? 0 : 1;

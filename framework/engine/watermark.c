@@ -284,14 +284,14 @@ void watermark_report(const struct grant *grant)
         uint32_t node = task->sub->nodes[i];
         if (task->program->graph->nodes[node].timed) {
             int64_t watermark = node_times_watermark(task->times, node);
-            report_write(&grant->row->nodes[node].watermark_ms, watermark);
+            gauge_set(&grant->row->watermarks_ms[node], watermark);
             least = smaller(least, watermark);
         }
     }
     for (size_t i = 0; least != INT64_MAX && i < grant->input_count; i++) {
         newest = larger(newest, watermark_record_time(grant, &grant->inputs[i]));
     }
-    report_write(&grant->row->time_lag_ms, least != NO_TIME && newest > least ? newest - least : 0);
+    gauge_set(&grant->row->time_lag_ms, least != NO_TIME && newest > least ? newest - least : 0);
 }
 
 /* ---- Commit and recovery ---- */

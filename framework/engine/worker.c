@@ -248,7 +248,7 @@ static enum status poll(struct worker *worker, bool *idle, struct error *error)
             timeout_ms = 0;
         }
         if (timeout_ms > 0) {
-            (void)meters_turn_to(&worker->report->meters, BUSY_IDLE);
+            (void)meters_turn_to(recorder_meters(worker->report), BUSY_IDLE);
             status = consumer_poll(worker->inputs.consumer, timeout_ms, &event, error);
             now_tick(&worker->now);
         }
@@ -361,9 +361,10 @@ static enum status loop_once(struct worker *worker, struct error *error)
     ensure(worker->outputs.transaction.state == TRANSACTION_IDLE ||
            worker->outputs.transaction.state == TRANSACTION_OPEN);
     bool idle = false;
-    report_write(&worker->report->turned_us, worker->now.us);
-    atomic_store_explicit(&worker->report->member, worker->inputs.membership == MEMBERSHIP_OWNED,
-                          memory_order_relaxed);
+    recorder_heartbeat(worker->report, worker->now.us);
+    recorder_set_state(worker->report, worker->inputs.membership == MEMBERSHIP_OWNED
+                                           ? THREAD_RUNNING
+                                           : THREAD_WAITING);
     if (worker->inputs.membership == MEMBERSHIP_REVOKED) {
         return group_revoked(worker, error);
     }
@@ -451,15 +452,15 @@ enum status worker_run(struct worker *worker, struct error *error)
         }
     }
     struct error last;
-    report_write(&worker->report->turned_us, 0);
+    recorder_heartbeat(worker->report, 0);
     (void)finish(worker, status == STATUS_OK, &last);
-    (void)meters_turn_to(&worker->report->meters, BUSY_IDLE);
+    (void)meters_turn_to(recorder_meters(worker->report), BUSY_IDLE);
     return status;
 }
 
 void worker_create(const struct worker_options *options, struct worker **out)
 {
-    ensure(options->program->graph != NULL && options->stop != NULL && options->report != NULL);
+    ensure(options->program->graph != NULL && options->stop != NULL && options->recorder != NULL);
     struct worker *worker = memory_allocate(sizeof *worker);
     const struct config *config = options->program->config;
     const struct graph *graph = options->program->graph;
@@ -468,7 +469,7 @@ void worker_create(const struct worker_options *options, struct worker **out)
     worker->config = config;
     worker->graph = graph;
     random_init(&worker->random, options->seed);
-    worker->report = options->report;
+    worker->report = options->recorder;
     arena_init(&worker->outputs.transaction.arena, 4 << 20);
     worker->outputs.transaction.pending_tail = &worker->outputs.transaction.pending;
     worker->watermarks = watermarks_create(&worker->options, &worker->now);
@@ -477,6 +478,7 @@ void worker_create(const struct worker_options *options, struct worker **out)
         memory_allocate(graph->topic_count * sizeof *worker->outputs.partitions);
     worker->outputs.unit_limit = (uint64_t)config->commit.records;
     worker->outputs.growth = 1;
+    worker->judged.policy = error_policy_create("task", worker->report);
     (void)snprintf(worker->transactional_id, sizeof worker->transactional_id, "%s/%s/%" PRIu32,
                    config->application, config->instance, options->index);
     (void)snprintf(worker->instance_id, sizeof worker->instance_id, "%s-%" PRIu32, config->instance,
@@ -498,5 +500,6 @@ void worker_destroy(struct worker *worker)
     free(worker->outputs.numbers);
     free(worker->outputs.partitions);
     free(worker->inputs.slots);
+    free(worker->judged.policy);
     free(worker);
 }

@@ -16,7 +16,7 @@
 #include "base/status.h"
 #include "broker/broker.h"
 #include "engine/key_guard.h"
-#include "engine/report.h"
+#include "metrics/metrics.h"
 #include "state/store.h"
 #include "task/program.h"
 
@@ -36,7 +36,7 @@ enum continue_from { CONTINUE_NOTHING, CONTINUE_STATE, CONTINUE_OFFSETS, CONTINU
 struct worker_options {
     const struct program *program;
     struct broker *broker;
-    struct report *report;       /* where it tells of itself */
+    struct recorder *recorder;
     struct key_guard *key_guard; /* of the process; NULL = keys are not compared */
     struct clock *clock;
     uint64_t seed;

@@ -47,7 +47,8 @@ void input_resume(struct writer *writer, struct input *input)
     if (offset >= input->unanswered.to || written > input->unanswered.count) {
         written = input->unanswered.count;
     }
-    writer_report_add(&writer->options.report->records, written > 0 ? written : 0);
+    recorder_count(writer->options.recorder, writer->options.outlet->node, METER_OUT,
+                   written > 0 ? written : 0);
     input->unanswered.count = 0;
     if (offset != input->handled.from) {
         input->handled.to = 0;
@@ -97,13 +98,14 @@ static enum status refuse(struct writer *writer, struct input *input, size_t ind
             return status;
         }
     }
-    struct writer_report *report = writer->options.report;
+    struct recorder *recorder = writer->options.recorder;
+    uint32_t node = writer->options.outlet->node;
     char text[sizeof why->text];
     (void)snprintf(text, sizeof text, "%s-%" PRId32 " offset %" PRId64 ": %s", input->topic,
                    input->partition, held->record.offset, why->text);
-    writer_report_add(letter ? &report->letters : &report->skipped, 1);
-    writer_report_trouble(report, letter ? WRITER_LETTER : WRITER_SKIPPED,
-                          clock_wall_ms(writer->options.clock), text);
+    recorder_count(recorder, node, letter ? METER_LETTERS : METER_SKIPPED, 1);
+    recorder_error(recorder, letter ? RECENT_DEAD_LETTER : RECENT_SKIPPED, node,
+                   clock_wall_ms(writer->options.clock), text);
     log_warn("outlet", "%s topic %s partition %" PRId32 " offset %" PRId64 ": %s sink=%s",
              letter ? "dead letter for" : "skipped", input->topic, input->partition,
              held->record.offset, why->text, sink->name);
@@ -170,20 +172,20 @@ enum { LONGEST_PAUSE_MS = 24 * 3600 * 1000 };
 static void tell_written(struct writer *writer, struct input *input, const leat_batch *batch,
                          size_t count)
 {
-    struct writer_report *report = writer->options.report;
-    if (atomic_load(&report->state) == WRITER_TROUBLED) {
+    struct recorder *recorder = writer->options.recorder;
+    uint32_t node = writer->options.outlet->node;
+    if (recorder_state(recorder) == THREAD_STALLED) {
         writer_recovered(writer);
     }
     input->handled.to = 0;
     int64_t wall_ms = clock_wall_ms(writer->options.clock);
     size_t every = count / DELAYS + 1;
     for (size_t i = 0; i < count; i += every) {
-        int64_t time_ms = batch->records[i].timestamp_ms;
-        int64_t us = time_ms < 0 || time_ms > wall_ms ? 0 : (wall_ms - time_ms) * 1000;
-        histogram_add(&report->delays, us, (int64_t)(count - i < every ? count - i : every));
+        recorder_latency(recorder, node, batch->records[i].timestamp_ms, wall_ms,
+                         (int64_t)(count - i < every ? count - i : every));
     }
-    writer_report_add(&report->records, (int64_t)count);
-    writer_report_add(&report->batches, 1);
+    recorder_count(recorder, node, METER_OUT, (int64_t)count);
+    recorder_add(recorder, COUNTER_BATCHES, 1);
     if (count > 0) {
         atomic_store_explicit(&input->place->time_ms, batch->records[count - 1].timestamp_ms,
                               memory_order_relaxed);
@@ -264,9 +266,9 @@ static enum status unanswered(struct writer *writer, struct input *input, const 
                           : covered - written;
         input->position.offset = input_held(input, lost - 1)->record.offset + 1;
         input_drop(writer, input, lost);
-        writer_report_add(&writer->options.report->lost,
-                          one ? 1 : (int64_t)(batch->count - batch->written));
-        writer_stopped(writer, WRITER_SKIPPED, error);
+        recorder_count(writer->options.recorder, writer->options.outlet->node, METER_SKIPPED,
+                       one ? 1 : (int64_t)(batch->count - batch->written));
+        writer_stopped(writer, RECENT_SKIPPED, error);
         return paused ? STATUS_RETRY : STATUS_OK;
     }
     if (writer->sink->delivery == CONFIG_EXACTLY_ONCE && batch->count > 0) {
@@ -288,9 +290,10 @@ static enum status unanswered(struct writer *writer, struct input *input, const 
         return STATUS_RETRY;
     }
     /* The destination has just accepted records, so one more try follows without a pause. */
-    struct writer_report *report = writer->options.report;
-    writer_report_add(&report->retries, 1);
-    writer_report_trouble(report, WRITER_RETRIED, clock_wall_ms(writer->options.clock), why.text);
+    struct recorder *recorder = writer->options.recorder;
+    uint32_t node = writer->options.outlet->node;
+    recorder_count(recorder, node, METER_RETRIES, 1);
+    recorder_error(recorder, RECENT_RETRIED, node, clock_wall_ms(writer->options.clock), why.text);
     log_debug("outlet", "%s", why.text);
     return STATUS_OK;
 }
@@ -342,7 +345,7 @@ enum status input_write(struct writer *writer, struct input *input, struct error
     batch.bad = batch.count;
     status = positions_move(writer, input, &batch, &why);
     writer->now_us = clock_monotonic_us(writer->options.clock);
-    writer_report_add(&writer->options.report->write_us, writer->now_us - began_us);
+    recorder_add(writer->options.recorder, COUNTER_WRITE_US, writer->now_us - began_us);
     if (status == STATUS_BAD_RECORD || (status == STATUS_FATAL && batch.bad < batch.count)) {
         return sort_out(writer, input, &batch, covered, &why, error);
     }

@@ -23,12 +23,12 @@ struct held {
 struct input {
     const char *topic; /* of the graph */
     int32_t partition;
-    struct writer_place *place; /* where others see how far it is */
-    leat_position position;     /* as the database last told */
-    bool unproved;              /* the record before it was not compared yet */
-    bool has_time;              /* see struct source_reading */
-    int64_t claimed;            /* at_most_once: up to here the group has committed it already */
-    struct held *held;          /* in order, from `first` on */
+    struct partition_metrics *place; /* where others see how far it is */
+    leat_position position;          /* as the database last told */
+    bool unproved;                   /* the record before it was not compared yet */
+    bool has_time;                   /* see struct source_reading */
+    int64_t claimed;   /* at_most_once: up to here the group has committed it already */
+    struct held *held; /* in order, from `first` on */
     size_t first, count, capacity;
     size_t size;      /* bytes of them */
     int64_t since_us; /* when the oldest came */
@@ -92,7 +92,7 @@ static inline struct held *input_held(const struct input *input, size_t index)
 /* ---- writer.c ---- */
 
 /** Nothing can be written for now: tells others why, and the log now and then. */
-void writer_stopped(struct writer *writer, enum writer_trouble_kind kind, const struct error *why);
+void writer_stopped(struct writer *writer, enum recent_kind kind, const struct error *why);
 /** It writes again. */
 void writer_recovered(struct writer *writer);
 

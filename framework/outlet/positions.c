@@ -387,7 +387,7 @@ static enum status place_input(struct writer *writer, struct input *input,
     input->before = SIZE_MAX;
     input->ended = -1;
     input->asked_us = clock_monotonic_us(writer->options.clock);
-    atomic_store(&writer->options.report->turned_us, input->asked_us);
+    recorder_heartbeat(writer->options.recorder, input->asked_us);
     *assignment = (struct consumer_assignment){
         .topic = input->topic,
         .partition = input->partition,
@@ -416,7 +416,7 @@ void positions_guess(struct writer *writer)
     struct error ignored;
     enum status status = read_inputs(writer, &offsets, &ignored);
     for (size_t i = 0; i < writer->input_count && status == STATUS_OK; i++) {
-        atomic_store(&writer->inputs[i].place->position, offsets[i].offset);
+        atomic_store(&writer->inputs[i].place->committed, offsets[i].offset);
     }
     free(offsets);
 }

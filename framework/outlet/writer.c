@@ -32,7 +32,7 @@ void writer_create(const struct writer_options *options, struct writer **out)
     writer->options = *options;
     writer->config = graph->config;
     writer->sink = &graph->config->sinks[graph->nodes[options->outlet->node].config_index];
-    ensure(writer->sink->use != NULL && options->plugin != NULL && options->report != NULL);
+    ensure(writer->sink->use != NULL && options->plugin != NULL && options->recorder != NULL);
     writer->settled = memory_allocate(options->outlet->topic_count * sizeof *writer->settled);
     if (options->outlet->source != GRAPH_NONE) {
         uint32_t index = graph->nodes[options->outlet->source].config_index;
@@ -52,14 +52,6 @@ void writer_destroy(struct writer *writer)
     free(writer->records);
     free(writer->taken);
     free(writer);
-}
-
-static void set_state(const struct writer *writer, enum writer_state state)
-{
-    struct writer_report *report = writer->options.report;
-    if (atomic_exchange(&report->state, (int)state) != (int)state) {
-        atomic_store(&report->state_ms, clock_wall_ms(writer->options.clock));
-    }
 }
 
 /* ---- The group ---- */
@@ -98,14 +90,14 @@ static void forget_inputs(struct writer *writer)
 {
     drop_all(writer);
     for (size_t i = 0; i < writer->input_count; i++) {
-        atomic_store(&writer->inputs[i].place->here, false);
+        gauge_set(&writer->inputs[i].place->assigned, 0);
         free(writer->inputs[i].held);
     }
     free(writer->inputs);
     writer->inputs = NULL;
     writer->input_count = 0;
     writer->owned = writer->reading = writer->uncommitted = writer->doubtful = false;
-    set_state(writer, WRITER_WAITING);
+    recorder_set_state(writer->options.recorder, THREAD_WAITING);
 }
 
 static void leave(struct writer *writer)
@@ -156,7 +148,8 @@ static enum status take_assignment(struct writer *writer, const struct consumer_
         struct input *input = &writer->inputs[i];
         input->topic = find_topic(writer, event->partitions[i].topic);
         input->partition = event->partitions[i].partition;
-        input->place = writer_report_place(writer->options.report, input->topic, input->partition);
+        input->place = recorder_partition(writer->options.recorder, writer->options.outlet->node,
+                                          input->topic, input->partition, NULL);
         input->before = input->limit = SIZE_MAX;
     }
     writer->owned = true;
@@ -165,18 +158,13 @@ static enum status take_assignment(struct writer *writer, const struct consumer_
 
 /* ---- Troubles ---- */
 
-void writer_stopped(struct writer *writer, enum writer_trouble_kind kind, const struct error *why)
+void writer_stopped(struct writer *writer, enum recent_kind kind, const struct error *why)
 {
-    struct writer_report *report = writer->options.report;
-    writer_report_trouble(report, kind, clock_wall_ms(writer->options.clock), why->text);
-    ensure(pthread_mutex_lock(&report->lock) == 0);
-    report->stop = kind;
-    ensure(pthread_mutex_unlock(&report->lock) == 0);
-    set_state(writer, WRITER_TROUBLED);
+    recorder_stall(writer->options.recorder, kind, clock_wall_ms(writer->options.clock), why->text);
     if (writer->told_us == 0 || writer->now_us - writer->told_us >= TELL_US) {
         writer->told_us = writer->now_us;
         log_warn("outlet", "%s: %s sink=%s",
-                 kind == WRITER_RETRIED ? "nothing is written for now, it is tried again"
+                 kind == RECENT_RETRIED ? "nothing is written for now, it is tried again"
                                         : "records are lost, for they are not tried again",
                  why->text, writer->sink->name);
     }
@@ -189,7 +177,7 @@ void writer_recovered(struct writer *writer)
     }
     writer->told_us = writer->backoff_ms = 0;
     writer->doubtful = false;
-    set_state(writer, WRITER_WRITING);
+    recorder_set_state(writer->options.recorder, THREAD_RUNNING);
 }
 
 /* Whether nothing is left that could fail again. */
@@ -361,7 +349,8 @@ static enum status look_around(struct writer *writer, struct error *error)
         if (exact && writer->now_us - input->asked_us >= ASK_US) {
             status = positions_check(writer, input, error);
         }
-        atomic_store_explicit(&input->place->position, position_shown(input), memory_order_relaxed);
+        atomic_store_explicit(&input->place->committed, position_shown(input),
+                              memory_order_relaxed);
     }
     if (status == STATUS_OK && writer->doubtful && has_written_all(writer)) {
         writer_recovered(writer);
@@ -399,13 +388,14 @@ static void rest(struct writer *writer, const struct error *error)
     }
     writer->reading = false;
     writer->now_us = clock_monotonic_us(writer->options.clock);
-    writer_report_add(again ? &writer->options.report->retries : &writer->options.report->moved, 1);
+    recorder_count(writer->options.recorder, writer->options.outlet->node, METER_RETRIES, again);
+    recorder_add(writer->options.recorder, COUNTER_CONFLICTS, !again);
     if (!again) {
         log_debug("outlet", "%s sink=%s", error->text, writer->sink->name);
         writer->retry_us = writer->now_us + MOVED_US;
         return;
     }
-    writer_stopped(writer, WRITER_RETRIED, error);
+    writer_stopped(writer, RECENT_RETRIED, error);
     int64_t next_ms = 2 * writer->backoff_ms;
     writer->backoff_ms = next_ms == 0                ? BACKOFF_FIRST_MS
                          : next_ms > BACKOFF_LAST_MS ? BACKOFF_LAST_MS
@@ -415,7 +405,7 @@ static void rest(struct writer *writer, const struct error *error)
 
 static void count(void *opaque, const char *name, int64_t delta)
 {
-    writer_report_count(opaque, name, delta);
+    recorder_count_name(opaque, name, delta);
 }
 
 static enum status start_reading(struct writer *writer, struct error *error)
@@ -432,7 +422,7 @@ static enum status start_reading(struct writer *writer, struct error *error)
             .delivery = writer->sink->delivery,
             .clock = writer->options.clock,
             .count = count,
-            .opaque = writer->options.report,
+            .opaque = writer->options.recorder,
             .warnings = writer->options.warnings,
         };
         status = outlet_open(&options, &writer->outlet, error);
@@ -441,7 +431,7 @@ static enum status start_reading(struct writer *writer, struct error *error)
     if (status == STATUS_OK && !writer->doubtful) {
         writer_recovered(writer);
     } else if (status == STATUS_RETRY && writer->input_count > 0 &&
-               atomic_load(&writer->inputs[0].place->position) < 0) {
+               atomic_load(&writer->inputs[0].place->committed) < 0) {
         positions_guess(writer);
     }
     return status;
@@ -545,8 +535,7 @@ enum status writer_run(struct writer *writer, const atomic_int *stop, const atom
     writer->now_us = clock_monotonic_us(writer->options.clock);
     writer->marked_us = writer->now_us;
     while (status == STATUS_OK && !ended && atomic_load(stop) == 0) {
-        atomic_store_explicit(&writer->options.report->turned_us, writer->now_us,
-                              memory_order_relaxed);
+        recorder_heartbeat(writer->options.recorder, writer->now_us);
         status = turn(writer, error);
         if (status == STATUS_OK && atomic_load(fed)) {
             status = check_end(writer, &ended, error);
@@ -562,7 +551,7 @@ enum status writer_run(struct writer *writer, const atomic_int *stop, const atom
         }
     }
     finish(writer);
-    set_state(writer, WRITER_ENDED);
-    atomic_store(&writer->options.report->turned_us, 0);
+    recorder_set_state(writer->options.recorder, THREAD_ENDED);
+    recorder_heartbeat(writer->options.recorder, 0);
     return status;
 }

@@ -21,7 +21,7 @@
 
 #include "base/clock.h"
 #include "broker/broker.h"
-#include "outlet/report.h"
+#include "metrics/metrics.h"
 #include "plugin/plugin.h"
 #include "topology/graph.h"
 
@@ -44,7 +44,7 @@ struct writer_options {
     struct clock *clock;
     uint32_t index; /* among the writers of this sink in this process */
     enum writer_go_on go_on;
-    struct writer_report *report;
+    struct recorder *recorder;
     struct warnings *warnings;
 };
 

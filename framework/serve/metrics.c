@@ -31,7 +31,7 @@ static void series(const struct page *page, const char *suffix, const char *labe
                    const char *value)
 {
     buffer_format(page->out, "%s%s{application=\"%s\"", page->name, suffix,
-                  page->view->board->program->config->application);
+                  page->view->program->config->application);
     if (label != NULL) {
         buffer_format(page->out, ",%s=\"%s\"", label, value);
     }
@@ -70,7 +70,7 @@ static void print_counters(struct page *page)
         [METER_LATE_PARTIAL] = {"leat_late_partial_records_total",
                                 "Records that were late for some of their hopping windows."},
     };
-    const struct graph *graph = page->view->board->program->graph;
+    const struct graph *graph = page->view->program->graph;
     for (int m = 0; m < METER_COUNT; m++) {
         family(page, meters[m].name, "counter", meters[m].help);
         for (uint32_t n = 0; n < graph->node_count; n++) {
@@ -80,7 +80,7 @@ static void print_counters(struct page *page)
     family(page, "leat_watermark_seconds", "gauge",
            "Watermark of a timed node in its slowest task here, as Unix time.");
     for (uint32_t n = 0; n < graph->node_count; n++) {
-        int64_t ms = board_watermark(page->view->board, n);
+        int64_t ms = metrics_watermark(page->view->metrics, n);
         if (graph->nodes[n].timed && ms >= 0) {
             series(page, "", "node", graph->nodes[n].name);
             buffer_format(page->out, "} %" PRId64 ".%03" PRId64 "\n", ms / 1000, ms % 1000);
@@ -111,7 +111,7 @@ static void count_warning(void *opaque, const char *node, const char *id, const 
 
 static void print_warnings(struct page *page)
 {
-    const struct program *program = page->view->board->program;
+    const struct program *program = page->view->program;
     const struct graph *graph = program->graph;
     struct warning_counts counts = {graph, memory_allocate(graph->node_count * sizeof(int64_t))};
     warnings_each(program->warnings, count_warning, &counts);
@@ -126,7 +126,7 @@ static void print_warnings(struct page *page)
 /* Of sinks that outlets write. */
 static void print_stops(struct page *page)
 {
-    const struct graph *graph = page->view->board->program->graph;
+    const struct graph *graph = page->view->program->graph;
     if (graph->outlet_count > 0) {
         family(page, "leat_stopped_seconds", "gauge",
                "For how long the database of a sink has taken nothing.");
@@ -156,88 +156,21 @@ static void print_name(struct buffer *out, const char *text)
     }
 }
 
-static void print_count(const struct page *page, const char *node, const char *name, int64_t sum)
+static void print_count(void *opaque, const char *node, const char *name, int64_t sum)
 {
+    const struct page *page = opaque;
     series(page, "", "node", node);
     buffer_append_text(page->out, ",name=\"");
     print_name(page->out, name);
     buffer_format(page->out, "\"} %" PRId64 "\n", sum);
 }
 
-/* What the outlet of a sink counts, in all of its threads. */
-static void print_outlet_names(const struct page *page, uint32_t node)
-{
-    const struct watch *watch = page->view->watch;
-    struct writer_counts sums = {.count = 0};
-    for (size_t w = 0; w < watch->writer_count; w++) {
-        struct writer_report *report = watch->writers[w].report;
-        ensure(pthread_mutex_lock(&report->lock) == 0);
-        for (size_t i = 0; i < report->counts.count && report->node == node; i++) {
-            writer_counts_add(&sums, report->counts.items[i].name, report->counts.items[i].sum);
-        }
-        ensure(pthread_mutex_unlock(&report->lock) == 0);
-    }
-    for (size_t i = 0; i < sums.count; i++) {
-        print_count(page, page->view->board->program->graph->nodes[node].name, sums.items[i].name,
-                    sums.items[i].sum);
-    }
-}
-
-/* What operators and outlets count, each name once. */
-static void print_operator_names(struct page *page)
-{
-    const struct board *board = page->view->board;
-    family(page, "leat_operator_total", "counter", "What operators count themselves.");
-    for (uint32_t w = 0; w < board->report_count; w++) {
-        const struct meters *meters = &board->reports[w]->meters;
-        int64_t sum = 0;
-        for (size_t n = 0; n < meters_name_count(meters); n++) {
-            const struct meter_name *name = &meters->names[n];
-            if (board_count(board, w, n, &sum)) {
-                print_count(
-                    page,
-                    name->node == GRAPH_NONE ? "" : board->program->graph->nodes[name->node].name,
-                    name->text, sum);
-            }
-        }
-    }
-    for (uint32_t i = 0; i < board->program->graph->outlet_count; i++) {
-        print_outlet_names(page, board->program->graph->outlets[i].node);
-    }
-}
-
 /* ---- Times ---- */
 
-struct sums {
-    int64_t buckets[HISTOGRAM_BUCKETS], us;
-};
-
-static void add_histogram(struct sums *sums, const struct histogram *histogram)
+static void print_histogram(const struct page *page, const char *label, const char *value,
+                            struct histogram_sum sums)
 {
-    for (size_t b = 0; b < HISTOGRAM_BUCKETS; b++) {
-        sums->buckets[b] += report_read(&histogram->buckets[b]);
-    }
-    sums->us += report_read(&histogram->sum_us);
-}
-
-/* One of all threads' histograms: that of `node`, or that of the commits. */
-static void print_histogram(const struct page *page, uint32_t node)
-{
-    const struct board *board = page->view->board;
-    const struct watch *watch = page->view->watch;
-    const char *label = node == GRAPH_NONE ? NULL : "node";
-    const char *value = node == GRAPH_NONE ? NULL : board->program->graph->nodes[node].name;
-    struct sums sums = {0};
     int64_t count = 0;
-    for (uint32_t w = 0; w < board->report_count; w++) {
-        const struct report *report = board->reports[w];
-        add_histogram(&sums, node == GRAPH_NONE ? &report->commits : &report->delays[node]);
-    }
-    for (size_t w = 0; w < watch->writer_count; w++) {
-        if (watch->writers[w].report->node == node) {
-            add_histogram(&sums, &watch->writers[w].report->delays);
-        }
-    }
     for (size_t b = 0; b < HISTOGRAM_BUCKETS; b++) {
         count += sums.buckets[b];
         series(page, "_bucket", label, value);
@@ -249,14 +182,14 @@ static void print_histogram(const struct page *page, uint32_t node)
         buffer_format(page->out, "} %" PRId64 "\n", count);
     }
     series(page, "_sum", label, value);
-    buffer_format(page->out, "} %.6f\n", (double)sums.us / 1e6);
+    buffer_format(page->out, "} %.6f\n", (double)sums.sum_us / 1e6);
     series(page, "_count", label, value);
     buffer_format(page->out, "} %" PRId64 "\n", count);
 }
 
 static void print_times(struct page *page)
 {
-    const struct graph *graph = page->view->board->program->graph;
+    const struct graph *graph = page->view->program->graph;
     family(page, "leat_worker_seconds_total", "counter", "Time of all workers, sampled.");
     for (int a = 0; a < ACTIVITIES; a++) {
         seconds(page, "activity", activities[a], page->view->spent_us[a]);
@@ -265,19 +198,20 @@ static void print_times(struct page *page)
            "From a record's timestamp to the commit of its results.");
     for (uint32_t n = 0; n < graph->node_count; n++) {
         if (page->view->nodes[n].reads) {
-            print_histogram(page, n);
+            print_histogram(page, "node", graph->nodes[n].name,
+                            metrics_latency(page->view->metrics, n));
         }
     }
     family(page, "leat_commit_duration_seconds", "histogram",
            "From the first flush to the commit of the stores.");
-    print_histogram(page, GRAPH_NONE);
+    print_histogram(page, NULL, NULL, page->view->totals.commit_time);
 }
 
 /* ---- Tasks ---- */
 
 static void print_lag(struct page *page)
 {
-    const struct graph *graph = page->view->board->program->graph;
+    const struct graph *graph = page->view->program->graph;
     family(page, "leat_lag_records", "gauge", "Records for the tasks here that are not committed.");
     for (uint32_t n = 0; n < graph->node_count; n++) {
         if (page->view->nodes[n].reads) {
@@ -294,7 +228,7 @@ static void print_lag(struct page *page)
 
 static void print_sub_topologies(struct page *page)
 {
-    const struct graph *graph = page->view->board->program->graph;
+    const struct graph *graph = page->view->program->graph;
     family(page, "leat_time_lag_seconds", "gauge",
            "How far the slowest task's event time is behind its newest record.");
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
@@ -320,29 +254,25 @@ static void print_sub_topologies(struct page *page)
 static void print_tasks(struct page *page)
 {
     static const char *const states[] = {NULL, "waiting", "restoring", "running"};
-    int64_t counts[REPORT_RUNNING + 1] = {0};
+    int64_t counts[PHASE_RUNNING + 1] = {0};
     int64_t left = 0;
-    int64_t sums[4] = {0};
+    const int64_t *counters = page->view->totals.counters;
     for (size_t i = 0; i < page->view->task_count; i++) {
         counts[page->view->tasks[i].state]++;
         left += page->view->tasks[i].restore_total - page->view->tasks[i].restored;
     }
-    for (uint32_t w = 0; w < page->view->board->report_count; w++) {
-        sums[0] += report_read(&page->view->board->reports[w]->restored_records);
-        sums[1] += report_read(&page->view->board->reports[w]->rebalances);
-    }
     family(page, "leat_tasks", "gauge", "Tasks here.");
-    for (int s = REPORT_WAITING; s <= REPORT_RUNNING; s++) {
+    for (int s = PHASE_WAITING; s <= PHASE_RUNNING; s++) {
         integer(page, "state", states[s], counts[s]);
     }
     family(page, "leat_restore_remaining_records", "gauge", "Changelog records to be replayed.");
     integer(page, NULL, NULL, left);
     family(page, "leat_restored_records_total", "counter", "Changelog records replayed.");
-    integer(page, NULL, NULL, sums[0]);
+    integer(page, NULL, NULL, counters[COUNTER_RESTORED_RECORDS]);
     family(page, "leat_aborts_total", "counter", "Aborted transactions.");
-    integer(page, NULL, NULL, page->view->totals.aborts);
+    integer(page, NULL, NULL, counters[COUNTER_ABORTS]);
     family(page, "leat_rebalances_total", "counter", "Assignments by the group.");
-    integer(page, NULL, NULL, sums[1]);
+    integer(page, NULL, NULL, counters[COUNTER_REBALANCES]);
 }
 
 /* ---- The process ---- */
@@ -375,12 +305,13 @@ static void print_process(struct page *page)
     family(page, "process_open_fds", "gauge", "Open files.");
     buffer_format(page->out, "%s %d\n", page->name, files < 0 ? 0 : files);
     family(page, "process_start_time_seconds", "gauge", "When the process started.");
-    buffer_format(page->out, "%s %.3f\n", page->name, (double)page->view->board->started_ms / 1000);
+    buffer_format(page->out, "%s %.3f\n", page->name,
+                  (double)page->view->process.started_ms / 1000);
 }
 
 void answer_metrics(const struct view *view, struct buffer *out)
 {
-    const struct config *config = view->board->program->config;
+    const struct config *config = view->program->config;
     struct page page = {view, out, NULL};
     family(&page, "leat_info", "gauge", "What runs here.");
     series(&page, "", "instance_name", config->instance);
@@ -390,7 +321,8 @@ void answer_metrics(const struct view *view, struct buffer *out)
     integer(&page, NULL, NULL, view->state == VIEW_RUNNING);
     print_counters(&page);
     print_warnings(&page);
-    print_operator_names(&page);
+    family(&page, "leat_operator_total", "counter", "What operators count themselves.");
+    metrics_each_count(view->metrics, true, print_count, &page);
     print_times(&page);
     print_lag(&page);
     print_stops(&page);

@@ -62,7 +62,7 @@ void notify_tell(struct notify *notify, const struct view *view)
     }
     int64_t now_ms = clock_monotonic_ms(clock_system());
     bool stopping = view->state == VIEW_STOPPING || view->state == VIEW_FAILED;
-    if (!notify->ready && view->board_state.began) { /* a short run may be over already */
+    if (!notify->ready && view->process.began) { /* a short run may be over already */
         notify->ready = true;
         tell(notify, "READY=1");
     }

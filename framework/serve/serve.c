@@ -94,7 +94,7 @@ enum status serve_open(const struct serve_options *options, struct serve **out, 
     ensure(sigemptyset(&signals) == 0 && sigaddset(&signals, SIGTERM) == 0 &&
            sigaddset(&signals, SIGINT) == 0);
     ensure(pthread_sigmask(SIG_BLOCK, &signals, &before) == 0);
-    watch_init(&serve->watch, options->board, options->writers, options->writer_count);
+    watch_init(&serve->watch, options->program, options->metrics);
     if (options->http.port != 0) {
         status = http_open(&options->http, &serve->watch, &serve->http, error);
     }

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Serve: shows others how a run is: by HTTP, on the terminal, to systemd. A thread of its own
- * watches the board; the engine knows nothing of it.
+ * watches the metrics; the engine knows nothing of it.
  */
 #ifndef LEAT_SERVE_SERVE_H
 #define LEAT_SERVE_SERVE_H
 
 #include "base/value.h"
 #include "broker/broker.h"
-#include "engine/board.h"
+#include "metrics/metrics.h"
+#include "task/program.h"
 
 struct serve_options {
-    struct board *board;           /* outlives it */
-    struct writer_report *writers; /* of all sinks that outlets write; they outlive it too */
-    size_t writer_count;
+    const struct program *program; /* both outlive the server */
+    struct metrics *metrics;
     struct value_address http;
     bool block; /* it may draw on the terminal */
     bool until_end;

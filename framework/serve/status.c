@@ -76,9 +76,9 @@ static void put_kind(struct buffer *out, const struct graph *graph, const struct
 
 static void put_event_time(struct buffer *out, const struct view *view, uint32_t index)
 {
-    const struct graph_node *node = &view->board->program->graph->nodes[index];
+    const struct graph_node *node = &view->program->graph->nodes[index];
     const int64_t *counts = view->nodes[index].counts;
-    int64_t watermark_ms = board_watermark(view->board, index);
+    int64_t watermark_ms = metrics_watermark(view->metrics, index);
     if (node->kind != GRAPH_OPERATOR || !node->timed) {
         return;
     }
@@ -95,7 +95,7 @@ static void put_event_time(struct buffer *out, const struct view *view, uint32_t
 
 static void put_nodes(struct buffer *out, const struct view *view)
 {
-    const struct graph *graph = view->board->program->graph;
+    const struct graph *graph = view->program->graph;
     buffer_append_text(out, ",\"nodes\":[");
     for (uint32_t i = 0; i < graph->node_count; i++) { /* whoever feeds a node is before it */
         const struct view_node *node = &view->nodes[graph->order[i]];
@@ -133,7 +133,7 @@ static int by_place(const void *a, const void *b)
 static void put_tasks(struct buffer *out, const struct view *view)
 {
     static const char *const states[] = {NULL, "waiting", "restoring", "running"};
-    const struct graph *graph = view->board->program->graph;
+    const struct graph *graph = view->program->graph;
     qsort(view->tasks, view->task_count, sizeof *view->tasks, by_place);
     buffer_append_text(out, ",\"tasks\":[");
     for (size_t i = 0; i < view->task_count; i++) {
@@ -152,14 +152,14 @@ static void put_tasks(struct buffer *out, const struct view *view)
         } else {
             buffer_format(out, ",\"state_size\":%" PRId64, task->size);
         }
-        if (task->state == REPORT_RESTORING) {
+        if (task->state == PHASE_RESTORING) {
             buffer_format(out, ",\"restored\":%" PRId64 ",\"restore_total\":%" PRId64,
                           task->restored, task->restore_total);
         }
         buffer_append_text(out, "}");
     }
     buffer_append_text(out, "],\"workers\":[");
-    for (uint32_t w = 0; w < view->board->report_count; w++) {
+    for (uint32_t w = 0; w < view->worker_count; w++) {
         const double *parts = view->workers[w].parts;
         comma(out, w == 0);
         buffer_format(out, "{\"operators\":%.3f,\"commit\":%.3f,\"restore\":%.3f}",
@@ -170,87 +170,24 @@ static void put_tasks(struct buffer *out, const struct view *view)
 
 /* ---- Errors ---- */
 
-static int by_time(const void *a, const void *b)
+static void put_errors(struct buffer *out, const struct view *view)
 {
-    const struct trouble *left = a;
-    const struct trouble *right = b;
-    return (left->time_ms < right->time_ms) - (left->time_ms > right->time_ms);
-}
-
-/* Keeps the last one and a count for each kind and node. */
-static void join_trouble(struct trouble *all, size_t *count, const struct trouble *one)
-{
-    size_t at = 0;
-    while (at < *count && (all[at].kind != one->kind || all[at].node != one->node)) {
-        at++;
-    }
-    int64_t before = at == *count ? 0 : all[at].count;
-    if (at == *count || one->time_ms > all[at].time_ms) {
-        all[at] = *one;
-    }
-    *count += at == *count;
-    all[at].count = before + one->count;
-}
-
-static void join_writer(struct trouble *all, size_t *count, struct writer_report *report)
-{
-    static const enum trouble_kind kinds[WRITER_TROUBLES] = {[WRITER_SKIPPED] = TROUBLE_SKIPPED,
-                                                             [WRITER_LETTER] = TROUBLE_LETTER,
-                                                             [WRITER_RETRIED] = TROUBLE_RETRIED};
-    ensure(pthread_mutex_lock(&report->lock) == 0);
-    for (int i = 0; i < WRITER_TROUBLES; i++) {
-        const struct writer_trouble *from = &report->troubles[i];
-        struct trouble one = {kinds[i], report->node, from->time_ms, from->count, ""};
-        memcpy(one.text, from->text, sizeof one.text);
-        if (from->count > 0) {
-            join_trouble(all, count, &one);
-        }
-    }
-    ensure(pthread_mutex_unlock(&report->lock) == 0);
-}
-
-/* Of all threads, the newest first. */
-static size_t join_troubles(const struct watch *watch, struct trouble *all)
-{
-    const struct board *board = watch->board;
-    size_t count = 0;
-    for (uint32_t w = 0; w < board->report_count; w++) {
-        struct report *report = board->reports[w];
-        ensure(pthread_mutex_lock(&report->lock) == 0);
-        for (uint32_t i = 0; i < report->trouble_count; i++) {
-            join_trouble(all, &count, &report->troubles[i]);
-        }
-        ensure(pthread_mutex_unlock(&report->lock) == 0);
-    }
-    for (size_t w = 0; w < watch->writer_count; w++) {
-        join_writer(all, &count, watch->writers[w].report);
-    }
-    qsort(all, count, sizeof *all, by_time);
-    return count < TROUBLE_LIMIT ? count : TROUBLE_LIMIT;
-}
-
-static void put_errors(struct buffer *out, const struct watch *watch)
-{
-    const struct board *board = watch->board;
-    static const char *const kinds[TROUBLE_KINDS] = {"skipped", "dead letter", "retried", "aborted",
-                                                     "restored"};
-    size_t most =
-        (size_t)board->report_count * TROUBLE_LIMIT + watch->writer_count * WRITER_TROUBLES;
-    struct trouble *all = memory_allocate(most * sizeof *all);
-    size_t count = join_troubles(watch, all);
+    static const char *const kinds[RECENT_KINDS] = {"skipped", "dead letter", "retried", "aborted",
+                                                    "restored"};
+    struct recent_error all[RECENT_LIMIT];
+    size_t count = metrics_errors(view->metrics, all);
     buffer_append_text(out, ",\"errors\":[");
     for (size_t i = 0; i < count; i++) {
         comma(out, i == 0);
         buffer_format(out, "{\"time_ms\":%" PRId64 ",", all[i].time_ms);
         put_text(out, "node",
-                 all[i].node == GRAPH_NONE ? "" : board->program->graph->nodes[all[i].node].name);
+                 all[i].node == GRAPH_NONE ? "" : view->program->graph->nodes[all[i].node].name);
         buffer_format(out, ",\"what\":\"%s\",\"count\":%" PRId64 ",", kinds[all[i].kind],
                       all[i].count);
         put_text(out, "text", all[i].text);
         buffer_append_text(out, "}");
     }
     buffer_append_text(out, "]");
-    free(all);
 }
 
 /* ---- Warnings ---- */
@@ -271,7 +208,7 @@ static void put_warning(void *opaque, const char *node, const char *id, const ch
 static void put_warnings(struct buffer *out, const struct view *view)
 {
     buffer_append_text(out, ",\"warnings\":[");
-    warnings_each(view->board->program->warnings, put_warning, out);
+    warnings_each(view->program->warnings, put_warning, out);
     buffer_append_text(out, "]");
 }
 
@@ -303,15 +240,15 @@ static void put_history(struct buffer *out, const struct view *view)
 
 void answer_status(const struct view *view, struct buffer *out)
 {
-    const struct config *config = view->board->program->config;
+    const struct config *config = view->program->config;
     int64_t skipped = 0;
     int64_t letters = 0;
-    for (uint32_t n = 0; n < view->board->program->graph->node_count; n++) {
+    for (uint32_t n = 0; n < view->program->graph->node_count; n++) {
         skipped += view->nodes[n].counts[METER_SKIPPED];
         letters += view->nodes[n].counts[METER_LETTERS];
     }
     buffer_format(out, "{\"format\":1,\"time_ms\":%" PRId64 ",\"started_ms\":%" PRId64 ",",
-                  view->wall_ms, view->board->started_ms);
+                  view->wall_ms, view->process.started_ms);
     put_text(out, "application", config->application);
     buffer_append_text(out, ",");
     put_text(out, "instance", config->instance);
@@ -322,11 +259,11 @@ void answer_status(const struct view *view, struct buffer *out)
     buffer_format(out,
                   ",\"tasks_total\":%" PRId32 ",\"skipped\":%" PRId64 ",\"dead_letters\":%" PRId64
                   ",\"commit_p99_ms\":",
-                  view->board_state.task_total, skipped, letters);
+                  view->process.task_total, skipped, letters);
     put_time(out, view->commit_p99_ms);
     put_nodes(out, view);
     put_tasks(out, view);
-    put_errors(out, view->watch);
+    put_errors(out, view);
     put_warnings(out, view);
     put_history(out, view);
     buffer_append_text(out, "}\n");

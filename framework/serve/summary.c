@@ -114,7 +114,7 @@ static void say_late(struct view *view)
     if (view->nodes == NULL) {
         return;
     }
-    const struct graph *graph = view->board->program->graph;
+    const struct graph *graph = view->program->graph;
     for (uint32_t n = 0; n < graph->node_count; n++) {
         const int64_t *counts = view->nodes[n].counts;
         if (counts[METER_LATE_DROPPED] * 100 > counts[METER_IN]) {
@@ -127,15 +127,15 @@ static void say_late(struct view *view)
 
 static enum view_state find_state(const struct view *view, size_t waiting, size_t restoring)
 {
-    switch (view->board_state.phase) {
-    case BOARD_FAILED:
+    switch (view->process.phase) {
+    case PROCESS_FAILED:
         return VIEW_FAILED;
-    case BOARD_STOPPING:
+    case PROCESS_STOPPING:
         return VIEW_STOPPING;
-    case BOARD_STARTING:
-    case BOARD_CONNECTING:
+    case PROCESS_STARTING:
+    case PROCESS_CONNECTING:
         return VIEW_STARTING;
-    case BOARD_RUNNING:
+    case PROCESS_RUNNING:
         break;
     }
     return view->away_ms >= AWAY_MS || !view->member || (waiting > 0 && restoring == 0)
@@ -147,16 +147,16 @@ static enum view_state find_state(const struct view *view, size_t waiting, size_
 void view_sum_up(struct view *view)
 {
     char text[VIEW_NUMBER_SIZE];
-    size_t counts[REPORT_RUNNING + 1] = {0};
+    size_t counts[PHASE_RUNNING + 1] = {0};
     for (size_t i = 0; i < view->task_count; i++) {
         counts[view->tasks[i].state]++;
     }
-    view->state = find_state(view, counts[REPORT_WAITING], counts[REPORT_RESTORING]);
-    int64_t away_ms = view->board_state.phase == BOARD_CONNECTING ? view->phase_ms : view->away_ms;
+    view->state = find_state(view, counts[PHASE_WAITING], counts[PHASE_RESTORING]);
+    int64_t away_ms = view->process.phase == PROCESS_CONNECTING ? view->phase_ms : view->away_ms;
     *view->summary = 0;
     switch (view->state) {
     case VIEW_FAILED:
-        say(view, "Failed: %s.", view->board_state.failure);
+        say(view, "Failed: %s.", view->process.failure);
         break;
     case VIEW_STOPPING:
         say(view, "Stopping: the open transaction is finished.");
@@ -174,7 +174,7 @@ void view_sum_up(struct view *view)
         }
         break;
     case VIEW_RESTORING:
-        say_restoring(view, counts[REPORT_RESTORING]);
+        say_restoring(view, counts[PHASE_RESTORING]);
         break;
     case VIEW_RUNNING:
         say_running(view);

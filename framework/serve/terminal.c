@@ -46,8 +46,7 @@ static void put_bar(struct buffer *out, const struct view *view, const struct vi
     char total[VIEW_NUMBER_SIZE];
     double part = (double)task->restored / (double)task->restore_total;
     (void)snprintf(name, sizeof name, "%s-%" PRId32,
-                   view->board->program->graph->sub_topologies[task->sub_topology].name,
-                   task->partition);
+                   view->program->graph->sub_topologies[task->sub_topology].name, task->partition);
     struct buffer line = {0};
     buffer_format(&line, "%-13s ", name);
     for (int i = 0; i < BAR_SIZE; i++) {
@@ -63,7 +62,7 @@ static void put_bar(struct buffer *out, const struct view *view, const struct vi
 static void put_summary(struct buffer *out, const struct view *view, bool colour, size_t width)
 {
     static const char *const colours[] = {"31", "33", "33", "33", "33", "32"};
-    const char *application = view->board->program->config->application;
+    const char *application = view->program->config->application;
     size_t word = strcspn(view->summary, " .,:"); /* the state */
     char number[VIEW_NUMBER_SIZE];
     struct buffer line = {0};
@@ -97,7 +96,7 @@ size_t terminal_print(const struct view *view, bool bars, bool colour, size_t wi
     size_t restoring = 0;
     for (size_t i = 0; i < view->task_count && bars; i++) {
         const struct view_task *task = &view->tasks[i];
-        if (task->state == REPORT_RESTORING && task->restore_total > 0 && ++restoring <= BARS) {
+        if (task->state == PHASE_RESTORING && task->restore_total > 0 && ++restoring <= BARS) {
             put_bar(out, view, task, width);
         }
     }

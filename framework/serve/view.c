@@ -5,6 +5,7 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum {
     ALIVE_MS = 60000,
@@ -14,70 +15,102 @@ enum {
     WRITER_CALLS = 4
 };
 
-/* ---- Lag ---- */
-
-int64_t view_lag_ms(const struct view *view, int64_t lag, const struct watch_input *input,
-                    int64_t time_ms, int64_t found_ms)
+static int64_t larger(int64_t a, int64_t b)
 {
-    int64_t since_ms = time_ms > input->clear_ms ? time_ms : input->clear_ms;
-    since_ms = since_ms < 0 ? found_ms : since_ms;
-    return lag == 0 || since_ms > view->wall_ms ? 0 : view->wall_ms - since_ms;
-}
-
-void view_add_lag(struct view *view, uint32_t node, int64_t lag, int64_t lag_ms)
-{
-    view->nodes[node].lag += lag;
-    view->nodes[node].lag_ms =
-        lag_ms > view->nodes[node].lag_ms ? lag_ms : view->nodes[node].lag_ms;
-    view->lag += lag;
-    view->lag_ms = lag_ms > view->lag_ms ? lag_ms : view->lag_ms;
+    return a > b ? a : b;
 }
 
 /* ---- Tasks and nodes ---- */
 
-static void take_task(struct view *view, const struct watch_task *task, enum report_state state)
+static void take_tasks(struct view *view)
 {
-    const struct graph *graph = view->board->program->graph;
-    const struct report_task *row = task->row;
-    const struct graph_sub_topology *sub = &graph->sub_topologies[row->sub_topology];
-    struct view_task *seen = &view->tasks[view->task_count++];
-    *seen = (struct view_task){
-        .sub_topology = row->sub_topology,
-        .worker = task->worker,
-        .partition = row->partition,
-        .state = state,
-        .records = report_read(&row->records),
-        .time_lag_ms = report_read(&row->time_lag_ms),
-        .size = task->size,
-        .restored = state == REPORT_RESTORING ? report_read(&row->restored) : 0,
-        .restore_total = state == REPORT_RESTORING ? report_read(&row->restore_total) : 0,
-    };
-    for (uint32_t i = 0; i < sub->input_count; i++) {
-        int64_t lag = watch_lag(&task->inputs[i], &row->inputs[i].committed);
-        int64_t lag_ms = view_lag_ms(view, lag, &task->inputs[i],
-                                     report_read(&row->inputs[i].time_ms), task->found_ms);
-        seen->lag += lag;
-        seen->lag_ms = lag_ms > seen->lag_ms ? lag_ms : seen->lag_ms;
-        view_add_lag(view, graph->topics[sub->inputs[i]].node, lag, lag_ms);
+    for (const struct task_metrics *row = NULL; (row = metrics_next_task(view->metrics, row));) {
+        enum task_phase state = (enum task_phase)gauge_get(&row->phase);
+        bool stateful = view->program->graph->sub_topologies[row->sub_topology].stateful;
+        if (state == PHASE_UNASSIGNED) {
+            continue; /* it has left since the row was found */
+        }
+        view->tasks = memory_resize(view->tasks, (view->task_count + 1) * sizeof *view->tasks);
+        view->tasks[view->task_count++] = (struct view_task){
+            .row = row,
+            .sub_topology = row->sub_topology,
+            .worker = row->worker,
+            .partition = row->partition,
+            .state = state,
+            .records = gauge_get(&row->records),
+            .time_lag_ms = gauge_get(&row->time_lag_ms),
+            .size = stateful ? gauge_get(&row->store_size) : -1,
+            .restored = state == PHASE_RESTORING ? gauge_get(&row->restored) : 0,
+            .restore_total = state == PHASE_RESTORING ? gauge_get(&row->restore_total) : 0,
+        };
+    }
+}
+
+/* The oldest unread record came after the last one that is done, and after the partition was last
+   seen without lag. */
+static void take_lag(struct view *view, const struct partition_metrics *row)
+{
+    int64_t lag = partition_lag(row);
+    int64_t since_ms = larger(gauge_get(&row->time_ms), gauge_get(&row->caught_up_ms));
+    int64_t lag_ms = lag == 0 ? 0 : view->wall_ms - (since_ms < 0 ? row->created_ms : since_ms);
+    struct view_node *node = &view->nodes[row->node];
+    node->lag += lag;
+    node->lag_ms = larger(node->lag_ms, lag_ms);
+    view->lag += lag;
+    view->lag_ms = larger(view->lag_ms, lag_ms);
+    view->place_count += row->task == NULL;
+    for (struct view_task *task = view->tasks; task < view->tasks + view->task_count; task++) {
+        if (task->row == row->task) {
+            task->lag += lag;
+            task->lag_ms = larger(task->lag_ms, lag_ms);
+        }
+    }
+}
+
+static void take_thread(struct view *view, const struct thread_status *thread)
+{
+    view->member = view->member && thread->state != THREAD_WAITING;
+    if (thread->sink == GRAPH_NONE) {
+        return;
+    }
+    struct view_node *node = &view->nodes[thread->sink];
+    int64_t ms =
+        thread->state == THREAD_STALLED ? larger(view->wall_ms - thread->stalled_ms, 1) : 0;
+    node->threads += 1;
+    node->stopped_ms = larger(node->stopped_ms, ms);
+    if (ms > view->stopped_ms) {
+        view->stopped_ms = ms;
+        memcpy(view->stopped_text, thread->stalled_text, sizeof view->stopped_text);
     }
 }
 
 static void take_nodes(struct view *view)
 {
-    const struct graph *graph = view->board->program->graph;
+    const struct graph *graph = view->program->graph;
     for (uint32_t n = 0; n < graph->node_count; n++) {
         struct view_node *node = &view->nodes[n];
         enum graph_kind kind = graph->nodes[n].kind;
-        node->reads = (kind == GRAPH_SOURCE || kind == GRAPH_REPARTITION) &&
-                      graph->nodes[n].sub_topology != GRAPH_NONE;
-        for (uint32_t w = 0; w < view->board->report_count; w++) {
-            for (int m = 0; m < METER_COUNT; m++) {
-                node->counts[m] +=
-                    meters_read(&view->board->reports[w]->meters, meter_slot(n, (enum meter)m));
-            }
+        node->reads = node->threads > 0 || ((kind == GRAPH_SOURCE || kind == GRAPH_REPARTITION) &&
+                                            graph->nodes[n].sub_topology != GRAPH_NONE);
+        for (int m = 0; m < METER_COUNT; m++) {
+            node->counts[m] = metrics_meter(view->metrics, n, (enum meter)m);
         }
-        if (kind == GRAPH_SINK) {
+        if (kind == GRAPH_SINK && node->threads == 0) {
             node->counts[METER_OUT] = node->counts[METER_IN];
+        }
+    }
+    /* No task counts for a sink that reads a source itself, nor for a source that only sinks read.
+       Such a source gets the figures of the sink that is furthest. */
+    for (uint32_t i = 0; i < graph->outlet_count; i++) {
+        const struct graph_outlet *outlet = &graph->outlets[i];
+        int64_t *sink = view->nodes[outlet->node].counts;
+        if (graph->nodes[outlet->node].sub_topology == GRAPH_NONE) {
+            sink[METER_IN] = sink[METER_OUT] + sink[METER_SKIPPED] + sink[METER_LETTERS];
+        }
+        if (outlet->source != GRAPH_NONE &&
+            graph->nodes[outlet->source].sub_topology == GRAPH_NONE) {
+            int64_t *source = view->nodes[outlet->source].counts;
+            source[METER_IN] = source[METER_OUT] = larger(source[METER_IN], sink[METER_IN]);
         }
     }
 }
@@ -96,17 +129,16 @@ static double share_of(const struct watch *watch, const struct watch_moment *the
 /* With the lock held. Moments are a second apart. */
 static void take_shares(struct view *view, const struct watch *watch)
 {
-    uint32_t nodes = view->board->program->graph->node_count;
+    uint32_t nodes = view->program->graph->node_count;
     uint64_t back = watch->moment_count < SHARE_SECONDS ? watch->moment_count : SHARE_SECONDS;
     const struct watch_moment *then =
         back == 0 ? NULL : &watch->moments[(watch->moment_count - back) % WATCH_MOMENTS];
     for (uint32_t n = 0; n < nodes; n++) {
         view->nodes[n].spent_us = watch->spent_us[n];
-        uint32_t threads =
-            view->nodes[n].threads > 0 ? view->nodes[n].threads : view->board->report_count;
+        uint32_t threads = view->nodes[n].threads > 0 ? view->nodes[n].threads : view->worker_count;
         view->nodes[n].busy = threads == 0 ? 0 : share_of(watch, then, n) / threads;
     }
-    for (uint32_t w = 0; w < view->board->report_count; w++) {
+    for (uint32_t w = 0; w < view->worker_count; w++) {
         for (int a = 0; a < ACTIVITIES; a++) {
             size_t at = watch_spent(watch, w, (enum activity)a);
             view->spent_us[a] += watch->spent_us[at];
@@ -142,9 +174,9 @@ static void take_history(struct view *view, const struct watch *watch)
             (double)(last->restored - first->restored) * 1e6 / (double)(last->us - first->us);
         view->restore_pace = pace > 0 ? pace : NAN;
     }
-    view->p50_ms = watch_quantile(view->totals.delays, watch->then.delays, 0.5);
-    view->p99_ms = watch_quantile(view->totals.delays, watch->then.delays, 0.99);
-    view->commit_p99_ms = watch_quantile(view->totals.commit_times, watch->then.commit_times, 0.99);
+    view->p50_ms = watch_quantile(&view->totals.latency, &watch->then.latency, 0.5);
+    view->p99_ms = watch_quantile(&view->totals.latency, &watch->then.latency, 0.99);
+    view->commit_p99_ms = watch_quantile(&view->totals.commit_time, &watch->then.commit_time, 0.99);
     if (isnan(view->p50_ms) && view->point_count > 0) { /* a point was just added */
         const struct watch_point *last = &view->points[view->point_count - 1];
         view->p50_ms = last->p50_ms;
@@ -155,31 +187,31 @@ static void take_history(struct view *view, const struct watch *watch)
 
 void view_take(struct view *view, struct watch *watch)
 {
-    struct board *board = watch->board;
+    struct metrics *metrics = watch->metrics;
     int64_t now_us = clock_monotonic_us(clock_system());
-    *view = (struct view){.board = board,
+    *view = (struct view){.program = watch->program,
+                          .metrics = metrics,
                           .watch = watch,
-                          .board_state = board_state(board),
+                          .worker_count = metrics_worker_count(metrics),
+                          .process = metrics_process(metrics),
                           .wall_ms = clock_wall_ms(clock_system()),
                           .member = true};
-    view->phase_ms = now_us / 1000 - view->board_state.phase_ms;
-    for (uint32_t w = 0; w < board->report_count; w++) {
-        view->member = view->member && atomic_load(&board->reports[w]->member);
+    view->phase_ms = now_us / 1000 - view->process.phase_ms;
+    view->nodes = memory_allocate(view->program->graph->node_count * sizeof *view->nodes);
+    view->workers = memory_allocate(view->worker_count * sizeof *view->workers);
+    view->tasks = memory_allocate(sizeof *view->tasks);
+    for (uint32_t t = 0; t < metrics_thread_count(metrics); t++) {
+        const struct thread_status thread = recorder_status(metrics_recorder(metrics, t));
+        take_thread(view, &thread);
     }
-    view->nodes = memory_allocate(board->program->graph->node_count * sizeof *view->nodes);
-    view->workers = memory_allocate(board->report_count * sizeof *view->workers);
     take_nodes(view);
-    ensure(pthread_mutex_lock(&watch->lock) == 0);
-    board_sum(board, &view->totals); /* not older than the last point */
-    watch_find_tasks(watch);
-    view->tasks = memory_allocate((watch->task_count + 1) * sizeof *view->tasks);
-    for (size_t i = 0; i < watch->task_count; i++) {
-        enum report_state state = (enum report_state)atomic_load(&watch->tasks[i]->row->state);
-        if (state != REPORT_AWAY) {
-            take_task(view, watch->tasks[i], state);
-        }
+    take_tasks(view);
+    for (const struct partition_metrics *row = NULL;
+         (row = metrics_next_partition(metrics, row));) {
+        take_lag(view, row);
     }
-    view_take_writers(view, watch);
+    ensure(pthread_mutex_lock(&watch->lock) == 0);
+    view->totals = metrics_totals(metrics); /* not older than the last point */
     take_shares(view, watch);
     take_history(view, watch);
     view->away_ms = watch->away_since_us == 0 ? 0 : (now_us - watch->away_since_us) / 1000;
@@ -198,24 +230,18 @@ void view_finish(struct view *view)
 
 bool view_alive(const struct watch *watch)
 {
-    const struct board *board = watch->board;
-    const struct config *config = board->program->config;
+    const struct config *config = watch->program->config;
     /* A commit and its abort may each wait for the broker as long as a transaction lasts there. */
     int64_t broker_ms = 2 * config->broker.transaction_timeout_ms + REQUESTS_MS;
-    int64_t most_ms = config->callback_timeout_ms + (broker_ms > ALIVE_MS ? broker_ms : ALIVE_MS);
     int64_t now_us = clock_monotonic_us(clock_system());
-    for (uint32_t w = 0; w < board->report_count; w++) {
-        int64_t turned_us = report_read(&board->reports[w]->turned_us);
-        if (turned_us != 0 && now_us - turned_us > most_ms * 1000) {
-            return false;
+    for (uint32_t t = 0; t < metrics_thread_count(watch->metrics); t++) {
+        const struct thread_status thread = recorder_status(metrics_recorder(watch->metrics, t));
+        int64_t most_ms = config->callback_timeout_ms + larger(broker_ms, ALIVE_MS);
+        if (thread.sink != GRAPH_NONE) { /* the calls of a sink plugin end by themselves */
+            uint32_t sink = watch->program->graph->nodes[thread.sink].config_index;
+            most_ms = WRITER_CALLS * config->sinks[sink].timeout_ms + ALIVE_MS;
         }
-    }
-    for (size_t w = 0; w < watch->writer_count; w++) { /* its calls end by themselves */
-        const struct writer_report *report = watch->writers[w].report;
-        const struct graph_node *sink = &board->program->graph->nodes[report->node];
-        int64_t turned_us = report_read(&report->turned_us);
-        most_ms = WRITER_CALLS * config->sinks[sink->config_index].timeout_ms + ALIVE_MS;
-        if (turned_us != 0 && now_us - turned_us > most_ms * 1000) {
+        if (thread.heartbeat_us != 0 && now_us - thread.heartbeat_us > most_ms * 1000) {
             return false;
         }
     }

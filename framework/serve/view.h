@@ -30,9 +30,10 @@ struct view_node {
 
 /** A task that is here. */
 struct view_task {
+    const struct task_metrics *row;
     uint32_t sub_topology, worker;
     int32_t partition;
-    enum report_state state;
+    enum task_phase state;
     int64_t records, lag, lag_ms, time_lag_ms;
     int64_t size; /* of its store; -1 = it has none */
     int64_t restored, restore_total;
@@ -44,10 +45,12 @@ struct view_worker {
 };
 
 struct view {
-    const struct board *board;
+    const struct program *program;
+    const struct metrics *metrics;
     const struct watch *watch;
-    struct board_state board_state;
-    int64_t wall_ms, phase_ms; /* so long it has been in the phase of the board */
+    uint32_t worker_count;
+    struct process_status process;
+    int64_t wall_ms, phase_ms; /* so long it has been in its phase */
     bool member;     /* the group has given each worker its tasks, and each writer its partitions */
     int64_t away_ms; /* the broker has not answered for so long; 0 = it does */
     int64_t rest_ms; /* no record came for so long */
@@ -58,7 +61,7 @@ struct view {
     size_t place_count; /* partitions that sinks read by themselves, for their outlets */
     struct view_worker *workers;
     int64_t spent_us[ACTIVITIES]; /* of all workers */
-    struct board_totals totals;
+    struct metrics_totals totals;
     struct watch_point *points; /* the oldest first */
     size_t point_count;
 
@@ -78,14 +81,6 @@ struct view {
 /** Finish it. Any thread. */
 void view_take(struct view *view, struct watch *watch);
 void view_finish(struct view *view);
-/** Takes what the writers report. With the lock of `watch` held. */
-void view_take_writers(struct view *view, const struct watch *watch);
-/** How long the oldest record of such a lag may have waited. `time_ms`: of the last one that is
- * done. */
-int64_t view_lag_ms(const struct view *view, int64_t lag, const struct watch_input *input,
-                    int64_t time_ms, int64_t found_ms);
-/** Adds it to the node and to the whole. */
-void view_add_lag(struct view *view, uint32_t node, int64_t lag, int64_t lag_ms);
 /** Whether each worker's loop turns. A broker that is away and a restore do not stop it. */
 bool view_alive(const struct watch *watch);
 

@@ -379,7 +379,7 @@ static void host_count(leat_context *context, const char *name, int64_t delta)
     if (instance->phase == INSTANCE_CALLBACK) {
         meters_add(meters, slot, delta);
     } else {
-        meters->open[slot] += delta; /* init and close are no units */
+        meters_count(meters, slot, delta); /* init and close are no units */
     }
 }
 

@@ -1,22 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Letter: a bad record on its way to the topic of dead letters: as the task took it, with headers
- * that say what was wrong. It is an output of the unit that failed, which leaves nothing else.
- */
+/* Letter: the dead letter of a task (policy/errors.h). It is the only output of a failed unit. */
 #ifndef LEAT_TASK_LETTER_H
 #define LEAT_TASK_LETTER_H
 
+#include "policy/errors.h"
 #include "task/task.h"
-
-/** What the broker would not take of a letter. */
-enum letter_cut { LETTER_WHOLE = 0, LETTER_WITHOUT_VALUE = 1, LETTER_WITHOUT_TIME = 2 };
 
 struct letter {
     const leat_record *record; /* NULL: what the failing node of a timer's unit was given */
     uint32_t node;             /* that failed; GRAPH_NONE = no node did */
     const struct error *why;
-    int attempts; /* the first included */
-    unsigned cut; /* of enum letter_cut */
+    int attempts;  /* the first included */
+    unsigned omit; /* see dead_letter_shrink */
 };
 
 /** The operator that failed; NULL = another node did. */

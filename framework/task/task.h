@@ -22,10 +22,10 @@
 #define LEAT_TASK_TASK_H
 
 #include "base/random.h"
+#include "metrics/meters.h"
 #include "state/store.h"
 #include "task/changes.h"
 #include "task/key_sample.h"
-#include "task/meters.h"
 #include "task/node_times.h"
 #include "task/program.h"
 

@@ -10,7 +10,7 @@ target_compile_definitions(leat_testing
 # What is installed as leat::testing: the rooms that the driver needs, in one archive.
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE)
     set(objects)
-    foreach(room base topology plugin state task testing)
+    foreach(room base topology plugin state metrics policy task testing)
         list(APPEND objects $<TARGET_OBJECTS:leat_${room}>)
     endforeach()
     # Of the room outlet the plugin's caller alone: the rest needs a broker.

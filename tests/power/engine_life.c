@@ -172,14 +172,14 @@ static int run_engine(const struct engine_life *life)
     status =
         status == STATUS_OK ? settings_open_broker(config, SETTINGS_RUN, &broker, &error) : status;
     if (status == STATUS_OK) {
-        options.board = board_create(program);
+        options.metrics = metrics_create(program->graph);
         status = runtime_run(program, broker, &options, &error);
     }
     if (status != STATUS_OK) {
         (void)fprintf(stderr, "topology: %s\n", error.text);
     }
     broker_close(broker);
-    board_destroy(options.board);
+    metrics_destroy(options.metrics);
     program_destroy(program);
     config_destroy(config);
     free(file);

@@ -12,9 +12,9 @@ static struct view_task tasks[4];
 static struct view running(size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        tasks[i] = (struct view_task){.state = REPORT_RUNNING};
+        tasks[i] = (struct view_task){.state = PHASE_RUNNING};
     }
-    return (struct view){.board_state = {.phase = BOARD_RUNNING},
+    return (struct view){.process = {.phase = PROCESS_RUNNING},
                          .member = true,
                          .rest_ms = 2000,
                          .tasks = tasks,
@@ -34,17 +34,17 @@ static struct view running(size_t count)
 Test(summary, of_the_begin_and_the_end)
 {
     struct view view = running(0);
-    view.board_state.phase = BOARD_STARTING;
+    view.process.phase = PROCESS_STARTING;
     EXPECT(view, VIEW_STARTING, "Starting.");
-    view.board_state.phase = BOARD_CONNECTING;
+    view.process.phase = PROCESS_CONNECTING;
     view.phase_ms = 900;
     EXPECT(view, VIEW_STARTING, "Starting.");
     view.phase_ms = 12300;
     EXPECT(view, VIEW_STARTING, "Waiting for the broker for 12 s.");
-    view.board_state.phase = BOARD_STOPPING;
+    view.process.phase = PROCESS_STOPPING;
     EXPECT(view, VIEW_STOPPING, "Stopping: the open transaction is finished.");
-    view.board_state.phase = BOARD_FAILED;
-    (void)snprintf(view.board_state.failure, sizeof view.board_state.failure, "no disk");
+    view.process.phase = PROCESS_FAILED;
+    (void)snprintf(view.process.failure, sizeof view.process.failure, "no disk");
     EXPECT(view, VIEW_FAILED, "Failed: no disk.");
 }
 
@@ -54,7 +54,7 @@ Test(summary, of_waiting)
     view.member = false;
     EXPECT(view, VIEW_WAITING, "Waiting for an assignment.");
     view.member = true;
-    tasks[1].state = REPORT_WAITING;
+    tasks[1].state = PHASE_WAITING;
     EXPECT(view, VIEW_WAITING, "Waiting for tasks that another instance still has.");
     view = running(2);
     view.away_ms = 4000; /* one question without an answer is no outage */
@@ -66,13 +66,13 @@ Test(summary, of_waiting)
 Test(summary, of_a_restore)
 {
     struct view view = running(4);
-    tasks[0] = (struct view_task){.state = REPORT_RESTORING, .restored = 0, .restore_total = 0};
+    tasks[0] = (struct view_task){.state = PHASE_RESTORING, .restored = 0, .restore_total = 0};
     EXPECT(view, VIEW_RESTORING, "Restoring state of 1 task.");
     tasks[0].restore_total = 1000;
     tasks[0].restored = 620;
     EXPECT(view, VIEW_RESTORING, "Restoring state of 1 task: 62 %.");
     tasks[1] = tasks[2] = tasks[0];
-    tasks[3].state = REPORT_WAITING; /* it is restored, and waits for the others */
+    tasks[3].state = PHASE_WAITING; /* it is restored, and waits for the others */
     view.restore_pace = 81.4;
     EXPECT(view, VIEW_RESTORING, "Restoring state of 3 tasks: 62 %, about 14 s left.");
 }

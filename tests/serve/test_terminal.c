@@ -12,7 +12,6 @@ static struct graph_sub_topology subs[] = {{.name = "customers"}};
 static struct graph graph = {.sub_topologies = subs};
 static const struct config config = {.application = "totals"};
 static const struct program program = {.config = &config, .graph = &graph};
-static const struct board board = {.program = &program};
 static struct view_task tasks[6];
 
 /* A process that restores `count` tasks. */
@@ -20,12 +19,12 @@ static struct view restoring(size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         tasks[i] = (struct view_task){.partition = (int32_t)i,
-                                      .state = REPORT_RESTORING,
+                                      .state = PHASE_RESTORING,
                                       .restored = 3550000,
                                       .restore_total = 5000000};
     }
-    struct view view = {.board = &board,
-                        .board_state = {.phase = BOARD_RUNNING},
+    struct view view = {.program = &program,
+                        .process = {.phase = PROCESS_RUNNING},
                         .member = true,
                         .tasks = tasks,
                         .task_count = count,

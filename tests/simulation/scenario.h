@@ -167,10 +167,10 @@ void scenario_feed_windows(void *subject, uint64_t number);
 void scenario_choose_outlets(struct scenario *scenario);
 /** Their sinks as text, behind others; `last` is what the operators end with. */
 void scenario_add_outlets(struct scenario *scenario, struct buffer *text, const char *last);
-/** One writer of a process, with its report. */
+/** One writer of a process, with its metrics. */
 struct scenario_writer {
     struct writer *writer; /* NULL: there is none */
-    struct writer_report *report;
+    struct recorder *recorder;
 };
 /** The writers of a process; returns how many. */
 uint32_t scenario_make_writers(struct instance *instance, struct scenario_writer *writers,

@@ -32,7 +32,7 @@ void scenario_fail(struct scenario *scenario, const char *format, ...)
 struct life {
     struct instance *instance;
     struct worker *worker;
-    struct report *report;
+    struct recorder *recorder;
     struct scenario_writer writer; /* or this */
     bool ended;
     enum status status;
@@ -51,7 +51,7 @@ static void run_life(void *argument)
     } else {
         life->status = worker_run(life->worker, &life->error);
         worker_destroy(life->worker);
-        report_destroy(life->report);
+        recorder_destroy(life->recorder);
     }
     if (life->status != STATUS_OK) {
         int running = 0; /* one fails, all stop */
@@ -137,7 +137,7 @@ static void make_workers(struct instance *instance, struct life *lives)
         struct worker_options options = {
             .program = &process->program,
             .broker = instance->broker,
-            .report = report_create(process->program.graph),
+            .recorder = recorder_create(process->program.graph, GRAPH_NONE),
             .clock = &instance->clock.clock,
             .seed = scenario->seed * 1000 + instance->index * 100 + instance->starts + i * 7919,
             .index = i,
@@ -150,7 +150,7 @@ static void make_workers(struct instance *instance, struct life *lives)
             .restore_batch = scenario->restore_batch,
             .store_open = scenario->lmdb ? sim_lmdb_open : sim_store_open};
         lives[i].instance = instance;
-        lives[i].report = options.report;
+        lives[i].recorder = options.recorder;
         worker_create(&options, &lives[i].worker);
         if (i > 0) {
             world_spawn(instance, run_life, &lives[i]);

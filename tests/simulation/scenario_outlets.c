@@ -80,8 +80,7 @@ uint32_t scenario_make_writers(struct instance *instance, struct scenario_writer
         const struct graph_outlet *outlet = &program->graph->outlets[i];
         uint32_t sink = program->graph->nodes[outlet->node].config_index;
         for (uint32_t w = 0; w < program->config->sinks[sink].workers; w++) {
-            struct writer_report *report = memory_allocate(sizeof *report);
-            writer_report_init(report, outlet->node);
+            struct recorder *recorder = recorder_create(program->graph, outlet->node);
             const struct writer_options options = {
                 .graph = program->graph,
                 .outlet = outlet,
@@ -92,10 +91,10 @@ uint32_t scenario_make_writers(struct instance *instance, struct scenario_writer
                 .index = w,
                 .go_on =
                     process->continue_from == CONTINUE_OFFSETS ? WRITER_FROM_OFFSETS : WRITER_STOP,
-                .report = report,
+                .recorder = recorder,
             };
             ensure(count < limit);
-            writers[count].report = report;
+            writers[count].recorder = recorder;
             writer_create(&options, &writers[count++].writer);
         }
     }
@@ -105,8 +104,7 @@ uint32_t scenario_make_writers(struct instance *instance, struct scenario_writer
 void scenario_free_writer(struct scenario_writer *writer)
 {
     writer_destroy(writer->writer);
-    writer_report_finish(writer->report);
-    free(writer->report);
+    recorder_destroy(writer->recorder);
 }
 
 /* ---- A topic made anew ---- */

@@ -50,7 +50,7 @@ static enum status run_worker(struct life *life, const struct program *program,
         const struct worker_options options = {
             .program = program,
             .broker = broker,
-            .report = report_create(program->graph),
+            .recorder = recorder_create(program->graph, GRAPH_NONE),
             .key_guard = key_guard_create(program),
             .clock = clock_system(),
             .seed = 1,
@@ -65,7 +65,7 @@ static enum status run_worker(struct life *life, const struct program *program,
         worker_create(&options, &worker);
         status = worker_run(worker, error);
         worker_destroy(worker);
-        report_destroy(options.report);
+        recorder_destroy(options.recorder);
         key_guard_destroy(options.key_guard);
     }
     prepare_finish(&topics);

@@ -39,7 +39,7 @@ Test(outlet_delivery, skips_bad_records)
     send_some_bad();
     case_run_well();
     case_expect_rows(20);
-    cr_assert_eq(atomic_load(&writer_case.report.skipped), 4);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_SKIPPED), 4);
     cr_assert_eq(memory_position("in", 0).offset, 24);
     case_expect_log("skipped topic in partition 0 offset 11: it is bad sink=out");
     case_expect_log("skipped topic in partition 0 offset 12: it is bad sink=out");
@@ -67,7 +67,7 @@ Test(outlet_delivery, counts_the_records_that_were_written_before_a_bad_one)
     send_some_bad();
     case_run_well();
     case_expect_rows(20);
-    cr_assert_eq(atomic_load(&writer_case.report.records), 20);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_OUT), 20);
 }
 
 static leat_status fail_once_behind_bad(leat_context *ctx, const leat_batch *batch)
@@ -87,7 +87,7 @@ Test(outlet_delivery, skips_a_record_once_although_the_batch_behind_it_is_retrie
     memory.before = fail_once_behind_bad;
     case_run_well();
     case_expect_rows(20);
-    cr_assert_eq(atomic_load(&writer_case.report.skipped), 4);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_SKIPPED), 4);
 }
 
 Test(outlet_delivery, finds_bad_records_whose_numbers_are_not_told)
@@ -97,7 +97,7 @@ Test(outlet_delivery, finds_bad_records_whose_numbers_are_not_told)
     memory.no_number = true;
     case_run_well();
     case_expect_rows(20);
-    cr_assert_eq(atomic_load(&writer_case.report.skipped), 4);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_SKIPPED), 4);
     cr_assert_leq(memory.calls, 40); /* halved, not counted down */
 }
 
@@ -159,7 +159,7 @@ Test(outlet_delivery, writes_a_bad_record_to_the_dead_letters_before_the_positio
     case_expect_rows(5);
     cr_assert_not(passed_early);
     cr_assert_eq(memory_position("in", 0).offset, 6);
-    cr_assert_eq(atomic_load(&writer_case.report.letters), 1);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_LETTERS), 1);
     struct consumer *reader = step_reader(writer_case.broker, "letters", 0, 0);
     step_event(reader, CASE_PATIENCE_MS, &event);
     cr_assert_eq(event.kind, CONSUMER_RECORD);
@@ -232,7 +232,7 @@ Test(outlet_delivery, commits_before_the_write_with_at_most_once)
     case_run_well();
     cr_assert_eq(told, 5);
     case_expect_rows(0); /* there is no second try */
-    cr_assert_eq(atomic_load(&writer_case.report.lost), 5);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_SKIPPED), 5);
     case_send(0, 3);
     case_run_well();
     cr_assert_eq(told, 8);
@@ -257,7 +257,7 @@ static void expect_all_in_parts(const char *sink)
     case_send(0, 10);
     case_run_well();
     case_expect_all();
-    cr_assert_eq(atomic_load(&writer_case.report.lost), 0);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_SKIPPED), 0);
     cr_assert_eq(case_committed(0), 10);
 }
 
@@ -337,7 +337,7 @@ static leat_status write_to_service(void *self, leat_context *ctx, leat_batch *b
 {
     int64_t pause_ms = leat_wall_time(ctx) - service.failed_ms;
     service.least_pause_ms = pause_ms < service.least_pause_ms ? pause_ms : service.least_pause_ms;
-    service.troubled += atomic_load(&writer_case.report.state) == WRITER_TROUBLED;
+    service.troubled += recorder_state(writer_case.recorder) == THREAD_STALLED;
     for (size_t i = 0; i < batch->count; i++) {
         if (++service.requests % service.every == 0) {
             batch->bad = batch->written = i;
@@ -367,7 +367,7 @@ Test(outlet_delivery, does_not_pause_while_the_service_accepts_records_between_i
     case_send(0, 400);
     case_run_well();
     case_expect_all();
-    cr_assert_eq(atomic_load(&writer_case.report.retries), 44);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_RETRIES), 44);
     cr_assert_eq(service.troubled, 0);
 }
 
@@ -390,7 +390,7 @@ Test(outlet_delivery, waits_as_long_as_the_service_asks_and_loses_one_record_wit
     case_run_well();
     case_expect_rows(6);
     cr_assert_geq(service.least_pause_ms, 399);
-    cr_assert_eq(atomic_load(&writer_case.report.lost), 1);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_SKIPPED), 1);
 }
 
 static void expect_stop_without_loss(const char *sink)

@@ -33,8 +33,8 @@ Test(outlet_writer, writes_once_what_it_got_no_answer_for)
     memory.after = lose;
     case_run_well();
     case_expect_all();
-    cr_assert_eq(atomic_load(&writer_case.report.retries), 2);
-    cr_assert_eq(atomic_load(&writer_case.report.records), 30);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_RETRIES), 2);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_OUT), 30);
     case_expect_log("nothing is written for now, it is tried again: sink \"out\": memory: the line "
                     "is cut sink=out");
     case_expect_log("it writes again sink=out");
@@ -104,7 +104,7 @@ Test(outlet_writer, asks_for_the_position_when_somebody_else_moved_it)
     memory.before = move;
     case_run_well();
     case_expect_all();
-    cr_assert_eq(atomic_load(&writer_case.report.moved), 1);
+    cr_assert_eq(recorder_counter(writer_case.recorder, COUNTER_CONFLICTS), 1);
 }
 
 static leat_status refuse(leat_context *ctx, const leat_batch *batch)
@@ -221,7 +221,7 @@ static int64_t log_start(void)
 static void await_writing(struct case_thread *thread)
 {
     for (int i = 0; i < CASE_PATIENCE_MS; i++) {
-        if (atomic_load(&thread->report.state) == WRITER_WRITING) {
+        if (recorder_state(thread->recorder) == THREAD_RUNNING) {
             return;
         }
         clock_sleep_ms(clock_system(), 1);
@@ -232,10 +232,10 @@ static void await_writing(struct case_thread *thread)
 /* Moves the clock, and waits until the writer has done what is due then. */
 static void pass(const struct case_thread *thread, int64_t ms)
 {
-    int64_t until_us = atomic_load(&thread->report.turned_us) + ms * 1000;
+    int64_t until_us = recorder_status(thread->recorder).heartbeat_us + ms * 1000;
     case_pass_ms(ms);
-    for (int i = 0; i < CASE_PATIENCE_MS && atomic_load(&thread->report.turned_us) < until_us;
-         i++) {
+    for (int i = 0;
+         i < CASE_PATIENCE_MS && recorder_status(thread->recorder).heartbeat_us < until_us; i++) {
         clock_sleep_ms(clock_system(), 1);
     }
 }
@@ -369,6 +369,6 @@ Test(outlet_writer, shares_partitions_with_a_second_writer_and_takes_them_back)
     case_await_rows(rows);
     case_stop(&second);
     case_expect_all();
-    cr_assert_gt(atomic_load(&first.report.records), 0);
-    cr_assert_gt(atomic_load(&second.report.records), 50);
+    cr_assert_gt(first.written, 0);
+    cr_assert_gt(second.written, 50);
 }

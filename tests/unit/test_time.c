@@ -105,12 +105,13 @@ static struct grant *run_task(const char *topic)
 {
     uint32_t sub = program->graph->topics[graph_find_input(program->graph, topic)].sub_topology;
     const struct graph_sub_topology *part = &program->graph->sub_topologies[sub];
-    struct grant *grant = grant_create(task_create(program, sub, 0, worker->outputs.partitions,
-                                                   &worker->random, &worker->report->meters),
-                                       report_task(worker->report, sub, 0));
+    struct grant *grant =
+        grant_create(task_create(program, sub, 0, worker->outputs.partitions, &worker->random,
+                                 recorder_meters(worker->report)),
+                     recorder_task(worker->report, sub, 0));
     grant->watermark = watermark_create(worker->watermarks, grant->task);
     for (uint32_t i = 0; i < part->input_count; i++) {
-        grant_add_input(grant, part->inputs[i]);
+        grant_add_input(grant, part->inputs[i], worker->report);
     }
     static const struct broker_offset none[2];
     for (size_t i = 0; i < grant->input_count; i++) {
@@ -146,7 +147,7 @@ static void set_up(void)
     }
     const struct worker_options options = {.program = program,
                                            .broker = &broker,
-                                           .report = report_create(program->graph),
+                                           .recorder = recorder_create(program->graph, GRAPH_NONE),
                                            .clock = &still_clock,
                                            .stop = &stop,
                                            .topics = facts};
@@ -166,9 +167,9 @@ static void clean_up(void)
 {
     end_task(worker->grants);
     worker->grants = NULL;
-    struct report *report = worker->report;
+    struct recorder *report = worker->report;
     worker_destroy(worker);
-    report_destroy(report);
+    recorder_destroy(report);
     program_destroy(program);
     config_destroy(config);
     log_set_sink(NULL, NULL);

@@ -65,7 +65,7 @@ static void read_file(struct case_keys keys)
     writer_case.config = config_good(text, NULL);
     must(graph_build(writer_case.config, NULL, &writer_case.graph, &error));
     cr_assert_eq(writer_case.graph->outlet_count, 1);
-    writer_report_init(&writer_case.report, writer_case.graph->outlets[0].node);
+    writer_case.recorder = recorder_create(writer_case.graph, writer_case.graph->outlets[0].node);
     const leat_outlet *outlet = keys.outlet == NULL ? &memory_outlet : keys.outlet;
     must(plugin_adopt_outlet(outlet, "memory", &writer_case.plugin, &error));
     must(parameters_check(writer_case.plugin, &given, &writer_case.parameters, &error));
@@ -79,7 +79,7 @@ static const char *topic(void)
 
 static void forget_file(void)
 {
-    writer_report_finish(&writer_case.report); /* it names topics of the graph */
+    recorder_destroy(writer_case.recorder); /* it names topics of the graph */
     parameters_destroy(writer_case.parameters);
     plugin_unload(writer_case.plugin);
     graph_destroy(writer_case.graph);
@@ -172,7 +172,7 @@ void case_expect_all(void)
 
 /* ---- Runs ---- */
 
-static struct writer *make_writer(uint32_t index, struct writer_report *into)
+static struct writer *make_writer(uint32_t index, struct recorder *into)
 {
     const struct writer_options options = {
         .graph = writer_case.graph,
@@ -183,7 +183,7 @@ static struct writer *make_writer(uint32_t index, struct writer_report *into)
         .clock = &shifted,
         .index = index,
         .go_on = writer_case.go_on,
-        .report = into,
+        .recorder = into,
     };
     struct writer *writer = NULL;
     writer_create(&options, &writer);
@@ -194,7 +194,7 @@ enum status case_run(void)
 {
     atomic_int stop = 0;
     atomic_bool fed = true;
-    struct writer *writer = make_writer(0, &writer_case.report);
+    struct writer *writer = make_writer(0, writer_case.recorder);
     writer_case.error = (struct error){0};
     enum status status = writer_run(writer, &stop, &fed, &writer_case.error);
     writer_destroy(writer);
@@ -238,8 +238,8 @@ static void *run_thread(void *opaque)
 void case_start(struct case_thread *thread, uint32_t index)
 {
     *thread = (struct case_thread){0};
-    writer_report_init(&thread->report, writer_case.graph->outlets[0].node);
-    thread->writer = make_writer(index, &thread->report);
+    thread->recorder = recorder_create(writer_case.graph, writer_case.graph->outlets[0].node);
+    thread->writer = make_writer(index, thread->recorder);
     cr_assert_eq(pthread_create(&thread->thread, NULL, run_thread, thread), 0);
 }
 
@@ -249,7 +249,8 @@ void case_stop(struct case_thread *thread)
     cr_assert_eq(pthread_join(thread->thread, NULL), 0);
     cr_assert_eq(thread->status, STATUS_OK, "%s", thread->error.text);
     writer_destroy(thread->writer);
-    writer_report_finish(&thread->report);
+    thread->written = case_meter(thread->recorder, METER_OUT);
+    recorder_destroy(thread->recorder);
 }
 
 void case_await_rows(size_t count)
@@ -262,4 +263,10 @@ void case_await_rows(size_t count)
         clock_sleep_ms(clock_system(), 1);
     }
     cr_assert_geq(found, count);
+}
+
+int64_t case_meter(struct recorder *recorder, enum meter meter)
+{
+    return meters_read(recorder_meters(recorder),
+                       meter_slot(writer_case.graph->outlets[0].node, meter));
 }

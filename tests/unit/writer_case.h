@@ -22,8 +22,8 @@ struct writer_case {
     struct parameters *parameters;
     int sent[CASE_PARTITIONS]; /* records in each partition of "in" */
     enum writer_go_on go_on;
-    struct writer_report report; /* of all case_run with this file */
-    struct error error;          /* of the last one */
+    struct recorder *recorder; /* of all case_run with this file */
+    struct error error;        /* of the last one */
 };
 
 extern struct writer_case writer_case;
@@ -63,7 +63,8 @@ void case_pass_ms(int64_t ms);
 struct case_thread {
     pthread_t thread;
     struct writer *writer;
-    struct writer_report report;
+    struct recorder *recorder;
+    int64_t written; /* set by case_stop */
     struct error error;
     enum status status;
     atomic_int stop;
@@ -73,5 +74,8 @@ void case_start(struct case_thread *thread, uint32_t index);
 void case_stop(struct case_thread *thread);
 /** Waits until the destination holds so many rows. */
 void case_await_rows(size_t count);
+
+/** What the writer of a recorder has counted. */
+int64_t case_meter(struct recorder *recorder, enum meter meter);
 
 #endif

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Meters: what a worker counts in each node, and what operators count by name (leat_count). One
+ * Meters: what a thread counts in each node, and what operators count by name (leat_count). One
  * thread writes, any thread reads.
  *
  * Invariant: readers see committed work only. What a unit counts waits until the unit is clean, and
  * what a transaction counts waits until it is committed.
  */
-#ifndef LEAT_TASK_METERS_H
-#define LEAT_TASK_METERS_H
+#ifndef LEAT_METRICS_METERS_H
+#define LEAT_METRICS_METERS_H
 
 #include "base/status.h"
 
@@ -80,11 +80,16 @@ uint32_t meters_name(struct meters *meters, uint32_t node, const char *name);
 /** Ends the running unit: takes what it counted, or forgets it. */
 void meters_end_unit(struct meters *meters, bool clean);
 /** Counts in the running transaction, whatever becomes of the unit. */
-static inline void meters_count(struct meters *meters, uint32_t node, enum meter meter)
+static inline void meters_count(struct meters *meters, uint32_t slot, int64_t delta)
 {
-    ensure(node < meters->node_count);
-    meters->open[meter_slot(node, meter)] += 1;
+    meters->open[slot] += delta;
 }
+/** Counts at once, for a thread without transactions. */
+static inline void meters_publish(struct meters *meters, uint32_t slot, int64_t delta)
+{
+    atomic_fetch_add_explicit(&meters->committed[slot], delta, memory_order_relaxed);
+}
+
 /** Ends the running transaction: publishes what it counted, or forgets it. */
 void meters_commit(struct meters *meters);
 void meters_abort(struct meters *meters);

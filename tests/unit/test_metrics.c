@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a board shows of several workers. */
+/* What the registry shows of several workers. */
+#include "base/bytes.h"
 #include "base/log.h"
-#include "engine/board.h"
+#include "metrics/metrics.h"
+#include "task/program.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -18,25 +20,18 @@ static leat_status on_record(void *self, leat_context *context, const leat_recor
     return LEAT_OK;
 }
 
-/* " NAME=SUM" of each name that is told. */
-static void tell_names(const struct board *board, char *text, size_t size)
+/* Appends " NAME=SUM". */
+static void list_name(void *text, const char *node, const char *name, int64_t sum)
 {
-    size_t used = 0;
-    for (uint32_t w = 0; w < board->report_count; w++) {
-        const struct meters *meters = &board->reports[w]->meters;
-        int64_t sum = 0;
-        for (size_t n = 0; n < meters_name_count(meters); n++) {
-            if (strncmp(meters->names[n].text, "many", 4) != 0 && board_count(board, w, n, &sum)) {
-                used += (size_t)snprintf(text + used, size - used, " %s=%d", meters->names[n].text,
-                                         (int)sum);
-            }
-        }
+    (void)node;
+    if (strncmp(name, "many", 4) != 0) {
+        buffer_format(text, " %s=%d", name, (int)sum);
     }
 }
 
 static struct config *config;
 static struct program *program;
-static struct board *board;
+static struct metrics *metrics;
 
 static void set_up(void)
 {
@@ -46,22 +41,22 @@ static void set_up(void)
     cr_assert_eq(config_parse(topology, sizeof topology - 1, "/t.json", NULL, &config, &error),
                  STATUS_OK, "%s", error.text);
     cr_assert_eq(program_adopt(config, &descriptor, &program, &error), STATUS_OK, "%s", error.text);
-    board = board_create(program);
+    metrics = metrics_create(program->graph);
 }
 
 static void clean_up(void)
 {
-    board_destroy(board);
+    metrics_destroy(metrics);
     program_destroy(program);
     config_destroy(config);
 }
-TestSuite(board, .init = set_up, .fini = clean_up);
+TestSuite(metrics, .init = set_up, .fini = clean_up);
 
-Test(board, tells_each_name_once_and_what_is_beyond_the_limit_whichever_worker_counted_it)
+Test(metrics, tells_each_name_once_and_what_is_beyond_the_limit_whichever_worker_counted_it)
 {
-    char text[256] = "";
+    struct buffer text = {0};
     for (uint32_t w = 0; w < 2; w++) {
-        struct meters *meters = &board->reports[w]->meters;
+        struct meters *meters = recorder_meters(metrics_recorder(metrics, w));
         meters->open[meters_name(meters, 0, "both")] += 1 + w;
         for (int i = 0; i < METER_NAMES && w == 1; i++) {
             char name[16];
@@ -70,16 +65,19 @@ Test(board, tells_each_name_once_and_what_is_beyond_the_limit_whichever_worker_c
         }
         meters_commit(meters);
     }
-    tell_names(board, text, sizeof text);
-    cr_expect_str_eq(text, " both=3 other=5");
+    metrics_each_count(metrics, false, list_name, &text);
+    cr_expect_str_eq(buffer_text(&text), " both=3 other=5");
+    buffer_finish(&text);
 }
 
 /* Whoever reaches the port reads them, and systemd takes a second line for an order. */
-Test(board, shows_texts_without_secrets_and_without_a_second_line)
+Test(metrics, shows_texts_without_secrets_and_without_a_second_line)
 {
     log_redact("hunter22");
-    board_fail(board, "refused: hunter22\nSTOPPING=1");
-    cr_expect_str_eq(board_state(board).failure, "refused: ******** STOPPING=1");
-    report_trouble(board->reports[0], TROUBLE_ABORTED, GRAPH_NONE, 1, "hunter22");
-    cr_expect_str_eq(board->reports[0]->troubles[0].text, "********");
+    metrics_fail(metrics, "refused: hunter22\nSTOPPING=1");
+    cr_expect_str_eq(metrics_process(metrics).failure, "refused: ******** STOPPING=1");
+    recorder_error(metrics_recorder(metrics, 0), RECENT_ABORTED, GRAPH_NONE, 1, "hunter22");
+    struct recent_error errors[RECENT_LIMIT];
+    cr_assert_eq(metrics_errors(metrics, errors), 1);
+    cr_expect_str_eq(errors[0].text, "********");
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "task/meters.h"
+#include "metrics/meters.h"
 
 #include "base/bytes.h"
 
@@ -77,7 +77,7 @@ void meters_commit(struct meters *meters)
     ensure(meters->unit_count == 0);
     for (uint32_t i = 0; i < meters->slot_count; i++) {
         if (meters->open[i] != 0) {
-            atomic_fetch_add_explicit(&meters->committed[i], meters->open[i], memory_order_relaxed);
+            meters_publish(meters, i, meters->open[i]);
             meters->open[i] = 0;
         }
     }

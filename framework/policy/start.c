@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "policy/start.h"
+
+#include "base/log.h"
+
+#include <inttypes.h>
+
+enum status start_offset(const struct partition_reader *reader, struct broker *broker,
+                         int64_t *offset, struct error *error)
+{
+    const struct config_source *source = reader->source;
+    enum config_start start = source == NULL ? CONFIG_START_EARLIEST : source->start;
+    if (start == CONFIG_START_STOP && reader->sink != NULL) {
+        return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
+                         "sink \"%s\": topic %s has no position and \"start\" of source \"%s\" is "
+                         "\"stop\"; say \"earliest\" or \"latest\" once",
+                         reader->sink, reader->topic, source->name);
+    }
+    if (start == CONFIG_START_STOP) {
+        return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
+                         "source \"%s\": topic %s has no committed offset and \"start\" is "
+                         "\"stop\"; say \"earliest\" or \"latest\" once",
+                         source->name, reader->topic);
+    }
+    int64_t first = 0;
+    int64_t end = 0;
+    enum status status =
+        broker_log_range(broker, reader->topic, reader->partition, &first, &end, error);
+    *offset = start == CONFIG_START_LATEST ? end : first;
+    return status;
+}
+
+enum status start_after_loss(const struct partition_reader *reader, int64_t start, int64_t end,
+                             const char *remedy, int64_t *offset, struct error *error)
+{
+    const struct config_source *source = reader->source;
+    const char *sink = reader->sink;
+    if (source == NULL || source->on_offset_lost == CONFIG_LOST_STOP) {
+        error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
+                  "topic %s partition %" PRId32 ": the next offset %" PRId64
+                  " is not in the log (%" PRId64 " to %" PRId64
+                  "): records were deleted before they were %s. %s%s%s",
+                  reader->topic, reader->partition, *offset, start, end,
+                  sink ? "written" : "processed",
+                  source ? "To go on without them set \"on_offset_lost\" of source \"" : remedy,
+                  source ? source->name : "", source ? "\" to \"earliest\" or \"latest\"" : "");
+        return sink ? error_prefix(error, "sink \"%s\"", sink) : STATUS_FATAL;
+    }
+    bool earliest = source->on_offset_lost == CONFIG_LOST_EARLIEST;
+    log_warn(sink ? "outlet" : "task",
+             "offset %" PRId64 " of topic %s partition %" PRId32 " is lost, going on at %s%s%s",
+             *offset, reader->topic, reader->partition, earliest ? "the start" : "the end",
+             sink ? " sink=" : "", sink ? sink : "");
+    *offset = earliest ? start : end;
+    return STATUS_OK;
+}
