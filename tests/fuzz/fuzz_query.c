@@ -4,9 +4,10 @@
  * byte of an input: the dialect. Then a line with the statement and one with the key; the rest is
  * the value.
  */
-#include "outlets/sql/query.h"
+#include "outlets/sql/usage.h"
 
 #include "fuzz_input.h"
+#include "record/utf8.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,11 +70,25 @@ static void check_values(const struct query *query, leat_bytes key, leat_bytes v
     for (size_t i = 0; i < query->count && status == LEAT_OK; i++) {
         leat_bytes bytes = values[i].bytes;
         ensure((values[i].kind == QUERY_NULL) == (bytes.data == NULL));
-        if (values[i].kind > QUERY_BYTES) { /* a database may take it as a C string */
-            ensure(strlen(bytes.data) == bytes.size && query_is_text(bytes));
+        if (values[i].kind > QUERY_BYTES) {
+            ensure(((const char *)bytes.data)[bytes.size] == 0);
+            ensure(leat_utf8_prefix(bytes.data, bytes.size) == bytes.size);
         }
     }
     free(values);
+}
+
+/* Each parameter gets a usage, whatever the text around it is. */
+static void check_usage(const struct query *query, enum query_dialect dialect)
+{
+    struct usage usage;
+    ensure(usage_read(&usage, query, dialect));
+    ensure(usage.count == query->count);
+    for (size_t i = 0; i < usage.count; i++) {
+        const struct usage_parameter *use = &usage.parameters[i];
+        ensure(use->item_begin <= use->item_end && use->item_end <= strlen(query->text));
+    }
+    usage_finish(&usage);
 }
 
 /* A statement with its parameters replaced has none left. */
@@ -102,6 +117,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     ensure(status == (failure[0] == 0 ? LEAT_OK : LEAT_ERR_FATAL));
     if (status == LEAT_OK && query.text != NULL) {
         ensure(strlen(query.text) <= 2 * strlen(text) && query.count <= strlen(text) / 4);
+        check_usage(&query, dialect);
         check_values(&query, (leat_bytes){key, strlen(key)}, (leat_bytes){value, rest.size});
         if (dialect != QUERY_POSTGRESQL) { /* there a number can become a part of a $tag$ */
             check_again(&query, dialect);

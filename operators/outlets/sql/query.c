@@ -25,110 +25,6 @@ enum { PART_COUNT = sizeof parts / sizeof *parts };
 
 /* ---- Reading the text ---- */
 
-/* A statement on its way: `out` has room for whatever the text can become. */
-struct reading {
-    struct query *query;
-    enum query_dialect dialect;
-    const char *at;
-    char *out;
-    bool ended; /* behind a semicolon */
-};
-
-static bool is_name(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-}
-
-static const char *behind(const char *at, const char *end)
-{
-    const char *found = strstr(at, end);
-    return found == NULL ? at + strlen(at) : found + strlen(end);
-}
-
-/* Behind a quoted text. A doubled quote is two texts, one behind the other. */
-static const char *skip_quoted(const char *at, bool escapes)
-{
-    char quote = *at++;
-    while (*at != 0 && *at != quote) {
-        at += escapes && *at == '\\' && at[1] != 0 ? 2 : 1;
-    }
-    return *at == 0 ? at : at + 1;
-}
-
-/* Comments of PostgreSQL nest. */
-static const char *skip_comment(const char *at, bool nests)
-{
-    int depth = 1;
-    for (at += 2; *at != 0 && depth > 0; at++) {
-        if (at[0] == '*' && at[1] == '/') {
-            depth--;
-            at++;
-        } else if (nests && at[0] == '/' && at[1] == '*') {
-            depth++;
-            at++;
-        }
-    }
-    return at;
-}
-
-/* $tag$ ... $tag$, or the place itself if none begins here. */
-static const char *skip_dollars(const char *at)
-{
-    const char *end = at + 1;
-    while (is_name(*end)) {
-        end++;
-    }
-    if (*end != '$' || (at[1] >= '0' && at[1] <= '9')) {
-        return at;
-    }
-    size_t size = (size_t)(end + 1 - at);
-    for (const char *other = end + 1; *other != 0; other++) {
-        if (strncmp(other, at, size) == 0) {
-            return other + size;
-        }
-    }
-    return end + 1 + strlen(end + 1);
-}
-
-/* Behind a comment, or the place itself. */
-static const char *skip_comments(const struct reading *reading)
-{
-    const char *at = reading->at;
-    bool mysql = reading->dialect == QUERY_MYSQL;
-    bool minuses = at[0] == '-' && at[1] == '-'; /* for MySQL a comment only before a space */
-    if ((minuses && (!mysql || (unsigned char)at[2] <= ' ')) || (mysql && *at == '#')) {
-        return behind(at, "\n");
-    }
-    return at[0] == '/' && at[1] == '*' ? skip_comment(at, reading->dialect == QUERY_POSTGRESQL)
-                                        : at;
-}
-
-/* Behind what may hold a colon that is no parameter, or the place itself. */
-static const char *skip_opaque(const struct reading *reading, const char *begin)
-{
-    const char *at = reading->at;
-    bool postgresql = reading->dialect == QUERY_POSTGRESQL;
-    if (*at == '\'' || *at == '"') {
-        bool e = postgresql && at > begin && (at[-1] == 'E' || at[-1] == 'e') &&
-                 (at - 1 == begin || !is_name(at[-2]));
-        return skip_quoted(at, *at == '\'' ? e || reading->dialect == QUERY_MYSQL
-                                           : reading->dialect == QUERY_MYSQL);
-    }
-    if (*at == '`' && !postgresql) {
-        return skip_quoted(at, false);
-    }
-    if (*at == '[' && reading->dialect == QUERY_SQLITE) {
-        return behind(at, "]");
-    }
-    if (*at == '$' && postgresql && (at == begin || !is_name(at[-1]))) {
-        return skip_dollars(at);
-    }
-    if (at[0] == ':' && (at[1] == ':' || !is_name(at[1]) || (at[1] >= '0' && at[1] <= '9'))) {
-        return at + (at[1] == ':' ? 2 : 1);
-    }
-    return skip_comments(reading);
-}
-
 /* The name that differs least: by length of what both begin with. */
 static const char *nearest(const char *name, size_t size)
 {
@@ -173,71 +69,139 @@ static size_t step_size(const char *at)
     size_t size = leat_json_string_size((leat_bytes){at + 1, strlen(at + 1)}, &escaped);
     if (size == 0) {
         size = at[1] == '$' && at[2] == '.';
-        while (is_name(at[1 + size]) || (at[1 + size] & 0x80) != 0) {
+        while (token_is_name(at[1 + size]) || (at[1 + size] & 0x80) != 0) {
             size++;
         }
     }
     return size == 0 ? 0 : size + 1;
 }
 
-/* :name, :name.a.b, :name.items[0]."unit price" */
-static leat_status take_parameter(struct reading *reading, leat_context *ctx, const char *name)
+static size_t name_size(const char *at)
 {
-    const char *at = reading->at + 1;
     size_t size = 0;
-    while (is_name(at[size])) {
+    while (token_is_name(at[size])) {
         size++;
     }
+    return size;
+}
+
+/* The size of name, name.a.b, name.items[0]."unit price" or header.trace-id. */
+static size_t spelling_size(const char *at)
+{
+    size_t size = name_size(at);
     size_t whole = size;
     bool header = size == strlen("header") && strncmp(at, "header", size) == 0;
     for (size_t step = 0; !header && at[size] == '.' && (step = step_size(at + whole)) > 0;) {
         whole += step;
     }
     while (header && (at[whole] == '.' || (whole > size && at[whole] == '-')) &&
-           is_name(at[whole + 1])) { /* :header.trace-id is one name */
-        for (whole++; is_name(at[whole]); whole++) {
-        }
+           token_is_name(at[whole + 1])) {
+        whole += 1 + name_size(at + whole + 1);
     }
+    return whole;
+}
+
+static bool make_room(struct query *query)
+{
+    void *parameters = realloc(query->parameters, (query->count + 1) * sizeof *query->parameters);
+    query->parameters = parameters != NULL ? parameters : query->parameters;
+    void *fields = realloc(query->fields, (query->count + 1) * sizeof *query->fields);
+    query->fields = fields != NULL ? fields : query->fields;
+    return parameters != NULL && fields != NULL;
+}
+
+leat_status query_add(struct query *query, leat_context *ctx, const char *name, const char *at,
+                      size_t *size)
+{
+    size_t first = name_size(at + 1);
+    size_t whole = spelling_size(at + 1);
+    bool path = whole > first;
     for (size_t i = 0; i < PART_COUNT; i++) {
-        bool path = whole > size;
-        if (strlen(parts[i].name) != size || strncmp(parts[i].name, at, size) != 0 ||
+        if (strlen(parts[i].name) != first || strncmp(parts[i].name, at + 1, first) != 0 ||
             (path && !parts[i].path) || (!path && parts[i].part == QUERY_HEADER)) {
             continue;
         }
-        struct query *query = reading->query;
+        char *spelling = make_room(query) ? strndup(at, whole + 1) : NULL;
+        if (spelling == NULL) {
+            return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+        }
         query->parameters[query->count++] = (struct query_parameter){
-            parts[i].part, path ? strndup(at + size + 1, whole - size - 1) : NULL};
-        reading->out += reading->dialect == QUERY_POSTGRESQL
-                            ? snprintf(reading->out, NUMBER_SIZE, "$%zu", query->count)
-                            : snprintf(reading->out, NUMBER_SIZE, "?");
-        reading->at = at + whole;
+            .part = parts[i].part, .name = spelling, .path = path ? spelling + first + 2 : NULL};
+        *size = whole + 1;
         return LEAT_OK;
     }
-    return refuse(ctx, name, at, whole);
+    return refuse(ctx, name, at + 1, whole);
 }
 
-static leat_status read_on(struct reading *reading, leat_context *ctx, const char *name,
-                           const char *begin)
+bool query_is_field(const struct query_parameter *parameter)
 {
-    const char *comment = skip_comments(reading);
-    bool space = comment != reading->at || strchr(" \t\r\n;", *reading->at) != NULL;
-    if (reading->ended && !space) {
-        return leat_fail(
-            ctx, LEAT_ERR_FATAL,
-            "\"%s\" holds a second statement; what must change together goes into one, "
-            "such as a procedure",
-            name);
+    return parameter->path != NULL && parameter->part != QUERY_HEADER;
+}
+
+const struct query_parameter *query_parameter_at(const struct query *query, size_t offset)
+{
+    for (size_t i = 0; i < query->count; i++) {
+        if (query->parameters[i].offset >= offset) {
+            return &query->parameters[i];
+        }
     }
-    const char *end = skip_opaque(reading, begin);
-    if (end == reading->at && *end == ':') {
-        return take_parameter(reading, ctx, name);
+    return NULL;
+}
+
+/* Refuses a name that goes on behind the parameter, because the database would take the rest for
+   SQL: :value.unit-price would be :value.unit minus the column price. */
+static leat_status check_end(leat_context *ctx, const char *name,
+                             const struct query_parameter *parameter, const char *rest)
+{
+    bool dash =
+        rest[0] == '-' && query_is_field(parameter) &&
+        ((token_is_name(rest[1]) && (rest[1] < '0' || rest[1] > '9')) || (rest[1] & 0x80) != 0);
+    if (!dash && (rest[0] & 0x80) == 0 && (rest[0] == 0 || strchr(".[$@", rest[0]) == NULL)) {
+        return LEAT_OK;
     }
-    reading->ended = reading->ended || *reading->at == ';';
-    end = end == reading->at ? end + 1 : end;
-    size_t size = reading->ended ? 0 : (size_t)(end - reading->at);
-    memcpy(reading->out, reading->at, size);
-    reading->out += size;
-    reading->at = end;
+    size_t size = strcspn(rest, " \t\r\n,);");
+    return leat_fail(ctx, LEAT_ERR_FATAL,
+                     "\"%s\" has %s%.*s, but the parameter ends behind %s. Put the name of such a "
+                     "field in double quotes, as in :value.\"unit-price\", and write an item of a "
+                     "list as :value.items[0]%s",
+                     name, parameter->name, (int)(size > 60 ? 60 : size), rest, parameter->name,
+                     dash ? ". To subtract, put spaces around the minus sign" : "");
+}
+
+/* Copies the text into the query, with the marks of the database in place of the parameters. */
+static leat_status rewrite(struct query *query, enum query_dialect dialect, leat_context *ctx,
+                           const char *name, const char *at)
+{
+    char *out = query->text;
+    bool ended = false;
+    for (struct token token; (token = token_read(at, dialect)).kind != TOKEN_END;) {
+        if (ended && token.kind != TOKEN_SPACE && *at != ';') {
+            return leat_fail(ctx, LEAT_ERR_FATAL,
+                             "\"%s\" holds a second statement; what must change together goes into "
+                             "one, such as a procedure",
+                             name);
+        }
+        ended = ended || *at == ';';
+        if (token.kind != TOKEN_PARAMETER) {
+            out = mempcpy(out, at, ended ? 0 : token.size);
+            at += token.size;
+            continue;
+        }
+        size_t size = 0;
+        leat_status status = query_add(query, ctx, name, at, &size);
+        if (status != LEAT_OK) {
+            return status;
+        }
+        struct query_parameter *parameter = &query->parameters[query->count - 1];
+        parameter->offset = (size_t)(out - query->text);
+        out += dialect == QUERY_POSTGRESQL ? snprintf(out, NUMBER_SIZE, "$%zu", query->count)
+                                           : snprintf(out, NUMBER_SIZE, "?");
+        at += size;
+        status = check_end(ctx, name, parameter, at);
+        if (status != LEAT_OK) {
+            return status;
+        }
+    }
     return LEAT_OK;
 }
 
@@ -254,23 +218,16 @@ leat_status query_read(struct query *query, enum query_dialect dialect, leat_con
         colons += *at == ':';
     }
     query->text = calloc(strlen(text) + colons * NUMBER_SIZE + 1, 1);
-    query->parameters = calloc(colons + 1, sizeof *query->parameters);
-    query->fields = calloc(colons + 1, sizeof *query->fields);
-    if (query->text == NULL || query->parameters == NULL || query->fields == NULL) {
+    if (query->text == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
-    struct reading reading = {.query = query, .dialect = dialect, .at = text, .out = query->text};
-    leat_status status = LEAT_OK;
-    while (*reading.at != 0 && status == LEAT_OK) {
-        status = read_on(&reading, ctx, name, text);
-    }
-    return status;
+    return rewrite(query, dialect, ctx, name, text);
 }
 
 void query_finish(struct query *query)
 {
     for (size_t i = 0; i < query->count; i++) {
-        free(query->parameters[i].path);
+        free(query->parameters[i].name);
     }
     free(query->parameters);
     free(query->fields);
@@ -299,36 +256,56 @@ static struct query_value number(leat_context *ctx, int64_t number)
 {
     char text[NUMBER_SIZE];
     int size = snprintf(text, sizeof text, "%" PRId64, number);
-    return (struct query_value){QUERY_NUMBER, keep(ctx, text, (size_t)size)};
+    return (struct query_value){.kind = QUERY_NUMBER, .bytes = keep(ctx, text, (size_t)size)};
 }
 
 static struct query_value whole(leat_bytes bytes)
 {
-    return (struct query_value){bytes.data == NULL ? QUERY_NULL : QUERY_BYTES, bytes};
+    return (struct query_value){.kind = bytes.data == NULL ? QUERY_NULL : QUERY_BYTES,
+                                .bytes = bytes};
 }
 
-static struct query_value field_value(leat_context *ctx, const leat_json_field *field)
+struct query_value query_field_value(leat_context *ctx, const leat_json_field *field)
 {
     leat_bytes text = field->text;
     switch (field->kind) {
     case LEAT_JSON_ABSENT:
     case LEAT_JSON_NULL:
         return (struct query_value){0};
+    case LEAT_JSON_NUMBER:
+        return (struct query_value){QUERY_NUMBER, keep(ctx, text.data, text.size), text};
+    case LEAT_JSON_TRUE:
+    case LEAT_JSON_FALSE:
+        return (struct query_value){QUERY_BOOLEAN, keep(ctx, text.data, text.size), text};
     case LEAT_JSON_STRING:
-        if (field->escaped) {
-            char *copy = leat_scratch(ctx, text.size + 1);
-            text = (leat_bytes){copy, leat_json_unescape(text, copy)};
-            copy[text.size] = 0;
-            return (struct query_value){QUERY_TEXT, text};
-        }
-        return (struct query_value){QUERY_TEXT, keep(ctx, text.data, text.size)};
+        break;
     default:
-        return (struct query_value){
-            field->kind == LEAT_JSON_NUMBER                                   ? QUERY_NUMBER
-            : field->kind == LEAT_JSON_TRUE || field->kind == LEAT_JSON_FALSE ? QUERY_BOOLEAN
-                                                                              : QUERY_TEXT,
-            keep(ctx, text.data, text.size)};
+        return (struct query_value){QUERY_TEXT, keep(ctx, text.data, text.size), text};
     }
+    leat_bytes quoted = {(const char *)text.data - 1, text.size + 2};
+    if (!field->escaped) {
+        return (struct query_value){QUERY_TEXT, keep(ctx, text.data, text.size), quoted};
+    }
+    char *copy = leat_scratch(ctx, text.size + 1);
+    size_t size = leat_json_unescape(text, copy);
+    copy[size] = 0;
+    return (struct query_value){QUERY_TEXT, {copy, size}, quoted};
+}
+
+bool query_is_json(const struct query_value *value, char first)
+{
+    return value->json.data != NULL && *(const char *)value->json.data == first;
+}
+
+leat_bytes query_as_json(const struct query_value *value)
+{
+    size_t at = 0;
+    if (!query_is_json(value, '"')) {
+        return value->bytes;
+    }
+    bool document = leat_json_scan(value->bytes, NULL, 0, &at) == NULL &&
+                    leat_json_root(value->bytes).kind != LEAT_JSON_ABSENT;
+    return document ? value->bytes : value->json;
 }
 
 /* All fields that are asked of the key or of the value, in one scan. A null has none. */
@@ -349,12 +326,7 @@ static leat_status bind_fields(const struct query *query, leat_context *ctx, enu
     for (size_t i = 0, f = 0; i < query->count && status == LEAT_OK; i++) {
         if (query->parameters[i].part == part && query->parameters[i].path != NULL) {
             fields_observe(ctx, &query->parameters[i].watch, json, &fields[f]);
-            values[i] = field_value(ctx, &fields[f++]);
-            leat_bytes text = values[i].bytes;
-            if (text.size > 0 && memchr(text.data, 0, text.size) != NULL) {
-                status = leat_fail(ctx, LEAT_ERR_RECORD, "the text of field \"%s\" holds a NUL",
-                                   query->parameters[i].path);
-            }
+            values[i] = query_field_value(ctx, &fields[f++]);
         }
     }
     return status;
@@ -379,7 +351,8 @@ leat_status query_bind(const struct query *query, leat_context *ctx, const leat_
         if (parameter->part == QUERY_HEADER) {
             values[i] = header_value(record, parameter->path);
         } else if (parameter->part == QUERY_TOPIC) {
-            values[i] = (struct query_value){QUERY_TEXT, {record->topic, strlen(record->topic)}};
+            values[i] = (struct query_value){.kind = QUERY_TEXT,
+                                             .bytes = {record->topic, strlen(record->topic)}};
         } else if (parameter->part == QUERY_TIMESTAMP) {
             values[i] = record->timestamp_ms < 0 ? values[i] : number(ctx, record->timestamp_ms);
         } else if (parameter->part == QUERY_PARTITION || parameter->part == QUERY_OFFSET) {

@@ -12,12 +12,7 @@
 
 #include "base/fields.h"
 #include "leat/outlet.h"
-
-enum query_dialect {
-    QUERY_POSTGRESQL, /* $1, $2 */
-    QUERY_MYSQL,      /* ? */
-    QUERY_SQLITE      /* ? */
-};
+#include "outlets/sql/lexer.h"
 
 /** Which part of a record. Where a part is named twice there are two parameters, because the places
  * may want different types. */
@@ -33,7 +28,9 @@ enum query_part {
 
 struct query_parameter {
     enum query_part part;
-    char *path; /* of a field "a.b", or the name of a header; NULL: the whole */
+    char *name;       /* as the user wrote it, with its colon */
+    const char *path; /* of a field "a.b", or the name of a header; NULL: the whole */
+    size_t offset;    /* of its mark in the query's text */
     struct field_watch watch;
 };
 
@@ -49,11 +46,19 @@ struct query {
 leat_status query_read(struct query *query, enum query_dialect dialect, leat_context *ctx,
                        const char *name);
 void query_finish(struct query *query);
+/** Appends the parameter whose colon is at `at`, and sets the size of its spelling. The query may
+ * be all zero. LEAT_ERR_FATAL: it is unknown; the message names the sink's parameter `name`. */
+leat_status query_add(struct query *query, leat_context *ctx, const char *name, const char *at,
+                      size_t *size);
+/** Whether the parameter is a field of the key or of the value. */
+bool query_is_field(const struct query_parameter *parameter);
+/** The parameter whose mark is at this offset of the text, or else the next one. NULL: none. */
+const struct query_parameter *query_parameter_at(const struct query *query, size_t offset);
 
 enum query_kind {
     QUERY_NULL,
     QUERY_BYTES,  /* a whole key, value or header: text, or what it is */
-    QUERY_TEXT,   /* UTF-8 without NUL */
+    QUERY_TEXT,   /* UTF-8, which may hold NULs; also the JSON text of an object or a list */
     QUERY_NUMBER, /* its digits, as JSON writes them */
     QUERY_BOOLEAN /* "true" or "false" */
 };
@@ -61,12 +66,20 @@ enum query_kind {
 struct query_value {
     enum query_kind kind;
     leat_bytes bytes; /* followed by a NUL, but for QUERY_BYTES */
+    leat_bytes json;  /* A field as the record spells it, with the quotes of a string; else null. */
 };
 
 /** Fills query->count values. LEAT_ERR_RECORD: a field is asked of what is no JSON object. Valid
  * until the callback of the outlet returns. */
 leat_status query_bind(const struct query *query, leat_context *ctx, const leat_record *record,
                        struct query_value *values);
+/** The value of a scanned field. */
+struct query_value query_field_value(leat_context *ctx, const leat_json_field *field);
+/** Whether the value is a field whose JSON text begins with `first`: '"', '[' or '{'. */
+bool query_is_json(const struct query_value *value, char first);
+/** What goes into a column for JSON. A string stays a string, unless it holds the text of an
+ * object or a list. */
+leat_bytes query_as_json(const struct query_value *value);
 /** Whether the bytes are UTF-8 without NUL. */
 bool query_is_text(leat_bytes bytes);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "outlets/sql/query.h"
+#include "outlets/sql/usage.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -201,6 +201,110 @@ Test(query, refuses_unknown_parameters_and_names_the_nearest)
     expect_refused(QUERY_SQLITE, ":x", "unknown parameter :x; there are ");
 }
 
+Test(query, refuses_a_name_that_goes_on_behind_the_parameter)
+{
+    static const char *const texts[] = {":key.a-_b",     ":value.a-ä",    ":value['first name']",
+                                        ":value.$oid",   ":value.@stamp", ":value.a@b",
+                                        ":header.größe", ":value.a[i]",   ":value[0]"};
+    expect_refused(QUERY_SQLITE, "SET price = :value.unit-price WHERE",
+                   "\"write\" has :value.unit-price, but the parameter ends behind :value.unit. ");
+    expect_refused(QUERY_MYSQL, ":value.a-b", "put spaces around the minus sign");
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        expect_refused(QUERY_POSTGRESQL, texts[i], "as in :value.\"unit-price\"");
+    }
+    expect_text(QUERY_SQLITE, ":value.a-:value.b, :value.a - b, :offset-n, :value.a->>'b'",
+                "?-?, ? - b, ?-n, ?->>'b'", 5);
+}
+
+/* ---- What the statement does with a parameter ---- */
+
+/* `expected` has each parameter's role, then its column or position, and < for a comparison of
+   order. A role in capitals is bare. It ends with "plain" if the statement is. */
+static void expect_usage(enum query_dialect dialect, const char *text, const char *expected)
+{
+    static const char *const roles[][2] = {{"other", "OTHER"},       {"stored", "STORED"},
+                                           {"compared", "COMPARED"}, {"computed", "COMPUTED"},
+                                           {"text", "TEXT"},         {"cast", "CAST"}};
+    struct query query;
+    struct usage usage;
+    char *shown = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&shown, &size);
+    statement = text;
+    cr_assert_eq(query_read(&query, dialect, ctx, "write"), LEAT_OK, "%s: %s", text, failure);
+    cr_assert(usage_read(&usage, &query, dialect));
+    (void)fprintf(out, "%s:", usage.table_name == NULL ? "" : usage.table_name);
+    for (size_t i = 0; i < usage.count; i++) {
+        const struct usage_parameter *use = &usage.parameters[i];
+        (void)fprintf(out, " %s%s", roles[use->role][use->bare], use->ordered ? "<" : "");
+        if (use->column != NULL) {
+            (void)fprintf(out, "(%s)", use->column);
+        } else if (use->position >= 0) {
+            (void)fprintf(out, "(%d)", use->position);
+        }
+    }
+    (void)fprintf(out, "%s", usage.plain ? " plain" : "");
+    cr_assert_eq(fclose(out), 0);
+    cr_expect_str_eq(shown, expected, "%s gives %s", text, shown);
+    free(shown);
+    usage_finish(&usage);
+    query_finish(&query);
+}
+
+Test(query, finds_the_columns_that_parameters_are_stored_in)
+{
+    expect_usage(QUERY_MYSQL,
+                 "insert ignore into s.`a``b` values (:key, f(1, 2), :key), (:key, 1, 2)",
+                 "a`b: STORED(0) STORED(2) STORED(0) plain");
+    expect_usage(QUERY_MYSQL,
+                 "INSERT t (a, `b`) VALUE (:key, :key) ON DUPLICATE KEY UPDATE a = VALUES(a), t.b "
+                 "= :key",
+                 "t: STORED(a) STORED(b) STORED(b) plain");
+    expect_usage(QUERY_MYSQL, "REPLACE INTO t SET a = :key, b = replace(:key, 'a', 'b')",
+                 "t: STORED(a) OTHER");
+    expect_usage(QUERY_SQLITE,
+                 "INSERT OR REPLACE INTO [t] (a, b, c) SELECT :key AS x, coalesce((:key), 0), CASE "
+                 "WHEN :key THEN :key END WHERE 1",
+                 "t: STORED(a) stored(b) COMPARED stored(c)");
+    expect_usage(QUERY_POSTGRESQL,
+                 "WITH n AS (INSERT INTO t AS x (a) OVERRIDING SYSTEM VALUE VALUES (:key) ON "
+                 "CONFLICT (a) DO UPDATE SET a = :key RETURNING a) UPDATE u SET b = :key FROM n",
+                 "t: STORED(a) STORED(a) STORED(b) plain");
+    expect_usage(QUERY_MYSQL, "INSERT INTO t SELECT u.*, :key FROM u", "t: OTHER");
+    expect_usage(QUERY_MYSQL, "UPDATE t JOIN u USING (k) SET a = :key", ": STORED(a) plain");
+}
+
+Test(query, finds_the_columns_that_parameters_are_compared_with)
+{
+    expect_usage(QUERY_MYSQL,
+                 "DELETE FROM t WHERE t.a=:key AND :key<=>b OR c NOT BETWEEN :key AND :key",
+                 "t: COMPARED(a) COMPARED(b) COMPARED<(c) COMPARED<(c) plain");
+    expect_usage(QUERY_MYSQL,
+                 "DELETE FROM t WHERE a NOT IN (1, :key) AND (b, c) = (:key, :key) AND lower(d) = "
+                 "(:key) AND :key IN (SELECT e FROM u) AND CASE f WHEN :key THEN 1 END",
+                 "t: COMPARED(a) COMPARED(b) COMPARED(c) compared(d) COMPARED(e) COMPARED(f)");
+    expect_usage(QUERY_SQLITE,
+                 "DELETE FROM t WHERE a IS NOT :key AND :key > :key AND a + b = :key AND length(a) "
+                 "= :key AND a->>'b' < :key AND max(:key, 1)",
+                 "t: COMPARED(a) COMPARED< COMPARED< COMPARED COMPARED COMPARED< COMPARED<");
+    expect_usage(QUERY_POSTGRESQL,
+                 "SELECT a = :key + 1, :key || 'a', :key::int, CAST(:key AS text), f(:key)",
+                 ": COMPUTED TEXT CAST TEXT OTHER");
+}
+
+Test(query, calls_a_statement_plain_only_if_nothing_is_computed_once_for_several_records)
+{
+    expect_usage(QUERY_MYSQL, "UPDATE t SET n = n + :key WHERE k = :key",
+                 "t: COMPUTED COMPARED(k) plain");
+    expect_usage(QUERY_MYSQL, "INSERT INTO t VALUES (1 + :key)", "t: COMPUTED");
+    expect_usage(QUERY_MYSQL, "INSERT INTO t VALUES ((SELECT max(n) FROM u), :key)",
+                 "t: STORED(1)");
+    expect_usage(QUERY_MYSQL, "INSERT INTO t VALUES (@n := @n + 1, :key)", "t: STORED(1)");
+    expect_usage(QUERY_MYSQL,
+                 "INSERT INTO t VALUES (1) ON DUPLICATE KEY UPDATE s = IF(v < :key, :key, s)",
+                 "t: COMPARED<(v) stored(s)");
+}
+
 /* ---- The values ---- */
 
 static const leat_header headers[] = {
@@ -284,10 +388,18 @@ Test(query, refuses_a_record_whose_field_is_asked_for_and_that_is_no_object)
     cr_assert_str_eq(bound(":key, :value", "k", "{\"a\":"), "bytes k, bytes {\"a\":");
 }
 
-Test(query, refuses_a_text_that_a_database_would_cut)
+Test(query, keeps_a_nul_in_a_field)
 {
-    cr_assert_str_eq(bound(":value.a.b", "k", "{\"a\":{\"b\":\"x\\u0000y\"}}"),
-                     "the text of field \"a.b\" holds a NUL");
+    static const char json[] = "{\"a\":\"x\\u0000y\"}";
+    const leat_record record = {.value = {json, sizeof json - 1}};
+    struct query query;
+    struct query_value value;
+    statement = ":value.a";
+    cr_assert_eq(query_read(&query, QUERY_SQLITE, ctx, "write"), LEAT_OK, "%s", failure);
+    cr_assert_eq(query_bind(&query, ctx, &record, &value), LEAT_OK, "%s", failure);
+    cr_assert_eq(value.bytes.size, 3);
+    cr_assert_arr_eq(value.bytes.data, "x\0y", 4);
+    query_finish(&query);
 }
 
 Test(query, tells_text_from_other_bytes)

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Usage: what a statement does with each of its parameters. A JSON number must be a number beside
+ * numbers and its text beside a text column, and not every database tells what stands beside a
+ * parameter. This is no parser of SQL: it looks at the tokens around a parameter, and says
+ * USAGE_OTHER where it does not know the form.
+ */
+#ifndef LEAT_OUTLETS_USAGE_H
+#define LEAT_OUTLETS_USAGE_H
+
+#include "outlets/sql/query.h"
+
+/** The role of a parameter, also through what passes a value on: brackets, COALESCE, CASE, IF. */
+enum usage_role {
+    USAGE_OTHER,
+    USAGE_STORED,   /* It is the value of a column in INSERT or SET. */
+    USAGE_COMPARED, /* by an operator, IN, BETWEEN, CASE, GREATEST or LEAST */
+    USAGE_COMPUTED, /* It is an operand of arithmetic. */
+    USAGE_TEXT,     /* It is concatenated, matched with a pattern, or cast to TEXT. */
+    USAGE_CAST      /* to another type */
+};
+
+struct usage_parameter {
+    enum usage_role role;
+    bool bare;      /* Nothing stands between the parameter and its role. */
+    bool ordered;   /* It is compared for order, not only for equality. */
+    bool condition; /* It is part of a comparison, or of WHERE, WHEN, ON or HAVING. */
+    char *column;   /* that it is stored in or compared with, without quotes; NULL: none is named */
+    int position;   /* of the column in the table, if INSERT names no columns; else -1 */
+    /* The stored expression that holds the parameter, in the query's text. Both are 0 if none. */
+    size_t item_begin, item_end;
+};
+
+struct usage {
+    struct usage_parameter *parameters; /* as many as the query has */
+    char *table;      /* the one that is changed, as it is written; NULL: unknown, or several */
+    char *table_name; /* its last part, without quotes */
+    bool nested;      /* There is a SELECT, so a compared column may be another table's. */
+    /* No expression can be computed once for several records: there is no SELECT or variable, and
+     * each parameter is bare. In INSERT it is also stored; UPDATE and DELETE may compare or add it.
+     */
+    bool plain;
+    size_t count;
+};
+
+/** Analyses a query that has a text. False: out of memory. */
+bool usage_read(struct usage *usage, const struct query *query, enum query_dialect dialect);
+void usage_finish(struct usage *usage);
+
+#endif
