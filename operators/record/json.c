@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
+ * The functions of the scanner take the place where they begin, and return the place behind what
+ * they have read, or NULL after an error. Those that are HOT are the path of a usual member.
+ *
  * Invariants
  *  - A scan that succeeds has seen every byte: malformed anywhere is malformed.
  *  - Nesting is bounded by SCAN_DEPTH, so the stack is too.
@@ -8,59 +11,57 @@
  */
 #include "record/json.h"
 
+#include "record/json_runs.h"
 #include "record/utf8.h"
 
 #include <string.h>
 
+#define HOT inline __attribute__((always_inline))
+#define USUALLY(condition) __builtin_expect(condition, 1)
+
 enum { SCAN_DEPTH = 128 };
 
 struct scan {
-    const char *at, *end;
-    const char *error; /* what is wrong at `at`; static */
+    const char *end;
+    const char *error, *error_at; /* The text is static. */
+    /* The last backslash and the last white space so far, or else the beginning of the text. */
+    const char *escape, *space;
+    uint64_t number; /* of this scan, for picks */
 };
 
-static bool scan_wrong(struct scan *scan, const char *error)
+static struct scan scan_of(leat_bytes text)
+{
+    const char *start = text.data;
+    return (struct scan){.end = start + text.size, .escape = start, .space = start};
+}
+
+__attribute__((cold)) static const char *scan_wrong(struct scan *scan, const char *at,
+                                                    const char *error)
 {
     scan->error = error;
-    return false;
+    scan->error_at = at;
+    return NULL;
 }
 
-static bool scan_take(struct scan *scan, char wanted)
+static HOT bool is_at(const char *at, const char *end, char wanted)
 {
-    if (scan->at < scan->end && *scan->at == wanted) {
-        scan->at++;
-        return true;
-    }
-    return false;
+    return at < end && *at == wanted;
 }
 
-static void scan_space(struct scan *scan)
+static bool is_space(char byte)
 {
-    while (scan->at < scan->end &&
-           (*scan->at == ' ' || *scan->at == '\n' || *scan->at == '\t' || *scan->at == '\r')) {
-        scan->at++;
+    return byte == ' ' || byte == '\n' || byte == '\t' || byte == '\r';
+}
+
+static HOT const char *scan_space(struct scan *scan, const char *at, const char *end)
+{
+    while (!USUALLY(at == end || *at > ' ') && is_space(*at)) {
+        scan->space = at++;
     }
+    return at;
 }
 
 /* ---- Strings --------------------------------------------------------------------------------- */
-
-static bool scan_plain(unsigned char byte)
-{
-    return byte >= 0x20 && byte < 0x80 && byte != '"' && byte != '\\';
-}
-
-/* Whether any of eight bytes is not plain. */
-static bool scan_special(const char *at)
-{
-    const uint64_t ones = UINT64_C(0x0101010101010101);
-    uint64_t word = 0;
-    memcpy(&word, at, sizeof word);
-    uint64_t quote = word ^ (ones * '"');
-    uint64_t backslash = word ^ (ones * '\\');
-    uint64_t found = ((word - ones * 0x20) & ~word) | ((quote - ones) & ~quote) |
-                     ((backslash - ones) & ~backslash) | word;
-    return (found & (ones * 0x80)) != 0;
-}
 
 static int scan_hex(char digit)
 {
@@ -111,67 +112,51 @@ static int32_t scan_code_point(const char **at, const char *end)
     return 0x10000 + ((high - 0xd800) << 10) + (low - 0xdc00);
 }
 
-static bool scan_escape(struct scan *scan)
+/* From behind the backslash. */
+static const char *scan_escape(struct scan *scan, const char *at)
 {
-    scan->at++; /* the backslash */
-    if (scan->at == scan->end) {
-        return scan_wrong(scan, "a string without end");
+    if (at == scan->end) {
+        return scan_wrong(scan, at, "a string without end");
     }
-    char kind = *scan->at;
-    if (kind == 'u') {
-        const char *digits = scan->at + 1;
-        if (scan_code_point(&digits, scan->end) < 0) {
-            return scan_wrong(scan, "a wrong \\u escape");
-        }
-        scan->at = digits;
-        return true;
+    if (*at == 'u') {
+        const char *digits = at + 1;
+        bool valid = scan_code_point(&digits, scan->end) >= 0;
+        return valid ? digits : scan_wrong(scan, at, "a wrong \\u escape");
     }
-    if (kind == 0 || strchr("\"\\/bfnrt", kind) == NULL) {
-        return scan_wrong(scan, "an unknown escape");
-    }
-    scan->at++;
-    return true;
+    bool known = *at != 0 && strchr("\"\\/bfnrt", *at) != NULL;
+    return known ? at + 1 : scan_wrong(scan, at, "an unknown escape");
 }
 
-static bool scan_utf8(struct scan *scan)
+/* From the first byte of a string that is not plain to behind the closing quote. */
+static const char *scan_string_rest(struct scan *scan, const char *at)
 {
-    uint32_t point = 0;
-    size_t size = leat_utf8_decode(scan->at, (size_t)(scan->end - scan->at), &point);
-    scan->at += size;
-    return size > 0 || scan_wrong(scan, "not UTF-8");
-}
-
-/* From behind the opening quote to behind the closing one. */
-static bool scan_string(struct scan *scan, bool *escaped)
-{
-    *escaped = false;
-    for (;;) {
-        while (scan->end - scan->at >= 8 && !scan_special(scan->at)) {
-            scan->at += 8;
-        }
-        while (scan->at < scan->end && scan_plain((unsigned char)*scan->at)) {
-            scan->at++;
-        }
-        if (scan->at == scan->end) {
-            return scan_wrong(scan, "a string without end");
-        }
-        unsigned char byte = (unsigned char)*scan->at;
+    while (at != NULL && at < scan->end) {
+        unsigned char byte = (unsigned char)*at;
         if (byte == '"') {
-            scan->at++;
-            return true;
+            return at + 1;
         }
-        if (byte < 0x20) {
-            return scan_wrong(scan, "a control character in a string");
+        if (byte < ' ') {
+            return scan_wrong(scan, at, "a control character in a string");
         }
         if (byte == '\\') {
-            *escaped = true;
-            if (!scan_escape(scan)) {
-                return false;
-            }
-        } else if (!scan_utf8(scan)) {
-            return false;
+            scan->escape = at;
+            at = scan_escape(scan, at + 1);
+        } else if (byte < 0x80) {
+            at = json_plain_end(at, scan->end);
+        } else {
+            uint32_t point = 0;
+            size_t size = leat_utf8_decode(at, (size_t)(scan->end - at), &point);
+            at = size > 0 ? at + size : scan_wrong(scan, at, "not UTF-8");
         }
     }
+    return at == NULL ? NULL : scan_wrong(scan, at, "a string without end");
+}
+
+/* From the opening quote to behind the closing one. */
+static HOT const char *scan_string(struct scan *scan, const char *at, const char *end)
+{
+    at = json_plain_end(at + 1, end);
+    return USUALLY(is_at(at, end, '"')) ? at + 1 : scan_string_rest(scan, at);
 }
 
 /* Writes what the byte or escape at `*at` of a scanned string stands for; returns its size. */
@@ -227,137 +212,185 @@ bool leat_json_same(leat_bytes a, bool a_escaped, leat_bytes b, bool b_escaped)
     return true;
 }
 
-/* Whether a scanned string is `name`. The usual case is kept out of a call. */
-static bool scan_equal(const char *text, size_t size, bool escaped, const char *name,
-                       size_t name_size)
-{
-    if (!escaped) {
-        return size == name_size && memcmp(text, name, size) == 0;
-    }
-    return leat_json_same((leat_bytes){text, size}, true, (leat_bytes){name, name_size}, false);
-}
-
 /* ---- Values ---------------------------------------------------------------------------------- */
 
-static bool scan_digits(struct scan *scan)
+static HOT const char *scan_digits(struct scan *scan, const char *at, const char *end)
 {
-    const char *start = scan->at;
-    while (scan->at < scan->end && *scan->at >= '0' && *scan->at <= '9') {
-        scan->at++;
-    }
-    return scan->at > start || scan_wrong(scan, "a malformed number");
+    const char *behind = json_digits_end(at, end);
+    return USUALLY(behind > at) ? behind : scan_wrong(scan, at, "a malformed number");
 }
 
-static bool scan_number(struct scan *scan)
+static HOT const char *scan_number(struct scan *scan, const char *at, const char *end)
 {
-    (void)scan_take(scan, '-');
-    if (!scan_take(scan, '0') && !scan_digits(scan)) {
-        return false;
+    at += *at == '-';
+    at = is_at(at, end, '0') ? at + 1 : scan_digits(scan, at, end);
+    if (at == NULL || at == end || USUALLY(*at == ',')) {
+        return at;
     }
-    if (scan_take(scan, '.') && !scan_digits(scan)) {
-        return false;
+    if (*at == '.') {
+        at = scan_digits(scan, at + 1, end);
     }
-    if (scan_take(scan, 'e') || scan_take(scan, 'E')) {
-        if (!scan_take(scan, '+')) {
-            (void)scan_take(scan, '-');
-        }
-        return scan_digits(scan);
+    if (at == NULL || at == end || (*at | 0x20) != 'e') {
+        return at;
     }
-    return true;
+    at++;
+    return scan_digits(scan, at + (is_at(at, end, '+') || is_at(at, end, '-')), end);
 }
 
-static bool scan_literal(struct scan *scan, const char *literal, size_t size)
+static HOT const char *scan_literal(struct scan *scan, const char *at, const char *literal)
 {
-    if ((size_t)(scan->end - scan->at) < size || memcmp(scan->at, literal, size) != 0) {
-        return scan_wrong(scan, "expected a value");
-    }
-    scan->at += size;
-    return true;
+    size_t size = strlen(literal);
+    bool found = (size_t)(scan->end - at) >= size && memcmp(at, literal, size) == 0;
+    return found ? at + size : scan_wrong(scan, at, "expected a value");
 }
 
-static bool scan_object(struct scan *scan, int depth, leat_json_field *fields, size_t count);
-static bool scan_array(struct scan *scan, int depth);
+static const char *scan_object(struct scan *scan, const char *at, int depth);
+static const char *scan_array(struct scan *scan, const char *at, int depth);
 
-/* Fills kind and text of `field`. Below an object, `fields` are looked for. */
-static bool scan_value(struct scan *scan, int depth, leat_json_field *field,
-                       leat_json_field *fields, size_t count)
+/* `depth` is that of the object or array which holds the value. */
+static HOT const char *scan_value(struct scan *scan, const char *at, const char *end, int depth)
 {
-    const char *start = scan->at;
-    field->escaped = false;
-    bool valid = false;
-    switch (scan->at == scan->end ? 0 : *scan->at) {
-    case '"':
-        field->kind = LEAT_JSON_STRING;
-        scan->at++;
-        valid = scan_string(scan, &field->escaped);
-        field->text = (leat_bytes){start + 1, valid ? (size_t)(scan->at - start) - 2 : 0};
-        return valid;
+    int first = at == end ? 0 : *at;
+    if (first == '"') {
+        return scan_string(scan, at, end);
+    }
+    if ((first >= '0' && first <= '9') || first == '-') {
+        return scan_number(scan, at, end);
+    }
+    switch (first) {
     case '{':
-        field->kind = LEAT_JSON_OBJECT;
-        valid = scan_object(scan, depth + 1, fields, count);
-        break;
+        return scan_object(scan, at, depth + 1);
     case '[':
-        field->kind = LEAT_JSON_ARRAY;
-        valid = scan_array(scan, depth + 1);
-        break;
+        return scan_array(scan, at, depth + 1);
     case 't':
-        field->kind = LEAT_JSON_TRUE;
-        valid = scan_literal(scan, "true", 4);
-        break;
+        return scan_literal(scan, at, "true");
     case 'f':
-        field->kind = LEAT_JSON_FALSE;
-        valid = scan_literal(scan, "false", 5);
-        break;
-    case 'n':
-        field->kind = LEAT_JSON_NULL;
-        valid = scan_literal(scan, "null", 4);
-        break;
-    case '-':
-    case '0':
-    case '1':
-    case '2':
-    case '3':
-    case '4':
-    case '5':
-    case '6':
-    case '7':
-    case '8':
-    case '9':
-        field->kind = LEAT_JSON_NUMBER;
-        valid = scan_number(scan);
-        break;
+        return scan_literal(scan, at, "false");
     default:
-        return scan_wrong(scan, "expected a value");
+        return scan_literal(scan, at, "null");
     }
-    field->text = (leat_bytes){start, (size_t)(scan->at - start)};
-    return valid;
 }
 
-static bool scan_array(struct scan *scan, int depth)
+/* Fills in kind and text of the value that has just been scanned. */
+static HOT void describe(const struct scan *scan, const char *start, const char *behind,
+                         leat_json_field *field)
+{
+    static const uint8_t kinds[128] = {
+        ['{'] = LEAT_JSON_OBJECT, ['['] = LEAT_JSON_ARRAY, ['t'] = LEAT_JSON_TRUE,
+        ['f'] = LEAT_JSON_FALSE,  ['n'] = LEAT_JSON_NULL,
+    };
+    if (*start == '"') {
+        field->kind = LEAT_JSON_STRING;
+        field->text = (leat_bytes){start + 1, (size_t)(behind - start) - 2};
+        field->escaped = scan->escape > start;
+    } else {
+        field->kind = *start <= '9' ? LEAT_JSON_NUMBER : kinds[(unsigned char)*start];
+        field->text = (leat_bytes){start, (size_t)(behind - start)};
+        field->escaped = false;
+    }
+}
+
+/* From the bracket or brace to the first item. If there is none, to behind the closing one. */
+static HOT const char *scan_open(struct scan *scan, const char *at, int depth, char closing,
+                                 bool *more)
 {
     if (depth > SCAN_DEPTH) {
-        return scan_wrong(scan, "nested too deeply");
+        *more = false;
+        return scan_wrong(scan, at, "nested too deeply");
     }
-    scan->at++; /* the bracket */
-    scan_space(scan);
-    if (scan_take(scan, ']')) {
-        return true;
-    }
-    for (;;) {
-        leat_json_field element = {0};
-        scan_space(scan);
-        if (!scan_value(scan, depth, &element, NULL, 0)) {
-            return false;
-        }
-        scan_space(scan);
-        if (scan_take(scan, ']')) {
-            return true;
-        }
-        if (!scan_take(scan, ',')) {
-            return scan_wrong(scan, "expected \",\" or \"]\"");
-        }
-    }
+    at = scan_space(scan, at + 1, scan->end);
+    *more = !is_at(at, scan->end, closing);
+    return *more ? at : at + 1;
 }
+
+/* From behind an item to the next one, or to behind the closing bracket or brace. Takes NULL. */
+static HOT const char *scan_onward(struct scan *scan, const char *at, const char *end, char closing,
+                                   bool *more)
+{
+    *more = false;
+    if (at == NULL) {
+        return NULL;
+    }
+    if (!USUALLY(is_at(at, end, ','))) {
+        at = scan_space(scan, at, end);
+        if (is_at(at, end, closing)) {
+            return at + 1;
+        }
+        if (!is_at(at, end, ',')) {
+            return scan_wrong(
+                scan, at, closing == ']' ? "expected \",\" or \"]\"" : "expected \",\" or \"}\"");
+        }
+    }
+    *more = true;
+    return scan_space(scan, at + 1, end);
+}
+
+/* From the name of a member to its value. */
+static HOT const char *scan_name(struct scan *scan, const char *at, const char *end,
+                                 leat_bytes *name)
+{
+    if (!is_at(at, end, '"')) {
+        return scan_wrong(scan, at, "expected a field name in quotes");
+    }
+    const char *behind = scan_string(scan, at, end);
+    if (behind == NULL) {
+        return NULL;
+    }
+    *name = (leat_bytes){at + 1, (size_t)(behind - at) - 2};
+    if (!USUALLY(is_at(behind, end, ':'))) {
+        behind = scan_space(scan, behind, end);
+        if (!is_at(behind, end, ':')) {
+            return scan_wrong(scan, behind, "expected \":\"");
+        }
+    }
+    return scan_space(scan, behind + 1, end);
+}
+
+static const char *scan_array(struct scan *scan, const char *at, int depth)
+{
+    const char *end = scan->end;
+    bool more;
+    for (at = scan_open(scan, at, depth, ']', &more); more;) {
+        at = scan_onward(scan, scan_value(scan, at, end, depth), end, ']', &more);
+    }
+    return at;
+}
+
+static const char *scan_object(struct scan *scan, const char *at, int depth)
+{
+    const char *end = scan->end;
+    bool more;
+    for (at = scan_open(scan, at, depth, '}', &more); more;) {
+        leat_bytes name;
+        at = scan_name(scan, at, end, &name);
+        if (at == NULL) {
+            return NULL;
+        }
+        at = scan_onward(scan, scan_value(scan, at, end, depth), end, '}', &more);
+    }
+    return at;
+}
+
+/* Ends the scan of a whole text, whose value ends at `at`. Returns NULL or what is wrong. */
+static const char *scan_finish(struct scan *scan, leat_bytes text, const char *at, size_t *offset)
+{
+    if (at != NULL && (at = scan_space(scan, at, scan->end)) < scan->end) {
+        at = scan_wrong(scan, at, "something behind the value");
+    }
+    *offset = (size_t)((at == NULL ? scan->error_at : at) - (const char *)text.data);
+    return scan->error;
+}
+
+/* Whether the name that has just been scanned is `wanted`. */
+static HOT bool is_named(const struct scan *scan, leat_bytes name, leat_bytes wanted)
+{
+    if (USUALLY(scan->escape < (const char *)name.data)) {
+        return name.size == wanted.size && memcmp(name.data, wanted.data, name.size) == 0;
+    }
+    return leat_json_same(name, true, wanted, false);
+}
+
+/* ---- A list of fields ------------------------------------------------------------------------ */
 
 /* The first part of a path that is still to be found, and how long it is. */
 static void next_part(leat_json_field *field, const char *part)
@@ -366,106 +399,182 @@ static void next_part(leat_json_field *field, const char *part)
     field->part_size = field->path ? strcspn(part, ".") : strlen(part);
 }
 
-/* Takes the value of a member. One that was found is never looked for again: the first counts. */
-static void take_value(leat_json_field *field, const leat_json_field *value)
+enum { FOUND = 1, DEEPER = 2 };
+
+/* The fields that are looked for at this depth and have that name will take the member's value, or
+ * go on below it. Returns which of the two occur. */
+static HOT int match_fields(const struct scan *scan, leat_bytes name, int depth,
+                            leat_json_field *fields, size_t count)
 {
-    field->kind = value->kind;
-    field->text = value->text;
-    field->escaped = value->escaped;
+    int matches = 0;
+    for (leat_json_field *field = fields; field < fields + count; field++) {
+        if (field->depth != depth ||
+            !is_named(scan, name, (leat_bytes){field->part, field->part_size})) {
+            continue;
+        }
+        if (field->part[field->part_size] == 0) {
+            field->depth = -depth;
+            matches |= FOUND;
+        } else {
+            field->depth = depth + 1;
+            next_part(field, field->part + field->part_size + 1);
+            matches |= DEEPER;
+        }
+    }
+    return matches;
 }
 
-/* `"name": value`. The fields that are looked for at this depth and have that name take the value,
-   or go on below it. */
-static bool scan_member(struct scan *scan, int depth, leat_json_field *fields, size_t count)
+/* A field whose name was met is never looked for again, so the first of two members counts. */
+static const char *search_object(struct scan *scan, const char *at, int depth,
+                                 leat_json_field *fields, size_t count)
 {
-    bool escaped = false;
-    if (!scan_take(scan, '"')) {
-        return scan_wrong(scan, "expected a field name in quotes");
-    }
-    const char *name = scan->at;
-    if (!scan_string(scan, &escaped)) {
-        return false;
-    }
-    size_t name_size = (size_t)(scan->at - name) - 1;
-    scan_space(scan);
-    if (!scan_take(scan, ':')) {
-        return scan_wrong(scan, "expected \":\"");
-    }
-    scan_space(scan);
-    bool found = false, deeper = false;
-    for (size_t i = 0; i < count; i++) {
-        leat_json_field *field = &fields[i];
-        if (field->depth == depth &&
-            scan_equal(name, name_size, escaped, field->part, field->part_size)) {
-            bool last = field->part[field->part_size] == 0;
-            field->depth = last ? -depth : depth + 1;
-            found = found || last;
-            deeper = deeper || !last;
-            if (!last) {
-                next_part(field, field->part + field->part_size + 1);
+    const char *end = scan->end;
+    bool more;
+    for (at = scan_open(scan, at, depth, '}', &more); more;) {
+        leat_bytes name;
+        const char *start = scan_name(scan, at, end, &name);
+        if (start == NULL) {
+            return NULL;
+        }
+        int matches = match_fields(scan, name, depth, fields, count);
+        at = (matches & DEEPER) != 0 && is_at(start, end, '{')
+                 ? search_object(scan, start, depth + 1, fields, count)
+                 : scan_value(scan, start, end, depth);
+        for (size_t i = 0; matches != 0 && at != NULL && i < count; i++) {
+            if (fields[i].depth == -depth) {
+                describe(scan, start, at, &fields[i]);
+            }
+            if (fields[i].depth == -depth || fields[i].depth == depth + 1) {
+                fields[i].depth = 0;
             }
         }
+        at = scan_onward(scan, at, end, '}', &more);
     }
-    leat_json_field value = {0};
-    if (!scan_value(scan, depth, &value, deeper ? fields : NULL, deeper ? count : 0)) {
-        return false;
-    }
-    for (size_t i = 0; (found || deeper) && i < count; i++) {
-        if (fields[i].depth == -depth) {
-            take_value(&fields[i], &value);
-        }
-        if (fields[i].depth == -depth || fields[i].depth == depth + 1) {
-            fields[i].depth = 0;
-        }
-    }
-    return true;
+    return at;
 }
 
-static bool scan_object(struct scan *scan, int depth, leat_json_field *fields, size_t count)
+/* ---- A tree of picks ------------------------------------------------------------------------- */
+
+static const char *pick_below(struct scan *scan, const char *at, int depth,
+                              const struct leat_json_pick *parent);
+
+/* Scans a value, and gives it to `pick` unless that is NULL or has one. */
+static HOT const char *pick_value(struct scan *scan, const char *start, const char *end, int depth,
+                                  struct leat_json_pick *pick)
 {
-    if (depth > SCAN_DEPTH) {
-        return scan_wrong(scan, "nested too deeply");
+    if (pick == NULL || pick->scan == scan->number) {
+        return scan_value(scan, start, end, depth);
     }
-    scan->at++; /* the brace */
-    scan_space(scan);
-    if (scan_take(scan, '}')) {
-        return true;
+    bool below = pick->children != NULL && (is_at(start, end, '{') || is_at(start, end, '['));
+    const char *behind =
+        below ? pick_below(scan, start, depth + 1, pick) : scan_value(scan, start, end, depth);
+    if (behind != NULL) {
+        describe(scan, start, behind, &pick->value);
+        pick->spaced = scan->space > start;
+        pick->scan = scan->number;
     }
-    for (;;) {
-        scan_space(scan);
-        if (!scan_member(scan, depth, fields, count)) {
-            return false;
+    return behind;
+}
+
+static const char *pick_items(struct scan *scan, const char *at, int depth,
+                              const struct leat_json_pick *parent)
+{
+    bool more;
+    at = scan_open(scan, at, depth, ']', &more);
+    for (size_t index = 0; more; index++) {
+        struct leat_json_pick *pick = parent->children;
+        while (pick != NULL && (pick->name.data != NULL || pick->index != index)) {
+            pick = pick->next;
         }
-        scan_space(scan);
-        if (scan_take(scan, '}')) {
-            return true;
-        }
-        if (!scan_take(scan, ',')) {
-            return scan_wrong(scan, "expected \",\" or \"}\"");
-        }
+        at = scan_onward(scan, pick_value(scan, at, scan->end, depth, pick), scan->end, ']', &more);
     }
+    return at;
+}
+
+static HOT struct leat_json_pick *pick_named(const struct scan *scan, leat_bytes name,
+                                             const struct leat_json_pick *parent)
+{
+    if (scan->escape < (const char *)name.data && (parent->sizes >> name.size % 64 & 1) == 0) {
+        return NULL;
+    }
+    struct leat_json_pick *pick = parent->children;
+    while (pick != NULL && (pick->name.data == NULL || !is_named(scan, name, pick->name))) {
+        pick = pick->next;
+    }
+    return pick;
+}
+
+static const char *pick_below(struct scan *scan, const char *at, int depth,
+                              const struct leat_json_pick *parent)
+{
+    if (*at == '[') {
+        return pick_items(scan, at, depth, parent);
+    }
+    const char *end = scan->end;
+    bool more;
+    for (at = scan_open(scan, at, depth, '}', &more); more;) {
+        leat_bytes name;
+        at = scan_name(scan, at, end, &name);
+        if (at == NULL) {
+            return NULL;
+        }
+        at = pick_value(scan, at, end, depth, pick_named(scan, name, parent));
+        at = scan_onward(scan, at, end, '}', &more);
+    }
+    return at;
 }
 
 /* ---- What is exported ------------------------------------------------------------------------ */
 
 const char *leat_json_scan(leat_bytes text, leat_json_field *fields, size_t count, size_t *at)
 {
-    const char *start = text.data;
-    struct scan scan = {.at = start, .end = start + text.size};
+    struct scan scan = scan_of(text);
     for (size_t i = 0; i < count; i++) {
         fields[i].kind = LEAT_JSON_ABSENT;
         fields[i].depth = 1;
         next_part(&fields[i], fields[i].name);
     }
-    scan_space(&scan);
-    leat_json_field whole;
-    bool valid = scan_value(&scan, 0, &whole, fields, count);
-    if (valid) {
-        scan_space(&scan);
-        valid = scan.at == scan.end || scan_wrong(&scan, "something behind the value");
+    const char *start = scan_space(&scan, text.data, scan.end);
+    const char *behind = count > 0 && is_at(start, scan.end, '{')
+                             ? search_object(&scan, start, 1, fields, count)
+                             : scan_value(&scan, start, scan.end, 0);
+    return scan_finish(&scan, text, behind, at);
+}
+
+void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *child)
+{
+    child->next = parent->children;
+    parent->children = child;
+    parent->sizes |= UINT64_C(1) << child->name.size % 64;
+}
+
+const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root, size_t *at)
+{
+    struct scan scan = scan_of(text);
+    scan.number = ++root->scan;
+    const char *start = scan_space(&scan, text.data, scan.end);
+    const char *behind = is_at(start, scan.end, '{') || is_at(start, scan.end, '[')
+                             ? pick_below(&scan, start, 1, root)
+                             : scan_value(&scan, start, scan.end, 0);
+    return scan_finish(&scan, text, behind, at);
+}
+
+size_t leat_json_compact(leat_bytes text, char *to)
+{
+    struct scan scan = scan_of(text);
+    size_t size = 0;
+    for (const char *at = text.data; at < scan.end;) {
+        if (*at == '"') {
+            size_t string = (size_t)(scan_string(&scan, at, scan.end) - at);
+            memcpy(to + size, at, string);
+            size += string;
+            at += string;
+        } else {
+            to[size] = *at;
+            size += !is_space(*at++);
+        }
     }
-    *at = (size_t)(scan.at - start);
-    return valid ? NULL : scan.error;
+    return size;
 }
 
 size_t leat_json_unescape(leat_bytes text, char *to)
@@ -481,44 +590,55 @@ size_t leat_json_unescape(leat_bytes text, char *to)
 
 size_t leat_json_string_size(leat_bytes text, bool *escaped)
 {
+    struct scan scan = scan_of(text);
     const char *start = text.data;
-    struct scan scan = {.at = start, .end = start + text.size};
-    return scan_take(&scan, '"') && scan_string(&scan, escaped) ? (size_t)(scan.at - start) : 0;
+    const char *behind = is_at(start, scan.end, '"') ? scan_string(&scan, start, scan.end) : NULL;
+    *escaped = scan.escape > start;
+    return behind == NULL ? 0 : (size_t)(behind - start);
 }
 
 leat_json_field leat_json_root(leat_bytes text)
 {
-    struct scan scan = {.at = text.data, .end = (const char *)text.data + text.size};
-    scan_space(&scan);
-    leat_json_field root = {.text = {scan.at, (size_t)(scan.end - scan.at)}};
-    root.kind = scan_take(&scan, '{')   ? LEAT_JSON_OBJECT
-                : scan_take(&scan, '[') ? LEAT_JSON_ARRAY
-                                        : LEAT_JSON_ABSENT;
+    struct scan scan = scan_of(text);
+    const char *start = scan_space(&scan, text.data, scan.end);
+    leat_json_field root = {.text = {start, (size_t)(scan.end - start)}};
+    root.kind = is_at(start, scan.end, '{')   ? LEAT_JSON_OBJECT
+                : is_at(start, scan.end, '[') ? LEAT_JSON_ARRAY
+                                              : LEAT_JSON_ABSENT;
     return root;
+}
+
+/* Scans the value behind any white space into `field`. */
+static const char *take_value(struct scan *scan, const char *at, leat_json_field *field)
+{
+    const char *start = scan_space(scan, at, scan->end);
+    const char *behind = scan_value(scan, start, scan->end, 0);
+    if (behind != NULL) {
+        describe(scan, start, behind, field);
+    }
+    return behind;
 }
 
 bool leat_json_next(leat_bytes container, size_t *at, leat_json_field *name, leat_json_field *value)
 {
     leat_json_field root = leat_json_root(container);
-    const char *start = root.text.data;
-    struct scan scan = {.at = start + *at, .end = start + root.text.size};
-    scan_space(&scan);
-    if (root.kind == LEAT_JSON_ABSENT || !scan_take(&scan, *at == 0 ? *start : ',')) {
+    struct scan scan = scan_of(root.text);
+    const char *start = root.text.data, *place = scan_space(&scan, start + *at, scan.end);
+    if (root.kind == LEAT_JSON_ABSENT || !is_at(place++, scan.end, *at == 0 ? *start : ',')) {
         return false;
     }
     *name = (leat_json_field){0};
-    scan_space(&scan);
     if (root.kind == LEAT_JSON_OBJECT) {
-        if (!scan_value(&scan, 0, name, NULL, 0)) {
+        place = take_value(&scan, place, name);
+        if (place == NULL) {
             return false;
         }
-        scan_space(&scan);
-        (void)scan_take(&scan, ':');
-        scan_space(&scan);
+        place = scan_space(&scan, place, scan.end);
+        place += is_at(place, scan.end, ':');
     }
-    bool found = scan_value(&scan, 0, value, NULL, 0);
-    *at = (size_t)(scan.at - start);
-    return found;
+    place = take_value(&scan, place, value);
+    *at = (size_t)((place == NULL ? scan.error_at : place) - start);
+    return place != NULL;
 }
 
 leat_status leat_json_object(leat_context *ctx, leat_bytes value, leat_json_field *fields,
@@ -529,10 +649,9 @@ leat_status leat_json_object(leat_context *ctx, leat_bytes value, leat_json_fiel
     }
     const char *text = value.data;
     const char *wrong = "expected \"{\"";
-    struct scan scan = {.at = text, .end = text + value.size};
-    scan_space(&scan);
-    size_t at = (size_t)(scan.at - text);
-    if (at < value.size && text[at] == '{') {
+    leat_json_field root = leat_json_root(value);
+    size_t at = value.size - root.text.size;
+    if (root.kind == LEAT_JSON_OBJECT) {
         wrong = leat_json_scan(value, fields, count, &at);
     }
     if (wrong == NULL) {

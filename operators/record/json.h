@@ -11,5 +11,23 @@ leat_json_field leat_json_root(leat_bytes text);
 size_t leat_json_string_size(leat_bytes text, bool *escaped);
 /** Whether two texts are equal once those that are `escaped`, and were scanned, are unescaped. */
 bool leat_json_same(leat_bytes a, bool a_escaped, leat_bytes b, bool b_escaped);
+/** Copies a scanned text without its white space. Returns the size, which is at most text.size. */
+size_t leat_json_compact(leat_bytes text, char *to);
+
+/** A node in a tree of paths. One scan finds all of them, and the absent ones cost nothing. */
+struct leat_json_pick {
+    leat_bytes name; /* of a member, unescaped; null for the item `index` of an array */
+    size_t index;
+    struct leat_json_pick *children, *next;
+    uint64_t sizes; /* The bit n % 64 is set if the name of a child has n bytes. */
+    uint64_t scan;  /* It equals that of the root if the last scan found `value`. */
+    leat_json_field value;
+    bool spaced; /* The value has white space outside its strings. */
+};
+
+/** No two children have the same name or index. */
+void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *child);
+/** As leat_json_scan, for the picks below `root`. */
+const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root, size_t *at);
 
 #endif

@@ -51,6 +51,16 @@ const char *leat_path_step(const char *path, const char *at, struct leat_path_st
     return *at == '.' ? take_name(at + 1, step) : NULL;
 }
 
+bool leat_path_is_valid(const char *path)
+{
+    struct leat_path_step step;
+    const char *at = path;
+    do {
+        at = leat_path_step(path, at, &step);
+    } while (at != NULL && *at != 0);
+    return at != NULL;
+}
+
 /* Replaces an object or array by the part of it that the step names. */
 static bool descend(leat_json_field *value, const struct leat_path_step *step)
 {

@@ -13,5 +13,7 @@ struct leat_path_step {
 
 /** Reads the step of `path` that begins at `at`. Returns its end, or NULL if it is malformed. */
 const char *leat_path_step(const char *path, const char *at, struct leat_path_step *step);
+/** Whether all of the text is a path. */
+bool leat_path_is_valid(const char *path);
 
 #endif

@@ -17,11 +17,10 @@ struct search {
     char path[LEAT_SIMILAR_SIZE];
 };
 
-/* Levenshtein's distance, in which an edit costs 4 and a change of case 1. */
-static size_t distance_of(const char *wanted, const char *name)
+size_t leat_similar_distance(const char *wanted, const char *name)
 {
     enum { EDIT = LEAT_SIMILAR_EDIT };
-    size_t size = strlen(name), row[LEAT_SIMILAR_SIZE];
+    size_t size = strnlen(name, LEAT_SIMILAR_SIZE - 1), row[LEAT_SIMILAR_SIZE];
     for (size_t j = 0; j <= size; j++) {
         row[j] = j * EDIT;
     }
@@ -48,8 +47,8 @@ static const char *last_name(const char *path)
 /* The right name at another depth, such as `left.amount` behind a join, is nearer than a typo. */
 static void consider(struct search *search)
 {
-    size_t whole = distance_of(search->wanted, search->path);
-    size_t last = distance_of(search->wanted_last, last_name(search->path)) + 3;
+    size_t whole = leat_similar_distance(search->wanted, search->path);
+    size_t last = leat_similar_distance(search->wanted_last, last_name(search->path)) + 3;
     size_t distance = whole < last ? whole : last;
     if (search->best->path[0] == 0 || distance < search->best->distance) {
         memcpy(search->best->path, search->path, sizeof search->path);

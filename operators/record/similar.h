@@ -16,5 +16,7 @@ struct leat_similar {
 /** Looks through the fields of a scanned text, nested ones too. Returns true if one is more similar
  *  to `name` than the one that `similar` held, and then holds that. */
 bool leat_json_similar(leat_bytes text, const char *name, struct leat_similar *similar);
+/** Levenshtein's distance, in which an edit costs LEAT_SIMILAR_EDIT and a change of case 1. */
+size_t leat_similar_distance(const char *wanted, const char *name);
 
 #endif
