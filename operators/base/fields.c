@@ -5,11 +5,12 @@ struct hint {
     char text[LEAT_SIMILAR_SIZE + 40];
 };
 
-static struct hint hint_of(const struct leat_similar *similar)
+static struct hint hint_of(const char *prefix, const struct leat_similar *similar)
 {
     struct hint hint = {""};
     if (similar->path[0] != 0) {
-        (void)snprintf(hint.text, sizeof hint.text, "; the most similar name is %s", similar->path);
+        (void)snprintf(hint.text, sizeof hint.text, "; the most similar name is %s%s", prefix,
+                       similar->path);
     }
     return hint;
 }
@@ -20,12 +21,13 @@ void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes tex
     if (watch->settled) {
         return;
     }
+    const char *prefix = watch->of_key ? "key." : "";
     char id[256];
-    (void)snprintf(id, sizeof id, "field:%s", field->name);
+    (void)snprintf(id, sizeof id, "field:%s%s", prefix, field->name);
     bool found = field->kind != LEAT_JSON_ABSENT;
     if (!found && (leat_json_similar(text, field->name, &watch->similar) || !watch->described)) {
-        leat_expect_text(ctx, id, "no record had the field \"%s\"%s", field->name,
-                         hint_of(&watch->similar).text);
+        leat_expect_text(ctx, id, "no record had the field \"%s%s\"%s", prefix, field->name,
+                         hint_of(prefix, &watch->similar).text);
         watch->described = true;
     }
     watch->settled = !leat_expect(ctx, id, found);
@@ -54,5 +56,5 @@ leat_status fields_require(leat_context *ctx, leat_bytes value, leat_json_field 
         similar.path[0] = 0;
     }
     return leat_fail(ctx, LEAT_ERR_RECORD, "the JSON object has no field \"%s\"%s", missing,
-                     hint_of(&similar).text);
+                     hint_of("", &similar).text);
 }

@@ -9,6 +9,7 @@
 struct field_watch {
     bool settled; /* The node has found the field, or has warned. */
     bool described;
+    bool of_key; /* The caller sets this for a field of the key. */
     struct leat_similar similar;
 };
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "database.h"
 
+#include "record/similar.h"
+
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -73,15 +76,38 @@ static bool function_allowed(const struct database *database, const char *name)
     return !database->state_alone || strcasecmp(name, "header") != 0;
 }
 
+/* The column of `record` that holds a field, or else the column itself. */
+static const char *source_of(const struct database *database, const char *column)
+{
+    static const char *const sources[] = {"value", "key", "state", "before", "value"};
+    size_t size = strlen(FIELD_COLUMN);
+    if (strncmp(column, FIELD_COLUMN, size) != 0 && strncmp(column, BYTES_COLUMN, size) != 0) {
+        return column;
+    }
+    return sources[record_fields_source(database->fields, (int)strtol(column + size, NULL, 10))];
+}
+
 /* Newer versions of SQLite have tables that tell of its statements, and PRAGMAs as tables. The
  * column is "" where none of a table or WITH is read. */
 static bool column_allowed(const struct database *database, const char *table, const char *column)
 {
     if (strcmp(table, "record") == 0) {
+        column = source_of(database, column);
         return !database->state_alone || column[0] == 0 || strcmp(column, "key") == 0 ||
                strcmp(column, "state") == 0;
     }
     return column[0] == 0 || strcmp(table, "json_each") == 0 || strcmp(table, "json_tree") == 0;
+}
+
+static void note_read(struct database *database, const char *table, const char *column)
+{
+    bool of_record = strcmp(table, "record") == 0;
+    if (database->counted != NULL && strcasecmp(column, database->counted) == 0) {
+        ++*(of_record ? &database->record_reads : &database->other_reads);
+    }
+    if (of_record && column[0] != 0 && strcmp(source_of(database, column), "key") != 0) {
+        database->beyond_key = true;
+    }
 }
 
 static int authorize(void *self, int action, const char *first, const char *second,
@@ -90,8 +116,11 @@ static int authorize(void *self, int action, const char *first, const char *seco
     struct database *database = self;
     (void)schema;
     (void)trigger;
-    database->value_reads +=
-        action == SQLITE_READ && strcmp(first, "record") == 0 && strcmp(second, "value") == 0;
+    if (action == SQLITE_READ) {
+        note_read(database, first, second);
+    } else if (action == SQLITE_FUNCTION && strcasecmp(second, "header") == 0) {
+        database->beyond_key = true;
+    }
     bool allowed = action == SQLITE_SELECT || action == SQLITE_RECURSIVE ||
                    (action == SQLITE_FUNCTION && function_allowed(database, second)) ||
                    (action == SQLITE_READ && column_allowed(database, first, second));
@@ -118,6 +147,9 @@ static int close_in(struct database *database)
                             "BEGIN",
                             NULL, NULL, NULL);
     }
+    if (code == SQLITE_OK) {
+        code = sqlite3_prepare_v2(connection, "SELECT ?", -1, &database->real, NULL);
+    }
     /* Else a misspelt "column" would be a text. */
     (void)sqlite3_db_config(connection, SQLITE_DBCONFIG_DQS_DML, 0, NULL);
     /* Newer versions write a REAL with 17 digits, which would change keys and results. */
@@ -129,8 +161,8 @@ static int close_in(struct database *database)
 
 leat_status database_open(struct database *database, leat_context *ctx, bool keyed)
 {
-    *database = (struct database){.keyed = keyed};
-    int code = open_with_clock(database);
+    *database = (struct database){.keyed = keyed, .fields = record_fields_create()};
+    int code = database->fields == NULL ? SQLITE_NOMEM : open_with_clock(database);
     if (code == SQLITE_OK) {
         code = close_in(database);
     }
@@ -140,10 +172,50 @@ leat_status database_open(struct database *database, leat_context *ctx, bool key
     return LEAT_OK;
 }
 
+void database_show(struct database *database, leat_context *ctx, const leat_record *record)
+{
+    database->row = (struct database_row){.ctx = ctx, .record = record};
+    record_fields_forget(database->fields);
+}
+
+void database_bind(struct database *database, leat_context *ctx, const leat_record *record)
+{
+    database_show(database, ctx, record);
+    record_fields_observe(database->fields, ctx, record, 0);
+}
+
+char *database_nearest(struct database *database, const char *name, bool function)
+{
+    const char *sql = function ? "SELECT name FROM pragma_function_list ORDER BY name"
+                               : "SELECT name FROM pragma_table_xinfo('record')";
+    size_t least = (strlen(name) > 4 ? 2 : 1) * LEAT_SIMILAR_EDIT + 1;
+    char *nearest = NULL, *lower = sqlite3_mprintf("%s", name);
+    sqlite3_stmt *names = NULL;
+    for (char *at = lower; at != NULL && *at != 0; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    (void)sqlite3_set_authorizer(database->connection, NULL, NULL);
+    (void)sqlite3_prepare_v2(database->connection, sql, -1, &names, NULL);
+    while (lower != NULL && names != NULL && sqlite3_step(names) == SQLITE_ROW) {
+        const char *known = (const char *)sqlite3_column_text(names, 0);
+        size_t distance = known == NULL ? least : leat_similar_distance(lower, known);
+        if (distance < least && (!function || function_allowed(database, known))) {
+            least = distance;
+            sqlite3_free(nearest);
+            nearest = sqlite3_mprintf("%s", known);
+        }
+    }
+    (void)sqlite3_finalize(names);
+    (void)sqlite3_set_authorizer(database->connection, authorize, database);
+    sqlite3_free(lower);
+    return nearest;
+}
+
 void database_close(struct database *database)
 {
+    (void)sqlite3_finalize(database->real);
     (void)sqlite3_close(database->connection);
-    named_fields_free(database);
+    record_fields_destroy(database->fields);
     for (size_t i = 0; i < sizeof database->patterns / sizeof database->patterns[0]; i++) {
         if (database->patterns[i].text != NULL) {
             regfree(&database->patterns[i].regex);

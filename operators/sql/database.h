@@ -11,10 +11,16 @@
 #ifndef LEAT_OPERATORS_DATABASE_H
 #define LEAT_OPERATORS_DATABASE_H
 
-#include "leat/operator.h"
+#include "record_fields.h"
 
 #include <regex.h>
 #include <sqlite3.h>
+
+/** The hidden columns of `record` that give a field, by its number: as ->> does, and as bytes. */
+#define FIELD_COLUMN "leat field "
+#define BYTES_COLUMN "leat bytes "
+
+enum { JSON_SUBTYPE = 'J' }; /* by which SQLite marks a text as JSON */
 
 /** What the table `record` shows. */
 struct database_row {
@@ -36,10 +42,14 @@ struct database {
     struct database_row row;
     bool keyed;      /* `record` has the columns `state` and `before` too */
     bool clock_read; /* a statement has asked for the present time; whoever looks at it resets it */
-    bool state_alone;           /* what is prepared now may read `key` and `state` only */
-    struct named_field *fields; /* those of the statements that no record has had yet */
-    int value_reads;            /* The authorizer counts them for named_fields.c. */
-    const char *mentions;       /* leat_names() unescapes the names in this text, or all if NULL. */
+    bool state_alone; /* what is prepared now may read `key` and `state` only */
+    struct record_fields *fields;
+    sqlite3_stmt *real; /* Reads a REAL, to the same bits as SQLite reads it in a statement. */
+    /* The authorizer counts how often this column of `record`, and of other tables, is read. */
+    const char *counted;
+    int record_reads, other_reads;
+    bool beyond_key;      /* The authorizer has met a read of more than the key. */
+    const char *mentions; /* leat_names() unescapes the names in this text, or all if NULL. */
     struct database_pattern patterns[8];
     unsigned next_pattern; /* the one to go when there is a new one */
 };
@@ -47,6 +57,13 @@ struct database {
 /** The database stays where it is until database_close, which is due after a failure too. */
 leat_status database_open(struct database *database, leat_context *ctx, bool keyed);
 void database_close(struct database *database);
+/** Makes the record the row of `record`, without a state. Once in each callback. */
+void database_show(struct database *database, leat_context *ctx, const leat_record *record);
+/** The same for a record of the input, which also counts for the warnings of fields. */
+void database_bind(struct database *database, leat_context *ctx, const leat_record *record);
+/** The column or function that a user may have meant. Free it with
+ *  sqlite3_free. NULL if none is near. It expires the prepared statements. */
+char *database_nearest(struct database *database, const char *name, bool function);
 
 /* For database_open: what it offers to a statement. They return a code of SQLite. */
 int record_table_add(struct database *database);
@@ -56,17 +73,17 @@ int escapes_add(struct database *database);
 leat_bytes record_table_keep(leat_context *ctx, const void *data, size_t size);
 /** Bytes as SQL sees them: TEXT if they are UTF-8 without NUL, else BLOB; null = NULL. */
 void record_table_result(sqlite3_context *context, leat_bytes bytes);
+/** Reads a field of the row. `*found` is NULL if it is absent or null. Returns NULL, or a message
+ *  if the column that holds it is no JSON. */
+const char *record_table_field(struct database *database, int field,
+                               const struct leat_json_pick **found);
 
+/** Whether the statement applies a path to JSON, so that the next two concern it. */
+bool escapes_concern(const char *sql);
 /** Whether JSON in the row may have a name with escapes. */
 bool escapes_in_row(const struct database_row *row);
 /** The statement for such rows, for sqlite3_free; NULL if memory is short. Sets `*computed` if a
  *  path is no literal, so that any name may be read. */
 char *escapes_variant(const char *sql, bool *computed);
-
-/** Adds the fields that a valid statement names. False if memory is short. */
-bool named_fields_add(struct database *database, const char *sql);
-/** Once for each record. The node warns of a field that none has. */
-void named_fields_observe(struct database *database, leat_context *ctx, leat_bytes value);
-void named_fields_free(struct database *database);
 
 #endif

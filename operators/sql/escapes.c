@@ -74,6 +74,11 @@ static bool has_backslash(leat_bytes bytes)
     return bytes.size > 0 && memchr(bytes.data, '\\', bytes.size) != NULL;
 }
 
+bool escapes_concern(const char *sql)
+{
+    return strstr(sql, "->") != NULL || strcasestr(sql, "json_") != NULL;
+}
+
 bool escapes_in_row(const struct database_row *row)
 {
     const leat_record *record = row->record;
@@ -97,8 +102,8 @@ static int depth_of(const struct token *token)
 static const struct token *primary_start(const struct token *last)
 {
     if (!token_is(last, ")")) {
-        bool simple = last->kind == TOKEN_WORD || last->kind == TOKEN_STRING;
-        return simple && !token_is(last, "end") ? token_name_start(last) : NULL;
+        bool simple = last->kind >= TOKEN_NAME && last->kind <= TOKEN_NUMBER;
+        return simple && !token_is(last, "end") ? last : NULL;
     }
     for (int depth = -1; depth < 0; depth += depth_of(last)) {
         if ((--last)->kind == TOKEN_END) {
@@ -106,7 +111,7 @@ static const struct token *primary_start(const struct token *last)
         }
     }
     const struct token *name = last - 1;
-    bool call = name->kind == TOKEN_WORD && (token_is(name, "cast") || token_is(name, "replace") ||
+    bool call = name->kind == TOKEN_NAME && (token_is(name, "cast") || token_is(name, "replace") ||
                                              sqlite3_keyword_check(name->at, name->size) == 0);
     return call ? name : last;
 }
@@ -122,15 +127,9 @@ static const struct token *operand_start(const struct token *arrow)
 
 static bool takes_paths(const struct token *token)
 {
-    static const char *const functions[] = {
-        "json_extract", "json_type",   "json_array_length", "json_set",  "json_insert",
-        "json_replace", "json_remove", "json_patch",        "json_each", "json_tree"};
-    for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
-        if (token_is(token, functions[i])) {
-            return token_is(token + 1, "(") && !token_is(token + 2, ")");
-        }
-    }
-    return false;
+    return token_is_one_of(token, "json_extract json_type json_array_length json_set json_insert "
+                                  "json_replace json_remove json_patch json_each json_tree") &&
+           token_is(token + 1, "(") && !token_is(token + 2, ")");
 }
 
 static const struct token *argument_end(const struct token *token)

@@ -6,15 +6,18 @@
 #ifndef LEAT_OPERATORS_EXPRESSIONS_H
 #define LEAT_OPERATORS_EXPRESSIONS_H
 
-#include "leat/operator.h"
+#include "leat/json.h"
 
-/** What an expression gives. NULL gives null data in all three forms. */
+/** What an expression gives. NULL gives null data. */
 enum expression_form {
     /* The compact JSON text that it has as a member of the value. A field alone keeps its text, and
      * gives null data if it is absent or null. A BLOB or an infinite number is a bad record. */
     EXPRESSION_JSON,
-    EXPRESSION_KEY,  /* The bytes that it gives `AS key`. */
-    EXPRESSION_TRUTH /* Data that is not null if WHERE would let the record pass. */
+    EXPRESSION_KEY,   /* The bytes that it gives `AS key`. */
+    EXPRESSION_TRUTH, /* Data that is not null if WHERE would let the record pass. */
+    /* The next two are no SQL. They join the scan, and are read by expressions_field. */
+    EXPRESSION_FIELD, /* a name as leat_json_find takes it */
+    EXPRESSION_MEMBER /* the member of exactly this name */
 };
 
 struct expression {
@@ -35,8 +38,14 @@ void expressions_free(struct expressions *expressions);
 /** Sets the record, once in each callback that computes something. It must outlive these calls. */
 void expressions_bind(struct expressions *expressions, leat_context *ctx,
                       const leat_record *record);
-/** Computes one expression of the list. The result is valid until the callback returns. */
+/** Computes one expression of the list. The result is valid until the callback returns. The node
+ *  warns of a field that no record had for which the expression was computed. */
 leat_status expressions_get(struct expressions *expressions, size_t index, leat_bytes *result);
+/** Reads a field or member, of which the node does not warn. `*field` is valid until the next
+ *  record is set; its kind is LEAT_JSON_ABSENT if the value is null or lacks it. A value that is no
+ *  JSON is a bad record. */
+leat_status expressions_field(struct expressions *expressions, size_t index,
+                              const leat_json_field **field);
 
 /** Whether the expression reads nothing of the record but its key, such as `key` or `key.id`. */
 bool expressions_read_key_only(const struct expressions *expressions, size_t index);

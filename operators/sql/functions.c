@@ -155,6 +155,14 @@ static void call_split_part(sqlite3_context *context, int count, sqlite3_value *
     }
 }
 
+/* leat_varying(): NULL, which SQLite does not take for a constant. */
+static void call_varying(sqlite3_context *context, int count, sqlite3_value **arguments)
+{
+    (void)count;
+    (void)arguments;
+    sqlite3_result_null(context);
+}
+
 int functions_add(struct database *database)
 {
     /* Of equal arguments equal results: SQLite may then call it once for all rows. */
@@ -166,7 +174,7 @@ int functions_add(struct database *database)
     } functions[] = {
         {"header", 1, SQLITE_UTF8, call_header},  {"hash", 1, pure, call_hash},
         {"regexp", 2, pure, call_regexp},         {"regexp_extract", 3, pure, call_regexp_extract},
-        {"split_part", 3, pure, call_split_part},
+        {"split_part", 3, pure, call_split_part}, {"leat_varying", 0, SQLITE_UTF8, call_varying},
     };
     int code = SQLITE_OK;
     for (size_t i = 0; code == SQLITE_OK && i < sizeof functions / sizeof functions[0]; i++) {

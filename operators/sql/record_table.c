@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum column { KEY, VALUE, TIMESTAMP, TOPIC, PARTITION, OFFSET, STATE, BEFORE };
+/* The columns of the fields come first: those that give what ->> gives, then those of bytes. */
+enum column { KEY = 2 * FIELD_LIMIT, VALUE, TIMESTAMP, TOPIC, PARTITION, OFFSET, STATE, BEFORE };
 
 struct cursor {
     sqlite3_vtab_cursor base; /* first, as SQLite wants it */
@@ -17,7 +18,7 @@ struct cursor {
 
 struct table {
     sqlite3_vtab base; /* the same */
-    struct database_row *row;
+    struct database *database;
     struct cursor usual; /* for statements that name the table once, as nearly all do */
     bool usual_taken;
 };
@@ -76,6 +77,128 @@ static void result_value(sqlite3_context *context, struct database_row *row)
     }
 }
 
+/* ---- Fields ---- */
+
+const char *record_table_field(struct database *database, int field,
+                               const struct leat_json_pick **found)
+{
+    const struct database_row *row = &database->row;
+    enum field_source source = record_fields_source(database->fields, field);
+    *found = NULL;
+    if (source == FIELD_SOURCES) {
+        return NULL;
+    }
+    leat_bytes text = source == FIELD_OF_VALUE   ? row->record->value
+                      : source == FIELD_OF_KEY   ? row->record->key
+                      : source == FIELD_OF_STATE ? row->state
+                                                 : row->before;
+    const char *wrong = record_fields_read(database->fields, field, text, found);
+    if (*found != NULL && (*found)->value.kind == LEAT_JSON_NULL) {
+        *found = NULL;
+    }
+    return wrong;
+}
+
+/* Reads a JSON number that has neither fraction nor exponent, and fits 64 bits. */
+static bool read_integer(leat_bytes text, int64_t *integer)
+{
+    const char *at = text.data, *end = at + text.size;
+    bool negative = *at == '-';
+    uint64_t magnitude = 0;
+    if (text.size - negative > 19) {
+        return false;
+    }
+    for (at += negative; at < end; at++) {
+        unsigned digit = (unsigned)(*at - '0');
+        if (digit > 9) {
+            return false;
+        }
+        magnitude = magnitude * 10 + digit;
+    }
+    *integer = (int64_t)(negative ? -magnitude : magnitude);
+    return magnitude <= (uint64_t)INT64_MAX + negative;
+}
+
+/* strtod differs from SQLite in the last bit at times, and then `price = 0.1` would be false. */
+static void result_number(sqlite3_context *context, struct database *database, leat_bytes text)
+{
+    int64_t integer = 0;
+    if (read_integer(text, &integer)) {
+        sqlite3_result_int64(context, integer);
+        return;
+    }
+    (void)sqlite3_bind_text64(database->real, 1, text.data, text.size, SQLITE_STATIC, SQLITE_UTF8);
+    if (sqlite3_step(database->real) == SQLITE_ROW) {
+        sqlite3_result_double(context, sqlite3_column_double(database->real, 0));
+    } else {
+        sqlite3_result_error(context, sqlite3_errmsg(database->connection), -1);
+    }
+    (void)sqlite3_reset(database->real);
+    (void)sqlite3_stmt_status(database->real, SQLITE_STMTSTATUS_VM_STEP, true);
+}
+
+/* A copy belongs to SQLite, since a statement may read the field any number of times. */
+static void result_rewritten(sqlite3_context *context, leat_bytes text,
+                             size_t (*rewrite)(leat_bytes, char *))
+{
+    char *made = sqlite3_malloc64(text.size);
+    if (made == NULL) {
+        sqlite3_result_error_nomem(context);
+    } else {
+        sqlite3_result_text64(context, made, rewrite(text, made), sqlite3_free, SQLITE_UTF8);
+    }
+}
+
+static void result_field(sqlite3_context *context, struct database *database, int field,
+                         bool as_bytes)
+{
+    const struct leat_json_pick *pick = NULL;
+    const char *wrong = record_table_field(database, field, &pick);
+    if (wrong != NULL) {
+        sqlite3_result_error(context, wrong, -1);
+    }
+    if (pick == NULL) {
+        return;
+    }
+    const leat_json_field *value = &pick->value;
+    leat_json_kind kind = as_bytes ? LEAT_JSON_STRING : value->kind;
+    if (kind == LEAT_JSON_NUMBER) {
+        result_number(context, database, value->text);
+    } else if (kind == LEAT_JSON_TRUE || kind == LEAT_JSON_FALSE) {
+        sqlite3_result_int(context, kind == LEAT_JSON_TRUE);
+    } else if (value->escaped || (pick->spaced && !as_bytes)) {
+        result_rewritten(context, value->text,
+                         value->escaped ? leat_json_unescape : leat_json_compact);
+    } else {
+        sqlite3_result_text64(context, value->text.data, value->text.size, SQLITE_STATIC,
+                              SQLITE_UTF8);
+    }
+    if (kind == LEAT_JSON_OBJECT || kind == LEAT_JSON_ARRAY) {
+        sqlite3_result_subtype(context, JSON_SUBTYPE);
+    }
+}
+
+/* ---- The table ---- */
+
+/* The type of a field is BLOB, since any other would convert what it is compared with. */
+static int declare(sqlite3 *connection, bool keyed)
+{
+    sqlite3_str *text = sqlite3_str_new(NULL);
+    sqlite3_str_appendall(text, "CREATE TABLE record(");
+    for (int i = 0; i < 2 * FIELD_LIMIT; i++) {
+        sqlite3_str_appendf(text, "\"%s%d\" BLOB HIDDEN, ",
+                            i < FIELD_LIMIT ? FIELD_COLUMN : BYTES_COLUMN, i % FIELD_LIMIT);
+    }
+    sqlite3_str_appendf(text,
+                        "key BLOB, value, timestamp INTEGER, topic HIDDEN, partition HIDDEN, "
+                        "offset HIDDEN%s)",
+                        keyed ? ", state HIDDEN, before HIDDEN" : "");
+    char *sql = sqlite3_str_finish(text);
+    int code = sql == NULL ? SQLITE_NOMEM : sqlite3_declare_vtab(connection, sql);
+    sqlite3_free(sql);
+    return code;
+}
+
 static int table_connect(sqlite3 *connection, void *self, int count, const char *const *arguments,
                          sqlite3_vtab **made, char **error)
 {
@@ -83,16 +206,12 @@ static int table_connect(sqlite3 *connection, void *self, int count, const char 
     (void)count;
     (void)arguments;
     (void)error;
-#define COLUMNS "key, value, timestamp INTEGER, topic HIDDEN, partition HIDDEN, offset HIDDEN"
-    int code =
-        sqlite3_declare_vtab(connection, database->keyed ? "CREATE TABLE record(" COLUMNS
-                                                           ", state HIDDEN, before HIDDEN)"
-                                                         : "CREATE TABLE record(" COLUMNS ")");
+    int code = declare(connection, database->keyed);
     struct table *table = code == SQLITE_OK ? calloc(1, sizeof *table) : NULL;
     if (table == NULL) {
         return code == SQLITE_OK ? SQLITE_NOMEM : code;
     }
-    table->row = &database->row;
+    table->database = database;
     *made = &table->base;
     return SQLITE_OK;
 }
@@ -166,7 +285,13 @@ static int cursor_row_id(sqlite3_vtab_cursor *cursor, sqlite3_int64 *id)
 
 static int cursor_column(sqlite3_vtab_cursor *cursor, sqlite3_context *context, int column)
 {
-    struct database_row *row = ((struct table *)cursor->pVtab)->row;
+    struct database *database = ((struct table *)cursor->pVtab)->database;
+    if (column < KEY) {
+        bool as_bytes = column >= FIELD_LIMIT;
+        result_field(context, database, as_bytes ? column - FIELD_LIMIT : column, as_bytes);
+        return SQLITE_OK;
+    }
+    struct database_row *row = &database->row;
     const leat_record *record = row->record;
     bool made_by_timer = record->topic == NULL;
     switch ((enum column)column) {

@@ -9,6 +9,7 @@ enum { OUT, REST };
 struct sql {
     struct database database;
     struct statement select;
+    bool table;
 };
 
 static void sql_close(void *self)
@@ -19,14 +20,19 @@ static void sql_close(void *self)
     free(sql);
 }
 
-/* The record's own timestamp is the only column with a declared type; an expression has none. */
-static bool computes_timestamp(const struct statement *select)
+static leat_status prepare(struct sql *sql, leat_context *ctx)
 {
-    if (select->timestamp < 0) {
-        return false;
+    leat_status status = statement_prepare(&sql->select, &sql->database, ctx, "select");
+    if (status != LEAT_OK || !sql->table) {
+        return status;
     }
-    const char *type = sqlite3_column_decltype(select->compiled, select->timestamp);
-    return type == NULL || sqlite3_stricmp(type, "INTEGER") != 0;
+    if (sql->select.names_key) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "select: the key of a table names its row, and a tombstone has nothing "
+                         "else to make a new key of; leave out the column key");
+    }
+    sql->select.one_row = true;
+    return LEAT_OK;
 }
 
 static leat_status sql_init(leat_context *ctx, void **self)
@@ -35,15 +41,16 @@ static leat_status sql_init(leat_context *ctx, void **self)
     if (sql == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
+    sql->table = leat_param_bool(ctx, "table");
     leat_status status = database_open(&sql->database, ctx, false);
     if (status == LEAT_OK) {
-        status = statement_prepare(&sql->select, &sql->database, ctx, "select");
+        status = prepare(sql, ctx);
     }
     if (status != LEAT_OK) {
         sql_close(sql);
         return status;
     }
-    if (computes_timestamp(&sql->select)) {
+    if (statement_assigns_time(&sql->select)) {
         leat_declare_time(ctx, LEAT_TIME_ASSIGNS, OUT);
     }
     *self = sql;
@@ -54,15 +61,31 @@ static leat_status sql_process(void *self, leat_context *ctx, const leat_record 
 {
     struct sql *sql = self;
     uint64_t count;
-    named_fields_observe(&sql->database, ctx, record->value);
-    sql->database.row = (struct database_row){.ctx = ctx, .record = record};
+    if (sql->table && record->key.size == 0) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "the key is %s; a row of a table needs one",
+                         record->key.data == NULL ? "null" : "empty");
+    }
+    if (sql->table && record->value.data == NULL) {
+        return leat_forward(ctx, OUT, record);
+    }
+    database_bind(&sql->database, ctx, record);
     leat_status status = statement_forward(&sql->select, ctx, record, &count);
-    return status == LEAT_OK && count == 0 ? leat_forward(ctx, REST, record) : status;
+    if (status != LEAT_OK || count > 0) {
+        return status;
+    }
+    if (sql->table) {
+        leat_record tombstone = *record;
+        tombstone.value = (leat_bytes){0};
+        status = leat_forward(ctx, OUT, &tombstone);
+    }
+    return status == LEAT_OK ? leat_forward(ctx, REST, record) : status;
 }
 
 static const leat_param params[] = {
     {"select", LEAT_PARAM_STRING, NULL,
      "one SELECT of SQLite over the table record; each row becomes a record"},
+    {"table", LEAT_PARAM_BOOL, "false",
+     "the input is a table: a tombstone passes, and a record that gives no row gives a tombstone"},
     {0},
 };
 

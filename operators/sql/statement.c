@@ -1,163 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "statement.h"
 
+#include "columns.h"
+
 #include <math.h>
 #include <string.h>
-#include <strings.h>
-
-#define HEADER "header."
-enum { HEADER_SIZE = sizeof HEADER - 1 };
-
-static const char *header_name(const struct statement *statement, int column)
-{
-    return sqlite3_column_name(statement->compiled, column) + HEADER_SIZE;
-}
-
-static bool is_header(const struct statement *statement, int column)
-{
-    return column != statement->key && column != statement->value && column != statement->timestamp;
-}
-
-/* Each column must have its place in a record. */
-static leat_status find_columns(struct statement *statement, leat_context *ctx)
-{
-    int count = sqlite3_column_count(statement->compiled);
-    statement->key = statement->value = statement->timestamp = -1;
-    for (int i = 0; i < count; i++) {
-        const char *name = sqlite3_column_name(statement->compiled, i);
-        int *place = name == NULL                         ? NULL
-                     : strcasecmp(name, "key") == 0       ? &statement->key
-                     : strcasecmp(name, "value") == 0     ? &statement->value
-                     : strcasecmp(name, "timestamp") == 0 ? &statement->timestamp
-                                                          : NULL;
-        if (place != NULL && *place >= 0) {
-            return leat_fail(ctx, LEAT_ERR_FATAL, "%s: two columns are called \"%s\"",
-                             statement->name, name);
-        }
-        if (place != NULL) {
-            *place = i;
-        } else if (name != NULL && strncasecmp(name, HEADER, HEADER_SIZE) == 0 &&
-                   name[HEADER_SIZE] != 0) {
-            statement->header_count++;
-        } else {
-            return leat_fail(ctx, LEAT_ERR_FATAL,
-                             "%s: column \"%s\" is no part of a record; put it into "
-                             "json_object(...) AS value",
-                             statement->name, name == NULL ? "" : name);
-        }
-    }
-    return LEAT_OK;
-}
-
-/* What SQLite lets pass and the authorizer is not asked about; NULL = nothing. */
-static const char *what_is_wrong(struct database *database, const struct statement *statement,
-                                 const char *rest)
-{
-    sqlite3_stmt *compiled = statement->compiled;
-    if (compiled == NULL || sqlite3_column_count(compiled) == 0 ||
-        sqlite3_stmt_isexplain(compiled)) {
-        return "expected one SELECT";
-    }
-    if (sqlite3_bind_parameter_count(compiled) > 0) {
-        return "a parameter (\"?\") has no value here";
-    }
-    while (*rest != 0) { /* blanks, comments and semicolons are no statement */
-        sqlite3_stmt *second = NULL;
-        int code = sqlite3_prepare_v2(database->connection, rest, -1, &second, &rest);
-        (void)sqlite3_finalize(second);
-        if (code != SQLITE_OK || second != NULL) {
-            return "something stands behind the statement; expected one SELECT";
-        }
-    }
-    return NULL;
-}
-
-/* An error of SQLite, with its place in `sql`, which stands in the statement behind `head_size`
- * bytes. */
-static leat_status refuse(const struct statement *statement, struct database *database,
-                          leat_context *ctx, const char *sql, int head_size)
-{
-    const char *what = sqlite3_errmsg(database->connection);
-    int offset = sqlite3_error_offset(database->connection) - head_size;
-    if (strcmp(what, "not authorized") == 0) { /* a statement of another kind */
-        what = "expected one SELECT";
-    }
-    /* Who comes from a database writes the name of a field as a column. */
-    const char *hint = strncmp(what, "no such column", strlen("no such column")) == 0
-                           ? "; a field of the value is value->>'NAME'"
-                           : "";
-    if (offset < 0) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "%s: %s%s", statement->name, what, hint);
-    }
-    int line = 1;
-    int column = 1;
-    for (const char *at = sql; *at != 0 && at < sql + offset; at++) {
-        column = *at == '\n' ? 1 : column + 1;
-        line += *at == '\n';
-    }
-    return leat_fail(ctx, LEAT_ERR_FATAL, "%s: %s, at line %d, column %d%s", statement->name, what,
-                     line, column, hint);
-}
-
-/* `head` and `tail` make a SELECT of what the parameter holds. */
-static leat_status prepare(struct statement *statement, struct database *database,
-                           leat_context *ctx, const char *head, const char *tail)
-{
-    const char *sql = leat_param_string(ctx, statement->name);
-    if (strcasestr(sql, "'localtime'") != NULL || strcasestr(sql, "'utc'") != NULL) {
-        return leat_fail(
-            ctx, LEAT_ERR_FATAL,
-            "%s: 'localtime' and 'utc' follow the time zone of the machine; a field of "
-            "that name is '$.utc'",
-            statement->name);
-    }
-    char *text = sqlite3_mprintf("%s%s%s", head, sql, tail);
-    if (text == NULL) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
-    }
-    const char *rest = "";
-    leat_status status = LEAT_OK;
-    if (sqlite3_prepare_v3(database->connection, text, -1, SQLITE_PREPARE_PERSISTENT,
-                           &statement->compiled, &rest) != SQLITE_OK) {
-        status = refuse(statement, database, ctx, sql, (int)strlen(head));
-    } else {
-        const char *wrong = what_is_wrong(database, statement, rest);
-        if (wrong != NULL) {
-            status = leat_fail(ctx, LEAT_ERR_FATAL, "%s: %s", statement->name, wrong);
-        }
-    }
-    statement->plain = statement->compiled;
-    statement->database = database;
-    if (status == LEAT_OK && !named_fields_add(database, text)) {
-        status = leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
-    }
-    sqlite3_free(text);
-    return status;
-}
-
-leat_status statement_prepare(struct statement *statement, struct database *database,
-                              leat_context *ctx, const char *name)
-{
-    *statement = (struct statement){.name = name};
-    leat_status status = prepare(statement, database, ctx, "", "");
-    return status == LEAT_OK ? find_columns(statement, ctx) : status;
-}
-
-leat_status statement_prepare_expression(struct statement *statement, struct database *database,
-                                         leat_context *ctx, const char *name)
-{
-    *statement = (struct statement){.name = name};
-    /* The new line ends a comment. */
-    return prepare(statement, database, ctx, "SELECT (", "\n) FROM record");
-}
-
-void statement_finish(struct statement *statement)
-{
-    if (statement->unescaping != statement->plain) {
-        (void)sqlite3_finalize(statement->unescaping);
-    }
-    (void)sqlite3_finalize(statement->plain);
-}
 
 static void prepare_unescaping(struct statement *statement, leat_context *ctx)
 {
@@ -177,7 +24,8 @@ static void prepare_unescaping(struct statement *statement, leat_context *ctx)
 static void begin_run(struct statement *statement, leat_context *ctx)
 {
     statement->compiled = statement->plain;
-    if (!escapes_in_row(&statement->database->row)) {
+    statement->running = true;
+    if (!statement->applies_paths || !escapes_in_row(&statement->database->row)) {
         return;
     }
     if (statement->unescaping == NULL) {
@@ -190,7 +38,7 @@ static void begin_run(struct statement *statement, leat_context *ctx)
 
 leat_status statement_next(struct statement *statement, leat_context *ctx)
 {
-    if (!sqlite3_stmt_busy(statement->compiled)) {
+    if (!statement->running) {
         begin_run(statement, ctx);
     }
     sqlite3_stmt *compiled = statement->compiled;
@@ -212,6 +60,7 @@ leat_status statement_next(struct statement *statement, leat_context *ctx)
 
 void statement_reset(struct statement *statement)
 {
+    statement->running = false;
     (void)sqlite3_reset(statement->compiled);
     /* The limit of steps is for each run. */
     (void)sqlite3_stmt_status(statement->compiled, SQLITE_STMTSTATUS_VM_STEP, true);
@@ -229,11 +78,12 @@ static leat_bytes column_bytes(const struct statement *statement, int column)
 }
 
 /* ->> makes a REAL of an integer beyond 64 bits, so different ids would become one key. */
-static leat_status read_key(const struct statement *statement, leat_context *ctx, leat_bytes *key)
+leat_status statement_read_key(const struct statement *statement, leat_context *ctx, int column,
+                               leat_bytes *key)
 {
-    bool lossy = sqlite3_column_type(statement->compiled, statement->key) == SQLITE_FLOAT &&
-                 fabs(sqlite3_column_double(statement->compiled, statement->key)) >= 0x1p63;
-    *key = column_bytes(statement, statement->key);
+    bool lossy = sqlite3_column_type(statement->compiled, column) == SQLITE_FLOAT &&
+                 fabs(sqlite3_column_double(statement->compiled, column)) >= 0x1p63;
+    *key = column_bytes(statement, column);
     if (!lossy) {
         return LEAT_OK;
     }
@@ -272,26 +122,78 @@ static leat_status read_timestamp(const struct statement *statement, leat_contex
 static uint32_t read_headers(const struct statement *statement, const leat_record *own,
                              leat_header *headers)
 {
-    int columns = sqlite3_column_count(statement->compiled);
+    const struct result_column *columns = statement->columns;
     uint32_t count = 0;
     for (uint32_t i = 0; i < own->header_count; i++) {
         bool replaced = false;
-        for (int column = 0; column < columns; column++) {
-            replaced =
-                replaced || (is_header(statement, column) &&
-                             strcmp(header_name(statement, column), own->headers[i].name) == 0);
+        for (int column = 0; column < statement->column_count; column++) {
+            replaced = replaced || (columns[column].role == COLUMN_HEADER &&
+                                    strcmp(columns[column].name, own->headers[i].name) == 0);
         }
         if (!replaced) {
             headers[count++] = own->headers[i];
         }
     }
-    for (int column = 0; column < columns; column++) {
+    for (int column = 0; column < statement->column_count; column++) {
+        if (columns[column].role != COLUMN_HEADER) {
+            continue;
+        }
         leat_bytes value = column_bytes(statement, column);
-        if (is_header(statement, column) && value.data != NULL) {
-            headers[count++] = (leat_header){header_name(statement, column), value};
+        if (value.data != NULL) {
+            headers[count++] = (leat_header){columns[column].name, value};
         }
     }
     return count;
+}
+
+static leat_status read_members(struct statement *statement, leat_context *ctx, leat_bytes *value)
+{
+    struct json_text *json = &statement->json;
+    json->size = 0;
+    for (int i = 0; i < statement->column_count; i++) {
+        const struct result_column *column = &statement->columns[i];
+        if (column->role != COLUMN_MEMBER) {
+            continue;
+        }
+        json_text_add(json, column->before.data, column->before.size);
+        const struct leat_json_pick *field = NULL;
+        /* An outer join or an aggregate function may give a row without the record. */
+        if (column->field >= 0 && sqlite3_column_type(statement->compiled, i) != SQLITE_NULL) {
+            (void)record_table_field(statement->database, column->field, &field);
+        }
+        if (field != NULL) {
+            json_text_add_field(json, field);
+            continue;
+        }
+        const char *wrong =
+            json_text_add_result(json, sqlite3_column_value(statement->compiled, i));
+        if (wrong != NULL) {
+            return leat_fail(ctx, LEAT_ERR_RECORD, "%s: \"%s\" is %s, which JSON cannot hold",
+                             statement->name, column->name, wrong);
+        }
+    }
+    json_text_add(json, "}", 1);
+    *value = (leat_bytes){json->data, json->size};
+    return json->failed ? leat_fail(ctx, LEAT_ERR_FATAL, "out of memory") : LEAT_OK;
+}
+
+/* Changes what the present row says of the record. */
+static leat_status read_row(struct statement *statement, leat_context *ctx, leat_record *out)
+{
+    leat_status status = LEAT_OK;
+    if (statement->value >= 0) {
+        out->value = column_bytes(statement, statement->value);
+    }
+    if (statement->key >= 0) {
+        status = statement_read_key(statement, ctx, statement->key, &out->key);
+    }
+    if (status == LEAT_OK && statement->member_count > 0) {
+        status = read_members(statement, ctx, &out->value);
+    }
+    if (status == LEAT_OK && statement->timestamp >= 0) {
+        status = read_timestamp(statement, ctx, &out->timestamp_ms);
+    }
+    return status;
 }
 
 leat_status statement_forward(struct statement *statement, leat_context *ctx,
@@ -306,15 +208,11 @@ leat_status statement_forward(struct statement *statement, leat_context *ctx,
     *count = 0;
     while ((status = statement_next(statement, ctx)) == LEAT_OK) {
         leat_record out = *own;
-        if (statement->key >= 0) {
-            status = read_key(statement, ctx, &out.key);
-        }
-        if (statement->value >= 0) {
-            out.value = column_bytes(statement, statement->value);
-        }
-        if (status == LEAT_OK && statement->timestamp >= 0) {
-            status = read_timestamp(statement, ctx, &out.timestamp_ms);
-        }
+        status = statement->one_row && *count > 0
+                     ? leat_fail(ctx, LEAT_ERR_RECORD,
+                                 "%s: the record gives a second row, but a table has one for a key",
+                                 statement->name)
+                     : read_row(statement, ctx, &out);
         if (headers != NULL) {
             out.header_count = read_headers(statement, own, headers);
             out.headers = headers;

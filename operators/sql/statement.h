@@ -7,16 +7,22 @@
 #define LEAT_OPERATORS_STATEMENT_H
 
 #include "database.h"
+#include "expressions.h"
+#include "json_text.h"
 
 struct statement {
     sqlite3_stmt *compiled;           /* NULL = none. Each run sets it to one of the next two. */
     sqlite3_stmt *plain, *unescaping; /* The second is made when a row first needs it. */
-    bool computes_paths;
+    bool applies_paths, computes_paths, running;
     struct database *database;
-    const char *name; /* the parameter that holds it */
-    /* Where a row has them, -1 = not at all. All other columns are headers. */
-    int key, value, timestamp;
-    int header_count;
+    const char *name; /* Messages begin with it. */
+    struct result_column *columns;
+    int column_count, header_count, member_count;
+    int key, value, timestamp; /* Where a row has them, -1 = not at all. */
+    bool names_key;            /* The column key is not just that of `record.*`. */
+    int field;                 /* the field that an expression is alone, or -1 */
+    bool one_row;              /* Its owner sets this to make a second row a bad record. */
+    struct json_text json;     /* the value of the present row */
 };
 
 /** Prepares the SELECT that the parameter `name` holds, or refuses it with LEAT_ERR_FATAL. */
@@ -25,13 +31,28 @@ leat_status statement_prepare(struct statement *statement, struct database *data
 /** The same for an expression. It makes one row with one column. */
 leat_status statement_prepare_expression(struct statement *statement, struct database *database,
                                          leat_context *ctx, const char *name);
+/** Prepares a SELECT from a text. The label lives as long as the statement, here and below. */
+leat_status statement_prepare_text(struct statement *statement, struct database *database,
+                                   leat_context *ctx, const char *label, const char *sql);
+/** Prepares result columns over the record, without aggregate functions. They make one row. */
+leat_status statement_prepare_columns(struct statement *statement, struct database *database,
+                                      leat_context *ctx, const char *label, const char *columns);
+/** Prepares an expression without aggregate functions. It makes one row with one column; one of the
+ *  form EXPRESSION_TRUTH makes none if it is not true. */
+leat_status statement_prepare_scalar(struct statement *statement, struct database *database,
+                                     leat_context *ctx, const struct expression *expression);
 /** Before the database is closed. Takes one that was never prepared. */
 void statement_finish(struct statement *statement);
+/** Whether it computes the column timestamp, and does not just pass on the record's. */
+bool statement_assigns_time(const struct statement *statement);
 
 /** The next row, to be read with sqlite3_column_...; LEAT_NOT_FOUND behind the last one. Whatever
  *  it returns, statement_reset ends the run. */
 leat_status statement_next(struct statement *statement, leat_context *ctx);
 void statement_reset(struct statement *statement);
+/** A column of the present row as a key. It lives until the next row. */
+leat_status statement_read_key(const struct statement *statement, leat_context *ctx, int column,
+                               leat_bytes *key);
 
 /** Runs it and forwards each row through output 0; what a row does not say is as in `own`. `*count`
  *  is the number of rows. */

@@ -1,39 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "../test_expect.h"
+#include "test_select.h"
 
 #define ORDER                                                                                      \
     "{\"id\":\"o1\",\"customer\":\"c1\",\"status\":\"paid\",\"amount\":1250.50,"                   \
     "\"items\":[{\"sku\":\"s1\",\"n\":1},{\"sku\":\"s2\",\"n\":20}]}"
 
 enum { TIME = 1700000000 }; /* 2023-11-14 22:13:20 */
-
-static leat_driver *open_select(const char *select)
-{
-    return open_driver(PARAMS("select", select));
-}
-
-/* The statement makes one row of the record k1, `value`. */
-static void expect_row(const char *select, const char *value, const char *new_key,
-                       const char *new_value)
-{
-    leat_driver *driver = open_select(select);
-    send_text(driver, "k1", value);
-    expect_output(driver, new_key, new_value);
-    expect_nothing(driver);
-    leat_driver_destroy(driver);
-}
-
-static void expect_bad(const char *select, const char *value, const char *part)
-{
-    leat_driver *driver = open_select(select);
-    expect_bad_record(driver, "k1", value, part);
-    leat_driver_destroy(driver);
-}
-
-static void expect_wrong(const char *select, const char *part)
-{
-    expect_refused(PARAMS("select", select), part);
-}
 
 Test(sql, filters_and_gives_a_new_key)
 {
@@ -260,16 +232,12 @@ Test(sql, refuses_all_but_one_select)
 
 Test(sql, names_what_is_wrong_and_where)
 {
-    expect_wrong("SELECT value->>'amount' AS amount FROM record",
-                 "column \"amount\" is no part of a record; put it into json_object(...) AS value");
     expect_wrong("SELECT *, 1 AS value FROM record", "two columns are called \"value\"");
-    expect_wrong("SELECT 1 AS \"header.\"", "column \"header.\" is no part of a record");
-    expect_wrong("SELECT key,\n  valu FROM record", "no such column: valu, at line 2, column 3");
-    expect_wrong(
-        "SELECT key FROM record WHERE amount > 5",
-        "no such column: amount, at line 1, column 30; a field of the value is value->>'NAME'");
+    expect_wrong("SELECT 1 AS \"header.\"", "column \"header.\" names no header");
+    expect_wrong("SELECT key,\n  r.valu FROM record r",
+                 "no such column: r.valu, at line 2, column 3; the most similar name is value");
     expect_wrong("SELECT \"kay\" AS key FROM record", ", at line 1, column 8");
-    expect_wrong("SELECT state AS key FROM record", "no such column: state");
+    expect_wrong("SELECT record.state AS key FROM record", "no such column: record.state");
     expect_bad("SELECT value->>'a' AS key FROM record", "{\"a\":", "select: malformed JSON");
 }
 
@@ -333,4 +301,32 @@ Test(sql, refuses_a_key_that_has_lost_digits_and_writes_reals_with_15)
     expect_bad(select, "{\"id\":-89445001021983048200}", "digits were lost");
     expect_row(select, "{\"id\":9223372036854775807}", "9223372036854775807", "0.3");
     expect_row(select, "{\"id\":0.33333333333333331}", "0.333333333333333", "0.3");
+}
+
+Test(sql, keeps_a_table_a_table)
+{
+    const char *const selects[] = {"SELECT n FROM record WHERE n > 1",
+                                   "SELECT * FROM record WHERE n > 1"};
+    for (size_t i = 0; i < 2; i++) {
+        leat_driver *driver = open_driver(PARAMS("select", selects[i], "table", "true"));
+        send_text(driver, "k", "{\"n\":2}");
+        expect_output(driver, "k", "{\"n\":2}");
+        send_text(driver, "k", "{\"n\":1}");
+        expect_output(driver, "k", NULL);
+        send_text(driver, "k", NULL);
+        expect_output(driver, "k", NULL);
+        expect_bad_record(driver, NULL, "{\"n\":2}", "a row of a table needs one");
+        leat_driver_destroy(driver);
+    }
+    leat_driver *driver = open_driver(
+        PARAMS("select", "SELECT i.value AS n FROM record, json_each(ns) i", "table", "true"));
+    send_text(driver, "k", "{\"ns\":[1]}");
+    expect_output(driver, "k", "{\"n\":1}");
+    expect_bad_record(driver, "k", "{\"ns\":[1,2]}", "a second row");
+    leat_driver_destroy(driver);
+    const char *const keys[] = {"SELECT id AS key FROM record", "SELECT key, id FROM record",
+                                "SELECT * FROM (SELECT id AS key FROM record)"};
+    for (size_t i = 0; i < 3; i++) {
+        expect_refused(PARAMS("select", keys[i], "table", "true"), "leave out the column key");
+    }
 }

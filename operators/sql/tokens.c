@@ -6,6 +6,10 @@
 #include <string.h>
 #include <strings.h>
 
+#define DIGITS "0123456789"
+
+/* ---- Characters ---- */
+
 static const char *behind(const char *at, const char *end)
 {
     const char *found = strstr(at, end);
@@ -23,30 +27,246 @@ static const char *skip_blanks_and_comments(const char *at)
     }
 }
 
-static bool is_word(char byte)
+static bool is_digit(char byte)
 {
-    return isalnum((unsigned char)byte) || byte == '_' || byte == '$' || (byte & 0x80) != 0;
+    return byte >= '0' && byte <= '9';
+}
+
+static const char *skip_word(const char *at)
+{
+    while (isalnum((unsigned char)*at) || *at == '_' || *at == '$' || (*at & 0x80) != 0) {
+        at++;
+    }
+    return at;
+}
+
+static const char *skip_number(const char *at)
+{
+    at += strspn(at, DIGITS "_");
+    if (*at == '.') {
+        at += 1 + strspn(at + 1, DIGITS "_");
+    }
+    bool signed_exponent = (*at | 0x20) == 'e' && (at[1] == '+' || at[1] == '-') && is_digit(at[2]);
+    return skip_word(signed_exponent ? at + 2 : at);
+}
+
+/* ---- Steps. These functions return the end of the step, or NULL if there is none. ---- */
+
+static const char *take_quoted(const char *at, struct step *step)
+{
+    char quote = *at == '[' ? (char)']' : *at;
+    const char *end = strchr(at + 1, quote);
+    while (end != NULL && quote != ']' && end[1] == quote) {
+        end = strchr(end + 2, quote);
+    }
+    if (end == NULL) {
+        return NULL;
+    }
+    *step = (struct step){.at = at + 1, .size = (int)(end - at - 1), .quote = quote};
+    return end + 1;
+}
+
+static const char *take_name(const char *at, struct step *step)
+{
+    if (*at == '"' || *at == '`' || *at == '[') {
+        return take_quoted(at, step);
+    }
+    const char *end = skip_word(at);
+    if (end == at || is_digit(*at)) {
+        return NULL;
+    }
+    *step = (struct step){.at = at, .size = (int)(end - at)};
+    return end;
+}
+
+static const char *take_further_step(const char *at, struct step *step)
+{
+    size_t digits = *at == '[' ? strspn(at + 1, DIGITS) : 0;
+    if (digits > 0 && at[1 + digits] == ']') {
+        *step = (struct step){.at = at + 1, .size = (int)digits, .is_index = true};
+        return at + digits + 2;
+    }
+    at = skip_blanks_and_comments(at);
+    return *at == '.' ? take_name(skip_blanks_and_comments(at + 1), step) : NULL;
+}
+
+bool token_step(const struct token *token, const char **at, struct step *step)
+{
+    if (*at == NULL) {
+        *at =
+            token->kind == TOKEN_STRING ? take_quoted(token->at, step) : take_name(token->at, step);
+    } else {
+        *at = *at < token->at + token->size ? take_further_step(*at, step) : NULL;
+    }
+    return *at != NULL;
+}
+
+struct step token_first_step(const struct token *token)
+{
+    struct step step = {.at = ""};
+    const char *at = NULL;
+    (void)token_step(token, &at, &step);
+    return step;
+}
+
+struct step token_last_step(const struct token *token)
+{
+    struct step step = {.at = ""}, last = step;
+    for (const char *at = NULL; token_step(token, &at, &step);) {
+        last = step;
+    }
+    return last;
+}
+
+static bool is_one_of(const char *text, size_t size, const char *words)
+{
+    while (*words != 0) {
+        size_t word = strcspn(words, " ");
+        if (word == size && strncasecmp(text, words, size) == 0) {
+            return true;
+        }
+        words += word + (words[word] == ' ');
+    }
+    return false;
+}
+
+bool step_is_one_of(struct step step, const char *names)
+{
+    return is_one_of(step.at, (size_t)step.size, names);
+}
+
+char *step_name(struct step step)
+{
+    char *name = malloc((size_t)step.size + 1), *to = name;
+    if (name == NULL) {
+        return NULL;
+    }
+    for (int i = 0; i < step.size; i += step.at[i] == step.quote ? 2 : 1) {
+        *to++ = step.at[i];
+    }
+    *to = 0;
+    return name;
+}
+
+/* ---- Tokens ---- */
+
+bool token_is(const struct token *token, const char *text)
+{
+    size_t size = (size_t)token->size;
+    return size == strlen(text) && strncasecmp(token->at, text, size) == 0;
+}
+
+bool token_is_one_of(const struct token *token, const char *words)
+{
+    return is_one_of(token->at, (size_t)token->size, words);
+}
+
+static struct token token_of(enum token_kind kind, const char *at, const char *end)
+{
+    return (struct token){.kind = kind, .at = at, .size = (int)(end - at)};
 }
 
 static struct token take(const char *at)
 {
-    const char *end = at + 1;
-    enum token_kind kind = TOKEN_OTHER;
-    if (strchr("'\"`[", *at) != NULL) {
-        const char quote[] = {*at == '[' ? (char)']' : *at, 0};
-        kind = *at == '\'' ? TOKEN_STRING : TOKEN_WORD;
-        for (end = behind(end, quote); *end == *quote;) { /* A doubled quote stands for one. */
-            end = behind(end + 1, quote);
+    struct step step;
+    const char *end = NULL;
+    if (is_digit(*at) || (*at == '.' && is_digit(at[1]))) {
+        return token_of(TOKEN_NUMBER, at, skip_number(at));
+    }
+    if (*at == '\'' && (end = take_quoted(at, &step)) != NULL) {
+        return token_of(TOKEN_STRING, at, end);
+    }
+    if ((*at | 0x20) == 'x' && at[1] == '\'') {
+        return token_of(TOKEN_OTHER, at, behind(at + 2, "'"));
+    }
+    if (strchr("?:@#", *at) != NULL || (*at == '$' && skip_word(at) > at + 1)) {
+        return token_of(TOKEN_PARAMETER, at, skip_word(at + 1));
+    }
+    if ((end = take_name(at, &step)) != NULL) {
+        enum token_kind kind = TOKEN_NAME;
+        for (const char *further; (further = take_further_step(end, &step)) != NULL;) {
+            kind = TOKEN_PATH;
+            end = further;
         }
-    } else if (strncmp(at, "->", 2) == 0) {
-        kind = TOKEN_ARROW;
-        end = at + (at[2] == '>' ? 3 : 2);
-    } else if (is_word(*at)) {
-        for (kind = TOKEN_WORD; is_word(*end);) {
-            end++;
+        return token_of(kind, at, end);
+    }
+    if (strncmp(at, "->", 2) == 0) {
+        return token_of(TOKEN_ARROW, at, at + (at[2] == '>' ? 3 : 2));
+    }
+    bool unclosed = strchr("'\"`[", *at) != NULL;
+    return token_of(TOKEN_OTHER, at, at + (unclosed ? strlen(at) : 1));
+}
+
+/* ---- Clauses ---- */
+
+/* The clause that holds from this token of a query on. */
+static enum clause clause_from(const struct token *token, enum clause before)
+{
+    if (token_is(token, "from") && !token_is(token - 1, "distinct")) {
+        return CLAUSE_FROM;
+    }
+    if (token_is_one_of(token, "where having")) {
+        return CLAUSE_WHERE;
+    }
+    if (before == CLAUSE_FROM && token_is(token, "on")) {
+        return CLAUSE_ON;
+    }
+    if (before == CLAUSE_ON && token_is_one_of(token, ", join")) {
+        return CLAUSE_FROM;
+    }
+    /* WINDOW is also a name. */
+    bool window = token_is(token, "window") && token[1].kind == TOKEN_NAME &&
+                  !token_is_one_of(token + 1, "end isnull notnull") && token_is(token + 2, "as");
+    bool other = window || token_is_one_of(token, "group order limit union intersect except ;");
+    return other ? CLAUSE_OTHER : before;
+}
+
+static void place(struct token *token)
+{
+    const struct token *before = token - 1;
+    if (token_is(token, ")") && (token_is(before, "(") || before->bracket != NULL)) {
+        before = token_is(before, "(") ? before : before->bracket;
+    }
+    token->clause = before->clause;
+    token->select = before->select;
+    token->bracket = before->bracket;
+    token->in_query = before->in_query;
+    if (token_is(token, ")")) {
+        return;
+    }
+    if (token_is(before, "(")) {
+        token->bracket = before;
+        token->in_query = before->clause == CLAUSE_FROM &&
+                          token_is_one_of(before - 1, "from join , (") &&
+                          !token_is_one_of(token, "with values");
+        if (before->clause == CLAUSE_FROM && !token->in_query) {
+            token->clause = CLAUSE_OTHER;
         }
     }
-    return (struct token){kind, at, (int)(end - at)};
+    if (token_is(token, "select")) {
+        token->clause = CLAUSE_COLUMNS;
+        token->select = token;
+        token->in_query = true;
+    } else if (token->in_query) {
+        token->clause = clause_from(token, token->clause);
+        bool first = before == token->select
+                         ? !token_is_one_of(token, "distinct all")
+                         : before - 1 == token->select && token_is_one_of(before, "distinct all");
+        token->starts_column = token->clause == CLAUSE_COLUMNS && (first || token_is(before, ","));
+    }
+}
+
+const struct token *token_column_end(const struct token *start)
+{
+    const struct token *token = start + 1;
+    for (; token->kind != TOKEN_END; token++) {
+        if (token->bracket == start->bracket
+                ? token->clause != CLAUSE_COLUMNS || token_is(token, ",")
+                : start->bracket != NULL && token->bracket == start->bracket->bracket) {
+            break;
+        }
+    }
+    return token;
 }
 
 struct token *tokens_read(const char *sql)
@@ -61,19 +281,8 @@ struct token *tokens_read(const char *sql)
         sql = skip_blanks_and_comments(sql + last->size);
     }
     last[1].at = sql;
-    return tokens;
-}
-
-bool token_is(const struct token *token, const char *text)
-{
-    size_t size = (size_t)token->size;
-    return size == strlen(text) && strncasecmp(token->at, text, size) == 0;
-}
-
-const struct token *token_name_start(const struct token *last)
-{
-    while (token_is(last - 1, ".") && last[-2].kind == TOKEN_WORD) {
-        last -= 2;
+    for (struct token *token = tokens + 1; token <= last; token++) {
+        place(token);
     }
-    return last;
+    return tokens;
 }

@@ -222,9 +222,8 @@ static leat_status keyed_process(void *self, leat_context *ctx, const leat_recor
     if (keyed->until.compiled != NULL && record->timestamp_ms < 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; \"until\" needs one");
     }
-    named_fields_observe(&keyed->database, ctx, record->value);
+    database_bind(&keyed->database, ctx, record);
     leat_report_key(ctx, record->key, LEAT_KEY_STATE);
-    *row = (struct database_row){.ctx = ctx, .record = record};
     leat_status status = find_before(keyed, ctx, record, &before, &end_ms);
     if (status == LEAT_OK) {
         *row =
@@ -252,7 +251,7 @@ static leat_status keyed_timer(void *self, leat_context *ctx, const leat_timer *
         return status == LEAT_NOT_FOUND ? LEAT_OK : status;
     }
     state = record_table_keep(ctx, state.data, state.size);
-    keyed->database.row = (struct database_row){.ctx = ctx, .record = &record};
+    database_show(&keyed->database, ctx, &record);
     status = find_end(keyed, ctx, state, &end_ms);
     if (status != LEAT_OK || end_ms == NEVER) {
         return status;

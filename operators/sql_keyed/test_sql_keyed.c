@@ -271,8 +271,10 @@ Test(sql_keyed, refuses_what_cannot_work)
     expect_refused(PARAMS("state", "timestamp", "until", "before"), "record.before is prohibited");
     expect_refused(PARAMS("state", "1", "end", "SELECT key FROM record"), "no effect without");
     expect_refused(PARAMS("state", "1,\n 2"), "state: ");
-    expect_refused(PARAMS("state", "1 +\n valu"),
-                   "state: no such column: valu, at line 2, column 2");
+    expect_refused(PARAMS("state", "1 +\n \"valu\""),
+                   "state: no such column: \"valu\", at line 2, column 2");
+    expect_refused(PARAMS("state", "1", "until", "state + ttl"),
+                   "until: ttl is no field of key or state, at line 1, column 9");
     expect_refused(PARAMS("state", ""), "state: ");
 }
 
@@ -368,6 +370,24 @@ Test(sql_keyed, ends_states_as_a_plain_model_does)
             restart(driver);
         }
     }
+    expect_proved(driver, 1);
+    leat_driver_destroy(driver);
+}
+
+Test(sql_keyed, reads_fields_of_the_value_and_of_both_states)
+{
+    leat_driver *driver = open_driver(
+        PARAMS("state", "json_object('sum', coalesce(state.sum, 0) + amount, 'end', timestamp + 5)",
+               "select", "SELECT key.id, amount, before.sum AS was, state.sum FROM record", "until",
+               "state.end", "end", "SELECT state.sum, amount FROM record"));
+    send_text(driver, "{\"id\":7}", "{\"amount\":2}");
+    expect_output(driver, "{\"id\":7}", "{\"id\":7,\"amount\":2,\"was\":null,\"sum\":2}");
+    send_text(driver, "{\"id\":7}", "{\"amount\":3}");
+    expect_output(driver, "{\"id\":7}", "{\"id\":7,\"amount\":3,\"was\":2,\"sum\":5}");
+    cr_assert_eq(leat_driver_send_text(driver, NULL, "{\"id\":7}", "{\"amount\":1}", 2000),
+                 LEAT_OK);
+    expect_output(driver, "{\"id\":7}", "{\"sum\":5,\"amount\":null}");
+    expect_output(driver, "{\"id\":7}", "{\"id\":7,\"amount\":1,\"was\":null,\"sum\":1}");
     expect_proved(driver, 1);
     leat_driver_destroy(driver);
 }

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Field paths, numbers, similar names, and the tokens of the operator sql. The first line of an
- * input is a path, a number or a statement. The rest is JSON.
+ * Field paths, numbers and similar names. The first line of an input is a path or a number. The
+ * rest is JSON.
  */
 #include "record/number.h"
 #include "record/similar.h"
-#include "sql/database.h"
 
 #include "fuzz_input.h"
 
@@ -45,18 +44,6 @@ static void check_path(const char *name, leat_bytes json)
     ensure(leat_json_similar(json, name, &similar) == (similar.path[0] != 0));
 }
 
-static void check_statement(const char *sql)
-{
-    static struct database database;
-    if (database.connection == NULL) {
-        ensure(database_open(&database, NULL, false) == LEAT_OK);
-    }
-    bool computed = false;
-    sqlite3_free(escapes_variant(sql, &computed));
-    ensure(named_fields_add(&database, sql));
-    named_fields_free(&database);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct fuzz_input input = {data, size > FUZZ_INPUT_MOST ? FUZZ_INPUT_MOST : size};
@@ -66,7 +53,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_number(first, json);
     check_number(json, first);
     check_path(line, json);
-    check_statement(line);
     free(rest);
     free(line);
     return 0;

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "json_text.h"
+
+#include "database.h"
+#include "record/json_runs.h"
+#include "record/utf8.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+static bool grow(struct json_text *text, size_t size)
+{
+    size_t room = 2 * (text->size + size) + 256;
+    char *data = realloc(text->data, room);
+    if (data == NULL) {
+        text->failed = true;
+        return false;
+    }
+    text->data = data;
+    text->room = room;
+    return true;
+}
+
+static inline bool reserve(struct json_text *text, size_t size)
+{
+    return size < text->room - text->size || grow(text, size);
+}
+
+void json_text_add(struct json_text *text, const void *data, size_t size)
+{
+    if (reserve(text, size)) {
+        memcpy(text->data + text->size, data, size);
+        text->size += size;
+    }
+}
+
+static void add_escape(struct json_text *text, char byte)
+{
+    static const char bytes[] = "\"\\\b\f\n\r\t", codes[] = "\"\\bfnrt";
+    const char *known = byte == 0 ? NULL : strchr(bytes, byte);
+    char escape[8];
+    int size = known != NULL ? snprintf(escape, sizeof escape, "\\%c", codes[known - bytes])
+                             : snprintf(escape, sizeof escape, "\\u%04x", (unsigned)byte);
+    json_text_add(text, escape, (size_t)size);
+}
+
+void json_text_add_string(struct json_text *text, leat_bytes string)
+{
+    json_text_add(text, "\"", 1);
+    for (const char *at = string.data, *end = at + string.size; at < end;) {
+        const char *stop = json_plain_end(at, end);
+        while (stop < end && (*stop & 0x80) != 0) {
+            stop++;
+        }
+        if (stop == at) {
+            add_escape(text, *stop++);
+        } else {
+            json_text_add(text, at, (size_t)(stop - at));
+        }
+        at = stop;
+    }
+    json_text_add(text, "\"", 1);
+}
+
+void json_text_add_field(struct json_text *text, const struct leat_json_pick *field)
+{
+    leat_bytes json = field->value.text;
+    if (field->value.kind == LEAT_JSON_STRING) {
+        json_text_add(text, (const char *)json.data - 1, json.size + 2);
+    } else if (!field->spaced) {
+        json_text_add(text, json.data, json.size);
+    } else if (reserve(text, json.size)) {
+        text->size += leat_json_compact(json, text->data + text->size);
+    }
+}
+
+/* Adds magnitude / 10^places. */
+static void add_decimal(struct json_text *text, bool negative, uint64_t magnitude, int places)
+{
+    char digits[32], *end = digits + sizeof digits, *at = end;
+    for (int i = 0; i < places; i++, magnitude /= 10) {
+        *--at = (char)('0' + magnitude % 10);
+    }
+    if (places > 0) {
+        *--at = '.';
+    }
+    do {
+        *--at = (char)('0' + magnitude % 10);
+        magnitude /= 10;
+    } while (magnitude > 0);
+    if (negative) {
+        *--at = '-';
+    }
+    json_text_add(text, at, (size_t)(end - at));
+}
+
+/* SQLite takes 900 instructions to write 15 digits. A number that is within a quarter of the 15th
+ * digit of a short decimal has that decimal's text, with one place at least. */
+static bool add_short_real(struct json_text *text, double real)
+{
+    double magnitude = fabs(real);
+    if (magnitude < 1e-3 || magnitude >= 1e12) {
+        return false;
+    }
+    int places = magnitude < 1e9 ? 6 : 3;
+    double scaled = magnitude * (places == 6 ? 1e6 : 1e3);
+    uint64_t whole = (uint64_t)(scaled + 0.5);
+    if (fabs(scaled - (double)whole) > scaled * 2.5e-16) {
+        return false;
+    }
+    for (; places > 1 && whole % 10 == 0; places--) {
+        whole /= 10;
+    }
+    add_decimal(text, real < 0, whole, places);
+    return true;
+}
+
+static leat_bytes bytes_of(sqlite3_value *result)
+{
+    const void *data = sqlite3_value_blob(result); /* first: it turns a number into text */
+    return (leat_bytes){data == NULL ? "" : data, (size_t)sqlite3_value_bytes(result)};
+}
+
+static const char *add_text(struct json_text *text, sqlite3_value *result)
+{
+    bool is_json = sqlite3_value_subtype(result) == JSON_SUBTYPE;
+    leat_bytes bytes = bytes_of(result);
+    if (leat_utf8_prefix(bytes.data, bytes.size) < bytes.size) {
+        return "a text that is not UTF-8";
+    }
+    if (is_json) {
+        json_text_add(text, bytes.data, bytes.size);
+    } else {
+        json_text_add_string(text, bytes);
+    }
+    return NULL;
+}
+
+const char *json_text_add_result(struct json_text *text, sqlite3_value *result)
+{
+    switch (sqlite3_value_type(result)) {
+    case SQLITE_INTEGER: {
+        int64_t integer = sqlite3_value_int64(result);
+        add_decimal(text, integer < 0, integer < 0 ? -(uint64_t)integer : (uint64_t)integer, 0);
+        return NULL;
+    }
+    case SQLITE_FLOAT: {
+        double real = sqlite3_value_double(result);
+        if (isinf(real)) {
+            return "an infinite number";
+        }
+        if (!add_short_real(text, real)) {
+            leat_bytes digits = bytes_of(result);
+            json_text_add(text, digits.data, digits.size);
+        }
+        return NULL;
+    }
+    case SQLITE_TEXT:
+        return add_text(text, result);
+    case SQLITE_BLOB:
+        return "a BLOB";
+    default:
+        json_text_add(text, "null", 4);
+        return NULL;
+    }
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The fields that the statements of one database name. The first read of a field scans the column
+ * that holds it, and finds all others too. This module also warns of a field that no record has.
+ */
+#ifndef LEAT_OPERATORS_RECORD_FIELDS_H
+#define LEAT_OPERATORS_RECORD_FIELDS_H
+
+#include "record/json.h"
+
+enum { FIELD_LIMIT = 500, FIELD_NO_MEMORY = -1, FIELD_TOO_MANY = -2 };
+
+enum field_source { FIELD_OF_VALUE, FIELD_OF_KEY, FIELD_OF_STATE, FIELD_OF_BEFORE, FIELD_SOURCES };
+
+struct record_fields;
+
+/** NULL if memory is short. */
+struct record_fields *record_fields_create(void);
+/** Takes NULL. */
+void record_fields_destroy(struct record_fields *fields);
+
+/** The number of the field, below FIELD_LIMIT, or one of the two errors. `name` is read as
+ *  leat_json_find reads it, or if `exact` as that of a member alone. A field has one number. */
+int record_fields_add(struct record_fields *fields, enum field_source source, const char *name,
+                      bool exact);
+/** FIELD_SOURCES if there is no field of that number. */
+enum field_source record_fields_source(const struct record_fields *fields, int field);
+/** The warnings that are asked for from now on belong to this group. At first it is 0. */
+void record_fields_begin_group(struct record_fields *fields, size_t group);
+/** Asks for a warning if no value, or no key, has this field. False if memory is short. */
+bool record_fields_expect(struct record_fields *fields, enum field_source source, const char *name);
+/** Asks for a warning if a value has a member of the name of this column, which belongs to `table`.
+ *  The name of the table is static. False if memory is short. */
+bool record_fields_suspect(struct record_fields *fields, const char *table, const char *column);
+
+/** Forgets the record before. */
+void record_fields_forget(struct record_fields *fields);
+/** Looks at the record for the warnings of one group. */
+void record_fields_observe(struct record_fields *fields, leat_context *ctx,
+                           const leat_record *record, size_t group);
+/** Finds the field in `text`, the column that holds it. `*found` is NULL if the field is absent.
+ *  Returns NULL, or a message if the text is no JSON. */
+const char *record_fields_read(struct record_fields *fields, int field, leat_bytes text,
+                               const struct leat_json_pick **found);
+
+#endif
