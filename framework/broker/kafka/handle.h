@@ -97,16 +97,17 @@ int kafka_timeout(int64_t ms);
 
 /* ---- What the broker knows of a topic's limits, kept so that a new producer need not ask ---- */
 
+/** The answer to DescribeConfigs. Where that is denied, no limit is set. */
+struct kafka_topic_settings {
+    struct broker_topic topic;           /* without partitions and replicas */
+    int64_t before_max_ms, after_max_ms; /* of timestamps; INT64_MAX = off */
+};
+
 struct kafka_limits {
     struct kafka_limits *next;
     char *name;
     int64_t asked_us; /* monotonic */
-    bool known;       /* false: describing it was denied */
-    bool compacted, deleted, create_time;
-    bool unclean_leaders;
-    int32_t min_in_sync; /* 0 = not told */
-    int64_t max_message_size, retention_ms, delete_retention_ms;
-    int64_t before_max_ms, after_max_ms; /* of timestamps; INT64_MAX = off */
+    struct kafka_topic_settings settings;
     /* Records between two flushes while a refused one is being looked for, 0 = no search. */
     atomic_int narrow;
 };

@@ -186,7 +186,7 @@ static enum status make_topic(struct kafka_producer *producer, const char *name,
         topic->partitions[i].offset = BROKER_NO_OFFSET;
     }
     ensure(pthread_mutex_lock(&producer->broker->lock) == 0);
-    topic->limits = *limits;
+    topic->limits = limits->settings;
     ensure(pthread_mutex_unlock(&producer->broker->lock) == 0);
     topic->shared = limits;
     status = open_topic(producer, topic, error);
@@ -240,7 +240,7 @@ static size_t wire_size(const struct broker_output *output)
     return size;
 }
 
-static bool far_from(const struct kafka_limits *limits, int64_t timestamp_ms, int64_t now)
+static bool far_from(const struct kafka_topic_settings *limits, int64_t timestamp_ms, int64_t now)
 {
     bool early =
         limits->before_max_ms < now && timestamp_ms < now - limits->before_max_ms - CLOCK_MARGIN_MS;
@@ -250,10 +250,10 @@ static bool far_from(const struct kafka_limits *limits, int64_t timestamp_ms, in
 }
 
 /* The clock costs as much as a record. So it is read only if the last reading says "bad". */
-static bool bad_timestamp(struct kafka_producer *producer, const struct kafka_limits *limits,
-                          int64_t timestamp_ms)
+static bool bad_timestamp(struct kafka_producer *producer,
+                          const struct kafka_topic_settings *limits, int64_t timestamp_ms)
 {
-    if (timestamp_ms < 0 || !limits->create_time ||
+    if (timestamp_ms < 0 || !limits->topic.create_time ||
         !far_from(limits, timestamp_ms, producer->wall_ms)) {
         return false;
     }
@@ -267,17 +267,17 @@ static enum status check_output(struct kafka_producer *producer,
                                 const struct broker_output *output, size_t size,
                                 struct error *error)
 {
-    const struct kafka_limits *limits = &topic->limits;
-    if (size > KAFKA_RECORD_MAX || (limits->max_message_size >= 0 && !producer->compresses &&
-                                    size > (size_t)limits->max_message_size)) {
-        return error_set(
-            error, STATUS_BAD_RECORD, ERROR_TOO_LARGE,
-            "a record of %zu bytes for topic %s, which takes %lld: raise its "
-            "max.message.bytes or send less",
-            size, topic->name,
-            (long long)(size > KAFKA_RECORD_MAX ? KAFKA_RECORD_MAX : limits->max_message_size));
+    const struct kafka_topic_settings *limits = &topic->limits;
+    if (size > KAFKA_RECORD_MAX || (limits->topic.max_message_size >= 0 && !producer->compresses &&
+                                    size > (size_t)limits->topic.max_message_size)) {
+        return error_set(error, STATUS_BAD_RECORD, ERROR_TOO_LARGE,
+                         "a record of %zu bytes for topic %s, which takes %lld: raise its "
+                         "max.message.bytes or send less",
+                         size, topic->name,
+                         (long long)(size > KAFKA_RECORD_MAX ? KAFKA_RECORD_MAX
+                                                             : limits->topic.max_message_size));
     }
-    if (limits->compacted && output->key.data == NULL) {
+    if (limits->topic.compacted && output->key.data == NULL) {
         return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
                          "a record without a key for topic %s, which is compacted", topic->name);
     }
@@ -368,7 +368,7 @@ static void flush_batch(struct kafka_producer *producer, struct kafka_written *w
 static void keep_small(struct kafka_producer *producer, const struct kafka_output_topic *topic,
                        struct kafka_written *written, size_t size)
 {
-    int64_t limit = topic->limits.max_message_size;
+    int64_t limit = topic->limits.topic.max_message_size;
     if (limit < 0 || limit >= BATCH_SIZE + BATCH_OVERHEAD) {
         return;
     }

@@ -24,8 +24,8 @@ struct kafka_output_topic {
     int32_t partition_count;
     bool learned; /* the producer's handle has fetched its metadata */
     struct kafka_written *partitions;
-    struct kafka_limits limits;  /* a copy, checked before each send */
-    struct kafka_limits *shared; /* for `narrow` */
+    struct kafka_topic_settings limits; /* a copy, checked before each send */
+    struct kafka_limits *shared;        /* for `narrow` */
 };
 
 struct kafka_producer {

@@ -99,47 +99,38 @@ static int64_t entry_integer(const char *text, int64_t otherwise)
     return sscanf(text, "%" SCNd64, &value) == 1 ? value : otherwise;
 }
 
-static void read_entry(struct kafka_limits *limits, const char *name, const char *value)
+static void read_entry(void *opaque, const char *name, const char *value)
 {
+    struct kafka_topic_settings *settings = opaque;
+    struct broker_topic *topic = &settings->topic;
     if (strcmp(name, "cleanup.policy") == 0) {
-        limits->compacted = strstr(value, "compact") != NULL;
-        limits->deleted = strstr(value, "delete") != NULL;
+        topic->compacted = strstr(value, "compact") != NULL;
+        topic->deleted = strstr(value, "delete") != NULL;
     } else if (strcmp(name, "max.message.bytes") == 0) {
-        limits->max_message_size = entry_integer(value, -1);
+        topic->max_message_size = entry_integer(value, -1);
     } else if (strcmp(name, "retention.ms") == 0) {
-        limits->retention_ms = entry_integer(value, -1);
+        topic->retention_ms = entry_integer(value, -1);
     } else if (strcmp(name, "delete.retention.ms") == 0) {
-        limits->delete_retention_ms = entry_integer(value, 0);
+        topic->delete_retention_ms = entry_integer(value, 0);
     } else if (strcmp(name, "min.insync.replicas") == 0) {
-        limits->min_in_sync = (int32_t)entry_integer(value, 0);
+        topic->min_in_sync = (int32_t)entry_integer(value, 0);
     } else if (strcmp(name, "unclean.leader.election.enable") == 0) {
-        limits->unclean_leaders = strcmp(value, "true") == 0;
+        topic->unclean_leaders = strcmp(value, "true") == 0;
     } else if (strcmp(name, "message.timestamp.type") == 0) {
-        limits->create_time = strcmp(value, "CreateTime") == 0;
+        topic->create_time = strcmp(value, "CreateTime") == 0;
     } else if (strcmp(name, "message.timestamp.before.max.ms") == 0) {
-        limits->before_max_ms = entry_integer(value, INT64_MAX);
+        settings->before_max_ms = entry_integer(value, INT64_MAX);
     } else if (strcmp(name, "message.timestamp.after.max.ms") == 0) {
-        limits->after_max_ms = entry_integer(value, INT64_MAX);
+        settings->after_max_ms = entry_integer(value, INT64_MAX);
     }
 }
 
-static void read_entries(struct kafka_limits *limits, const rd_kafka_ConfigResource_t *resource)
-{
-    ensure(!limits->known);
-    size_t count = 0;
-    const rd_kafka_ConfigEntry_t **entries = rd_kafka_ConfigResource_configs(resource, &count);
-    for (size_t i = 0; i < count; i++) {
-        const char *value = rd_kafka_ConfigEntry_value(entries[i]);
-        if (value != NULL) {
-            read_entry(limits, rd_kafka_ConfigEntry_name(entries[i]), value);
-        }
-    }
-    limits->known = count > 0;
-}
-
-/* Asks for the settings of a topic. A node that is named may be dead, so it gets less time. */
-static enum status ask_settings(struct broker_kafka *broker, const char *topic, int32_t node,
-                                struct kafka_limits *limits, struct error *error)
+/* DescribeConfigs for a topic or a node: calls `take` for each setting that has a value. A node
+   that is named may be dead, so it gets less time. */
+static enum status describe(struct broker_kafka *broker, rd_kafka_ResourceType_t type,
+                            const char *name, int32_t node,
+                            void (*take)(void *opaque, const char *name, const char *value),
+                            void *opaque, struct error *error)
 {
     struct kafka_request request;
     kafka_request_init(&request, broker, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS,
@@ -148,38 +139,29 @@ static enum status ask_settings(struct broker_kafka *broker, const char *topic, 
         char words[128];
         (void)rd_kafka_AdminOptions_set_broker(request.options, node, words, sizeof words);
     }
-    rd_kafka_ConfigResource_t *resource =
-        rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic);
+    rd_kafka_ConfigResource_t *resource = rd_kafka_ConfigResource_new(type, name);
     rd_kafka_DescribeConfigs(broker->probe.rk, &resource, 1, request.options, request.queue);
-    enum status status = kafka_request_wait(&request, topic, error);
+    enum status status = kafka_request_wait(&request, name, error);
     if (status == STATUS_OK) {
         size_t count = 0;
-        const rd_kafka_ConfigResource_t **answers = rd_kafka_DescribeConfigs_result_resources(
-            rd_kafka_event_DescribeConfigs_result(request.answer), &count);
+        const rd_kafka_ConfigResource_t *answer = rd_kafka_DescribeConfigs_result_resources(
+            rd_kafka_event_DescribeConfigs_result(request.answer), &count)[0];
         ensure(count == 1);
-        rd_kafka_resp_err_t code = rd_kafka_ConfigResource_error(answers[0]);
-        if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-            read_entries(limits, answers[0]);
-        } else {
-            status = kafka_error_set(error, code, topic,
-                                     rd_kafka_ConfigResource_error_string(answers[0]));
+        const rd_kafka_ConfigEntry_t **entries = rd_kafka_ConfigResource_configs(answer, &count);
+        for (size_t i = 0; i < count; i++) {
+            const char *value = rd_kafka_ConfigEntry_value(entries[i]);
+            if (value != NULL) {
+                take(opaque, rd_kafka_ConfigEntry_name(entries[i]), value);
+            }
+        }
+        rd_kafka_resp_err_t code = rd_kafka_ConfigResource_error(answer);
+        if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
+            status =
+                kafka_error_set(error, code, name, rd_kafka_ConfigResource_error_string(answer));
         }
     }
     rd_kafka_ConfigResource_destroy(resource);
     kafka_request_finish(&request);
-    return status;
-}
-
-/* Who may read a topic is not always allowed to describe it. Then its limits stay unknown. */
-static enum status describe(struct broker_kafka *broker, struct kafka_limits *limits,
-                            struct error *error)
-{
-    enum status status = ask_settings(broker, limits->name, ANY_NODE, limits, error);
-    if (status == STATUS_FATAL && error->code == ERROR_DENIED) {
-        log_warn("broker", "its settings may not be read, so they are not checked topic=%s",
-                 limits->name);
-        status = STATUS_OK;
-    }
     return status;
 }
 
@@ -215,27 +197,19 @@ enum status kafka_limits_get(struct broker_kafka *broker, const char *topic, int
     if (fresh) {
         return STATUS_OK;
     }
-    struct kafka_limits answer = {.name = limits->name,
-                                  .max_message_size = -1,
-                                  .retention_ms = -1,
-                                  .before_max_ms = INT64_MAX,
-                                  .after_max_ms = INT64_MAX};
-    enum status status = describe(broker, &answer, error);
-    if (status != STATUS_OK) {
+    struct kafka_topic_settings answer = {.topic = {.max_message_size = -1, .retention_ms = -1},
+                                          .before_max_ms = INT64_MAX,
+                                          .after_max_ms = INT64_MAX};
+    enum status status =
+        describe(broker, RD_KAFKA_RESOURCE_TOPIC, topic, ANY_NODE, read_entry, &answer, error);
+    if (status == STATUS_FATAL && error->code == ERROR_DENIED) {
+        /* A user who may read a topic is not always allowed to describe it. */
+        log_warn("broker", "its settings may not be read, so they are not checked topic=%s", topic);
+    } else if (status != STATUS_OK) {
         return status;
     }
     ensure(pthread_mutex_lock(&broker->lock) == 0);
-    limits->known = answer.known;
-    limits->compacted = answer.compacted;
-    limits->deleted = answer.deleted;
-    limits->create_time = answer.create_time;
-    limits->unclean_leaders = answer.unclean_leaders;
-    limits->min_in_sync = answer.min_in_sync;
-    limits->max_message_size = answer.max_message_size;
-    limits->retention_ms = answer.retention_ms;
-    limits->delete_retention_ms = answer.delete_retention_ms;
-    limits->before_max_ms = answer.before_max_ms;
-    limits->after_max_ms = answer.after_max_ms;
+    limits->settings = answer;
     limits->asked_us = now_us;
     ensure(pthread_mutex_unlock(&broker->lock) == 0);
     return STATUS_OK;
@@ -256,17 +230,10 @@ enum status kafka_topic_get(struct broker *base, const char *name, struct broker
         return status == STATUS_FATAL && error->code == ERROR_NO_TOPIC ? STATUS_NOT_FOUND : status;
     }
     ensure(pthread_mutex_lock(&of(base)->lock) == 0);
-    *topic = (struct broker_topic){.partition_count = count,
-                                   .compacted = limits->compacted,
-                                   .deleted = limits->deleted,
-                                   .max_message_size = limits->max_message_size,
-                                   .retention_ms = limits->retention_ms,
-                                   .delete_retention_ms = limits->delete_retention_ms,
-                                   .replicas = replicas,
-                                   .min_in_sync = limits->min_in_sync,
-                                   .unclean_leaders = limits->unclean_leaders,
-                                   .create_time = limits->create_time};
+    *topic = limits->settings.topic;
     ensure(pthread_mutex_unlock(&of(base)->lock) == 0);
+    topic->partition_count = count;
+    topic->replicas = replicas;
     return STATUS_OK;
 }
 
@@ -372,10 +339,10 @@ static enum status create_once(struct broker_kafka *broker, const char *name, in
 static bool all_know(struct broker_kafka *broker, const struct rd_kafka_metadata *metadata)
 {
     for (int i = 0; metadata->broker_cnt > 1 && i < metadata->broker_cnt; i++) {
-        struct kafka_limits limits = {0};
+        struct kafka_topic_settings unused = {0};
         struct error error;
-        enum status status = ask_settings(broker, metadata->topics[0].topic,
-                                          metadata->brokers[i].id, &limits, &error);
+        enum status status = describe(broker, RD_KAFKA_RESOURCE_TOPIC, metadata->topics[0].topic,
+                                      metadata->brokers[i].id, read_entry, &unused, &error);
         if (status != STATUS_OK && error.code == ERROR_NO_TOPIC) {
             return false;
         }
