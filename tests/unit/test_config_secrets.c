@@ -54,15 +54,31 @@ Test(config_secrets, a_file_that_others_may_read_is_refused)
 {
     char topology[128];
     char key[128];
-    char *folder = prepare(topology, key, sizeof key, "hunter-2", 0640);
+    char *folder = prepare(topology, key, sizeof key, "hunter-2", 0644);
     char expected[512];
     (void)snprintf(expected, sizeof expected,
                    "%s:3: $.broker.properties.\"sasl.password\".file: expected mode 0600, found "
-                   "0640 at %s; run: chmod 600 %s",
+                   "0644 at %s; run: chmod 600 %s",
                    topology, key, key);
     cr_expect_str_eq(refusal(topology), expected);
     cr_assert_eq(chmod(key, 0604), 0);
     cr_expect_not_null(strstr(refusal(topology), "found 0604"));
+    test_folder_remove(folder);
+}
+
+/* That is how Kubernetes mounts a secret for a pod with an fsGroup. */
+Test(config_secrets, the_group_may_read_a_file_of_root_alone)
+{
+    char topology[128];
+    char key[128];
+    char *folder = prepare(topology, key, sizeof key, "hunter-2", 0440);
+    struct config *config = NULL;
+    struct error error = {0};
+    cr_expect_eq(config_parse(text, strlen(text), topology, NULL, &config, &error),
+                 geteuid() == 0 ? STATUS_OK : STATUS_BAD_CONFIG, "%s", error.text);
+    config_destroy(config);
+    cr_assert_eq(chmod(key, 0660), 0);
+    cr_expect_not_null(strstr(refusal(topology), "found 0660"));
     test_folder_remove(folder);
 }
 

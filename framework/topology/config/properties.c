@@ -13,11 +13,23 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum { SECRET_SIZE = 64 * 1024 };
 
-/* Nobody but its owner may read it, and the owner is us or root. */
+/* A file of root may be readable by its group, which is how Kubernetes hands a secret to a pod with
+   an fsGroup. Without one it mounts the secret read-only and readable by all, within that pod. */
+static mode_t forbidden_bits(int file, const struct stat *facts)
+{
+    struct statvfs mount;
+    if (facts->st_uid != 0) {
+        return 077;
+    }
+    return fstatvfs(file, &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0 ? 022 : 037;
+}
+
+/* The owner is this user or root, and the mode keeps others out. */
 static enum status check_secret_file(const struct config_reader *reader,
                                      const struct config_node *node, const char *path, int file,
                                      struct error *error)
@@ -32,7 +44,7 @@ static enum status check_secret_file(const struct config_reader *reader,
         return config_node_error(reader, node, error,
                                  "expected a regular file, found %s, which is none", path);
     }
-    if ((facts.st_mode & 077) != 0) {
+    if ((facts.st_mode & forbidden_bits(file, &facts)) != 0) {
         return config_node_error(reader, node, error,
                                  "expected mode 0600, found %04o at %s; run: chmod 600 %s",
                                  (unsigned)(facts.st_mode & 07777), path, path);
