@@ -222,6 +222,17 @@ static char *dated_in_the_past(const struct advice *advice, uint32_t topic)
                          facts->retention_ms, of);
 }
 
+static char *refuses_future(const struct advice *advice, uint32_t topic)
+{
+    enum topic_role role = advice->program->graph->topics[topic].role;
+    if ((role != TOPIC_REPARTITION && role != TOPIC_OUTLET) ||
+        !advice->facts[topic].refuses_future) {
+        return NULL;
+    }
+    return memory_text("message.timestamp.after.max.ms is limited, so a record that is dated far "
+                       "ahead fails; set it to 9223372036854775807");
+}
+
 /* Topics of which the same is to be said share one warning. */
 static void tell(const struct advice *advice, char *(*judge)(const struct advice *, uint32_t),
                  json_t *warnings)
@@ -280,8 +291,8 @@ enum status advice_give(const struct program *program, struct broker *broker, js
         status = look_at(&advice, &graph->outlets[i], error);
     }
     if (status == STATUS_OK) {
-        char *(*const judges[])(const struct advice *, uint32_t) = {lone, unclean, too_few_in_sync,
-                                                                    lagging, dated_in_the_past};
+        char *(*const judges[])(const struct advice *, uint32_t) = {
+            lone, unclean, too_few_in_sync, lagging, dated_in_the_past, refuses_future};
         for (size_t i = 0; i < sizeof judges / sizeof *judges; i++) {
             tell(&advice, judges[i], warnings);
         }

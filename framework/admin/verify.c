@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "engine/prepare.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -678,14 +679,20 @@ enum status verify_open(struct verify *verify, const struct program *program, st
     verify->partitions = memory_allocate(graph->topic_count * sizeof *verify->partitions);
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         struct broker_topic facts = {0};
-        if (!graph_is_input(&graph->topics[t])) {
+        const struct graph_topic *topic = &graph->topics[t];
+        if (!graph_is_input(topic) && topic->role != TOPIC_OUTLET &&
+            topic->role != TOPIC_CHANGELOG) {
             continue;
         }
-        enum status status = broker_topic_get(broker, graph->topics[t].name, &facts, error);
+        enum status status = broker_topic_get(broker, topic->name, &facts, error);
+        if (status == STATUS_OK) { /* The state may agree with input that was changed or deleted. */
+            status = prepare_check_settings(program->config, topic, &facts, error);
+        }
         if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
             return status;
         }
-        verify->partitions[t] = status == STATUS_OK ? facts.partition_count : 0;
+        verify->partitions[t] =
+            status == STATUS_OK && graph_is_input(topic) ? facts.partition_count : 0;
     }
     return consumer_open(broker, &(struct consumer_options){0}, &verify->consumer, error);
 }

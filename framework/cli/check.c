@@ -150,6 +150,7 @@ static int run_check(const struct command_line *line)
         status = program_check(program, &error);
     }
     if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
+        program_plan_time(program);
         status = online_check(program, &mistakes, warnings, &error);
     }
     if (status == STATUS_BAD_CONFIG) {

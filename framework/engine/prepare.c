@@ -13,6 +13,8 @@
 
 enum { ANSWER_MS = 5000 };
 
+#define UNLIMITED_MS "9223372036854775807"
+
 void prepare_finish(struct prepared_topics *topics)
 {
     ensure(topics->count == 0 || topics->items != NULL);
@@ -28,21 +30,15 @@ static const struct role {
     const char *user; /* whom the file gives it to: the kind of the node, or a key */
     const char *why;  /* it has the partitions that it must have */
     const char *cleanup;
-    struct broker_property retention;
 } roles[] = {
     [TOPIC_SOURCE] = {.user = "source"},
-    [TOPIC_REPARTITION] = {.why = "\"partitions\" of the repartition says so",
-                           .cleanup = "delete",
-                           .retention = {"retention.ms", "-1", false}},
+    [TOPIC_REPARTITION] = {.why = "\"partitions\" of the repartition says so", .cleanup = "delete"},
     [TOPIC_SINK] = {.user = "sink"},
-    [TOPIC_OUTLET] = {.why = "\"partitions\" of the sink says so",
-                      .cleanup = "delete",
-                      .retention = {"retention.ms", "-1", false}},
+    [TOPIC_OUTLET] = {.why = "\"partitions\" of the sink says so", .cleanup = "delete"},
     [TOPIC_OUTSIDE] = {.user = "source"},
     [TOPIC_DEAD_LETTER] = {.user = "the key"},
     [TOPIC_CHANGELOG] = {.why = "as many as the topics its sub-topology reads",
-                         .cleanup = "compact",
-                         .retention = {"delete.retention.ms", "604800000", false}},
+                         .cleanup = "compact"},
 };
 
 /* One look at all topics. */
@@ -166,31 +162,57 @@ static enum status missing(const struct look *look, const struct graph_topic *to
                      config->file, topic->name, config->broker.option, others);
 }
 
-static enum status create(const struct look *look, const struct graph_topic *topic,
-                          int32_t partitions, struct error *error)
+/* The value that `internal_topics.properties` gives a setting, or NULL. */
+static const char *own_setting(const struct config *config, const char *name)
 {
-    ensure(partitions > 0);
+    const struct config_properties *own = &config->internal_topics.properties;
+    for (size_t i = 0; i < own->count; i++) {
+        if (strcmp(own->items[i].name, name) == 0) {
+            return own->items[i].value.text;
+        }
+    }
+    return NULL;
+}
+
+/* Managed services allow 8 MiB a message or less, and not every setting. Kafka before 3.6 has no
+   limits for timestamps. No error code says which setting was refused, so the attempts go through
+   all combinations of those that Leat can do without, the best first. */
+enum { SIZE_CHOICES = 3, CREATE_ATTEMPTS = SIZE_CHOICES * 2 * 2 };
+
+/* `changed` gets how this attempt differs from the first. */
+static enum status try_create(const struct look *look, const struct graph_topic *topic,
+                              int32_t partitions, int attempt, struct buffer *changed,
+                              struct error *error)
+{
+    static const char *const sizes[SIZE_CHOICES] = {"17825792", "8388608", NULL};
     const struct config *config = look->program->config;
     const struct config_properties *own = &config->internal_topics.properties;
+    bool changelog = topic->role == TOPIC_CHANGELOG;
+    const char *timestamps = attempt / SIZE_CHOICES % 2 == 0 ? UNLIMITED_MS : NULL;
+    const char *tombstones = attempt / SIZE_CHOICES / 2 == 0 ? "604800000" : NULL;
     const struct broker_property fixed[] = {
+        {"max.message.bytes", sizes[attempt % SIZE_CHOICES], false},
         {"cleanup.policy", roles[topic->role].cleanup, false},
-        roles[topic->role].retention,
-        {"max.message.bytes", "17825792", false},
+        {changelog ? "delete.retention.ms" : "retention.ms", changelog ? tombstones : "-1", false},
         {"message.timestamp.type", "CreateTime", false},
-        {"message.timestamp.before.max.ms", "9223372036854775807", false},
-        {"message.timestamp.after.max.ms", "9223372036854775807", false},
+        {"message.timestamp.before.max.ms", timestamps, false},
+        {"message.timestamp.after.max.ms", timestamps, false},
         {"retention.bytes", "-1", false},
     };
     size_t fixed_count = sizeof fixed / sizeof *fixed;
     struct broker_property *all = memory_allocate((fixed_count + own->count) * sizeof *all);
     size_t count = 0;
+    changed->size = 0;
     for (size_t i = 0; i < fixed_count; i++) {
-        bool replaced = false;
-        for (size_t k = 0; k < own->count; k++) {
-            replaced = replaced || strcmp(own->items[k].name, fixed[i].name) == 0;
+        if (own_setting(config, fixed[i].name) != NULL) {
+            continue;
         }
-        if (!replaced) {
+        if (fixed[i].value != NULL) {
             all[count++] = fixed[i];
+        }
+        if (fixed[i].value == NULL || (i == 0 && fixed[i].value != sizes[0])) {
+            buffer_format(changed, " %s=%s", fixed[i].name,
+                          fixed[i].value == NULL ? "default" : fixed[i].value);
         }
     }
     for (size_t k = 0; k < own->count; k++) {
@@ -201,10 +223,80 @@ static enum status create(const struct look *look, const struct graph_topic *top
         broker_topic_create(look->broker, topic->name, partitions,
                             config->internal_topics.replication_factor, all, count, error);
     free(all);
+    return status;
+}
+
+static enum status create(const struct look *look, const struct graph_topic *topic,
+                          int32_t partitions, struct error *error)
+{
+    ensure(partitions > 0);
+    bool kafka = look->program->config->broker.kind == CONFIG_BROKER_KAFKA;
+    struct buffer changed = {0};
+    enum status status = STATUS_OK;
+    bool refused = true;
+    for (int attempt = 0; refused && attempt < CREATE_ATTEMPTS; attempt++) {
+        status = try_create(look, topic, partitions, attempt, &changed, error);
+        refused = kafka && status != STATUS_OK &&
+                  (status == STATUS_BAD_CONFIG || error->code == ERROR_LIMIT);
+    }
     if (status == STATUS_OK) {
-        log_info("topics", "created topic=%s partitions=%" PRId32, topic->name, partitions);
+        log_write(changed.size == 0 ? LOG_INFO : LOG_WARN, "topics",
+                  "created%s topic=%s partitions=%" PRId32 "%s",
+                  changed.size == 0 ? "" : " within the limits of this cluster", topic->name,
+                  partitions, buffer_text(&changed));
+    }
+    buffer_finish(&changed);
+    if (refused) {
+        return error_prefix(error, "the cluster refuses an internal topic; set what it allows in "
+                                   "internal_topics.properties or "
+                                   "internal_topics.replication_factor");
     }
     return status != STATUS_OK && error->code == ERROR_TOPIC_EXISTS ? STATUS_OK : status;
+}
+
+enum status prepare_check_settings(const struct config *config, const struct graph_topic *topic,
+                                   const struct broker_topic *found, struct error *error)
+{
+    const char *cleanup = roles[topic->role].cleanup;
+    if (cleanup == NULL || !(found->compacted || found->deleted)) {
+        return STATUS_OK; /* It is not internal, or the broker refuses to describe it. */
+    }
+    bool changelog = topic->role == TOPIC_CHANGELOG;
+    const char *deleted = "records that are not read yet would be deleted";
+    const struct {
+        bool wrong;
+        bool negotiable; /* The topology file may choose another value. */
+        const char *name, *value, *harm;
+    } needs[] = {
+        {found->compacted != changelog || (changelog && found->deleted), false, "cleanup.policy",
+         cleanup, "records that are still needed would be deleted"},
+        {!changelog && found->append_time, !topic->timed, "message.timestamp.type", "CreateTime",
+         "the broker replaces the time of each record by its own clock"},
+        {!changelog && found->retention_ms >= 0, true, "retention.ms", "-1", deleted},
+        {!changelog && found->retention_capped, true, "retention.bytes", "-1", deleted},
+        {!changelog && found->refuses_past, true, "message.timestamp.before.max.ms", UNLIMITED_MS,
+         "the broker refuses records with an old event time"},
+    };
+    struct buffer text = {0};
+    for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
+        const char *own = own_setting(config, needs[i].name);
+        bool chosen = needs[i].negotiable && own != NULL && strcmp(own, needs[i].value) != 0;
+        if (needs[i].wrong && !chosen) {
+            buffer_format(&text, "%s %s=%s", text.size == 0 ? "" : ",", needs[i].name,
+                          needs[i].value);
+            buffer_format(&text, " (or else %s)", needs[i].harm);
+        }
+    }
+    enum status status = STATUS_OK;
+    if (text.size > 0) {
+        status = error_set(error, STATUS_FATAL, ERROR_MISMATCH, "internal topic %s needs%s. %s",
+                           topic->name, buffer_text(&text),
+                           config->broker.kind == CONFIG_BROKER_KAFKA
+                               ? "Change it with kafka-configs.sh --alter (docs/kafka.md)"
+                               : "Create it that way, or leave that to Leat");
+    }
+    buffer_finish(&text);
+    return status;
 }
 
 /* Whether the topic is as it must be; partitions 0 = any count. */
@@ -232,16 +324,7 @@ static enum status compare(const struct look *look, const struct graph_topic *to
                          "together",
                          topic->name, found->partition_count, partitions, role->why);
     }
-    bool known = found->compacted || found->deleted; /* a broker may refuse to describe it */
-    bool compacted = topic->role == TOPIC_CHANGELOG;
-    if (role->cleanup != NULL && known &&
-        (found->compacted != compacted || (compacted && found->deleted))) {
-        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                         "internal topic %s needs cleanup.policy=%s: with another one records that "
-                         "are still needed would be deleted",
-                         topic->name, role->cleanup);
-    }
-    return STATUS_OK;
+    return prepare_check_settings(look->program->config, topic, found, error);
 }
 
 static enum status read_ends(const struct look *look, uint32_t index, struct error *error)
@@ -250,12 +333,13 @@ static enum status read_ends(const struct look *look, uint32_t index, struct err
     ensure(facts->ends == NULL && facts->partition_count > 0);
     int64_t *ends = memory_allocate((size_t)facts->partition_count * sizeof *ends);
     facts->ends = ends;
-    enum status status = STATUS_OK;
-    for (int32_t p = 0; p < facts->partition_count && status == STATUS_OK; p++) {
-        int64_t start = 0;
-        status = broker_log_range(look->broker, look->graph->topics[index].name, p, &start,
-                                  &ends[p], error);
+    size_t count = (size_t)facts->partition_count;
+    struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
+    for (int32_t p = 0; p < facts->partition_count; p++) {
+        partitions[p] = (struct broker_partition){look->graph->topics[index].name, p};
     }
+    enum status status = broker_log_ends(look->broker, partitions, count, ends, error);
+    free(partitions);
     return status;
 }
 
@@ -477,6 +561,9 @@ enum status prepare_topics(const struct program *program, struct broker *broker,
         if (status == STATUS_OK && ends && look.graph->topics[t].role == TOPIC_SOURCE) {
             status = read_ends(&look, t, error);
         }
+    }
+    if (status == STATUS_OK && look.graph->sub_topology_count > 0) { /* Tasks need transactions. */
+        status = broker_check_cluster(broker, error);
     }
     status = status == STATUS_OK ? read_group(&look, error) : status;
     if (status != STATUS_OK) {

@@ -22,4 +22,9 @@ enum status prepare_topics(const struct program *program, struct broker *broker,
                            bool ends, struct prepared_topics *topics, struct error *error);
 void prepare_finish(struct prepared_topics *topics);
 
+/** Whether an internal topic has the settings that it needs, else STATUS_FATAL/ERROR_MISMATCH. Any
+ *  other topic passes. prepare_topics includes this check. */
+enum status prepare_check_settings(const struct config *config, const struct graph_topic *topic,
+                                   const struct broker_topic *found, struct error *error);
+
 #endif

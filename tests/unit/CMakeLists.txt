@@ -25,6 +25,9 @@ leat_add_test(store_lmdb_damage SOURCES test_folder.c LINK leat_state)
 leat_add_test(kafka_properties LINK leat_broker)
 leat_add_test(kafka_leader TIMED LINK leat_broker)
 leat_add_test(kafka_error LINK leat_broker)
+leat_add_test(prepare SOURCES config_case.c LINK leat_engine)
+target_compile_definitions(test_prepare PRIVATE LEAT_TEST_OPERATORS="${CMAKE_BINARY_DIR}/operators")
+add_dependencies(test_prepare aggregate)
 
 # testing/
 leat_add_test(testing LINK leat_testing)
