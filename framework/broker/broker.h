@@ -216,8 +216,8 @@ static inline enum status broker_topic_list(struct broker *broker, char ***names
 }
 /** Waits until every partition has a leader. STATUS_FATAL/ERROR_TOPIC_EXISTS if it was there;
  *  STATUS_RETRY while the cluster counts no broker in.
- *  replication -1 = the broker's default. Properties the broker does not know (of those that only
- *  newer brokers have: message.timestamp.before/after.max.ms) are left out. */
+ *  replication -1 = the broker's default. A property that the broker does not know or allow gives
+ *  STATUS_BAD_CONFIG, or ERROR_LIMIT if a policy of the cluster refuses it. */
 static inline enum status broker_topic_create(struct broker *broker, const char *name,
                                               int32_t partitions, int32_t replication,
                                               const struct broker_property *properties,

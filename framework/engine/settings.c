@@ -21,11 +21,16 @@ static enum status check_scope(const struct config *config, const char *scope,
     return status;
 }
 
-enum status settings_check(const struct config *config, struct error *error)
+static enum status check_keys(const struct config *config, struct error *error)
 {
     ensure(config != NULL);
     if (config->broker.kind != CONFIG_BROKER_KAFKA) {
         return STATUS_OK;
+    }
+    if (config->broker.token_file != NULL && config->broker.token_command != NULL) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "%s: expected broker.token_file or broker.token_command, found both",
+                         config->file);
     }
     enum status status = check_scope(config, "properties", &config->broker.common, error);
     if (status == STATUS_OK) {
@@ -48,14 +53,19 @@ static struct broker_property *copy_properties(const struct config_properties *p
     return copy;
 }
 
-enum status settings_open_broker(const struct config *config, enum settings_use use,
-                                 struct broker **broker, struct error *error)
+/* Without `broker`, the settings for Kafka are only checked. */
+static enum status apply(const struct config *config, enum settings_use use, struct broker **broker,
+                         struct error *error)
 {
-    enum status status = settings_check(config, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
     const struct config_broker *given = &config->broker;
+    /* The command runs in the file's directory, since every path in the file is relative to it. */
+    const char *const command[] = {"/bin/sh",
+                                   "-c",
+                                   "cd -- \"$1\" > /dev/null && eval \"$2\"",
+                                   "token_command",
+                                   config->directory,
+                                   given->token_command,
+                                   NULL};
     struct broker_property *common = copy_properties(&given->common);
     struct broker_property *consumer = copy_properties(&given->consumer);
     struct broker_property *producer = copy_properties(&given->producer);
@@ -75,12 +85,36 @@ enum status settings_open_broker(const struct config *config, enum settings_use 
         .common_count = given->common.count,
         .consumer_count = given->consumer.count,
         .producer_count = given->producer.count,
+        .token_file = given->token_file,
+        .token_command = given->token_command == NULL ? NULL : command,
     };
     ensure(given->kind == CONFIG_BROKER_KAFKA || given->directory != NULL);
-    status = given->kind == CONFIG_BROKER_KAFKA ? broker_kafka_open(&settings, broker, error)
-                                                : broker_local_open(&settings, broker, error);
+    enum status status = broker == NULL ? broker_kafka_check(&settings, error)
+                         : given->kind == CONFIG_BROKER_KAFKA
+                             ? broker_kafka_open(&settings, broker, error)
+                             : broker_local_open(&settings, broker, error);
     free(common);
     free(consumer);
     free(producer);
     return status;
+}
+
+enum status settings_check(const struct config *config, struct error *error)
+{
+    enum status status = check_keys(config, error);
+    if (status != STATUS_OK || config->broker.kind != CONFIG_BROKER_KAFKA ||
+        error_count(config->mistakes) > 0) {
+        return status;
+    }
+    if (apply(config, SETTINGS_READ, NULL, error) == STATUS_OK) {
+        return STATUS_OK;
+    }
+    return error_collect(config->mistakes, error_prefix(error, "%s", config->file), error);
+}
+
+enum status settings_open_broker(const struct config *config, enum settings_use use,
+                                 struct broker **broker, struct error *error)
+{
+    enum status status = check_keys(config, error);
+    return status == STATUS_OK ? apply(config, use, broker, error) : status;
 }

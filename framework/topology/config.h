@@ -48,6 +48,7 @@ struct config_broker {
     bool static_membership;
     int64_t prefetch_size;
     struct config_properties common, consumer, producer;
+    const char *token_file, *token_command; /* NULL = not set */
     const char *option; /* " --broker X" if the command line replaced the broker, else "": what a
                            command that the user is told to run needs too */
 };

@@ -59,6 +59,8 @@ set_tests_properties(kills_kafka kafka_drain_windows kafka_joins PROPERTIES FIXT
 leat_add_script_test(kafka_cluster LABEL kafka prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cluster.py")
 set_tests_properties(kafka_cluster PROPERTIES FIXTURES_REQUIRED kafka RUN_SERIAL TRUE)
 
+leat_add_script_test(kafka_operations LABEL kafka prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operations.py")
+
 # These start brokers of their own, to stop, kill and lock them.
 math(EXPR kafka_own_port "${kafka_port} + 5000")
 foreach(name kafka_outage kafka_denied)

@@ -267,6 +267,70 @@ Test(kafka_producer, batches_stay_below_the_limit_of_their_topic)
     broker_close(broker);
 }
 
+Test(kafka_producer, a_large_batch_size_stays_below_the_limit_of_the_topic_too)
+{
+    struct broker_settings settings = cluster_settings();
+    const struct broker_property large[] = {{"batch.size", "4000000"}, {"linger.ms", "2000"}};
+    settings.producer = large;
+    settings.producer_count = 2;
+    struct broker *broker = cluster_open_with(&settings);
+    char topic[NAME_SIZE], id[NAME_SIZE];
+    cluster_topic(broker, topic, 1, NULL, 0);
+    cluster_name(id, "id");
+    struct producer *producer = cluster_producer(broker, id);
+    (void)topic_of(producer, topic);
+    cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
+    char value[10000] = {0};
+    memset(value, 'x', sizeof value - 1);
+    for (int i = 0; i < 300; i++) {
+        cluster_send(producer, topic, 0, value, 0);
+    }
+    cluster_commit(producer);
+    producer_close(producer);
+    broker_close(broker);
+}
+
+Test(kafka_producer, a_search_that_finds_no_refused_record_ends)
+{
+    struct broker *broker = cluster_open();
+    char topic[NAME_SIZE], id[NAME_SIZE];
+    cluster_topic(broker, topic, 1, NULL, 0);
+    cluster_name(id, "id");
+    struct producer *producer = cluster_producer(broker, id);
+    uint32_t number = topic_of(producer, topic);
+    struct kafka_limits *limits = ((struct kafka_producer *)producer)->topics[number]->shared;
+    limits->narrow = 90;
+    limits->search_commits = 2;
+    for (int i = 0; i < 2; i++) {
+        cr_assert_eq(limits->narrow, 90);
+        cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
+        cluster_send(producer, topic, 0, "v", 0);
+        cluster_commit(producer);
+    }
+    cr_assert_eq(limits->narrow, 0);
+    producer_close(producer);
+    broker_close(broker);
+}
+
+/* The checks of the settings keep this from a user, so the test changes one behind their back. */
+Test(kafka_producer, a_topic_that_librdkafka_cannot_open_is_an_error)
+{
+    struct broker_settings settings = cluster_settings();
+    settings.producer = &(struct broker_property){"linger.ms", "2000"};
+    settings.producer_count = 1;
+    struct broker *broker = cluster_open_with(&settings);
+    ((struct broker_kafka *)broker)->transaction_timeout_ms = 2000;
+    char topic[NAME_SIZE], id[NAME_SIZE];
+    cluster_topic(broker, topic, 1, NULL, 0);
+    cluster_name(id, "id");
+    struct producer *producer = cluster_producer(broker, id);
+    uint32_t number = 0;
+    int32_t partitions = 0;
+    cr_assert_eq(producer_topic(producer, topic, &number, &partitions, &error), STATUS_BAD_CONFIG);
+    producer_close(producer);
+    broker_close(broker);
+}
+
 Test(kafka_producer, a_value_of_16_mib_goes_through)
 {
     struct broker *broker = cluster_open();

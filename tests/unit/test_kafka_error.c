@@ -14,6 +14,7 @@ static void judged(int code, enum status status, enum error_code meaning)
 Test(kafka_error, a_lost_connection_is_passing_trouble_under_each_of_its_names)
 {
     judged(RD_KAFKA_RESP_ERR__TRANSPORT, STATUS_RETRY, ERROR_NO_BROKER);
+    judged(RD_KAFKA_RESP_ERR__SSL, STATUS_RETRY, ERROR_NO_BROKER);
     judged(-137, STATUS_RETRY, ERROR_NO_BROKER); /* __DESTROY_BROKER of newer librdkafkas */
 }
 

@@ -21,7 +21,7 @@ struct cluster {
     struct broker_property servers;
 };
 
-static void begin(struct cluster *cluster)
+static void begin_at(struct cluster *cluster, int round_trip_ms)
 {
     char text[256];
     cluster->host = rd_kafka_new(RD_KAFKA_PRODUCER, rd_kafka_conf_new(), text, sizeof text);
@@ -29,6 +29,7 @@ static void begin(struct cluster *cluster)
     cluster->mock = rd_kafka_mock_cluster_new(cluster->host, 1);
     cr_assert_not_null(cluster->mock);
     cr_assert_eq(rd_kafka_mock_topic_create(cluster->mock, "pair", 2, 1), 0);
+    cr_assert_eq(rd_kafka_mock_broker_set_rtt(cluster->mock, 1, round_trip_ms), 0);
     cluster->servers = (struct broker_property){
         .name = "bootstrap.servers", .value = rd_kafka_mock_cluster_bootstraps(cluster->mock)};
     const struct broker_settings settings = {.connect_timeout_ms = 10000,
@@ -40,6 +41,11 @@ static void begin(struct cluster *cluster)
                                              .common_count = 1};
     cr_assert_eq(broker_kafka_open(&settings, &cluster->broker, &error), STATUS_OK, "%s",
                  error.text);
+}
+
+static void begin(struct cluster *cluster)
+{
+    begin_at(cluster, 0);
 }
 
 static void end(struct cluster *cluster)
@@ -94,5 +100,13 @@ Test(kafka_leader, a_partition_that_is_not_there_is_missing)
     cr_assert_eq(range(&cluster, 7), STATUS_FATAL, "%s", error.text);
     cr_assert_eq(error.code, ERROR_NO_TOPIC);
     cr_assert(strstr(error.text, "pair") != NULL, "%s", error.text);
+    end(&cluster);
+}
+
+Test(kafka_leader, limits_of_time_grow_with_the_distance_to_the_cluster)
+{
+    struct cluster cluster = {0};
+    begin_at(&cluster, 300);
+    cr_assert_eq(broker_take_over(cluster.broker, "id", &error), STATUS_OK, "%s", error.text);
     end(&cluster);
 }

@@ -12,9 +12,12 @@
 #include "broker/kafka/error.h"
 #include "broker/kafka/handle.h"
 #include "broker/kafka/shared.h"
+#include "broker/kafka/token.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 enum {
     SILENT_MS = 2000,          /* after this the log says what is waited for */
@@ -57,6 +60,7 @@ static void kafka_close(struct broker *base)
         rd_kafka_queue_destroy(broker->purged);
     }
     kafka_handle_close(&broker->probe);
+    kafka_token_close(broker->token);
     while (broker->limits != NULL) {
         struct kafka_limits *next = broker->limits->next;
         free(broker->limits->name);
@@ -80,6 +84,7 @@ static const struct broker_ops kafka_ops = {
     .log_ends = kafka_log_ends,
     .log_starts = kafka_log_starts,
     .purge = kafka_purge,
+    .check_cluster = kafka_check_cluster,
     .stable_ends = kafka_stable_ends,
     .delete_records = kafka_delete_records,
     .committed_unstable = kafka_committed_unstable,
@@ -92,26 +97,124 @@ static const struct broker_ops kafka_ops = {
     .producer_open = kafka_producer_open,
 };
 
+/* ---- What the settings ask of librdkafka ---- */
+
 static const char *bootstrap_servers(const struct broker_kafka *broker)
 {
-    ensure(broker->common.count == 0 || broker->common.items != NULL);
-    for (size_t i = 0; i < broker->common.count; i++) {
-        if (strcmp(broker->common.items[i].name, "bootstrap.servers") == 0 ||
-            strcmp(broker->common.items[i].name, "metadata.broker.list") == 0) {
-            return broker->common.items[i].value;
-        }
-    }
-    return NULL;
+    return kafka_property(broker, KAFKA_PROBE, "bootstrap.servers", "metadata.broker.list");
 }
 
-/* `trouble`: what librdkafka complained about last; `denied`: it was about who we are. */
+/* The mechanism in use; "" without SASL. */
+static const char *sasl_mechanism(const struct broker_kafka *broker)
+{
+    const char *protocol = kafka_property(broker, KAFKA_PROBE, "security.protocol", NULL);
+    const char *name = kafka_property(broker, KAFKA_PROBE, "sasl.mechanism", "sasl.mechanisms");
+    if (protocol == NULL || strncasecmp(protocol, "sasl_", 5) != 0) {
+        return "";
+    }
+    return name == NULL ? "GSSAPI" : name;
+}
+
+static enum status check_sasl(const struct broker_kafka *broker, struct error *error)
+{
+    static const char *const features[][2] = {{"", "sasl"},
+                                              {"PLAIN", "sasl_plain"},
+                                              {"SCRAM-SHA-256", "sasl_scram"},
+                                              {"SCRAM-SHA-512", "sasl_scram"},
+                                              {"GSSAPI", "sasl_gssapi"},
+                                              {"OAUTHBEARER", "sasl_oauthbearer"}};
+    const char *mechanism = sasl_mechanism(broker);
+    bool known = false;
+    for (size_t i = 0; i < sizeof features / sizeof *features; i++) {
+        known =
+            known || (strcmp(mechanism, features[i][0]) == 0 && kafka_has_feature(features[i][1]));
+    }
+    if (!known) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "broker.properties: librdkafka %s has no sasl.mechanism \"%s\"; it knows "
+                         "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI and OAUTHBEARER (which also "
+                         "serves AWS MSK IAM), if it was built with them",
+                         rd_kafka_version_str(), mechanism);
+    }
+    const char *method = kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.method", NULL);
+    bool oidc = method != NULL && strcasecmp(method, "oidc") == 0;
+    bool needs_token = strcmp(mechanism, "OAUTHBEARER") == 0 && !oidc;
+    if (needs_token && !broker->supplies_token) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "broker.properties: OAUTHBEARER needs a token: set broker.token_file or "
+                         "broker.token_command");
+    }
+    if (!needs_token && broker->supplies_token) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "broker: token_file and token_command need the properties "
+                         "security.protocol=SASL_SSL (or SASL_PLAINTEXT) and "
+                         "sasl.mechanism=OAUTHBEARER, without the method oidc");
+    }
+    return STATUS_OK;
+}
+
+/* Builds the configuration of every role, so that a bad one shows before the run. */
+static enum status check_settings(struct broker_kafka *broker, struct error *error)
+{
+    if (bootstrap_servers(broker) == NULL) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "broker.properties lacks \"bootstrap.servers\" (HOST:PORT[,...])");
+    }
+    for (int role = KAFKA_PROBE; role <= KAFKA_PRODUCER; role++) {
+        rd_kafka_conf_t *conf = kafka_conf(broker, (enum kafka_role)role, false, error);
+        if (conf == NULL) {
+            return error->status;
+        }
+        rd_kafka_conf_destroy(conf);
+    }
+    const char *linger =
+        kafka_property(broker, KAFKA_PRODUCER, "linger.ms", "queue.buffering.max.ms");
+    if (linger != NULL && strtod(linger, NULL) >= (double)broker->transaction_timeout_ms) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "broker: linger.ms must be less than broker.transaction_timeout (%lld "
+                         "ms), or records expire before they are sent",
+                         (long long)broker->transaction_timeout_ms);
+    }
+    return check_sasl(broker, error);
+}
+
+/* ---- Connecting ---- */
+
+/* OpenSSL has verified the certificate already. Its verdict is noted and passed on unchanged. */
+static int on_certificate(rd_kafka_t *rk, const char *node, int32_t id, int *x509_error, int depth,
+                          const char *certificate, size_t size, char *words, size_t words_size,
+                          void *opaque)
+{
+    (void)rk, (void)node, (void)id, (void)depth, (void)certificate, (void)size;
+    if (*x509_error == 0) {
+        return 1;
+    }
+    atomic_store(&((struct kafka_handle *)opaque)->broker->bad_certificate, true);
+    (void)snprintf(words, words_size, "X.509 error %d", *x509_error);
+    return 0;
+}
+
+/* The code _SSL alone is no refusal. It also stands for a connection that was closed during the
+   handshake, as a port forwarder does while its broker starts. */
+static void on_probe_error(rd_kafka_t *rk, int code, const char *reason, void *opaque)
+{
+    (void)rk, (void)reason;
+    struct broker_kafka *broker = ((struct kafka_handle *)opaque)->broker;
+    struct error error;
+    (void)kafka_error_set(&error, (rd_kafka_resp_err_t)code, "connecting", NULL);
+    broker->denied = broker->denied || error.code == ERROR_DENIED ||
+                     (code == RD_KAFKA_RESP_ERR__SSL && atomic_load(&broker->bad_certificate));
+}
+
+/* `trouble` is what librdkafka complained about last. */
 static enum status not_connected(const struct broker_kafka *broker, const char *trouble,
-                                 bool denied, struct error *error)
+                                 struct error *error)
 {
     const char *servers = bootstrap_servers(broker);
     ensure(servers != NULL);
-    if (denied) {
-        bool old = strstr(trouble, "SCRAM") != NULL && rd_kafka_version() < SCRAM_VERSION;
+    if (broker->denied) {
+        bool old =
+            strncmp(sasl_mechanism(broker), "SCRAM", 5) == 0 && rd_kafka_version() < SCRAM_VERSION;
         return error_set(error, STATUS_FATAL, ERROR_DENIED,
                          "the broker at %s refuses the connection: %s; check security.protocol, "
                          "sasl.* and ssl.* in broker.properties%s",
@@ -149,48 +252,44 @@ static enum status wait_connected(struct broker_kafka *broker, struct error *err
             rd_kafka_metadata_destroy(metadata);
             return STATUS_OK;
         }
+        (void)rd_kafka_poll(broker->probe.rk, 0); /* It calls on_probe_error. */
         ensure(pthread_mutex_lock(&broker->lock) == 0);
-        bool denied = broker->denied;
         char trouble[sizeof broker->trouble];
         memcpy(trouble, broker->trouble, sizeof trouble);
         ensure(pthread_mutex_unlock(&broker->lock) == 0);
-        if (denied || rest <= 0) {
-            return not_connected(broker, trouble, denied, error);
+        if (broker->denied || rest <= 0) {
+            return not_connected(broker, trouble, error);
         }
         /* A refused connection answers at once. */
         clock_sleep_ms(clock_system(), code == RD_KAFKA_RESP_ERR__TIMED_OUT ? 0 : 100);
     }
 }
 
-static enum status open_probe(struct broker_kafka *broker, struct error *error)
+static enum status connect_probe(struct broker_kafka *broker,
+                                 const struct broker_settings *settings, struct error *error)
 {
-    ensure(broker->probe.rk == NULL);
-    if (bootstrap_servers(broker) == NULL) {
-        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                         "broker.properties lacks \"bootstrap.servers\" (HOST:PORT[,...])");
+    if (check_settings(broker, error) != STATUS_OK) {
+        return error->status;
     }
-    /* Every role once: a bad property shows here and not in the middle of a run. */
-    for (int role = KAFKA_PROBE; role <= KAFKA_PRODUCER; role++) {
-        rd_kafka_conf_t *conf = kafka_conf(broker, (enum kafka_role)role, false, error);
-        if (conf == NULL) {
-            return error->status;
-        }
-        if (role != KAFKA_PROBE) {
-            rd_kafka_conf_destroy(conf);
-            continue;
-        }
-        if (kafka_handle_open(&broker->probe, broker, KAFKA_PROBE, conf, error) != STATUS_OK) {
-            return error->status;
-        }
+    const char *extensions =
+        kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.extensions", NULL);
+    if (broker->supplies_token &&
+        kafka_token_open(settings, extensions, &broker->token, error) != STATUS_OK) {
+        return error->status;
+    }
+    rd_kafka_conf_t *conf = kafka_conf(broker, KAFKA_PROBE, false, error);
+    ensure(conf != NULL);
+    rd_kafka_conf_set_error_cb(conf, on_probe_error);
+    (void)rd_kafka_conf_set_ssl_cert_verify_cb(conf, on_certificate); /* It fails without TLS. */
+    if (kafka_handle_open(&broker->probe, broker, KAFKA_PROBE, conf, error) != STATUS_OK) {
+        return error->status;
     }
     broker->purged = rd_kafka_queue_new(broker->probe.rk);
     return wait_connected(broker, error);
 }
 
-enum status broker_kafka_open(const struct broker_settings *settings, struct broker **out,
-                              struct error *error)
+static struct broker_kafka *create(const struct broker_settings *settings)
 {
-    ensure(settings != NULL && out != NULL && error != NULL);
     struct broker_kafka *broker = memory_allocate(sizeof *broker);
     broker->base.ops = &kafka_ops;
     broker->connect_timeout_ms = settings->connect_timeout_ms;
@@ -198,11 +297,32 @@ enum status broker_kafka_open(const struct broker_settings *settings, struct bro
     broker->transaction_timeout_ms = settings->transaction_timeout_ms;
     broker->callback_timeout_ms = settings->callback_timeout_ms;
     broker->prefetch_size = settings->prefetch_size;
+    broker->supplies_token = settings->token_file != NULL || settings->token_command != NULL;
     ensure(pthread_mutex_init(&broker->lock, NULL) == 0);
     copy_properties(&broker->common, settings->common, settings->common_count);
     copy_properties(&broker->consumer, settings->consumer, settings->consumer_count);
     copy_properties(&broker->producer, settings->producer, settings->producer_count);
-    enum status status = open_probe(broker, error);
+    return broker;
+}
+
+enum status broker_kafka_check(const struct broker_settings *settings, struct error *error)
+{
+    struct broker_kafka *broker = create(settings);
+    enum status status = check_settings(broker, error);
+    if (status == STATUS_OK && settings->transaction_timeout_ms < 1000) {
+        status = error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                           "broker.transaction_timeout: librdkafka needs at least 1s");
+    }
+    kafka_close(&broker->base);
+    return status;
+}
+
+enum status broker_kafka_open(const struct broker_settings *settings, struct broker **out,
+                              struct error *error)
+{
+    ensure(settings != NULL && out != NULL && error != NULL);
+    struct broker_kafka *broker = create(settings);
+    enum status status = connect_probe(broker, settings, error);
     if (status != STATUS_OK) {
         kafka_close(&broker->base);
         return status;

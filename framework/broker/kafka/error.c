@@ -24,6 +24,15 @@ bool kafka_error_refuses_record(rd_kafka_resp_err_t code)
            code == RD_KAFKA_RESP_ERR_INVALID_RECORD || code == RD_KAFKA_RESP_ERR_INVALID_MSG_SIZE;
 }
 
+bool kafka_error_damaged(rd_kafka_resp_err_t code)
+{
+    /* A wrong length makes a batch look larger than any that can be fetched. */
+    return code == RD_KAFKA_RESP_ERR__BAD_MSG || code == RD_KAFKA_RESP_ERR__BAD_COMPRESSION ||
+           code == RD_KAFKA_RESP_ERR__NOT_IMPLEMENTED || code == RD_KAFKA_RESP_ERR_INVALID_MSG ||
+           code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE ||
+           code == RD_KAFKA_RESP_ERR_UNSUPPORTED_COMPRESSION_TYPE;
+}
+
 bool kafka_error_missing(rd_kafka_resp_err_t code)
 {
     return code == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC ||
@@ -103,7 +112,6 @@ static bool judge_identity(rd_kafka_resp_err_t code, struct verdict *verdict)
     case RD_KAFKA_RESP_ERR_ILLEGAL_SASL_STATE:
     case RD_KAFKA_RESP_ERR_SECURITY_DISABLED:
     case RD_KAFKA_RESP_ERR__AUTHENTICATION:
-    case RD_KAFKA_RESP_ERR__SSL:
         *verdict = (struct verdict){STATUS_FATAL, ERROR_DENIED, settings_remedy};
         return true;
     case RD_KAFKA_RESP_ERR__FENCED:
@@ -143,6 +151,7 @@ static bool judge_moment(rd_kafka_resp_err_t code, struct verdict *verdict)
         return true;
     case KAFKA_BROKER_REPLACED:
     case RD_KAFKA_RESP_ERR__TRANSPORT:
+    case RD_KAFKA_RESP_ERR__SSL: /* It includes a connection that closes during the handshake. */
     case RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN:
     case RD_KAFKA_RESP_ERR__RESOLVE:
     case RD_KAFKA_RESP_ERR__WAIT_COORD:

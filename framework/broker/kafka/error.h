@@ -23,5 +23,8 @@ enum status kafka_error_take(struct error *error, rd_kafka_error_t *answer, cons
 bool kafka_error_refuses_record(rd_kafka_resp_err_t code);
 /** Whether the code says that a topic or partition is not there. */
 bool kafka_error_missing(rd_kafka_resp_err_t code);
+/** Of an error that a fetch delivers: the batch has a wrong checksum or length, or a format or
+ *  compression that cannot be read. */
+bool kafka_error_damaged(rd_kafka_resp_err_t code);
 
 #endif

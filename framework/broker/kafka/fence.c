@@ -9,11 +9,18 @@
 #include "broker/kafka/fence.h"
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "broker/kafka/error.h"
 
 #include <stdio.h>
 
-enum { FIRST_SLICE_MS = 40, SCRATCH_LIMIT_MS = 1000, TAKE_OVER_MS = 1000 };
+enum {
+    FIRST_SLICE_MS = 40,
+    SCRATCH_LIMIT_MS = 1000,
+    TAKE_OVER_MS = 1000,
+    FIRST_WARNING_MS = 5000,
+    WARN_AGAIN_MS = 30000
+};
 
 enum status kafka_fence_open(struct kafka_handle *handle, struct broker_kafka *broker,
                              const char *id, struct error *error)
@@ -53,7 +60,8 @@ enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker
 {
     ensure(id != NULL && handle->rk == NULL);
     int64_t begin = clock_monotonic_ms(clock_system());
-    int64_t slice = FIRST_SLICE_MS;
+    int64_t slice = kafka_patience(broker, FIRST_SLICE_MS, KAFKA_CONNECT_TRIPS);
+    int64_t warn_ms = FIRST_WARNING_MS;
     for (;;) {
         enum status status = STATUS_OK;
         if (handle->rk == NULL) {
@@ -74,7 +82,15 @@ enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker
             kafka_handle_close(handle);
             return status;
         }
-        if (clock_monotonic_ms(clock_system()) - begin < SCRATCH_LIMIT_MS) {
+        int64_t waited_ms = clock_monotonic_ms(clock_system()) - begin;
+        if (waited_ms >= warn_ms) {
+            warn_ms = waited_ms + WARN_AGAIN_MS;
+            log_warn("broker",
+                     "%s. If the brokers are up, there may be fewer of them than their "
+                     "transaction.state.log.replication.factor or transaction.state.log.min.isr",
+                     error->text);
+        }
+        if (waited_ms < SCRATCH_LIMIT_MS) {
             kafka_handle_close(handle);
             slice *= 2;
         } else {
@@ -89,7 +105,8 @@ enum status kafka_take_over(struct broker *base, const char *id, struct error *e
     struct broker_kafka *broker = (struct broker_kafka *)base;
     struct kafka_handle handle = {0};
     enum status status = kafka_fence_open(&handle, broker, id, error);
-    int64_t end = clock_monotonic_ms(clock_system()) + TAKE_OVER_MS;
+    int64_t end = clock_monotonic_ms(clock_system()) +
+                  kafka_patience(broker, TAKE_OVER_MS, KAFKA_CONNECT_TRIPS);
     while (status == STATUS_OK) {
         rd_kafka_error_t *answer = rd_kafka_init_transactions(handle.rk, FIRST_SLICE_MS);
         if (answer == NULL) {

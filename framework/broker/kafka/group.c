@@ -177,7 +177,7 @@ enum status kafka_committed(struct consumer *base, struct broker_offset *offsets
     (void)snprintf(what, sizeof what, "committed offsets of group %s", consumer->group);
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);
     rd_kafka_resp_err_t code = rd_kafka_committed(consumer->member.rk, list,
-                                                  kafka_timeout(timeout_ms < 1 ? 1 : timeout_ms));
+                                                  kafka_patience(consumer->broker, timeout_ms, 2));
     enum status status = code == RD_KAFKA_RESP_ERR_NO_ERROR
                              ? kafka_offsets_read(offsets, count, list, what, error)
                              : kafka_error_set(error, code, what, NULL);
@@ -211,7 +211,7 @@ enum status kafka_commit_offsets(struct consumer *base, const struct broker_offs
     rd_kafka_resp_err_t sent =
         rd_kafka_commit_queue(consumer->member.rk, list, queue, on_commit, &code);
     if (sent == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        (void)rd_kafka_queue_poll_callback(queue, kafka_timeout(timeout_ms < 1 ? 1 : timeout_ms));
+        (void)rd_kafka_queue_poll_callback(queue, kafka_patience(consumer->broker, timeout_ms, 2));
     } else {
         code = sent;
     }

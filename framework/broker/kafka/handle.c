@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "broker/kafka/token.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -13,14 +14,44 @@
 #include <unistd.h>
 
 /* How long a destroy may hang before the process is ended instead. */
-enum { DESTROY_LIMIT_MS = 20000, FETCH_SIZE_MAX = 52428800, TROUBLE_AGAIN_MS = 5000 };
+enum {
+    DESTROY_LIMIT_MS = 20000,
+    FETCH_SIZE_MAX = 52428800,
+    TROUBLE_AGAIN_MS = 5000,
+    QUOTA_AGAIN_MS = 30000
+};
 
 int kafka_timeout(int64_t ms)
 {
     return ms < 0 ? 0 : ms > INT_MAX ? INT_MAX : (int)ms;
 }
 
+int kafka_patience(struct broker_kafka *broker, int64_t ms, int round_trips)
+{
+    int64_t travel_ms = atomic_load(&broker->round_trip_us) * round_trips / 1000;
+    return kafka_timeout((ms < 1 ? 1 : ms) +
+                         (travel_ms < KAFKA_REQUEST_MS ? travel_ms : KAFKA_REQUEST_MS));
+}
+
 /* ---- Configuration ---- */
+
+const char *kafka_property(const struct broker_kafka *broker, enum kafka_role role,
+                           const char *name, const char *alias)
+{
+    const struct kafka_property_list *lists[] = {
+        &broker->common, role == KAFKA_PRODUCER ? &broker->producer : &broker->consumer};
+    const char *value = NULL;
+    for (size_t l = 0; l < 2; l++) {
+        for (size_t i = 0; i < lists[l]->count; i++) {
+            const struct broker_property *item = &lists[l]->items[i];
+            if (strcmp(item->name, name) == 0 ||
+                (alias != NULL && strcmp(item->name, alias) == 0)) {
+                value = item->value;
+            }
+        }
+    }
+    return value;
+}
 
 enum { ON_READERS = 1, ON_MEMBER = 2, ON_PRODUCER = 4, ON_ALL = 7 };
 
@@ -52,7 +83,7 @@ static const struct setting defaults[] = {
     {"enable.metrics.push", "false", ON_ALL, 0x020500ff},
 };
 
-/* These always hold: kafka_properties.c refuses them in broker.properties, and says why. */
+/* These always hold: properties.c refuses them in broker.properties, and says why. */
 static const struct setting fixed[] = {
     {"retry.backoff.ms", "5", ON_ALL, 0},
     {"log.queue", "false", ON_ALL, 0},
@@ -64,6 +95,16 @@ static const struct setting fixed[] = {
     {"partition.assignment.strategy", "range", ON_MEMBER, 0},
     {"enable.idempotence", "true", ON_PRODUCER, 0},
 };
+
+bool kafka_has_feature(const char *feature)
+{
+    rd_kafka_conf_t *conf = rd_kafka_conf_new();
+    char words[256];
+    bool has = rd_kafka_conf_set(conf, "builtin.features", feature, words, sizeof words) ==
+               RD_KAFKA_CONF_OK;
+    rd_kafka_conf_destroy(conf);
+    return has;
+}
 
 static int role_bit(enum kafka_role role)
 {
@@ -106,16 +147,25 @@ static enum status set_table(rd_kafka_conf_t *conf, const struct setting *table,
     return STATUS_OK;
 }
 
-static enum status set_properties(rd_kafka_conf_t *conf, const char *scope,
+static enum status set_properties(rd_kafka_conf_t *conf, bool supplies_token, const char *scope,
                                   const struct kafka_property_list *list, struct error *error)
 {
     for (size_t i = 0; i < list->count; i++) {
         const struct broker_property *property = &list->items[i];
         ensure(property->name != NULL && property->value != NULL);
+        if (supplies_token && strcmp(property->name, "sasl.oauthbearer.extensions") == 0) {
+            continue; /* They are handed over with the token. */
+        }
         char words[256];
         if (rd_kafka_conf_set(conf, property->name, property->value, words, sizeof words) ==
             RD_KAFKA_CONF_OK) {
             continue;
+        }
+        if (strncmp(property->name, "sasl.oauthbearer.", 17) == 0 && !kafka_has_feature("oidc")) {
+            return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                             "broker.%s: librdkafka %s was built without OIDC and refuses \"%s\": "
+                             "supply the token with broker.token_command or broker.token_file",
+                             scope, rd_kafka_version_str(), property->name);
         }
         /* librdkafka's words repeat the value. */
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
@@ -179,8 +229,9 @@ rd_kafka_conf_t *kafka_conf(struct broker_kafka *broker, enum kafka_role role,
     const char *scope = role == KAFKA_PRODUCER ? "producer" : "consumer";
     bool uncommitted = role == KAFKA_PROBE || read_uncommitted;
     if (set_table(conf, defaults, sizeof defaults / sizeof *defaults, role, error) == STATUS_OK &&
-        set_properties(conf, "properties", &broker->common, error) == STATUS_OK &&
-        set_properties(conf, scope, own, error) == STATUS_OK &&
+        set_properties(conf, broker->supplies_token, "properties", &broker->common, error) ==
+            STATUS_OK &&
+        set_properties(conf, false, scope, own, error) == STATUS_OK &&
         set_table(conf, fixed, sizeof fixed / sizeof *fixed, role, error) == STATUS_OK &&
         set_derived(conf, broker, role, error) == STATUS_OK &&
         (role == KAFKA_PRODUCER ||
@@ -216,8 +267,6 @@ static bool remember_trouble(struct broker_kafka *broker, const char *text)
         broker->trouble_ms = now;
     }
     (void)snprintf(broker->trouble, sizeof broker->trouble, "%.*s", (int)size, begin);
-    broker->denied = strstr(text, "uthentication") != NULL || strstr(text, "SSL") != NULL ||
-                     strstr(text, "uthoriz") != NULL;
     ensure(pthread_mutex_unlock(&broker->lock) == 0);
     return news;
 }
@@ -246,7 +295,40 @@ static void on_log(const rd_kafka_t *rk, int level, const char *facility, const 
     }
 }
 
+/* The broker reports in each response how long a quota has delayed the client (KIP-13, KIP-219). */
+static void on_throttle(rd_kafka_t *rk, const char *node, int32_t id, int ms, void *opaque)
+{
+    (void)id;
+    struct broker_kafka *broker = ((struct kafka_handle *)opaque)->broker;
+    int64_t now = clock_monotonic_ms(clock_system());
+    long long last = atomic_load(&broker->throttled_ms);
+    if (ms > 0 && (last == 0 || now - last >= QUOTA_AGAIN_MS) &&
+        atomic_compare_exchange_strong(&broker->throttled_ms, &last, now)) {
+        log_warn("broker",
+                 "a quota of the cluster throttles this client (%s or request_percentage): have "
+                 "it raised, or lower commit.size if transactions time out node=%s ms=%d",
+                 rd_kafka_type(rk) == RD_KAFKA_PRODUCER ? "producer_byte_rate"
+                                                        : "consumer_byte_rate",
+                 node, ms);
+    }
+}
+
+static void on_token(rd_kafka_t *rk, const char *config, void *opaque)
+{
+    (void)config;
+    kafka_token_supply(((struct kafka_handle *)opaque)->broker->token, rk);
+}
+
 /* ---- Answers to requests ---- */
+
+/* Only for requests that a broker answers without waiting for anything. */
+static void note_round_trip(struct broker_kafka *broker, int64_t us)
+{
+    int64_t shortest = atomic_load(&broker->round_trip_us);
+    if (us > 0 && (shortest == 0 || us < shortest)) {
+        atomic_store(&broker->round_trip_us, us);
+    }
+}
 
 /* The broker refuses partitions while it writes the markers of the last transaction. The answer is
    not seen here, but librdkafka asks again after its back-off, and nothing else in that time. */
@@ -276,16 +358,27 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
                                        size_t size, int64_t rtt, rd_kafka_resp_err_t code,
                                        void *opaque)
 {
-    (void)rk, (void)fd, (void)name, (void)version, (void)correlation, (void)rtt;
+    (void)rk, (void)fd, (void)name, (void)version, (void)correlation;
     struct kafka_handle *handle = opaque;
     ensure(handle != NULL);
-    enum { PRODUCE, FETCH, ADD_PARTITIONS = 24, ADD_OFFSETS = 25, END = 26, COMMIT_OFFSETS = 28 };
+    enum {
+        PRODUCE,
+        FETCH,
+        METADATA = 3,
+        API_VERSIONS = 18,
+        ADD_PARTITIONS = 24,
+        ADD_OFFSETS = 25,
+        END = 26,
+        COMMIT_OFFSETS = 28
+    };
     bool ours = key == PRODUCE || key == ADD_PARTITIONS || key == ADD_OFFSETS || key == END ||
                 key == COMMIT_OFFSETS;
     if (ours && code != RD_KAFKA_RESP_ERR_NO_ERROR) {
         atomic_store_explicit(&handle->suspect, true, memory_order_relaxed);
     }
-    if (key == ADD_PARTITIONS) {
+    if ((key == METADATA || key == API_VERSIONS) && code == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        note_round_trip(handle->broker, rtt);
+    } else if (key == ADD_PARTITIONS) {
         note_partitions(handle);
     } else if (key == FETCH && code == RD_KAFKA_RESP_ERR_NO_ERROR) {
         hold_fetch(handle, size);
@@ -319,6 +412,13 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
         ensure(topics != NULL); /* auto.offset.reset has made it */
         rd_kafka_topic_conf_set_opaque(topics, handle);
     }
+    if (role == KAFKA_PRODUCER || role == KAFKA_MEMBER) { /* Nobody polls the others. */
+        rd_kafka_conf_set_throttle_cb(conf, on_throttle);
+    }
+    if (broker->token != NULL) {
+        rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, on_token);
+        rd_kafka_conf_enable_sasl_queue(conf, 1);
+    }
     kafka_used_init(&handle->used);
     char words[256];
     rd_kafka_type_t type = role == KAFKA_PRODUCER ? RD_KAFKA_PRODUCER : RD_KAFKA_CONSUMER;
@@ -329,6 +429,16 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                          "librdkafka %s refuses the settings together: %s", rd_kafka_version_str(),
                          words);
+    }
+    /* In librdkafka's background thread, so that no worker waits for the token's command. */
+    rd_kafka_error_t *refusal =
+        broker->token == NULL ? NULL : rd_kafka_sasl_background_callbacks_enable(handle->rk);
+    if (refusal != NULL) {
+        (void)error_set(error, STATUS_FATAL, ERROR_LIMIT, "no thread to renew the token: %s",
+                        rd_kafka_error_string(refusal));
+        rd_kafka_error_destroy(refusal);
+        kafka_handle_close(handle);
+        return STATUS_FATAL;
     }
     return STATUS_OK;
 }

@@ -32,6 +32,7 @@ enum kafka_role {
 struct broker_kafka;
 struct kafka_limits;
 struct kafka_shared;
+struct kafka_token;
 
 typedef void kafka_report(rd_kafka_t *rk, const rd_kafka_message_t *record, void *opaque);
 
@@ -61,14 +62,19 @@ struct broker_kafka {
     int64_t connect_timeout_ms, session_timeout_ms, transaction_timeout_ms, callback_timeout_ms;
     int64_t prefetch_size;
     struct kafka_property_list common, consumer, producer;
+    bool supplies_token;       /* The settings name a file or a command for SASL/OAUTHBEARER. */
+    struct kafka_token *token; /* NULL unless that is used */
     struct kafka_handle probe;
+    atomic_bool bad_certificate; /* The probe was shown one that it could not verify. */
+    bool denied;                 /* A broker has refused the probe while it connected. */
+    atomic_llong round_trip_us;  /* the shortest seen; 0 = none yet */
+    atomic_llong throttled_ms;   /* when a quota was last logged */
     rd_kafka_queue_t *purged;    /* gets the answers to broker_purge */
     pthread_mutex_t lock;        /* guards all that follows */
     struct kafka_shared *shared; /* shared.h */
     struct kafka_limits *limits;
     char trouble[256];  /* librdkafka's last complaint: why nobody answers */
     int64_t trouble_ms; /* when it was last logged */
-    bool denied;        /* that complaint was about who we are */
 };
 
 /** A configuration for `role` with everything that does not depend on its user; NULL on error
@@ -79,6 +85,9 @@ rd_kafka_conf_t *kafka_conf(struct broker_kafka *broker, enum kafka_role role,
 enum { KAFKA_RECORD_OVERHEAD = 256 }; /* of librdkafka, at least, for each fetched record */
 /** The bytes that a reader fetches ahead for each of its queues, a member for all partitions. */
 int64_t kafka_queue_size(const struct broker_kafka *broker, enum kafka_role role);
+
+/** Whether librdkafka was built with this one of its `builtin.features`. */
+bool kafka_has_feature(const char *feature);
 
 /** Sets one property; STATUS_BAD_CONFIG with librdkafka's words. */
 enum status kafka_conf_set(rd_kafka_conf_t *conf, const char *name, const char *value,
@@ -91,6 +100,16 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
                               enum kafka_role role, rd_kafka_conf_t *conf, struct error *error);
 /** Destroys it (a member leaves its group first); nothing on a closed one. Bounded: see above. */
 void kafka_handle_close(struct kafka_handle *handle);
+
+/** The value of a property as the user set it for `role`; NULL if it is not set. */
+const char *kafka_property(const struct broker_kafka *broker, enum kafka_role role,
+                           const char *name, const char *alias);
+
+enum {
+    KAFKA_CONNECT_TRIPS = 20
+}; /* Two connections with TLS and SASL, and the requests between. */
+/** `ms` for the broker's work, plus the time that so many round trips take to this cluster. */
+int kafka_patience(struct broker_kafka *broker, int64_t ms, int round_trips);
 
 /** librdkafka's time-outs are ints. */
 int kafka_timeout(int64_t ms);
@@ -110,6 +129,7 @@ struct kafka_limits {
     struct kafka_topic_settings settings;
     /* Records between two flushes while a refused one is being looked for, 0 = no search. */
     atomic_int narrow;
+    atomic_int search_commits; /* The search ends after so many more commits. */
 };
 
 /** Asks unless asked within `age_ms`; the answer lives as long as the broker. */
@@ -136,6 +156,7 @@ enum status kafka_topic_get(struct broker *, const char *, struct broker_topic *
 enum status kafka_topic_list(struct broker *, char ***, size_t *, struct error *);
 enum status kafka_topic_create(struct broker *, const char *, int32_t, int32_t,
                                const struct broker_property *, size_t, struct error *);
+enum status kafka_check_cluster(struct broker *, struct error *);
 enum status kafka_topic_delete(struct broker *, const char *, struct error *);
 enum status kafka_log_ends(struct broker *, const struct broker_partition *, size_t, int64_t *,
                            struct error *);

@@ -123,9 +123,10 @@ enum status kafka_stable_ends(struct broker *base, const struct broker_partition
 {
     struct kafka_shared *committed = NULL;
     enum status status = kafka_shared_get(of(base), NULL, &committed, error);
-    return status != STATUS_OK ? status
-                               : query_ends(committed->handle.rk, partitions, count,
-                                            RD_KAFKA_OFFSET_END, KAFKA_FIGURES_MS, ends, error);
+    return status != STATUS_OK
+               ? status
+               : query_ends(committed->handle.rk, partitions, count, RD_KAFKA_OFFSET_END,
+                            kafka_patience(of(base), KAFKA_FIGURES_MS, 2), ends, error);
 }
 
 enum status kafka_offset_at(struct broker *base, const char *topic, int32_t partition,
@@ -297,7 +298,7 @@ enum status kafka_committed_unstable(struct broker *base, const char *group,
     }
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);
     rd_kafka_resp_err_t code =
-        rd_kafka_committed(shared->handle.rk, list, kafka_timeout(timeout_ms < 1 ? 1 : timeout_ms));
+        rd_kafka_committed(shared->handle.rk, list, kafka_patience(of(base), timeout_ms, 2));
     bool refused = is_refused(shared);
     char what[256];
     (void)snprintf(what, sizeof what, "committed offsets of group %s", group);

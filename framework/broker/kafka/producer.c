@@ -24,11 +24,12 @@
 #include <string.h>
 
 enum {
-    POLL_EVERY = 256,       /* records between two looks at the reports */
-    NARROW_STEP = 16,       /* each search for a refused record divides its batch by this */
-    BATCH_SIZE = 1000000,   /* librdkafka's batch.size */
-    BATCH_OVERHEAD = 61,    /* record batch v2 */
-    RECORD_OVERHEAD = 36,   /* worst case of a record in it, without its headers */
+    POLL_EVERY = 256,     /* records between two looks at the reports */
+    NARROW_STEP = 16,     /* each search for a refused record divides its batch by this */
+    BATCH_SIZE = 1000000, /* librdkafka's default of batch.size */
+    SEARCH_COMMITS = 100, /* A search for a refused record ends after so many without a refusal. */
+    BATCH_OVERHEAD = 61,  /* record batch v2 */
+    RECORD_OVERHEAD = 36, /* worst case of a record in it, without its headers */
     CLOCK_MARGIN_MS = 1000, /* the broker's clock decides about timestamps, not ours */
     LIMITS_AGE_MS = 60000
 };
@@ -140,9 +141,8 @@ static enum status open_topic(struct kafka_producer *producer, struct kafka_outp
     rd_kafka_topic_conf_set_opaque(conf, topic);
     topic->handle = rd_kafka_topic_new(producer->handle.rk, topic->name, conf);
     if (topic->handle == NULL) {
-        enum status status = kafka_error_set(error, rd_kafka_last_error(), topic->name, NULL);
-        rd_kafka_topic_conf_destroy(conf);
-        return status;
+        /* rd_kafka_topic_new has freed `conf`, as it does when it succeeds. */
+        return kafka_error_set(error, rd_kafka_last_error(), topic->name, NULL);
     }
     return STATUS_OK;
 }
@@ -369,7 +369,7 @@ static void keep_small(struct kafka_producer *producer, const struct kafka_outpu
                        struct kafka_written *written, size_t size)
 {
     int64_t limit = topic->limits.topic.max_message_size;
-    if (limit < 0 || limit >= BATCH_SIZE + BATCH_OVERHEAD) {
+    if (limit < 0 || limit >= producer->batch_size + BATCH_OVERHEAD) {
         return;
     }
     if (written->unsent > 0 && written->unsent + size > (size_t)limit) {
@@ -433,6 +433,7 @@ static enum status search_refused(struct kafka_producer *producer, struct error 
     int narrow = (int)(producer->refused_count / NARROW_STEP);
     narrow = narrow < 1 ? 1 : narrow;
     atomic_store(&producer->refused_topic->shared->narrow, narrow);
+    atomic_store(&producer->refused_topic->shared->search_commits, SEARCH_COMMITS);
     *error = producer->failure;
     log_warn("broker",
              "the broker refused %zu records together: looking for the one it means "
@@ -441,6 +442,17 @@ static enum status search_refused(struct kafka_producer *producer, struct error 
              narrow);
     error->status = STATUS_ABORT;
     return STATUS_ABORT;
+}
+
+/* A batch may be refused for its size alone. Then no record is ever found. */
+void kafka_producer_committed(struct kafka_producer *producer)
+{
+    for (uint32_t i = 0; i < producer->topic_count; i++) {
+        struct kafka_limits *limits = producer->topics[i]->shared;
+        if (atomic_load(&limits->narrow) > 0 && atomic_fetch_sub(&limits->search_commits, 1) <= 1) {
+            atomic_store(&limits->narrow, 0);
+        }
+    }
 }
 
 static bool kafka_refused(struct producer *base, uint64_t *origin, struct error *error)
@@ -558,19 +570,6 @@ static const struct producer_ops producer_ops = {
     .close = kafka_close,
 };
 
-static bool uses_compression(const struct kafka_property_list *list)
-{
-    for (size_t i = 0; i < list->count; i++) {
-        const char *name = list->items[i].name;
-        ensure(name != NULL);
-        if ((strcmp(name, "compression.type") == 0 || strcmp(name, "compression.codec") == 0) &&
-            strcmp(list->items[i].value, "none") != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 enum status kafka_producer_open(struct broker *base, const char *id, struct producer **out,
                                 struct error *error)
 {
@@ -580,8 +579,11 @@ enum status kafka_producer_open(struct broker *base, const char *id, struct prod
     producer->broker = (struct broker_kafka *)base;
     producer->id = memory_text(id);
     producer->base.gap_us = 2000; /* learned from then on */
-    producer->compresses = uses_compression(&producer->broker->common) ||
-                           uses_compression(&producer->broker->producer);
+    const char *codec =
+        kafka_property(producer->broker, KAFKA_PRODUCER, "compression.type", "compression.codec");
+    const char *batch_size = kafka_property(producer->broker, KAFKA_PRODUCER, "batch.size", NULL);
+    producer->compresses = codec != NULL && strcmp(codec, "none") != 0;
+    producer->batch_size = batch_size == NULL ? BATCH_SIZE : strtoll(batch_size, NULL, 0);
     producer->handle.owner = producer;
     producer->handle.report = note_report;
     ensure(pthread_mutex_init(&producer->lock, NULL) == 0);

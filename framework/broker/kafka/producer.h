@@ -46,6 +46,7 @@ struct kafka_producer {
 
     struct kafka_output_topic **topics;
     uint32_t topic_count;
+    int64_t batch_size;
     bool compresses;      /* sizes on the wire are not known here */
     uint64_t transaction; /* number of the present one */
     uint64_t queued, reported;
@@ -70,6 +71,8 @@ enum status kafka_send_offsets(struct producer *, struct consumer *, const struc
                                size_t, struct error *);
 enum status kafka_commit(struct producer *, int64_t, struct error *);
 enum status kafka_abort(struct producer *, int64_t, struct error *);
+/** Counts a commit towards the end of each search for a refused record. */
+void kafka_producer_committed(struct kafka_producer *producer);
 /** Starts, and ends and waits for, the fencing thread. */
 enum status kafka_producer_fence(struct kafka_producer *producer, struct error *error);
 void kafka_producer_unfence(struct kafka_producer *producer);

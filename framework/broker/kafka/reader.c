@@ -54,8 +54,9 @@ static enum status last_stable_offset(struct broker_kafka *broker, const char *t
         return status;
     }
     ensure(stable != NULL);
-    rd_kafka_resp_err_t code = kafka_query_offset(stable->handle.rk, topic, partition,
-                                                  RD_KAFKA_OFFSET_END, BLOCKING_READ_MS, offset);
+    rd_kafka_resp_err_t code =
+        kafka_query_offset(stable->handle.rk, topic, partition, RD_KAFKA_OFFSET_END,
+                           kafka_patience(broker, BLOCKING_READ_MS, KAFKA_CONNECT_TRIPS), offset);
     if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
         return STATUS_OK;
     }
@@ -81,11 +82,12 @@ static enum status copy_header(const rd_kafka_message_t *record, const char *hea
 }
 
 /* Waits for the record at exactly `offset`. A later one, or none in time: nothing blocks. */
-static enum status read_header(rd_kafka_queue_t *queue, int64_t offset, const char *header,
-                               char *value, size_t value_size, struct error *error)
+static enum status read_header(rd_kafka_queue_t *queue, int64_t offset, int timeout_ms,
+                               const char *header, char *value, size_t value_size,
+                               struct error *error)
 {
     ensure(queue != NULL && header != NULL);
-    int64_t end = clock_monotonic_ms(clock_system()) + BLOCKING_READ_MS;
+    int64_t end = clock_monotonic_ms(clock_system()) + timeout_ms;
     for (;;) {
         int64_t rest = end - clock_monotonic_ms(clock_system());
         if (rest <= 0) {
@@ -140,7 +142,9 @@ enum status kafka_blocking_header(struct broker *base, const char *topic, int32_
     rd_kafka_queue_t *queue = rd_kafka_queue_new(handle.rk);
     status = kafka_reader_start(of, partition, stable, queue, error);
     if (status == STATUS_OK) {
-        status = read_header(queue, stable, header, value, value_size, error);
+        status = read_header(queue, stable,
+                             kafka_patience(broker, BLOCKING_READ_MS, KAFKA_CONNECT_TRIPS), header,
+                             value, value_size, error);
         kafka_reader_stop(of, partition);
     }
     rd_kafka_queue_destroy(queue);

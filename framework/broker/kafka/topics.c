@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ANY_NODE = -1, NODE_MS = 3000 };
+enum { ANY_NODE = -1, NODE_MS = 3000, CLUSTER_START_MS = 10000 };
 
 static struct broker_kafka *of(struct broker *base)
 {
@@ -118,10 +118,15 @@ static void read_entry(void *opaque, const char *name, const char *value)
         topic->unclean_leaders = strcmp(value, "true") == 0;
     } else if (strcmp(name, "message.timestamp.type") == 0) {
         topic->create_time = strcmp(value, "CreateTime") == 0;
+        topic->append_time = !topic->create_time;
+    } else if (strcmp(name, "retention.bytes") == 0) {
+        topic->retention_capped = entry_integer(value, -1) >= 0;
     } else if (strcmp(name, "message.timestamp.before.max.ms") == 0) {
         settings->before_max_ms = entry_integer(value, INT64_MAX);
+        topic->refuses_past = settings->before_max_ms < clock_wall_ms(clock_system());
     } else if (strcmp(name, "message.timestamp.after.max.ms") == 0) {
         settings->after_max_ms = entry_integer(value, INT64_MAX);
+        topic->refuses_future = settings->after_max_ms < clock_wall_ms(clock_system());
     }
 }
 
@@ -266,36 +271,112 @@ enum status kafka_topic_list(struct broker *base, char ***names, size_t *count, 
     return STATUS_OK;
 }
 
-/* ---- Creating and deleting topics ---- */
+/* ---- The size of the cluster ---- */
 
-static bool is_newer_property(const char *name)
+/* The brokers that the controller counts in just now; 0 if nobody answers. */
+static int count_brokers(struct broker_kafka *broker, int32_t *first)
 {
-    return strcmp(name, "message.timestamp.before.max.ms") == 0 ||
-           strcmp(name, "message.timestamp.after.max.ms") == 0;
-}
-
-/*
- * Whether the cluster will never have brokers enough for the replicas asked for, as far as one can
- * know. A broker that has just come up, or hung, does not count until its controller has heard of
- * it.
- */
-static bool cluster_is_too_small(struct broker_kafka *broker, const char *words)
-{
-    ensure(words != NULL);
     const struct rd_kafka_metadata *metadata = NULL;
-    if (strstr(words, "fenced") != NULL ||
-        rd_kafka_metadata(broker->probe.rk, 0, NULL, &metadata, KAFKA_REQUEST_MS) !=
-            RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return false;
+    if (rd_kafka_metadata(broker->probe.rk, 0, NULL, &metadata, KAFKA_REQUEST_MS) !=
+        RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return 0;
     }
-    bool any = metadata->broker_cnt > 0;
+    int count = metadata->broker_cnt;
+    *first = count > 0 ? metadata->brokers[0].id : ANY_NODE;
     rd_kafka_metadata_destroy(metadata);
-    return any;
+    return count;
 }
+
+struct wanted_setting {
+    const char *name;
+    int64_t value;
+};
+
+static void read_wanted(void *opaque, const char *name, const char *value)
+{
+    struct wanted_setting *wanted = opaque;
+    if (strcmp(name, wanted->name) == 0) {
+        wanted->value = entry_integer(value, 0);
+    }
+}
+
+/* A number from a broker's configuration; 0 if it does not tell, which takes a right of its own. */
+static int64_t broker_setting(struct broker_kafka *broker, int32_t node, const char *name)
+{
+    struct wanted_setting wanted = {name, 0};
+    struct error ignored;
+    char id[16];
+    (void)snprintf(id, sizeof id, "%" PRId32, node);
+    (void)describe(broker, RD_KAFKA_RESOURCE_BROKER, id, node, read_wanted, &wanted, &ignored);
+    return wanted.value;
+}
+
+/* Whether INVALID_REPLICATION_FACTOR was a passing answer. A broker that has just come up, or
+   hung, does not count until the controller has heard from it. */
+static bool has_brokers_for(struct broker_kafka *broker, int64_t replication)
+{
+    int32_t node = ANY_NODE;
+    int count = count_brokers(broker, &node);
+    if (count > 0 && replication < 0) {
+        replication = broker_setting(broker, node, "default.replication.factor");
+    }
+    return count == 0 || (replication > 0 && replication <= count);
+}
+
+/* A coordinator's topic is created on first use. With too few brokers that fails, and clients see
+   nothing but COORDINATOR_NOT_AVAILABLE for ever. */
+static enum status check_coordinator(struct broker_kafka *broker, const char *topic,
+                                     const char *setting, struct error *error)
+{
+    int32_t partitions = 0;
+    int32_t node = ANY_NODE;
+    if (kafka_partition_count(broker, topic, &partitions, error) != STATUS_NOT_FOUND) {
+        return STATUS_OK;
+    }
+    int count = count_brokers(broker, &node);
+    int64_t factor = count == 0 ? 0 : broker_setting(broker, node, setting);
+    if (factor <= count) {
+        return STATUS_OK;
+    }
+    return error_set(error, STATUS_FATAL, ERROR_LIMIT,
+                     "the cluster has %d broker%s, but %s=%" PRId64 ", so it cannot create %s. "
+                     "Start more brokers, or for a single one set "
+                     "offsets.topic.replication.factor=1, "
+                     "transaction.state.log.replication.factor=1 and "
+                     "transaction.state.log.min.isr=1 in its server.properties",
+                     count, count == 1 ? "" : "s", setting, factor, topic);
+}
+
+/* The other brokers of a new cluster may be starting, so they are given a moment. */
+enum status kafka_check_cluster(struct broker *base, struct error *error)
+{
+    struct broker_kafka *broker = of(base);
+    int64_t wait_ms = broker->connect_timeout_ms < CLUSTER_START_MS ? broker->connect_timeout_ms
+                                                                    : CLUSTER_START_MS;
+    int64_t until_ms = clock_monotonic_ms(clock_system()) + wait_ms;
+    for (bool first = true;; first = false) {
+        if (check_coordinator(broker, "__transaction_state",
+                              "transaction.state.log.replication.factor", error) == STATUS_OK &&
+            check_coordinator(broker, "__consumer_offsets", "offsets.topic.replication.factor",
+                              error) == STATUS_OK) {
+            return STATUS_OK;
+        }
+        if (clock_monotonic_ms(clock_system()) >= until_ms) {
+            return error->status;
+        }
+        if (first) {
+            log_warn("broker", "waiting up to %g s for more brokers: %s", (double)wait_ms / 1000,
+                     error->text);
+        }
+        clock_sleep_ms(clock_system(), 500);
+    }
+}
+
+/* ---- Creating and deleting topics ---- */
 
 static enum status create_once(struct broker_kafka *broker, const char *name, int32_t partitions,
                                int32_t replication, const struct broker_property *properties,
-                               size_t count, bool newer, struct error *error)
+                               size_t count, struct error *error)
 {
     char words[256];
     rd_kafka_NewTopic_t *topic =
@@ -304,11 +385,9 @@ static enum status create_once(struct broker_kafka *broker, const char *name, in
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG, "topic %s: %s", name, words);
     }
     for (size_t i = 0; i < count; i++) {
-        if (newer || !is_newer_property(properties[i].name)) {
-            rd_kafka_resp_err_t code =
-                rd_kafka_NewTopic_set_config(topic, properties[i].name, properties[i].value);
-            ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
-        }
+        rd_kafka_resp_err_t code =
+            rd_kafka_NewTopic_set_config(topic, properties[i].name, properties[i].value);
+        ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
     }
     struct kafka_request request;
     kafka_request_init(&request, broker, RD_KAFKA_ADMIN_OP_CREATETOPICS, KAFKA_REQUEST_MS);
@@ -322,7 +401,7 @@ static enum status create_once(struct broker_kafka *broker, const char *name, in
         rd_kafka_resp_err_t code = rd_kafka_topic_result_error(results[0]);
         const char *detail = rd_kafka_topic_result_error_string(results[0]);
         if (code == RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR &&
-            !cluster_is_too_small(broker, detail == NULL ? "" : detail)) {
+            has_brokers_for(broker, replication)) {
             code = RD_KAFKA_RESP_ERR_BROKER_NOT_AVAILABLE;
         }
         if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
@@ -399,11 +478,7 @@ enum status kafka_topic_create(struct broker *base, const char *name, int32_t pa
 {
     ensure(count == 0 || properties != NULL);
     enum status status =
-        create_once(of(base), name, partitions, replication, properties, count, true, error);
-    if (status == STATUS_BAD_CONFIG && strstr(error->text, "message.timestamp.") != NULL) {
-        status =
-            create_once(of(base), name, partitions, replication, properties, count, false, error);
-    }
+        create_once(of(base), name, partitions, replication, properties, count, error);
     return status == STATUS_OK ? wait_leaders(of(base), name, partitions, error) : status;
 }
 

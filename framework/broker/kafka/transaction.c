@@ -169,6 +169,7 @@ enum status kafka_commit(struct producer *base, int64_t timeout_ms, struct error
     if (answer == NULL) {
         producer->committing = false;
         learn_gap(producer);
+        kafka_producer_committed(producer);
         return STATUS_OK;
     }
     rd_kafka_resp_err_t code = rd_kafka_error_code(answer);

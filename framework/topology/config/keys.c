@@ -110,6 +110,15 @@ static const struct config_key broker_keys[] = {
      .type = KEY_PROPERTIES,
      MEMBER(struct config, broker.producer),
      .summary = "librdkafka properties of producers alone"},
+    {.name = "token_file",
+     .type = KEY_PATH,
+     MEMBER(struct config, broker.token_file),
+     .summary = "file with the token for SASL/OAUTHBEARER; it is read again every second"},
+    {.name = "token_command",
+     .type = KEY_STRING,
+     MEMBER(struct config, broker.token_command),
+     .summary = "shell command that prints the token for SASL/OAUTHBEARER; it runs again before "
+                "the token expires"},
     {0}};
 
 static const struct config_key state_keys[] = {

@@ -1,0 +1,190 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Kafka as people run it: topics made beforehand, a damaged segment, OAuth, a quota, a node with default replication.
+
+    tests/kafka/operations.py [NAME...]
+
+Every case starts from a broker of this test. Without a NAME all of them run.
+"""
+import base64
+import json
+import pathlib
+import subprocess
+import sys
+import time
+
+sys.dont_write_bytecode = True  # the clone stays as it is
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "crash"))
+from application import ROOT, Application, Failure, Kafka, expect, wait_until  # noqa: E402
+
+COPY = {"sources": {"in": {"topic": "in"}}, "sinks": {"out": {"topic": "out", "from": "in"}}}
+COUNT = {"sources": {"in": {"topic": "in"}}, "repartitions": {"by": {"from": "in"}},
+         "operators": {"count": {"use": "aggregate", "from": "by"}}, "sinks": {"out": {"topic": "out", "from": "count"}}}
+TOKEN_SECONDS = 6
+OPENED = []  # The applications of the present case.
+# Kafka's built-in validator takes unsigned tokens, and checks their expiry.
+MAKE_TOKEN = f"""
+import base64, json, time
+def part(value): return base64.urlsafe_b64encode(json.dumps(value).encode()).decode().rstrip("=")
+print(part({{"alg": "none"}}) + "." + part({{"sub": "leat", "exp": time.time() + {TOKEN_SECONDS}}}) + ".")
+"""
+
+
+class OauthKafka(Kafka):
+    """Has a second listener, two ports up, that wants OAUTHBEARER and closes a connection when its token expires."""
+
+    def up(self):
+        listeners = f"PLAINTEXT://{self.host}:{self.port},OAUTH://{self.host}:{self.port + 2}"
+        settings = [f"listeners={listeners},CONTROLLER://{self.host}:{self.port + 1}", f"advertised.listeners={listeners}",
+                    "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,OAUTH:SASL_PLAINTEXT",
+                    "listener.name.oauth.sasl.enabled.mechanisms=OAUTHBEARER",
+                    "listener.name.oauth.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer."
+                    'OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";',
+                    "listener.name.oauth.oauthbearer.connections.max.reauth.ms=3600000"]
+        self.script("up", *self.options, *[word for setting in settings for word in ("--set", setting)])
+
+
+def application_on(kafka, config, name):
+    application = Application(json.loads(json.dumps(config).replace('"topic": "', f'"topic": "{name}-')), kafka.spec, name)
+    OPENED.append(application)
+    application.create_topic(f"{name}-in", 1)
+    application.create_topic(f"{name}-out", 1)
+    return application
+
+
+def expect_words(text, *words):
+    expect(all(word in text for word in words), f"expected {words} in:\n{text}")
+
+
+def premade(kafka):
+    application = application_on(kafka, COUNT, "premade")
+    topic = f"{application.name}-by-repartition"
+    application.produce("premade-in", ["k\t1"])
+    for wrong, needed in (("message.timestamp.type=LogAppendTime", "message.timestamp.type=CreateTime"),
+                          ("retention.ms=3600000", "retention.ms=-1"), ("retention.bytes=1000000", "retention.bytes=-1"),
+                          ("message.timestamp.before.max.ms=3600000", "message.timestamp.before.max.ms=")):
+        application.create_topic(topic, 1, wrong)
+        for command in (["check", "--online"], ["run", "--until-end"], ["verify"]):
+            expect_words(application.run_command(*command, code=1), topic, needed)
+        application.run_command("topics", "delete", topic)
+        wait_until(lambda: topic not in application.run_command("topics", "list"), 30, "the topic is gone")
+    application.create_topic(topic, 1)  # Kafka 4 limits timestamps in the future by default.
+    expect_words(application.run_command("check", "--online", "--json"), topic, "message.timestamp.after.max.ms")
+    application.drain()
+    application.run_command("verify")
+
+
+def damaged(kafka):
+    application = application_on(kafka, COPY, "damaged")
+    for lines in (["k\tgood-1", "k\tgood-2"], ["k\tflipped"], ["k\tbehind"]):
+        application.produce("damaged-in", lines)
+    segment = next(pathlib.Path(kafka.directory, "data", "damaged-in-0").glob("*.log"))
+    at = segment.read_bytes().index(b"flipped")
+
+    def write(byte):
+        with open(segment, "r+b") as file:
+            file.seek(at)
+            file.write(byte)
+    write(b"F")
+    expect_words(application.run_to_failure(1), "damaged-in partition 0", "is damaged", "CRC")
+    values = [value for *_, value in application.consume("damaged-out")]
+    expect(values == ["good-1", "good-2"], f"before the damage: {values}")
+    write(b"f")
+    application.drain()
+    values = [value for *_, value in application.consume("damaged-out")]
+    expect(values == ["good-1", "good-2", "flipped", "behind"], f"after the repair: {values}")
+
+
+def oauth(kafka, source):
+    """Counts for three lives of a token. New connections need a new token by then, since the broker ends old ones."""
+    name = source.replace("_", "")
+    application = application_on(kafka, COUNT, name)
+    (application.directory / "make_token.py").write_text(MAKE_TOKEN)
+    tokens = []
+
+    def write_token():
+        tokens.append(subprocess.check_output([sys.executable, "-c", MAKE_TOKEN], text=True))
+        (application.directory / "token.new").write_text(tokens[-1])
+        (application.directory / "token.new").replace(application.directory / "token")
+    write_token()
+    secured = {**application.config, "broker": {
+        "kind": "kafka", source: "token" if source == "token_file" else f"{sys.executable} make_token.py",
+        "properties": {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER",
+                       "sasl.oauthbearer.extensions": "logicalCluster=one,identityPoolId=two"}}}
+    user = Application({}, f"kafka:{kafka.host}:{kafka.port + 2}", name)
+    OPENED.append(user)
+    user.file = application.directory / "secured.json"
+    user.file.write_text(json.dumps(secured))
+    instance, reader, sent = user.start("a", "--debug", "all"), application.read(f"{name}-out"), 0
+    until = time.monotonic() + 3 * TOKEN_SECONDS
+    while time.monotonic() < until:
+        write_token()
+        application.produce(f"{name}-in", ["k\t1"])
+        sent += 1
+        time.sleep(1)
+    wait_until(lambda: write_token() or len(reader.records) >= sent or not instance.alive(), 60, "all is counted")
+    instance.terminate()
+    expect([value for *_, value in reader.records] == [str(n + 1) for n in range(sent)], f"counts: {reader.records}")
+    expect(not any(token.split(".")[1] in instance.text() for token in tokens), "a token is in the log")
+    if source == "token_file":
+        claims = base64.urlsafe_b64encode(json.dumps({"exp": time.time() + 60}).encode()).decode().rstrip("=")
+        (application.directory / "token").write_text(f"{tokens[0].split('.')[0]}.{claims}.")  # It names no subject.
+        expect_words(user.run_command("check", "--online", code=1), "refuses the connection", "invalid_token")
+
+
+def token_file(kafka):
+    oauth(kafka, "token_file")
+
+
+def token_command(kafka):
+    oauth(kafka, "token_command")
+
+
+def quota(kafka):
+    libraries = max((ROOT / ".kafka").glob("libs-*"))
+    subprocess.run(["java", "-XX:TieredStopAtLevel=1", "-cp", f"{libraries}/*", "kafka.admin.ConfigCommand", "--alter",
+                    "--bootstrap-server", kafka.spec[len("kafka:"):], "--entity-type", "clients", "--entity-name", "slow",
+                    "--add-config", "producer_byte_rate=100000"], check=True, capture_output=True)
+    application = application_on(kafka, COPY, "quota")
+    application.produce("quota-in", ["k\t" + "x" * 1000] * 1300)
+    application.drain(("a",), 90, "--set", 'broker.properties."client.id"=slow')
+    expect_words(application.instances[-1].text(), "quota", "producer_byte_rate")
+    expect(len(application.consume("quota-out")) == 1300, "records are missing")
+
+
+def one_node(_):
+    kafka = Kafka(["transaction.state.log.replication.factor=3"])
+    try:
+        application = application_on(kafka, COPY, "one")
+        for command in (["check", "--online"], ["run"]):
+            expect_words(application.run_command(*command, "--set", "broker.connect_timeout=2s", code=1),
+                         "has 1 broker", "transaction.state.log.replication.factor=3")
+    finally:
+        kafka.close()
+
+
+def main():
+    cases = {case.__name__: case for case in (premade, damaged, token_file, token_command, quota, one_node)}
+    names = sys.argv[1:] or list(cases)
+    if not set(names) <= set(cases):
+        print(__doc__, "NAME:", *cases, file=sys.stderr)
+        return 2
+    kafka, failed = OauthKafka(), 0
+    try:
+        for name in names:
+            try:
+                cases[name](kafka)
+                print(f"passed  {name}", flush=True)
+            except Failure as failure:
+                failed += 1
+                print(f"FAILED  {name}: {failure}", flush=True)
+            finally:
+                while OPENED:
+                    OPENED.pop().close(failed > 0)
+    finally:
+        kafka.close()
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
