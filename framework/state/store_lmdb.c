@@ -78,7 +78,7 @@ enum status lmdb_failed(const struct lmdb_store *store, int code, const char *wh
     case MDB_TXN_FULL:
         return error_set(error, STATUS_FATAL, ERROR_LIMIT, "%s: store %s: %s; %s", what, path,
                          mdb_strerror(code),
-                         code == MDB_DBS_FULL       ? "a task has at most 510 stores"
+                         code == MDB_DBS_FULL       ? "a task has at most 766 stores"
                          : code == MDB_READERS_FULL ? "at most 126 readers at a time"
                          : code == MDB_TXN_FULL     ? "lower commit.records and commit.size"
                                                     : "raise ulimit -n");

@@ -27,7 +27,7 @@
 
 enum {
     LMDB_SEGMENT = 400,
-    LMDB_TABLES = 512, /* LMDB databases in one environment */
+    LMDB_TABLES = 768, /* LMDB databases in one environment */
     LMDB_RESERVED = 2, /* of them, our own */
     LMDB_MARK = 0x01
 };
