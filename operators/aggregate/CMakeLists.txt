@@ -1,10 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-set(sources aggregate.c columns.c numbers.c panes.c sessions.c totals.c windows.c)
-leat_add_operator(aggregate ${sources})
-target_link_libraries(aggregate PRIVATE operators_base)
+# What aggregate shares with part_rows, the first half of an aggregate over a table.
+add_library(operators_aggregate STATIC arguments.c columns.c deviation.c distinct.c equality.c lists.c
+    numbers.c panes.c parameters.c results.c sessions.c syntax.c tables.c totals.c windows.c)
+set_target_properties(operators_aggregate PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
+target_link_libraries(operators_aggregate PUBLIC operators_sql PRIVATE leat_flags)
+
+foreach(plugin aggregate part_rows)
+    leat_add_operator(${plugin} ${plugin}.c)
+    target_link_libraries(${plugin} PRIVATE operators_aggregate)
+endforeach()
 if(LEAT_TESTS)
-    leat_add_test(aggregate LABEL operator SOURCES ${sources} LINK leat_testing operators_base)
-    leat_add_test(columns LABEL operator SOURCES ${sources} LINK leat_testing operators_base)
-    leat_add_test(windows LABEL operator SOURCES ${sources} LINK leat_testing operators_base)
-    leat_add_test(window_model LABEL operator SOURCES ${sources} LINK leat_testing operators_base)
+    foreach(test aggregate columns windows window_model)
+        leat_add_test(${test} LABEL operator SOURCES aggregate.c LINK leat_testing operators_aggregate)
+    endforeach()
+    target_sources(test_columns PRIVATE test_jobs.c)
+    add_dependencies(test_columns aggregate part_rows) # test_jobs.c loads them
 endif()

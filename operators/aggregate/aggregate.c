@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * aggregate: results per key. See README.md. Here is the running count or sum in decimal text;
- * columns and windows are in windows.c.
+ * columns and windows are in windows.c, and tables in tables.c.
  * Per record one get, one put, one forward; the text is made and read by hand, it is the hot path.
  */
 #include "../base/stored.h"
-#include "windows.h"
+#include "parameters.h"
+#include "tables.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-enum { NUMBER_SIZE = 20 /* "-9223372036854775808" */ };
 
 struct aggregate {
     bool sum;
@@ -45,64 +44,48 @@ static bool parse_number(leat_bytes text, int64_t *number)
     return true;
 }
 
-/* Writes at the end of `text`; the view that is returned points into it. */
-static leat_bytes format_number(int64_t number, char text[NUMBER_SIZE])
-{
-    uint64_t rest = number < 0 ? 0 - (uint64_t)number : (uint64_t)number;
-    char *at = text + NUMBER_SIZE;
-    do {
-        *--at = (char)('0' + rest % 10);
-        rest /= 10;
-    } while (rest > 0);
-    if (number < 0) {
-        *--at = '-';
-    }
-    return (leat_bytes){at, (size_t)(text + NUMBER_SIZE - at)};
-}
-
-static leat_status aggregate_init(leat_context *ctx, void **self)
-{
-    leat_declare_time(ctx,
-                      strcmp(leat_param_string(ctx, "window"), "none") == 0   ? LEAT_TIME_UNUSED
-                      : strcmp(leat_param_string(ctx, "emit"), "update") == 0 ? LEAT_TIME_EXPIRES
-                                                                              : LEAT_TIME_RELEASES,
-                      0);
-    struct aggregate *aggregate = calloc(1, sizeof *aggregate);
-    if (aggregate == NULL) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
-    }
-    aggregate->sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
-    bool running = leat_param_count(ctx, "columns") == 0 &&
-                   strcmp(leat_param_string(ctx, "window"), "none") == 0;
-    leat_declare_keys(ctx, 0);
-    leat_status status = LEAT_OK;
-    if (running) {
-        status = windows_check_durations(ctx, "none");
-        if (status == LEAT_OK) {
-            status = numbers_open(&aggregate->numbers, ctx, "sum", NULL);
-        }
-        status = status == LEAT_OK ? leat_store_open(ctx, "state", &aggregate->state) : status;
-    } else if (aggregate->sum) {
-        status =
-            leat_fail(ctx, LEAT_ERR_FATAL,
-                      "function \"sum\" works without columns and window only; write the column "
-                      "\"sum(FIELD) AS NAME\"");
-    } else {
-        status = windows_open(ctx, &aggregate->windows);
-    }
-    if (status != LEAT_OK) {
-        free(aggregate);
-        return status;
-    }
-    *self = aggregate;
-    return LEAT_OK;
-}
-
 static void aggregate_close(void *self)
 {
     struct aggregate *aggregate = self;
     windows_close(&aggregate->windows);
     free(aggregate);
+}
+
+static leat_status running_open(leat_context *ctx, struct aggregate *aggregate)
+{
+    aggregate->sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
+    leat_status status = windows_check_durations(ctx, "none");
+    if (status != LEAT_OK) {
+        return status;
+    }
+    status = numbers_open(&aggregate->numbers, ctx, "sum", NULL);
+    return status == LEAT_OK ? leat_store_open(ctx, "state", &aggregate->state) : status;
+}
+
+static leat_status aggregate_init(leat_context *ctx, void **self)
+{
+    bool windowed = strcmp(leat_param_string(ctx, "window"), "none") != 0;
+    bool updates = strcmp(leat_param_string(ctx, "emit"), "update") == 0;
+    leat_time_use timers = updates ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES;
+    leat_declare_time(ctx, windowed ? timers : LEAT_TIME_UNUSED, 0);
+    leat_declare_keys(ctx, 0);
+    struct aggregate *aggregate = calloc(1, sizeof *aggregate);
+    if (aggregate == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    bool running =
+        !windowed && leat_param_count(ctx, "columns") == 0 && !leat_param_bool(ctx, "table");
+    leat_status status =
+        running ? running_open(ctx, aggregate) : windows_open(ctx, "windows", &aggregate->windows);
+    if (status == LEAT_OK) {
+        status = results_open(ctx, &aggregate->windows.results);
+    }
+    if (status != LEAT_OK) {
+        aggregate_close(aggregate);
+        return status;
+    }
+    *self = aggregate;
+    return LEAT_OK;
 }
 
 /* Whole numbers of 64 bits, which nearly all are, are added without a division of 128 bits. */
@@ -114,7 +97,7 @@ static bool add_whole(leat_bytes before, leat_bytes more, char *text, leat_bytes
         __builtin_add_overflow(total, number, &total)) {
         return false;
     }
-    *result = format_number(total, text);
+    *result = numbers_format(total, text);
     return true;
 }
 
@@ -170,15 +153,20 @@ static leat_status running_process(struct aggregate *aggregate, leat_context *ct
         }
     }
     status = leat_put(aggregate->state, record->key, out.value);
-    return status == LEAT_OK ? leat_forward(ctx, 0, &out) : status;
+    return status == LEAT_OK ? results_forward(aggregate->windows.results, ctx, &out, 0) : status;
 }
 
 static leat_status aggregate_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct aggregate *aggregate = self;
-    leat_status status = aggregate->state == NULL
-                             ? windows_process(&aggregate->windows, ctx, record)
-                             : running_process(aggregate, ctx, record);
+    leat_status status = LEAT_OK;
+    if (aggregate->state != NULL) {
+        status = running_process(aggregate, ctx, record);
+    } else if (aggregate->windows.columns.table) {
+        status = tables_process_change(&aggregate->windows, ctx, record);
+    } else {
+        status = windows_process(&aggregate->windows, ctx, record);
+    }
     if (status == LEAT_OK) {
         leat_report_key(ctx, record->key, LEAT_KEY_STATE);
     }
@@ -194,29 +182,6 @@ static leat_status aggregate_timer(void *self, leat_context *ctx, const leat_tim
     return windows_timer(&aggregate->windows, ctx, timer);
 }
 
-static const leat_param params[] = {
-    {"function", LEAT_PARAM_ENUM, "count",
-     "count|sum: without columns and window: the number of records, or the sum of values, as text"},
-    {"columns", LEAT_PARAM_LIST, "",
-     "what the result has: \"sum(amount) AS total\"; count, sum, min, max, avg, first, last, list"},
-    {"window", LEAT_PARAM_ENUM, "none",
-     "none|tumbling|hopping|session: over which records of a key the columns go"},
-    {"size", LEAT_PARAM_DURATION, "0ms", "length of a tumbling or hopping window"},
-    {"advance", LEAT_PARAM_DURATION, "0ms", "how long after a hopping window the next one begins"},
-    {"offset", LEAT_PARAM_DURATION, "0ms",
-     "moves the starts of the windows; 23h = midnight in UTC+1"},
-    {"time_zone", LEAT_PARAM_STRING, "UTC",
-     "windows of whole days begin at midnight in this zone, such as Europe/Berlin"},
-    {"gap", LEAT_PARAM_DURATION, "0ms", "how far the records of a session are apart at most"},
-    {"grace", LEAT_PARAM_DURATION, "0ms", "how much later than its end a window closes"},
-    {"emit", LEAT_PARAM_ENUM, "close",
-     "close|update: one result a window when it closes, or one a record with the result so far"},
-    {"places", LEAT_PARAM_INT, "9",
-     "digits behind the point to which numbers are rounded, 0 to 18"},
-    {"list_limit", LEAT_PARAM_INT, "1000", "how many items a column list keeps at most"},
-    {0},
-};
-
 static const leat_port outputs[] = {
     {"out", "the results"},
     {"late", "records whose window was closed, unchanged"},
@@ -226,6 +191,7 @@ static const leat_port outputs[] = {
 static const leat_store_spec stores[] = {
     {"state", "the record key -> its running result, decimal text", 0},
     {"windows", "the record key and a time -> what the columns have so far", 0},
+    {"entries", "the values of count(DISTINCT x), and the results that passed `having`", 0},
     {0},
 };
 
@@ -233,8 +199,8 @@ static const leat_operator aggregate_operator = {
     LEAT_OPERATOR_SIZES,
     .name = "aggregate",
     .version = "0.2.0",
-    .summary = "count, sum, min, max, avg, first, last, list per key: running, or in windows",
-    .params = params,
+    .summary = "counts, sums, extremes and lists per key: running, in windows, or of a table",
+    .params = aggregate_parameters,
     .outputs = outputs,
     .stores = stores,
     .init = aggregate_init,

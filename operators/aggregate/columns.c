@@ -1,79 +1,67 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "columns.h"
 
-#include "record/json.h"
+#include "record/path.h"
+#include "syntax.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-static const char *const functions[] = {"count", "sum",   "min",  "max",
-                                        "avg",   "first", "last", "list"};
-enum { FUNCTION_COUNT = sizeof functions / sizeof *functions };
+enum { ARGUMENTS_OF_COLUMN = 3 /* x, y and the filter */ };
+
+static const struct function {
+    const char *name;
+    struct column_parts parts;
+    bool retracts; /* A row of a table can be taken out of it again. */
+} functions[] = {
+    [COLUMN_COUNT] = {"count", {.count = true}, true},
+    [COLUMN_SUM] = {"sum", {.number = true}, true},
+    [COLUMN_MIN] = {"min", {.number = true}},
+    [COLUMN_MAX] = {"max", {.number = true}},
+    [COLUMN_AVG] = {"avg", {.number = true, .count = true}, true},
+    [COLUMN_FIRST] = {"first", {.time = true, .text = true}},
+    [COLUMN_LAST] = {"last", {.time = true, .text = true}},
+    [COLUMN_LIST] = {"list", {.text = true}},
+    [COLUMN_SET] = {"set", {.text = true}},
+    [COLUMN_MIN_TEXT] = {"min_text", {.text = true}},
+    [COLUMN_MAX_TEXT] = {"max_text", {.text = true}},
+    [COLUMN_TOP] = {"top", {.text = true}},
+    [COLUMN_EARLIEST] = {"earliest", {.text = true}},
+    [COLUMN_LATEST] = {"latest", {.text = true}},
+    [COLUMN_STDDEV] = {"stddev", {.number = true, .count = true, .text = true}, true},
+    [COLUMN_DISTINCT] = {"count(DISTINCT)", {.count = true, .time = true}},
+};
 
 const char *column_function_name(enum column_function function)
 {
-    return functions[function];
+    return functions[function].name;
 }
 
-/* The text without blanks around it, in place. */
-static char *trim(char *text)
+/* ---- One column. `text` is the column as the user wrote it, for messages. ---- */
+
+static leat_status refuse(leat_context *ctx, const char *text, const char *why)
 {
-    char *end = text + strlen(text);
-    while (end > text && isspace((unsigned char)end[-1])) {
-        *--end = 0;
-    }
-    while (isspace((unsigned char)*text)) {
-        text++;
-    }
-    return text;
+    return leat_fail(ctx, LEAT_ERR_FATAL, "columns: \"%.500s\" %s", text, why);
 }
 
-/* The size of the name in double quotes that begins at `at`, or 1 for any other character. */
-static size_t unit_size(const char *at)
+static leat_status refuse_form(leat_context *ctx, const char *text)
 {
-    bool escaped = false;
-    size_t size = *at == '"' ? leat_json_string_size((leat_bytes){at, strlen(at)}, &escaped) : 0;
-    return size == 0 ? 1 : size;
+    return refuse(ctx, text,
+                  "is no column; write a field alone, or a function like \"sum(amount) AS total\" "
+                  "or \"count(*) FILTER (WHERE amount > 5) AS n\", with count, sum, min, max, avg, "
+                  "stddev, first, last, earliest, latest, list, set, top, min_text or max_text");
 }
 
-static const char *skip_blanks(const char *at)
+static bool find_function(const char *name, enum column_function *function)
 {
-    while (isspace((unsigned char)*at)) {
-        at++;
-    }
-    return at;
-}
-
-/* The bracket that ends the argument is the first one outside quotes that AS follows. */
-static char *find_close(char *argument)
-{
-    for (char *at = argument; *at != 0; at += unit_size(at)) {
-        const char *as = skip_blanks(at + 1);
-        if (*at == ')' && strncasecmp(as, "as", 2) == 0 && isspace((unsigned char)as[2])) {
-            return at;
+    for (*function = COLUMN_COUNT; *function < COLUMN_DISTINCT; (*function)++) {
+        if (strcasecmp(name, functions[*function].name) == 0) {
+            return true;
         }
     }
-    return NULL;
-}
-
-/* What an argument has of SQL's expressions, or NULL. As the name of a field it would give null. */
-static const char *sql_in(const char *argument)
-{
-    size_t word = strlen("distinct");
-    if (strncasecmp(argument, "distinct", word) == 0 &&
-        (isspace((unsigned char)argument[word]) || argument[word] == '(' ||
-         argument[word] == '"')) {
-        return "DISTINCT";
-    }
-    for (const char *at = argument; *at != 0; at += unit_size(at)) {
-        if (*at == '*' || strncmp(at, "->", 2) == 0) {
-            return *at == '*' ? "*" : "->";
-        }
-    }
-    return NULL;
+    return false;
 }
 
 static bool counts_records(enum column_function function, const char *argument)
@@ -83,30 +71,77 @@ static bool counts_records(enum column_function function, const char *argument)
                                     : one && function == COLUMN_SUM;
 }
 
-/* Cuts the column's text into its parts. False: it is not FUNCTION(FIELD) AS NAME. */
-static bool parse(struct column *column)
+/* `rest` is what follows the first argument. */
+static leat_status read_top(leat_context *ctx, const char *text, char *rest, struct column *column)
 {
-    char *open = strchr(column->text, '(');
-    char *close = open == NULL ? NULL : find_close(open + 1);
-    if (close == NULL) {
-        return false;
+    const char *count = rest == NULL ? "" : syntax_take_argument(&rest);
+    column->shown.text = rest == NULL ? NULL : syntax_take_argument(&rest);
+    int64_t limit = 0;
+    bool exact = false;
+    if (!leat_json_integer((leat_bytes){count, strlen(count)}, 0, &limit, &exact) || !exact ||
+        limit < 1 || rest != NULL || (column->shown.text != NULL && column->shown.text[0] == 0)) {
+        return refuse(ctx, text,
+                      "must be top(x, n) or top(x, n, y), where n is a whole number of 1 or more");
     }
-    *open = *close = 0;
-    column->field = trim(open + 1);
-    column->name = trim(trim(close + 1) + strlen("as"));
-    const char *function = trim(column->text);
-    for (int i = 0; i < FUNCTION_COUNT; i++) {
-        if (strcasecmp(function, functions[i]) == 0) {
-            column->function = (enum column_function)i;
-            column->by_record = counts_records(column->function, column->field);
-            return column->name[0] != 0 && (column->field[0] != 0 || column->by_record);
-        }
+    if ((size_t)limit > column->limit) {
+        return refuse(ctx, text, "asks for more items than `list_limit`; raise that");
     }
-    return false;
+    column->limit = (size_t)limit;
+    return LEAT_OK;
 }
 
-static leat_status check_name(leat_context *ctx, const struct columns *columns, const char *name)
+static leat_status read_call(leat_context *ctx, const char *text, const struct syntax *syntax,
+                             struct column *column)
 {
+    char *rest = syntax->arguments;
+    if (!find_function(syntax->function, &column->function)) {
+        return refuse_form(ctx, text);
+    }
+    if (syntax_take_distinct(&rest)) {
+        if (column->function != COLUMN_COUNT) {
+            return refuse(ctx, text,
+                          "has DISTINCT, which only count takes; set(x) lists the distinct values");
+        }
+        column->function = COLUMN_DISTINCT;
+    }
+    /* The functions up to list are released with fields whose names may have commas. */
+    bool whole = column->function <= COLUMN_LIST;
+    column->argument.text = whole ? rest : syntax_take_argument(&rest);
+    if (counts_records(column->function, column->argument.text)) {
+        column->source = COLUMN_OF_RECORD;
+    } else if (column->argument.text[0] == 0) {
+        return refuse_form(ctx, text);
+    }
+    if (column->function == COLUMN_TOP) {
+        return read_top(ctx, text, rest, column);
+    }
+    if (!whole && rest != NULL) {
+        return refuse(ctx, text, "has more than one argument; json_array(a, b) makes one of two");
+    }
+    return LEAT_OK;
+}
+
+/* Names a field alone by the last part of its path, which is copied to `room`. */
+static leat_status name_field(leat_context *ctx, const char *text, char *room,
+                              struct column *column)
+{
+    const char *path = column->argument.text, *at = path;
+    struct leat_path_step step;
+    do {
+        at = leat_path_step(path, at, &step);
+    } while (at != NULL && *at != 0);
+    if (at == NULL || step.name.size == 0) {
+        return refuse(ctx, text, "does not end in a name; add AS and a name");
+    }
+    column->name = room;
+    room[leat_json_unescape(step.name, room)] = 0;
+    return LEAT_OK;
+}
+
+static leat_status check_name(leat_context *ctx, const struct columns *columns,
+                              const struct column *column)
+{
+    const char *name = column->name;
     if (strcmp(name, "window_start") == 0 || strcmp(name, "window_end") == 0) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "columns: \"%s\" is the name of a window's bound; choose another name",
@@ -120,8 +155,8 @@ static leat_status check_name(leat_context *ctx, const struct columns *columns, 
                              name);
         }
     }
-    for (size_t i = 0; i < columns->count; i++) {
-        if (strcmp(name, columns->column[i].name) == 0) {
+    for (const struct column *other = columns->column; other < column; other++) {
+        if (strcmp(name, other->name) == 0) {
             return leat_fail(ctx, LEAT_ERR_FATAL,
                              "columns: two are called \"%s\"; give one of them another name", name);
         }
@@ -129,80 +164,194 @@ static leat_status check_name(leat_context *ctx, const struct columns *columns, 
     return LEAT_OK;
 }
 
+static leat_status check_window(leat_context *ctx, const char *text, const struct column *column)
+{
+    const char *window = leat_param_string(ctx, "window");
+    bool hopping = strcmp(window, "hopping") == 0;
+    if ((column->function == COLUMN_EARLIEST || column->function == COLUMN_LATEST) &&
+        (hopping || strcmp(window, "session") == 0)) {
+        return refuse(ctx, text,
+                      "goes by arrival, which the parts of a hopping or session window do not "
+                      "keep; use first or last, which go by timestamp");
+    }
+    if (column->function == COLUMN_DISTINCT && hopping &&
+        strcmp(leat_param_string(ctx, "emit"), "update") == 0) {
+        return refuse(ctx, text,
+                      "does not work with window \"hopping\" and emit \"update\", since each "
+                      "record would merge all values of its windows; use emit \"close\"");
+    }
+    return LEAT_OK;
+}
+
+static const char *without_root(const char *path)
+{
+    if (strncmp(path, "value.", strlen("value.")) == 0) {
+        return path + strlen("value.");
+    }
+    return strncmp(path, "$.", 2) == 0 ? path + 2 : path;
+}
+
+/* Whether all rows of a group agree in the field. Without `by` the group is the key. */
+static bool is_field_of_by(leat_context *ctx, const char *field)
+{
+    size_t count = leat_param_count(ctx, "by");
+    bool by_key = count == 0;
+    for (size_t i = 0; i < count; i++) {
+        const char *item = leat_param_item(ctx, "by", i);
+        if (strcmp(item, "key") == 0) {
+            by_key = true;
+        } else if (strcmp(without_root(item), without_root(field)) == 0) {
+            return true;
+        }
+    }
+    return by_key && (strncmp(field, "key.", 4) == 0 || strncmp(field, "key[", 4) == 0);
+}
+
+static leat_status fit_to_table(leat_context *ctx, const char *text, const struct syntax *syntax,
+                                struct column *column)
+{
+    bool alone = syntax->function == NULL;
+    if (alone ? syntax->filter != NULL || !is_field_of_by(ctx, column->argument.text)
+              : !functions[column->function].retracts) {
+        return refuse(ctx, text,
+                      "does not work with \"table\": true, since a row cannot be taken out of it "
+                      "again; use count without DISTINCT, sum, avg, stddev or a field of `by`");
+    }
+    column->function = alone ? COLUMN_LATEST : column->function;
+    return LEAT_OK;
+}
+
 static leat_status read_column(leat_context *ctx, const struct columns *columns, const char *text,
                                struct column *column)
 {
-    if (!parse(column)) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "columns: \"%s\" is no column; write it like \"sum(amount) AS total\", "
-                         "with count, sum, min, max, avg, first, last or list",
-                         text);
+    struct syntax syntax;
+    if (!syntax_read(column->text, &syntax)) {
+        return refuse_form(ctx, text);
     }
-    const char *sql = column->by_record ? NULL : sql_in(column->field);
-    if (sql != NULL) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "columns: \"%s\" has %s, but a column takes a field such as order.amount, "
-                         "no expression; prepare the records with the operator %s, or put a "
-                         "field of that name in double quotes",
-                         text, sql, sql[0] == 'D' ? "distinct" : "sql");
+    column->name = syntax.name;
+    column->filter.text = syntax.filter;
+    column->function = COLUMN_FIRST;
+    column->argument.text = syntax.arguments;
+    leat_status status = LEAT_OK;
+    if (syntax.function != NULL) {
+        status = read_call(ctx, text, &syntax, column);
+    } else if (syntax.name == NULL) {
+        status = name_field(ctx, text, column->text + strlen(text) + 1, column);
+    }
+    if (status != LEAT_OK) {
+        return status;
+    }
+    status =
+        columns->table ? fit_to_table(ctx, text, &syntax, column) : check_window(ctx, text, column);
+    return status == LEAT_OK ? check_name(ctx, columns, column) : status;
+}
+
+static enum argument_kind add_argument(leat_context *ctx, const struct columns *columns,
+                                       const char *name, struct column_argument *argument)
+{
+    enum argument_kind kind = arguments_kind_of(ctx, argument->text);
+    argument->index = arguments_add(columns->arguments, kind, argument->text, name);
+    return kind;
+}
+
+static leat_status add_arguments(leat_context *ctx, const struct columns *columns,
+                                 struct column *column)
+{
+    const char *subject = column->source == COLUMN_OF_VALUE ? NULL : column->argument.text;
+    leat_status status =
+        numbers_open(&column->numbers, ctx, functions[column->function].name, subject);
+    if (column->source == COLUMN_OF_ARGUMENT) {
+        column->numbers.computed =
+            add_argument(ctx, columns, column->name, &column->argument) == ARGUMENT_EXPRESSION;
+    }
+    if (column->shown.text != NULL) {
+        (void)add_argument(ctx, columns, column->name, &column->shown);
+    }
+    if (column->filter.text != NULL) {
+        column->filter.index = arguments_add(columns->arguments, ARGUMENT_CONDITION,
+                                             column->filter.text, column->name);
+    }
+    return status;
+}
+
+static leat_status add_column(leat_context *ctx, struct columns *columns, const char *text)
+{
+    size_t size = strlen(text) + 1;
+    struct column *column = &columns->column[columns->count];
+    column->text = malloc(2 * size); /* The second half is for the name of a field alone. */
+    if (column->text == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    columns->count++;
+    memcpy(column->text, text, size);
+    column->limit = (size_t)leat_param_int(ctx, "list_limit");
+    leat_status status = read_column(ctx, columns, text, column);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    enum column_function function = column->function;
+    if (columns->as_text && function == COLUMN_SUM) {
+        column->source = COLUMN_OF_VALUE;
+    }
+    column->name_size = strlen(column->name);
+    column->parts = functions[function].parts;
+    /* The sum of a table is null again when its last number has gone. */
+    column->parts.count |= columns->table && function == COLUMN_SUM;
+    columns->by_record |= column->source == COLUMN_OF_RECORD;
+    columns->by_time |=
+        function == COLUMN_FIRST || function == COLUMN_LAST || column->shown.text != NULL;
+    columns->distinct |= function == COLUMN_DISTINCT;
+    return add_arguments(ctx, columns, column);
+}
+
+/* ---- All columns ---- */
+
+static leat_status add_columns(leat_context *ctx, struct columns *columns, size_t count)
+{
+    if (count == 0) {
+        bool sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
+        return add_column(ctx, columns, sum ? "sum(value) AS sum" : "count() AS count");
+    }
+    leat_status status = LEAT_OK;
+    for (size_t i = 0; status == LEAT_OK && i < count; i++) {
+        status = add_column(ctx, columns, leat_param_item(ctx, "columns", i));
+    }
+    return status;
+}
+
+leat_status columns_open(leat_context *ctx, struct columns *columns)
+{
+    size_t count = leat_param_count(ctx, "columns"), most = count + 2;
+    *columns = (struct columns){.column = calloc(most, sizeof *columns->column),
+                                .arguments = arguments_create(most * ARGUMENTS_OF_COLUMN),
+                                .table = leat_param_bool(ctx, "table")};
+    columns->as_text = columns->table && count == 0;
+    if (columns->column == NULL || columns->arguments == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     int64_t limit = leat_param_int(ctx, "list_limit");
     if (limit < 1) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "`list_limit` is %" PRId64 "; expected 1 or more",
                          limit);
     }
-    column->list_limit = (size_t)limit;
-    leat_status status = check_name(ctx, columns, column->name);
+    leat_status status = add_columns(ctx, columns, count);
     if (status != LEAT_OK) {
         return status;
     }
-    return numbers_open(&column->numbers, ctx, functions[column->function], column->field);
-}
-
-static leat_status add_column(leat_context *ctx, struct columns *columns, const char *text)
-{
-    struct column column = {.text = strdup(text)};
-    if (column.text == NULL) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    columns->shown = columns->count;
+    if (columns->table) {
+        columns->column[columns->count++] = (struct column){.function = COLUMN_COUNT,
+                                                            .parts = functions[COLUMN_COUNT].parts,
+                                                            .source = COLUMN_OF_RECORD};
     }
-    leat_status status = read_column(ctx, columns, text, &column);
-    if (status != LEAT_OK) {
-        free(column.text);
-        return status;
-    }
-    columns->by_record = columns->by_record || column.by_record;
-    columns->by_field = columns->by_field || !column.by_record;
-    columns->by_time =
-        columns->by_time || column.function == COLUMN_FIRST || column.function == COLUMN_LAST;
-    columns->fields[columns->count] = (leat_json_field){.name = column.field};
-    columns->column[columns->count++] = column;
-    return LEAT_OK;
-}
-
-leat_status columns_open(leat_context *ctx, const char *instead, struct columns *columns)
-{
-    size_t count = leat_param_count(ctx, "columns");
-    *columns = (struct columns){.column = calloc(count + 1, sizeof *columns->column),
-                                .fields = calloc(count + 1, sizeof *columns->fields)};
-    if (columns->column == NULL || columns->fields == NULL) {
-        columns_close(columns);
-        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
-    }
-    leat_status status = count == 0 ? add_column(ctx, columns, instead) : LEAT_OK;
-    for (size_t i = 0; status == LEAT_OK && i < count; i++) {
-        status = add_column(ctx, columns, leat_param_item(ctx, "columns", i));
-    }
-    if (status != LEAT_OK) {
-        columns_close(columns);
-    }
-    return status;
+    return arguments_compile(columns->arguments, ctx);
 }
 
 void columns_close(struct columns *columns)
 {
+    arguments_free(columns->arguments);
     for (size_t i = 0; i < columns->count; i++) {
         free(columns->column[i].text);
     }
     free(columns->column);
-    free(columns->fields);
 }

@@ -13,7 +13,8 @@ static struct subject subject_of(const struct numbers *numbers)
 {
     struct subject subject = {"the value"};
     if (numbers->field != NULL) {
-        (void)snprintf(subject.text, sizeof subject.text, "the field \"%.200s\"", numbers->field);
+        (void)snprintf(subject.text, sizeof subject.text, "the %s \"%.200s\"",
+                       numbers->computed ? "expression" : "field", numbers->field);
     }
     return subject;
 }
@@ -50,7 +51,8 @@ leat_status numbers_read(struct numbers *numbers, leat_context *ctx, leat_bytes 
     if (result == LEAT_NUMBER_MALFORMED) {
         /* Users' test cases quote the text of a dead letter, so a column that a release could have
          * keeps the released text, although more numbers are read than it names. */
-        bool released = numbers->field != NULL && numbers->places == NUMBERS_DEFAULT_PLACES;
+        bool released = numbers->field != NULL && !numbers->computed &&
+                        numbers->places == NUMBERS_DEFAULT_PLACES;
         const char *form = " of at most 29 digits before and 9 behind the point, without exponent";
         return leat_fail(ctx, LEAT_ERR_RECORD, "%s is \"%s\"; %s needs a number%s",
                          subject_of(numbers).text, leat_utf8_excerpt(text.data, text.size).text,

@@ -11,6 +11,7 @@ enum { NUMBERS_DEFAULT_PLACES = 9, NUMBERS_MOST_PLACES = 18 };
 struct numbers {
     int places;
     const char *function, *field; /* for messages; `field` is NULL for the whole value */
+    bool computed;                /* `field` is an expression. */
     bool warned;
 };
 
@@ -23,5 +24,22 @@ leat_status numbers_read(struct numbers *numbers, leat_context *ctx, leat_bytes 
 /** LEAT_ERR_RECORD if the sum would have too many digits. */
 leat_status numbers_add(const struct numbers *numbers, leat_context *ctx, decimal *sum,
                         decimal more);
+
+enum { NUMBER_SIZE = 20 /* "-9223372036854775808" */ };
+
+/** Writes a whole number at the end of `text`; the view that is returned points into it. */
+static inline leat_bytes numbers_format(int64_t number, char text[NUMBER_SIZE])
+{
+    uint64_t rest = number < 0 ? 0 - (uint64_t)number : (uint64_t)number;
+    char *at = text + NUMBER_SIZE;
+    do {
+        *--at = (char)('0' + rest % 10);
+        rest /= 10;
+    } while (rest > 0);
+    if (number < 0) {
+        *--at = '-';
+    }
+    return (leat_bytes){at, (size_t)(text + NUMBER_SIZE - at)};
+}
 
 #endif

@@ -56,6 +56,85 @@ static leat_status set_timer(const struct windows *windows, leat_context *ctx, u
                           (leat_bytes){made, 8 + key.size});
 }
 
+/* ---- Updates of hopping windows ---- */
+
+/* Adds the key's panes that begin in [first, to) to `panes`, which has NULL for each. */
+static leat_status load_panes(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                              int64_t first, int64_t to, struct total **panes)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes found, value;
+    leat_status status = leat_scan(windows->store, windows_key(ctx, key, pane_time(first)),
+                                   windows_key(ctx, key, to), 0, &cursor);
+    while (status == LEAT_OK) {
+        status = leat_next(cursor, &found, &value);
+        if (status != LEAT_OK) {
+            break;
+        }
+        struct total *totals = totals_none(ctx, &windows->columns);
+        panes[(windows_time(found) - first) / windows->advance] = totals;
+        status = windows_add(windows, ctx, value, totals);
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+/* Makes each of the panes up to `own` the total from itself to `own`. */
+static leat_status add_up_to(const struct columns *columns, leat_context *ctx, struct total **panes,
+                             size_t own)
+{
+    leat_status status = LEAT_OK;
+    for (size_t i = own; status == LEAT_OK && i-- > 0;) {
+        if (panes[i] == NULL) {
+            panes[i] = panes[i + 1];
+        } else {
+            status = totals_add(ctx, columns, panes[i], panes[i + 1]);
+        }
+    }
+    return status;
+}
+
+/* Forwards the result of each open window that has the record's pane. A window is its panes up to
+ * that one, plus those behind it. Both sums are shared, so the cost is linear in the overlap. */
+static leat_status update_windows(const struct windows *windows, leat_context *ctx,
+                                  const leat_record *record, int64_t pane)
+{
+    const struct columns *columns = &windows->columns;
+    int64_t start = pane - windows->size + windows->advance;
+    while (instant(windows, start + windows->size) + windows->grace <= leat_stream_time(ctx)) {
+        start += windows->advance;
+    }
+    size_t overlap = (size_t)(windows->size / windows->advance);
+    size_t own = (size_t)((pane - start) / windows->advance);
+    size_t size = (own + overlap) * sizeof(struct total *);
+    struct total **panes = memset(leat_scratch(ctx, size), 0, size);
+    leat_status status = load_panes(windows, ctx, record->key, start, pane + windows->size, panes);
+    if (status == LEAT_OK) {
+        status = add_up_to(columns, ctx, panes, own);
+    }
+    struct total *behind = totals_none(ctx, columns);
+    for (size_t i = 0, next = own + 1; status == LEAT_OK && i <= own; i++) {
+        for (; status == LEAT_OK && next < i + overlap; next++) {
+            status = panes[next] == NULL ? LEAT_OK : totals_add(ctx, columns, behind, panes[next]);
+        }
+        struct total *totals = totals_none(ctx, columns);
+        if (status == LEAT_OK) {
+            status = totals_add(ctx, columns, totals, panes[i]);
+        }
+        if (status == LEAT_OK) {
+            status = totals_add(ctx, columns, totals, behind);
+        }
+        if (status == LEAT_OK) {
+            status = windows_forward(windows, ctx, *record, instant(windows, start),
+                                     instant(windows, start + windows->size), totals);
+        }
+        start += windows->advance;
+    }
+    return status;
+}
+
+/* ---- Records ---- */
+
 leat_status pane_process(const struct windows *windows, leat_context *ctx,
                          const leat_record *record)
 {
@@ -77,7 +156,7 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
         status = windows_add(windows, ctx, before, totals);
     }
     if (status == LEAT_OK || begins) {
-        status = totals_add_record(ctx, &windows->columns, totals, record);
+        status = windows_add_record(windows, ctx, record, pane_time(start), totals);
     }
     if (status == LEAT_OK) {
         status = windows_put(windows, ctx, key, 0, totals);
@@ -87,10 +166,14 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
            may still bring some of it. */
         status = set_timer(windows, ctx, TIMER_NEXT, start + windows->advance, record->key);
     }
-    return status == LEAT_OK && windows->update
-               ? windows_forward(windows, ctx, *record, instant(windows, start),
-                                 instant(windows, start + windows->size), totals)
-               : status;
+    if (status != LEAT_OK || !windows->update) {
+        return status;
+    }
+    if (windows->kind == WINDOW_HOPPING) {
+        return update_windows(windows, ctx, record, start);
+    }
+    return windows_forward(windows, ctx, *record, instant(windows, start),
+                           instant(windows, start + windows->size), totals);
 }
 
 /* ---- Closing ---- */
@@ -113,32 +196,91 @@ static leat_status has_pane(const struct windows *windows, leat_context *ctx, le
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
-/* Adds up the panes of the window that ends at `end`, and removes those that no later window needs:
-   also older ones, which are left when a result was bad. */
-static leat_status add_panes(const struct windows *windows, leat_context *ctx, leat_bytes key,
-                             int64_t end, struct total *totals, bool *any)
+/* A window that closes. */
+struct closing {
+    leat_bytes key;
+    int64_t start;
+    struct total *totals;
+    size_t count;   /* of its panes */
+    int64_t *times; /* T of each pane, if a column is count(DISTINCT x) */
+};
+
+static leat_status remove_values(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                                 int64_t time)
 {
-    int64_t start = end - windows->size;
+    const struct distinct distinct = windows_distinct(windows, ctx, key);
+    return windows->columns.distinct ? distinct_remove_pane(&distinct, time) : LEAT_OK;
+}
+
+static leat_status add_pane(const struct windows *windows, leat_context *ctx,
+                            struct closing *closing, int64_t time, leat_bytes value)
+{
+    if (closing->times != NULL) {
+        closing->times[closing->count] = time;
+    }
+    closing->count++;
+    return windows->update ? LEAT_OK : windows_add(windows, ctx, value, closing->totals);
+}
+
+/* Adds up the panes of the window, and removes those that no later window needs: also older ones,
+ * which are left when a result was bad. */
+static leat_status add_panes(const struct windows *windows, leat_context *ctx,
+                             struct closing *closing)
+{
     leat_cursor *cursor = NULL;
-    leat_bytes found, value;
+    leat_bytes key = closing->key, found, value;
     leat_status status =
-        leat_scan(windows->store, windows_key(ctx, key, 0), windows_key(ctx, key, end), 0, &cursor);
+        leat_scan(windows->store, windows_key(ctx, key, 0),
+                  windows_key(ctx, key, closing->start + windows->size), 0, &cursor);
     while (status == LEAT_OK) {
         status = leat_next(cursor, &found, &value);
         if (status != LEAT_OK) {
             break;
         }
         int64_t time = windows_time(found);
-        if (time >= start) {
-            *any = true;
-            status = windows_add(windows, ctx, value, totals);
-        }
-        if (status == LEAT_OK && time < start + windows->advance) {
+        status = time >= closing->start ? add_pane(windows, ctx, closing, time, value)
+                                        : remove_values(windows, ctx, key, time);
+        if (status == LEAT_OK && time < closing->start + windows->advance) {
             status = leat_remove(windows->store, windows_key(ctx, key, time));
         }
     }
     leat_cursor_close(cursor);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+/* Counts the distinct values of the window, and then removes those of its first pane. */
+static leat_status close_distinct(const struct windows *windows, leat_context *ctx,
+                                  const struct closing *closing)
+{
+    const struct distinct distinct = windows_distinct(windows, ctx, closing->key);
+    leat_status status = distinct_unite(&distinct, closing->totals, closing->times, closing->count);
+    if (status != LEAT_OK || closing->times[0] >= closing->start + windows->advance) {
+        return status;
+    }
+    return distinct_remove_pane(&distinct, closing->times[0]);
+}
+
+static leat_status close_window(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                                int64_t end)
+{
+    struct closing closing = {key, end - windows->size, totals_none(ctx, &windows->columns)};
+    if (windows->columns.distinct) {
+        size_t overlap = (size_t)(windows->size / windows->advance);
+        closing.times = leat_scratch(ctx, overlap * sizeof *closing.times);
+    }
+    leat_status status = add_panes(windows, ctx, &closing);
+    if (status == LEAT_OK && closing.count > 0 && closing.times != NULL) {
+        status = close_distinct(windows, ctx, &closing);
+    }
+    if (status != LEAT_OK || closing.count == 0) {
+        return status;
+    }
+    int64_t start = instant(windows, closing.start);
+    if (windows->update) {
+        return results_forget(windows->results, ctx, key, start);
+    }
+    leat_record result = {.key = key, .timestamp_ms = instant(windows, end) - 1};
+    return windows_forward(windows, ctx, result, start, instant(windows, end), closing.totals);
 }
 
 leat_status pane_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
@@ -168,12 +310,5 @@ leat_status pane_timer(const struct windows *windows, leat_context *ctx, const l
             return status;
         }
     }
-    struct total *totals = totals_none(ctx, &windows->columns);
-    bool any = false;
-    leat_status status = add_panes(windows, ctx, key, end, totals, &any);
-    leat_record result = {.key = key, .timestamp_ms = instant(windows, end) - 1};
-    return status == LEAT_OK && any && !windows->update
-               ? windows_forward(windows, ctx, result, instant(windows, start),
-                                 instant(windows, end), totals)
-               : status;
+    return close_window(windows, ctx, key, end);
 }

@@ -54,6 +54,15 @@ static leat_status set_timer(const struct windows *windows, leat_context *ctx, i
     return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, close_time(windows, last), stored_key);
 }
 
+static leat_status merge_distinct(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                                  leat_bytes value, struct total *totals)
+{
+    const struct distinct distinct = windows_distinct(windows, ctx, key);
+    struct total *other = totals_none(ctx, &windows->columns);
+    leat_status status = windows_load(windows, ctx, &value, other);
+    return status == LEAT_OK ? distinct_merge(&distinct, totals, other) : status;
+}
+
 /* Adds up what is joined, in order of time, and removes what now has an earlier start. */
 static leat_status merge(const struct windows *windows, leat_context *ctx, leat_bytes key,
                          const struct joined *joined, struct total *totals)
@@ -62,6 +71,9 @@ static leat_status merge(const struct windows *windows, leat_context *ctx, leat_
     for (int i = joined->count - 1; status == LEAT_OK && i >= 0; i--) {
         leat_bytes value, stored_key = windows_key(ctx, key, joined->starts[i]);
         status = leat_get(windows->store, stored_key, &value);
+        if (status == LEAT_OK && windows->columns.distinct) {
+            status = merge_distinct(windows, ctx, key, value, totals);
+        }
         if (status == LEAT_OK) {
             status = windows_add(windows, ctx, value, totals);
         }
@@ -70,6 +82,23 @@ static leat_status merge(const struct windows *windows, leat_context *ctx, leat_
         }
     }
     return status;
+}
+
+/* Withdraws the starts that the record has ended, earliest first, and forwards its session. */
+static leat_status update(const struct windows *windows, leat_context *ctx,
+                          const leat_record *record, const struct joined *joined,
+                          const struct total *totals)
+{
+    for (int i = joined->count - 1; i >= 0; i--) {
+        if (joined->starts[i] == joined->start) {
+            continue;
+        }
+        leat_status status = results_withdraw(windows->results, ctx, record, joined->starts[i]);
+        if (status != LEAT_OK) {
+            return status;
+        }
+    }
+    return windows_forward(windows, ctx, *record, joined->start, joined->last + 1, totals);
 }
 
 leat_status session_process(const struct windows *windows, leat_context *ctx,
@@ -86,7 +115,7 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
         status = merge(windows, ctx, record->key, &joined, totals);
     }
     if (status == LEAT_OK) {
-        status = totals_add_record(ctx, &windows->columns, totals, record);
+        status = windows_add_record(windows, ctx, record, record->timestamp_ms, totals);
     }
     if (status == LEAT_OK) {
         status = windows_put(windows, ctx, key, joined.last, totals);
@@ -96,9 +125,8 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
     if (status == LEAT_OK && (begins || joined.due)) {
         status = set_timer(windows, ctx, joined.last, key);
     }
-    return status == LEAT_OK && windows->update
-               ? windows_forward(windows, ctx, *record, joined.start, joined.last + 1, totals)
-               : status;
+    return status == LEAT_OK && windows->update ? update(windows, ctx, record, &joined, totals)
+                                                : status;
 }
 
 leat_status session_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
@@ -122,8 +150,15 @@ leat_status session_timer(const struct windows *windows, leat_context *ctx, cons
     if (status == LEAT_OK) {
         status = leat_remove(windows->store, timer->key);
     }
+    if (status == LEAT_OK && windows->columns.distinct) {
+        const struct distinct distinct = windows_distinct(windows, ctx, result.key);
+        status = distinct_remove(&distinct, totals);
+    }
+    if (status != LEAT_OK) {
+        return status;
+    }
+    int64_t start = windows_time(timer->key);
     result.timestamp_ms = last;
-    return status == LEAT_OK && !windows->update
-               ? windows_forward(windows, ctx, result, windows_time(timer->key), last + 1, totals)
-               : status;
+    return windows->update ? results_forget(windows->results, ctx, result.key, start)
+                           : windows_forward(windows, ctx, result, start, last + 1, totals);
 }

@@ -47,16 +47,6 @@ Test(fields, are_not_read_by_the_columns_that_count_records)
     leat_driver_destroy(driver);
 }
 
-Test(fields, are_no_expressions)
-{
-    expect_refused(PARAMS("columns", "sum(price * qty) AS x"), "has *, but a column takes a field");
-    expect_refused(PARAMS("columns", "sum(*) AS x"), "has *");
-    expect_refused(PARAMS("columns", "sum(\"a\"*\"b\") AS x"), "has *");
-    expect_refused(PARAMS("columns", "sum(value->>'price') AS x"), "has ->");
-    expect_refused(PARAMS("columns", "count(DISTINCT user) AS x"), "has DISTINCT");
-    expect_refused(PARAMS("columns", "count( distinct(user)) AS x"), "has DISTINCT");
-}
-
 Test(fields, that_a_thousand_records_lack_give_a_warning)
 {
     leat_driver *driver = open_driver(

@@ -175,8 +175,6 @@ Test(windows, refuse_parameters_that_contradict_each_other)
         {"`size` has no effect", "columns", "count() AS n", "size", "1s"},
         {"`size` has no effect", "size", "1s"},
         {"`gap` has no effect", "window", "tumbling", "size", "1s", "gap", "1s"},
-        {"\"update\" does not work", "window", "hopping", "size", "2ms", "advance", "1ms", "emit",
-         "update"},
     };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         expect_refused(&wrong[i][1], wrong[i][0]);
@@ -426,7 +424,7 @@ static bool bad;
 static leat_status open_changed(leat_context *ctx, void **self)
 {
     static struct windows windows;
-    leat_status status = windows_open(ctx, &windows);
+    leat_status status = windows_open(ctx, "windows", &windows);
     windows.grace += new_grace;
     *self = &windows;
     return status;

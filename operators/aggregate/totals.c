@@ -2,21 +2,12 @@
 #include "totals.h"
 
 #include "../base/stored.h"
+#include "deviation.h"
+#include "equality.h"
+#include "lists.h"
+#include "record/utf8.h"
 
-#include <string.h>
-
-enum { FIXED_SIZE = 25 /* of a stored total, without its text, at most */ };
-
-/* All zero = there was no value. */
-struct total {
-    decimal number;  /* sum, min, max, avg */
-    bool set;        /* number */
-    uint64_t count;  /* count, avg */
-    int64_t time;    /* first, last: of their record */
-    leat_bytes text; /* first, last, list: JSON, empty = none; a view, or at the begin of `own` */
-    char *own;
-    size_t room; /* of `own` */
-};
+enum { FIXED_SIZE = 29 /* of a stored total, without its text, at most */ };
 
 struct total *totals_none(leat_context *ctx, const struct columns *columns)
 {
@@ -26,138 +17,159 @@ struct total *totals_none(leat_context *ctx, const struct columns *columns)
 
 /* ---- Of a record ---- */
 
-static leat_status take_field(leat_context *ctx, struct column *column,
-                              const leat_json_field *field, struct total *total)
+static leat_bytes json_of(const leat_json_field *field)
 {
-    switch (column->function) {
-    case COLUMN_COUNT:
-        return LEAT_OK;
-    case COLUMN_SUM:
-    case COLUMN_MIN:
-    case COLUMN_MAX:
-    case COLUMN_AVG:
-        total->set = true;
-        return numbers_read(&column->numbers, ctx, leat_json_bytes(ctx, field), &total->number);
-    case COLUMN_FIRST:
-    case COLUMN_LAST:
-    case COLUMN_LIST:
-        total->text = field->text;
-        if (field->kind == LEAT_JSON_STRING) { /* with its quotes */
-            total->text = (leat_bytes){(const char *)field->text.data - 1, field->text.size + 2};
-        }
+    if (field->kind == LEAT_JSON_STRING) { /* with its quotes */
+        return (leat_bytes){(const char *)field->text.data - 1, field->text.size + 2};
+    }
+    return field->text;
+}
+
+static leat_status read_number(leat_context *ctx, struct column *column, leat_bytes text,
+                               struct total *total)
+{
+    total->set = true;
+    return numbers_read(&column->numbers, ctx, text, &total->number);
+}
+
+static leat_status read_top(leat_context *ctx, const struct columns *columns,
+                            const struct column *column, struct total *total)
+{
+    if (column->shown.text == NULL) {
+        char text[DECIMAL_SIZE];
+        size_t size = decimal_write(total->number, column->numbers.places, text);
+        total->text = top_item(ctx, total->number, 0, (leat_bytes){text, size});
         return LEAT_OK;
     }
-    return LEAT_ERR_FATAL;
+    const leat_json_field *shown = NULL;
+    leat_status status = arguments_get(columns->arguments, ctx, column->shown.index, &shown);
+    total->text = top_item(ctx, total->number, total->time,
+                           shown == NULL ? (leat_bytes){"null", 4} : json_of(shown));
+    return status;
+}
+
+static leat_status refuse_no_string(leat_context *ctx, const struct column *column, leat_bytes json)
+{
+    const char *function = column_function_name(column->function);
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "\"%.200s\" is %s; %s needs a string. Use %.3s for numbers, or "
+                     "CAST(... AS TEXT) to compare them as text",
+                     column->argument.text, leat_utf8_excerpt(json.data, json.size).text, function,
+                     function);
+}
+
+static leat_status read_argument(leat_context *ctx, const struct columns *columns,
+                                 struct column *column, const leat_json_field *field,
+                                 struct total *total)
+{
+    enum column_function function = column->function;
+    if (column->parts.number || function == COLUMN_TOP) {
+        leat_status status = read_number(ctx, column, leat_json_bytes(ctx, field), total);
+        if (status != LEAT_OK) {
+            return status;
+        }
+        if (function == COLUMN_STDDEV) {
+            total->text = deviation_square(ctx, total->number);
+        }
+        return function == COLUMN_TOP ? read_top(ctx, columns, column, total) : LEAT_OK;
+    }
+    if (function == COLUMN_COUNT) {
+        return LEAT_OK;
+    }
+    total->text = json_of(field);
+    if (function == COLUMN_DISTINCT) {
+        total->count = 0; /* Only the store knows whether the value is new. */
+    }
+    if ((function == COLUMN_MIN_TEXT || function == COLUMN_MAX_TEXT) &&
+        field->kind != LEAT_JSON_STRING) {
+        return refuse_no_string(ctx, column, total->text);
+    }
+    return LEAT_OK;
+}
+
+static leat_status read_column(leat_context *ctx, const struct columns *columns,
+                               struct column *column, const leat_record *record,
+                               struct total *total)
+{
+    const leat_json_field *field = NULL;
+    if (column->filter.text != NULL) {
+        leat_status status = arguments_get(columns->arguments, ctx, column->filter.index, &field);
+        if (field == NULL) {
+            return status;
+        }
+    }
+    if (column->source != COLUMN_OF_ARGUMENT) {
+        total->count = 1;
+        if (column->function == COLUMN_COUNT) {
+            return LEAT_OK;
+        }
+        bool whole = column->source == COLUMN_OF_VALUE;
+        return read_number(ctx, column, whole ? record->value : (leat_bytes){"1", 1}, total);
+    }
+    leat_status status = arguments_get(columns->arguments, ctx, column->argument.index, &field);
+    if (field == NULL) {
+        return status;
+    }
+    total->count = 1;
+    total->time = record->timestamp_ms;
+    return read_argument(ctx, columns, column, field, total);
+}
+
+leat_status totals_read(leat_context *ctx, const struct columns *columns, const leat_record *record,
+                        struct total *totals)
+{
+    leat_status status = arguments_bind(columns->arguments, ctx, record, columns->by_record);
+    for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
+        status = read_column(ctx, columns, &columns->column[i], record, &totals[i]);
+    }
+    return status;
 }
 
 /* ---- Adding ---- */
 
-static void append_text(leat_context *ctx, struct total *total, leat_bytes more)
+/* The bytes of a JSON string, behind its opening quote. */
+static leat_bytes string_bytes(leat_context *ctx, leat_bytes json)
 {
-    size_t size = total->text.size + more.size;
-    if (size > total->room) {
-        total->room = 2 * size;
-        char *own = leat_scratch(ctx, total->room);
-        if (total->text.size > 0) {
-            memcpy(own, total->text.data, total->text.size);
-        }
-        total->own = own;
-    }
-    memcpy(total->own + total->text.size, more.data, more.size);
-    total->text = (leat_bytes){total->own, size};
+    leat_bytes quoted = equality_canonical(ctx, json);
+    return (leat_bytes){quoted.data, quoted.size - 1};
 }
 
-/* The first `limit` values of a list; counts them. */
-static leat_bytes list_begin(leat_bytes list, size_t limit, size_t *count)
+/* Whether a column that keeps one value prefers the later one. Both totals have a value. */
+static bool prefers_later(leat_context *ctx, enum column_function function,
+                          const struct total *total, const struct total *later)
 {
-    const char *text = list.data;
-    bool quoted = false;
-    int depth = 0;
-    *count = 0;
-    for (size_t i = 0; i < list.size; i++) {
-        char byte = text[i];
-        if (quoted) {
-            i += byte == '\\';
-            quoted = byte != '"';
-        } else if (byte == '"') {
-            quoted = true;
-        } else if (byte == '[' || byte == '{') {
-            depth++;
-        } else if (byte == ']' || byte == '}') {
-            depth--;
-        } else if (byte == ',' && depth == 0 && ++*count == limit) {
-            return (leat_bytes){text, i};
-        }
+    if (function == COLUMN_FIRST || function == COLUMN_LAST) {
+        return (later->time < total->time) == (function == COLUMN_FIRST);
     }
-    *count += list.size > 0;
-    return list;
+    if (function == COLUMN_EARLIEST || function == COLUMN_LATEST) {
+        return function == COLUMN_LATEST;
+    }
+    int order = equality_compare(string_bytes(ctx, later->text), string_bytes(ctx, total->text));
+    return function == COLUMN_MIN_TEXT ? order < 0 : order > 0;
 }
 
-static void report_cut(leat_context *ctx, struct column *column, size_t left_out)
+static leat_status add_sum(leat_context *ctx, const struct column *column, struct total *total,
+                           const struct total *later)
 {
-    leat_count(ctx, "truncated", (int64_t)left_out);
-    if (!column->warned_of_cut) {
-        leat_warn_once(ctx, "list_limit",
-                       "a list of the column \"%s\" was cut at `list_limit` (%zu items); raise it "
-                       "to keep more. The metric truncated counts the items left out",
-                       column->name, column->list_limit);
-        column->warned_of_cut = true;
-    }
-}
-
-/* What of `later` fits behind `list`. */
-static leat_bytes cut_list(leat_context *ctx, struct column *column, leat_bytes list,
-                           leat_bytes later)
-{
-    /* A value and its comma take two bytes at least: short lists need no counting. */
-    if ((list.size + later.size) / 2 < column->list_limit) {
-        return later;
-    }
-    size_t count = 0, more = 0;
-    (void)list_begin(list, SIZE_MAX, &count);
-    (void)list_begin(later, SIZE_MAX, &more);
-    size_t room = column->list_limit - count;
-    if (more <= room) {
-        return later;
-    }
-    report_cut(ctx, column, more - room);
-    return room == 0 ? (leat_bytes){0} : list_begin(later, room, &more);
-}
-
-static void add_list(leat_context *ctx, struct column *column, struct total *total,
-                     leat_bytes later)
-{
-    later = cut_list(ctx, column, total->text, later);
-    if (later.size == 0) {
-        return;
-    }
-    if (total->text.size > 0) {
-        append_text(ctx, total, (leat_bytes){",", 1});
-    }
-    append_text(ctx, total, later);
-}
-
-static void replace(leat_context *ctx, struct total *total, const struct total *by)
-{
-    total->time = by->time;
-    total->text.size = 0;
-    append_text(ctx, total, by->text);
+    total->count += later->count;
+    total->set = total->set || later->set;
+    return numbers_add(&column->numbers, ctx, &total->number, later->number);
 }
 
 static leat_status add_later(leat_context *ctx, struct column *column, struct total *total,
                              const struct total *later)
 {
     enum column_function function = column->function;
-    bool none = total->text.size == 0;
     switch (function) {
     case COLUMN_COUNT:
         total->count += later->count;
         return LEAT_OK;
+    case COLUMN_STDDEV:
+        deviation_add(ctx, total, later->text);
+        return add_sum(ctx, column, total, later);
     case COLUMN_SUM:
     case COLUMN_AVG:
-        total->count += later->count;
-        total->set = total->set || later->set;
-        return numbers_add(&column->numbers, ctx, &total->number, later->number);
+        return add_sum(ctx, column, total, later);
     case COLUMN_MIN:
     case COLUMN_MAX:
         if (later->set &&
@@ -168,67 +180,72 @@ static leat_status add_later(leat_context *ctx, struct column *column, struct to
         }
         return LEAT_OK;
     case COLUMN_FIRST:
-        if (later->text.size > 0 && (none || later->time < total->time)) {
-            replace(ctx, total, later);
-        }
-        return LEAT_OK;
     case COLUMN_LAST:
-        if (later->text.size > 0 && (none || later->time >= total->time)) {
-            replace(ctx, total, later);
+    case COLUMN_EARLIEST:
+    case COLUMN_LATEST:
+    case COLUMN_MIN_TEXT:
+    case COLUMN_MAX_TEXT:
+        if (later->text.size > 0 &&
+            (total->text.size == 0 || prefers_later(ctx, function, total, later))) {
+            total->time = later->time;
+            total->text.size = 0;
+            total_append(ctx, total, later->text);
         }
         return LEAT_OK;
     case COLUMN_LIST:
-        add_list(ctx, column, total, later->text);
+        list_add(ctx, column, total, later->text);
+        return LEAT_OK;
+    case COLUMN_SET:
+        set_add(ctx, column, total, later->text);
+        return LEAT_OK;
+    case COLUMN_TOP:
+        top_add(ctx, column, total, later->text);
+        return LEAT_OK;
+    case COLUMN_DISTINCT:
+        if (total->count == 0 && later->count > 0) {
+            *total = (struct total){.count = later->count, .time = later->time};
+        }
         return LEAT_OK;
     }
     return LEAT_ERR_FATAL;
 }
 
-leat_status totals_add_record(leat_context *ctx, const struct columns *columns,
-                              struct total *totals, const leat_record *record)
+leat_status totals_add(leat_context *ctx, const struct columns *columns, struct total *totals,
+                       const struct total *later)
 {
     leat_status status = LEAT_OK;
-    size_t size = columns->count * sizeof *columns->fields;
-    leat_json_field *fields = memcpy(leat_scratch(ctx, size), columns->fields, size);
-    bool bare = record->value.data == NULL && columns->by_record; /* count() counts it */
-    if (columns->by_field && !bare) {
-        status = leat_json_read(ctx, record->value, fields, columns->count);
-    }
     for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
-        struct column *column = &columns->column[i];
-        struct total one = {.count = 1, .time = record->timestamp_ms};
-        if (column->by_record && column->function == COLUMN_SUM) {
-            leat_json_field constant = {.kind = LEAT_JSON_NUMBER, .text = {"1", 1}};
-            status = take_field(ctx, column, &constant, &one);
-        } else if (!column->by_record) {
-            if (!bare) {
-                fields_observe(ctx, &column->watch, record->value, &fields[i]);
-            }
-            if (fields[i].kind == LEAT_JSON_ABSENT || fields[i].kind == LEAT_JSON_NULL) {
-                continue;
-            }
-            status = take_field(ctx, column, &fields[i], &one);
+        status = add_later(ctx, &columns->column[i], &totals[i], &later[i]);
+    }
+    return status;
+}
+
+leat_status totals_subtract(leat_context *ctx, const struct columns *columns, struct total *totals,
+                            const struct total *row)
+{
+    leat_status status = LEAT_OK;
+    for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
+        const struct column *column = &columns->column[i];
+        struct total *total = &totals[i];
+        if (row[i].count > total->count) {
+            return leat_fail(ctx, LEAT_ERR_RECORD,
+                             "a row leaves a group that does not have it, since the change that "
+                             "would have added it failed; reset the application to recompute the "
+                             "groups");
         }
-        status = status == LEAT_OK ? add_later(ctx, column, &totals[i], &one) : status;
+        total->count -= row[i].count;
+        if (column->function == COLUMN_STDDEV) {
+            deviation_subtract(ctx, total, row[i].text);
+        }
+        if (column->parts.number) {
+            total->set = total->count > 0;
+            status = numbers_add(&column->numbers, ctx, &total->number, -row[i].number);
+        }
     }
     return status;
 }
 
 /* ---- In the store ---- */
-
-/* What is kept for a function, in this order. */
-static const struct parts {
-    bool number, count, time, text;
-} parts_of[] = {
-    [COLUMN_COUNT] = {.count = true},
-    [COLUMN_SUM] = {.number = true},
-    [COLUMN_MIN] = {.number = true},
-    [COLUMN_MAX] = {.number = true},
-    [COLUMN_AVG] = {.number = true, .count = true},
-    [COLUMN_FIRST] = {.time = true, .text = true},
-    [COLUMN_LAST] = {.time = true, .text = true},
-    [COLUMN_LIST] = {.text = true},
-};
 
 /* Writes `number` and moves on. */
 static void put(unsigned char **at, uint64_t number, int size)
@@ -248,9 +265,9 @@ leat_bytes totals_store(leat_context *ctx, const struct columns *columns,
     unsigned char *at = made + head.size;
     for (size_t i = 0; i < columns->count; i++) {
         const struct total *total = &totals[i];
-        const struct parts *parts = &parts_of[columns->column[i].function];
+        const struct column_parts *parts = &columns->column[i].parts;
         if (parts->number) {
-            put(&at, total->set, 1);
+            *at++ = total->set;
             put(&at, (uint64_t)(total->number >> 64), 8);
             put(&at, (uint64_t)total->number, 8);
         }
@@ -271,7 +288,7 @@ leat_bytes totals_store(leat_context *ctx, const struct columns *columns,
     return (leat_bytes){made, (size_t)(at - made)};
 }
 
-static bool load(const struct parts *parts, leat_bytes *stored, struct total *total)
+static bool load(const struct column_parts *parts, leat_bytes *stored, struct total *total)
 {
     uint64_t set = 0, high = 0, low = 0, size = 0;
     if (parts->number && (!stored_take(stored, &set, 1) || !stored_take(stored, &high, 8) ||
@@ -290,6 +307,22 @@ static bool load(const struct parts *parts, leat_bytes *stored, struct total *to
     return true;
 }
 
+static leat_status refuse_short(leat_context *ctx)
+{
+    return leat_fail(ctx, LEAT_ERR_FATAL, "a stored value ends too early");
+}
+
+leat_status totals_load(leat_context *ctx, const struct columns *columns, leat_bytes *stored,
+                        struct total *totals)
+{
+    for (size_t i = 0; i < columns->count; i++) {
+        if (!load(&columns->column[i].parts, stored, &totals[i])) {
+            return refuse_short(ctx);
+        }
+    }
+    return LEAT_OK;
+}
+
 leat_status totals_add_stored(leat_context *ctx, const struct columns *columns,
                               struct total *totals, leat_bytes stored)
 {
@@ -297,9 +330,10 @@ leat_status totals_add_stored(leat_context *ctx, const struct columns *columns,
     for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
         struct total later = {0};
         struct column *column = &columns->column[i];
-        status = load(&parts_of[column->function], &stored, &later)
-                     ? add_later(ctx, column, &totals[i], &later)
-                     : leat_fail(ctx, LEAT_ERR_FATAL, "a stored value ends too early");
+        if (!load(&column->parts, &stored, &later)) {
+            return refuse_short(ctx);
+        }
+        status = add_later(ctx, column, &totals[i], &later);
     }
     return status;
 }
@@ -315,41 +349,51 @@ static char *write_text(char *at, const char *text, size_t size)
 static char *write_value(char *at, const struct column *column, const struct total *total)
 {
     enum column_function function = column->function;
-    const struct parts *parts = &parts_of[function];
-    if (parts->text ? total->text.size == 0 : parts->number && !total->set) {
+    int places = column->numbers.places;
+    if (function == COLUMN_COUNT || function == COLUMN_DISTINCT) {
+        char room[NUMBER_SIZE];
+        leat_bytes count = numbers_format((int64_t)total->count, room);
+        return write_text(at, count.data, count.size);
+    }
+    if (function == COLUMN_STDDEV) {
+        return total->count < 2 ? write_text(at, "null", 4)
+                                : at + deviation_write(total, places, at);
+    }
+    if (column->parts.text ? total->text.size == 0 : !total->set) {
         return write_text(at, "null", 4);
     }
-    if (parts->text) {
-        bool list = function == COLUMN_LIST;
+    if (column->parts.text) {
+        bool list = function == COLUMN_LIST || function == COLUMN_SET || function == COLUMN_TOP;
         at = write_text(at, "[", list);
-        at = write_text(at, total->text.data, total->text.size);
+        at = function == COLUMN_TOP ? top_write(at, total->text)
+                                    : write_text(at, total->text.data, total->text.size);
         return write_text(at, "]", list);
-    }
-    if (function == COLUMN_COUNT) {
-        return at + decimal_write(total->count, 0, at);
     }
     decimal number =
         function == COLUMN_AVG ? decimal_divide(total->number, total->count) : total->number;
-    return at + decimal_write(number, column->numbers.places, at);
+    return at + decimal_write(number, places, at);
 }
 
-leat_bytes totals_json(leat_context *ctx, const struct columns *columns, const struct total *totals,
-                       const char *bounds)
+leat_bytes totals_result(leat_context *ctx, const struct columns *columns,
+                         const struct total *totals, leat_bytes bounds)
 {
     enum { AROUND = 8 /* "":,[] and a brace */ };
-    size_t most = strlen(bounds) + AROUND;
-    for (size_t i = 0; i < columns->count; i++) {
-        most += strlen(columns->column[i].name) + AROUND + DECIMAL_SIZE + totals[i].text.size;
+    size_t most = bounds.size + AROUND;
+    for (size_t i = 0; i < columns->shown; i++) {
+        most += columns->column[i].name_size + AROUND + DECIMAL_SIZE + totals[i].text.size;
     }
     char *made = leat_scratch(ctx, most);
+    if (columns->as_text) {
+        return (leat_bytes){made, (size_t)(write_value(made, columns->column, totals) - made)};
+    }
     char *at = write_text(made, "{", 1);
-    at = write_text(at, bounds, strlen(bounds));
-    for (size_t i = 0; i < columns->count; i++) {
-        const char *name = columns->column[i].name;
+    at = write_text(at, bounds.data, bounds.size);
+    for (size_t i = 0; i < columns->shown; i++) {
+        const struct column *column = &columns->column[i];
         at = i == 0 ? write_text(at, "\"", 1) : write_text(at, ",\"", 2);
-        at = write_text(at, name, strlen(name));
+        at = write_text(at, column->name, column->name_size);
         at = write_text(at, "\":", 2);
-        at = write_value(at, &columns->column[i], &totals[i]);
+        at = write_value(at, column, &totals[i]);
     }
     at = write_text(at, "}", 1);
     return (leat_bytes){made, (size_t)(at - made)};

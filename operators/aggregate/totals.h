@@ -1,29 +1,38 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Totals: what the columns have of some records: of one record, of a pane, of a window. They are an
- * array of one total a column, in scratch memory.
- */
+/* Totals: an array of one total for each column, in scratch memory. */
 #ifndef LEAT_AGGREGATE_TOTALS_H
 #define LEAT_AGGREGATE_TOTALS_H
 
 #include "columns.h"
-
-struct total;
+#include "total.h"
 
 /** Totals of no records. */
 struct total *totals_none(leat_context *ctx, const struct columns *columns);
-/** Adds a record. LEAT_ERR_RECORD: a field is not what its function needs, or a sum too large. */
-leat_status totals_add_record(leat_context *ctx, const struct columns *columns,
-                              struct total *totals, const leat_record *record);
-/** Adds what totals_store made of later records; keeps no view of it. */
-leat_status totals_add_stored(leat_context *ctx, const struct columns *columns,
-                              struct total *totals, leat_bytes stored);
+/** Sets totals of no records to those of one. They hold views of it, so they are for reading only.
+ *  LEAT_ERR_RECORD: an argument is not what its function needs. */
+leat_status totals_read(leat_context *ctx, const struct columns *columns, const leat_record *record,
+                        struct total *totals);
+/** Adds the totals of later records, and keeps no view of them. LEAT_ERR_RECORD: a sum is too
+ *  large. A count(DISTINCT x) is only taken over where there is none; distinct.h adds those. */
+leat_status totals_add(leat_context *ctx, const struct columns *columns, struct total *totals,
+                       const struct total *later);
+/** Takes the totals of a table's row out again. */
+leat_status totals_subtract(leat_context *ctx, const struct columns *columns, struct total *totals,
+                            const struct total *row);
 
 /** `head`, and behind it the layout that the store has (README.md); in scratch memory. */
 leat_bytes totals_store(leat_context *ctx, const struct columns *columns,
                         const struct total *totals, leat_bytes head);
-/** A JSON object of `bounds`, which is "" or fields that end with a comma, and the columns. */
-leat_bytes totals_json(leat_context *ctx, const struct columns *columns, const struct total *totals,
-                       const char *bounds);
+/** Reads that layout and moves on. The totals hold views of it, so they are for reading only. */
+leat_status totals_load(leat_context *ctx, const struct columns *columns, leat_bytes *stored,
+                        struct total *totals);
+/** As totals_load and totals_add. */
+leat_status totals_add_stored(leat_context *ctx, const struct columns *columns,
+                              struct total *totals, leat_bytes stored);
+
+/** The value of a result: a JSON object of `bounds`, which is empty or members that end with a
+ *  comma, and the columns. */
+leat_bytes totals_result(leat_context *ctx, const struct columns *columns,
+                         const struct total *totals, leat_bytes bounds);
 
 #endif

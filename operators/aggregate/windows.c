@@ -4,6 +4,7 @@
 #include "../base/stored.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { OVERLAP_LIMIT = 1000, HASH_SIZE = 4, TIME_SIZE = 8 };
@@ -70,6 +71,22 @@ leat_status windows_check_durations(leat_context *ctx, const char *kind)
     return check_whole_days(ctx);
 }
 
+static leat_status check_mode(leat_context *ctx, bool windowed)
+{
+    if (windowed && leat_param_bool(ctx, "table")) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "a window does not work with \"table\": true, since a row counts for as "
+                         "long as it exists; remove one of them");
+    }
+    if ((windowed || leat_param_count(ctx, "columns") > 0) &&
+        strcmp(leat_param_string(ctx, "function"), "sum") == 0) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "function \"sum\" works without columns and window only; write the column "
+                         "\"sum(FIELD) AS NAME\"");
+    }
+    return LEAT_OK;
+}
+
 static leat_status read_parameters(leat_context *ctx, struct windows *windows)
 {
     static const char *const kinds[] = {"none", "tumbling", "hopping", "session"};
@@ -84,7 +101,10 @@ static leat_status read_parameters(leat_context *ctx, struct windows *windows)
     windows->grace = leat_param_int(ctx, "grace");
     windows->update =
         windows->kind == WINDOW_NONE || strcmp(leat_param_string(ctx, "emit"), "update") == 0;
-    leat_status status = windows_check_durations(ctx, kind);
+    leat_status status = check_mode(ctx, windows->kind != WINDOW_NONE);
+    if (status == LEAT_OK) {
+        status = windows_check_durations(ctx, kind);
+    }
     if (status != LEAT_OK) {
         return status;
     }
@@ -93,12 +113,6 @@ static leat_status read_parameters(leat_context *ctx, struct windows *windows)
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "`size` must be a multiple of `advance`, at most %d times it",
                          OVERLAP_LIMIT);
-    }
-    if (hopping && windows->update) {
-        return leat_fail(
-            ctx, LEAT_ERR_FATAL,
-            "emit \"update\" does not work with window \"hopping\", since a record lies "
-            "in many windows; use \"close\"");
     }
     if (windows->advance > 0) {
         windows->offset = leat_param_int(ctx, "offset") % windows->advance;
@@ -115,24 +129,49 @@ static uint32_t add_hash(uint32_t hash, const char *text)
     return hash;
 }
 
-/* Of all that says what a stored value means; `grace`, `emit` and `list_limit` do not. */
-static uint32_t hash_of(const struct windows *windows)
+/* A part that a column lacks adds nothing, so the columns of a release keep their hash. */
+static uint32_t add_column_hash(uint32_t hash, const struct column *column)
+{
+    hash = add_hash(hash, column_function_name(column->function));
+    hash = add_hash(hash, column->argument.text);
+    hash = add_hash(hash, column->name);
+    if (column->function == COLUMN_TOP) {
+        char limit[32];
+        (void)snprintf(limit, sizeof limit, "%zu", column->limit);
+        hash =
+            add_hash(add_hash(hash, limit), column->shown.text == NULL ? "" : column->shown.text);
+    }
+    if (column->filter.text != NULL) {
+        hash = add_hash(add_hash(hash, "FILTER"), column->filter.text);
+    }
+    return hash;
+}
+
+/* Covers all that says what a stored value means. `grace`, `emit`, `list_limit`, `window_key` and
+ * `having` do not. */
+static uint32_t hash_of(leat_context *ctx, const struct windows *windows)
 {
     char text[128];
     (void)snprintf(text, sizeof text, "%d %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64,
                    (int)windows->kind, windows->size, windows->advance, windows->offset,
                    windows->gap);
     uint32_t hash = add_hash(UINT32_C(2166136261), text);
-    for (size_t i = 0; i < windows->columns.count; i++) {
-        const struct column *column = &windows->columns.column[i];
-        hash = add_hash(hash, column_function_name(column->function));
-        hash = add_hash(hash, column->field);
-        hash = add_hash(hash, column->name);
+    for (size_t i = 0; i < windows->columns.shown; i++) {
+        hash = add_column_hash(hash, &windows->columns.column[i]);
     }
     int places = windows->columns.column[0].numbers.places;
     if (places != NUMBERS_DEFAULT_PLACES) { /* Stores from before the parameter have the default. */
         (void)snprintf(text, sizeof text, "places %d", places);
         hash = add_hash(hash, text);
+    }
+    if (has_zone(ctx)) {
+        hash = add_hash(hash, leat_param_string(ctx, "time_zone"));
+    }
+    if (windows->columns.table) {
+        hash = add_hash(hash, windows->columns.as_text ? "table as text" : "table");
+        for (size_t i = 0; i < leat_param_count(ctx, "by"); i++) {
+            hash = add_hash(hash, leat_param_item(ctx, "by", i));
+        }
     }
     return hash;
 }
@@ -163,35 +202,38 @@ static leat_status check_store(const struct windows *windows, leat_context *ctx)
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
-leat_status windows_open(leat_context *ctx, struct windows *windows)
+static leat_status open_stores(leat_context *ctx, const char *store, struct windows *windows)
+{
+    leat_status status = leat_store_open(ctx, store, &windows->store);
+    if (status == LEAT_OK && windows->columns.distinct) {
+        status = leat_store_open(ctx, "entries", &windows->entries);
+    }
+    return status == LEAT_OK ? check_store(windows, ctx) : status;
+}
+
+leat_status windows_open(leat_context *ctx, const char *store, struct windows *windows)
 {
     *windows = (struct windows){0};
     leat_status status = read_parameters(ctx, windows);
     if (status == LEAT_OK) {
-        status = columns_open(ctx, "count() AS count", &windows->columns);
+        status = columns_open(ctx, &windows->columns);
     }
     if (status != LEAT_OK) {
         return status;
     }
-    windows->hash = hash_of(windows);
-    if (has_zone(ctx)) {
-        windows->hash = add_hash(windows->hash, leat_param_string(ctx, "time_zone"));
+    windows->one = calloc(windows->columns.count, sizeof *windows->one);
+    if (windows->one == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
+    windows->hash = hash_of(ctx, windows);
     status = open_zone(ctx, windows);
-    if (status == LEAT_OK) {
-        status = leat_store_open(ctx, "windows", &windows->store);
-    }
-    if (status == LEAT_OK) {
-        status = check_store(windows, ctx);
-    }
-    if (status != LEAT_OK) {
-        windows_close(windows);
-    }
-    return status;
+    return status == LEAT_OK ? open_stores(ctx, store, windows) : status;
 }
 
 void windows_close(struct windows *windows)
 {
+    results_close(windows->results);
+    free(windows->one);
     columns_close(&windows->columns);
     leat_zone_close(windows->zone);
 }
@@ -220,7 +262,7 @@ leat_status windows_timer(const struct windows *windows, leat_context *ctx, cons
                                            : pane_timer(windows, ctx, timer);
 }
 
-/* ---- For panes and sessions ---- */
+/* ---- For panes, sessions and tables ---- */
 
 leat_bytes windows_key(leat_context *ctx, leat_bytes key, int64_t time)
 {
@@ -238,16 +280,23 @@ int64_t windows_time(leat_bytes stored_key)
     return time;
 }
 
-leat_status windows_put(const struct windows *windows, leat_context *ctx, leat_bytes stored_key,
-                        int64_t last, const struct total *totals)
+leat_bytes windows_value(const struct windows *windows, leat_context *ctx, int64_t last,
+                         const struct total *totals)
 {
     unsigned char head[TIME_SIZE + HASH_SIZE];
     size_t skip = windows->kind == WINDOW_SESSION ? 0 : TIME_SIZE;
-    stored_put(head, (uint64_t)last, TIME_SIZE);
+    if (skip == 0) {
+        stored_put(head, (uint64_t)last, TIME_SIZE);
+    }
     stored_put(head + TIME_SIZE, windows->hash, HASH_SIZE);
-    return leat_put(windows->store, stored_key,
-                    totals_store(ctx, &windows->columns, totals,
-                                 (leat_bytes){head + skip, sizeof head - skip}));
+    return totals_store(ctx, &windows->columns, totals,
+                        (leat_bytes){head + skip, sizeof head - skip});
+}
+
+leat_status windows_put(const struct windows *windows, leat_context *ctx, leat_bytes stored_key,
+                        int64_t last, const struct total *totals)
+{
+    return leat_put(windows->store, stored_key, windows_value(windows, ctx, last, totals));
 }
 
 leat_status windows_add(const struct windows *windows, leat_context *ctx, leat_bytes value,
@@ -257,16 +306,40 @@ leat_status windows_add(const struct windows *windows, leat_context *ctx, leat_b
     return status == LEAT_OK ? totals_add_stored(ctx, &windows->columns, totals, value) : status;
 }
 
+leat_status windows_load(const struct windows *windows, leat_context *ctx, leat_bytes *value,
+                         struct total *totals)
+{
+    leat_status status = take_hash(windows, ctx, value);
+    return status == LEAT_OK ? totals_load(ctx, &windows->columns, value, totals) : status;
+}
+
+leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
+                               const leat_record *record, int64_t time, struct total *totals)
+{
+    struct total *one = memset(windows->one, 0, windows->columns.count * sizeof *one);
+    leat_status status = totals_read(ctx, &windows->columns, record, one);
+    if (status == LEAT_OK) {
+        status = totals_add(ctx, &windows->columns, totals, one);
+    }
+    if (status != LEAT_OK || !windows->columns.distinct) {
+        return status;
+    }
+    const struct distinct distinct = windows_distinct(windows, ctx, record->key);
+    return distinct_add(&distinct, totals, one, time);
+}
+
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
                             int64_t start, int64_t end, const struct total *totals)
 {
-    char bounds[96] = "";
+    char bounds[96];
+    int size = 0;
     if (windows->kind != WINDOW_NONE) {
-        (void)snprintf(bounds, sizeof bounds,
-                       "\"window_start\":%" PRId64 ",\"window_end\":%" PRId64 ",", start, end);
+        size = snprintf(bounds, sizeof bounds,
+                        "\"window_start\":%" PRId64 ",\"window_end\":%" PRId64 ",", start, end);
     }
-    record.value = totals_json(ctx, &windows->columns, totals, bounds);
-    return leat_forward(ctx, 0, &record);
+    record.value =
+        totals_result(ctx, &windows->columns, totals, (leat_bytes){bounds, (size_t)size});
+    return results_forward(windows->results, ctx, &record, start);
 }
 
 leat_status windows_late(leat_context *ctx, const leat_record *record, int64_t end)

@@ -7,13 +7,13 @@
  * Invariants
  *  - A store holds values of one set of parameters alone: their hash is in each of them.
  *  - What a callback needs is in the store or in the timer's key, never in memory.
- *  - A callback forwards one result, and what comes after does not hang on it: it may be undone.
+ *  - A timer forwards one result, and what comes after does not hang on it: it may be undone.
  */
 #ifndef LEAT_AGGREGATE_WINDOWS_H
 #define LEAT_AGGREGATE_WINDOWS_H
 
-#include "leat/json.h"
-#include "totals.h"
+#include "distinct.h"
+#include "results.h"
 
 enum window_kind { WINDOW_NONE, WINDOW_TUMBLING, WINDOW_HOPPING, WINDOW_SESSION };
 
@@ -26,36 +26,53 @@ struct windows {
     bool update;     /* a result for each record, none at the close */
     uint32_t hash;
     struct columns columns;
+    struct total *one; /* Room for the totals of one record. */
     leat_store *store;
+    leat_store *entries;     /* NULL unless a column is count(DISTINCT x). */
+    struct results *results; /* The owner opens them, and windows_close closes them. */
 };
 
 /** Refuses durations that this kind of window lacks, or has no use for. */
 leat_status windows_check_durations(leat_context *ctx, const char *kind);
-/** Reads and checks the parameters. After a failure there is nothing to close. */
-leat_status windows_open(leat_context *ctx, struct windows *windows);
+/** Reads and checks the parameters. Close the windows also after a failure. */
+leat_status windows_open(leat_context *ctx, const char *store, struct windows *windows);
 void windows_close(struct windows *windows);
 leat_status windows_process(const struct windows *windows, leat_context *ctx,
                             const leat_record *record);
 leat_status windows_timer(const struct windows *windows, leat_context *ctx,
                           const leat_timer *timer);
 
-/* ---- For panes and sessions ---- */
+/* ---- For panes, sessions and tables ---- */
 
 /** K T, in scratch memory. */
 leat_bytes windows_key(leat_context *ctx, leat_bytes key, int64_t time);
 /** T of a store key. */
 int64_t windows_time(leat_bytes stored_key);
-/** Puts totals under K T. `last` is the last time of a session, else nothing. */
+/** The stored value of totals, in scratch memory. `last` is the last time of a session, else 0. */
+leat_bytes windows_value(const struct windows *windows, leat_context *ctx, int64_t last,
+                         const struct total *totals);
+/** Puts that value under K T. */
 leat_status windows_put(const struct windows *windows, leat_context *ctx, leat_bytes stored_key,
                         int64_t last, const struct total *totals);
 /** Adds the totals of a stored value to `totals`. LEAT_ERR_FATAL: other parameters wrote it. */
 leat_status windows_add(const struct windows *windows, leat_context *ctx, leat_bytes value,
                         struct total *totals);
+/** Reads the totals of a stored value as totals_load does, and moves on. */
+leat_status windows_load(const struct windows *windows, leat_context *ctx, leat_bytes *value,
+                         struct total *totals);
+/** Adds a record to the totals of a pane or session. `time` is that of distinct_add. */
+leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
+                               const leat_record *record, int64_t time, struct total *totals);
+static inline struct distinct windows_distinct(const struct windows *windows, leat_context *ctx,
+                                               leat_bytes key)
+{
+    return (struct distinct){ctx, windows->entries, &windows->columns, key};
+}
 /** Forwards the record with the result as its value. */
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
                             int64_t start, int64_t end, const struct total *totals);
-/** A record that came too late: forwarded unchanged. */
-/** `end`: when the record's first window would close without a grace. */
+/** Forwards a record that came too late, unchanged. `end` is when the record's first window would
+ *  close without a grace. */
 leat_status windows_late(leat_context *ctx, const leat_record *record, int64_t end);
 
 leat_status pane_process(const struct windows *windows, leat_context *ctx,

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "arguments.h"
+
+#include "../base/fields.h"
+#include "../sql/expressions.h"
+#include "record/json.h"
+#include "syntax.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct argument {
+    enum argument_kind kind;
+    char label[96];
+    size_t name, expression; /* Their places in `expressions`. */
+    bool known;              /* It has been read of this record. */
+    struct field_watch watch;
+};
+
+struct arguments {
+    struct argument *list;
+    leat_json_field *fields; /* One for each argument: its text, and what it is in this record. */
+    size_t count, field_count;
+    struct expressions *expressions; /* NULL if all arguments are fields. */
+    leat_bytes value;
+    bool object; /* The value begins like an object. */
+};
+
+/* ---- In init ---- */
+
+static bool reads_column(const char *path)
+{
+    static const char *const starts[] = {"key.", "key[", "value.", "value[", "record."};
+    for (size_t i = 0; i < sizeof starts / sizeof *starts; i++) {
+        if (strncmp(path, starts[i], strlen(starts[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool compiles(leat_context *ctx, const char *text)
+{
+    const struct expression expression = {"columns", text, EXPRESSION_JSON};
+    struct expressions *made = NULL;
+    bool valid = expressions_compile(ctx, &expression, 1, &made) == LEAT_OK;
+    expressions_free(made);
+    return valid;
+}
+
+/* Released files name fields such as `price (EUR)` without quotes, so what SQLite refuses is a
+ * field. With `*` or `->` it is more likely an expression with a mistake, which is then reported.
+ */
+enum argument_kind arguments_kind_of(leat_context *ctx, const char *text)
+{
+    if (syntax_is_name(text) && !reads_column(text)) {
+        return ARGUMENT_FIELD;
+    }
+    bool computes = strchr(text, '*') != NULL || strstr(text, "->") != NULL;
+    return computes || compiles(ctx, text) ? ARGUMENT_EXPRESSION : ARGUMENT_FIELD;
+}
+
+struct arguments *arguments_create(size_t most)
+{
+    struct arguments *arguments = calloc(1, sizeof *arguments);
+    if (arguments == NULL) {
+        return NULL;
+    }
+    arguments->list = calloc(most, sizeof *arguments->list);
+    arguments->fields = calloc(most, sizeof *arguments->fields);
+    if (arguments->list == NULL || arguments->fields == NULL) {
+        arguments_free(arguments);
+        return NULL;
+    }
+    return arguments;
+}
+
+void arguments_free(struct arguments *arguments)
+{
+    if (arguments != NULL) {
+        expressions_free(arguments->expressions);
+        free(arguments->list);
+        free(arguments->fields);
+        free(arguments);
+    }
+}
+
+size_t arguments_add(struct arguments *arguments, enum argument_kind kind, const char *text,
+                     const char *column)
+{
+    for (size_t i = 0; i < arguments->count; i++) {
+        if (arguments->list[i].kind == kind && strcmp(arguments->fields[i].name, text) == 0) {
+            return i;
+        }
+    }
+    struct argument *argument = &arguments->list[arguments->count];
+    argument->kind = kind;
+    (void)snprintf(argument->label, sizeof argument->label, "%scolumn \"%.64s\"",
+                   kind == ARGUMENT_CONDITION ? "FILTER of " : "", column);
+    arguments->fields[arguments->count].name = text;
+    arguments->field_count += kind == ARGUMENT_FIELD;
+    return arguments->count++;
+}
+
+leat_status arguments_compile(struct arguments *arguments, leat_context *ctx)
+{
+    if (arguments->field_count == arguments->count) {
+        return LEAT_OK;
+    }
+    struct expression *list = calloc(2 * arguments->count, sizeof *list);
+    if (list == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    size_t count = 0;
+    for (size_t i = 0; i < arguments->count; i++) {
+        struct argument *argument = &arguments->list[i];
+        const char *text = arguments->fields[i].name;
+        bool field = argument->kind == ARGUMENT_FIELD;
+        bool condition = argument->kind == ARGUMENT_CONDITION;
+        if (!condition) {
+            argument->name = count;
+            list[count++] = (struct expression){argument->label, text,
+                                                field ? EXPRESSION_FIELD : EXPRESSION_MEMBER};
+        }
+        if (!field) {
+            argument->expression = count;
+            list[count++] = (struct expression){argument->label, text,
+                                                condition ? EXPRESSION_TRUTH : EXPRESSION_JSON};
+        }
+    }
+    leat_status status = expressions_compile(ctx, list, count, &arguments->expressions);
+    free(list);
+    return status;
+}
+
+/* ---- For a record ---- */
+
+static void take_json(leat_json_field *field, leat_bytes json)
+{
+    const char *text = json.data;
+    field->text = json;
+    field->escaped = false;
+    if (text == NULL || *text == 'n') {
+        field->kind = LEAT_JSON_NULL;
+    } else if (*text == '"') {
+        field->kind = LEAT_JSON_STRING;
+        field->text = (leat_bytes){text + 1, json.size - 2};
+        field->escaped = memchr(text, '\\', json.size) != NULL;
+    } else {
+        field->kind = LEAT_JSON_NUMBER; /* Of all other kinds the columns use only the text. */
+    }
+}
+
+static leat_status compute(struct arguments *arguments, size_t index)
+{
+    const struct argument *argument = &arguments->list[index];
+    leat_json_field *field = &arguments->fields[index];
+    field->kind = LEAT_JSON_ABSENT;
+    if (argument->kind != ARGUMENT_CONDITION && arguments->object) {
+        const leat_json_field *found = NULL;
+        leat_status status = expressions_field(arguments->expressions, argument->name, &found);
+        if (status != LEAT_OK) {
+            return status;
+        }
+        field->kind = found->kind;
+        field->text = found->text;
+        field->escaped = found->escaped;
+    }
+    if (argument->kind == ARGUMENT_FIELD || field->kind != LEAT_JSON_ABSENT) {
+        return LEAT_OK;
+    }
+    leat_bytes result = {0};
+    leat_status status = expressions_get(arguments->expressions, argument->expression, &result);
+    if (argument->kind == ARGUMENT_CONDITION) {
+        field->kind = result.data == NULL ? LEAT_JSON_ABSENT : LEAT_JSON_TRUE;
+    } else if (status == LEAT_OK) {
+        take_json(field, result);
+    }
+    return status;
+}
+
+static leat_status bind_expressions(struct arguments *arguments, leat_context *ctx,
+                                    const leat_record *record, bool nullable)
+{
+    leat_bytes value = record->value;
+    arguments->value = value;
+    arguments->object = value.data != NULL && leat_json_root(value).kind == LEAT_JSON_OBJECT;
+    if (arguments->field_count > 0 && !arguments->object && !(value.data == NULL && nullable)) {
+        return leat_json_object(ctx, value, NULL, 0); /* It fails, and says what the value is. */
+    }
+    for (size_t i = 0; i < arguments->count; i++) {
+        arguments->list[i].known = false;
+    }
+    expressions_bind(arguments->expressions, ctx, record);
+    return LEAT_OK;
+}
+
+leat_status arguments_bind(struct arguments *arguments, leat_context *ctx,
+                           const leat_record *record, bool nullable)
+{
+    if (arguments->expressions != NULL) {
+        return bind_expressions(arguments, ctx, record, nullable);
+    }
+    arguments->value = record->value;
+    arguments->object = record->value.data != NULL || !nullable;
+    if (arguments->count == 0 || !arguments->object) {
+        return LEAT_OK;
+    }
+    return leat_json_read(ctx, record->value, arguments->fields, arguments->count);
+}
+
+leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t index,
+                          const leat_json_field **field)
+{
+    struct argument *argument = &arguments->list[index];
+    const leat_json_field *found = &arguments->fields[index];
+    *field = NULL;
+    if (argument->kind == ARGUMENT_FIELD && !arguments->object) {
+        return LEAT_OK;
+    }
+    if (arguments->expressions != NULL && !argument->known) {
+        leat_status status = compute(arguments, index);
+        if (status != LEAT_OK) {
+            return status;
+        }
+        argument->known = true;
+    }
+    if (!argument->watch.settled && argument->kind == ARGUMENT_FIELD) {
+        fields_observe(ctx, &argument->watch, arguments->value, found);
+    }
+    if (found->kind != LEAT_JSON_ABSENT && found->kind != LEAT_JSON_NULL) {
+        *field = found;
+    }
+    return LEAT_OK;
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Arguments: all that the columns read of a record. They share one scan of its value, and SQLite is
+ * opened only if one of them is an expression.
+ */
+#ifndef LEAT_AGGREGATE_ARGUMENTS_H
+#define LEAT_AGGREGATE_ARGUMENTS_H
+
+#include "leat/json.h"
+
+enum argument_kind {
+    ARGUMENT_FIELD,
+    ARGUMENT_EXPRESSION, /* A member of exactly that name is read in its place. */
+    ARGUMENT_CONDITION   /* It is absent unless it holds. */
+};
+
+struct arguments;
+
+/** Whether the text in the brackets of a column is a field or an expression. */
+enum argument_kind arguments_kind_of(leat_context *ctx, const char *text);
+
+/** Has room for `most` arguments. NULL if memory is short. */
+struct arguments *arguments_create(size_t most);
+/** Takes NULL. */
+void arguments_free(struct arguments *arguments);
+/** Returns the index of the argument. The text must outlive `arguments`. */
+size_t arguments_add(struct arguments *arguments, enum argument_kind kind, const char *text,
+                     const char *column);
+/** After the last arguments_add. LEAT_ERR_FATAL: an expression has a mistake. */
+leat_status arguments_compile(struct arguments *arguments, leat_context *ctx);
+
+/** Sets the record. Where there is a field, the value must be an object, or null if `nullable`. */
+leat_status arguments_bind(struct arguments *arguments, leat_context *ctx,
+                           const leat_record *record, bool nullable);
+/** Sets `*field` to NULL if the argument is absent or null. It lasts until the next record. */
+leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t index,
+                          const leat_json_field **field);
+
+#endif

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "deviation.h"
+
+#include "../base/stored.h"
+
+/* A square is below 2^253 and a count below 2^64, so a sum of squares has 317 bits. The largest
+ * intermediate result is four times that sum times the count, which has 383. */
+enum { LIMBS = 6, STORED_LIMBS = 5, STORED_SIZE = 8 * STORED_LIMBS };
+
+typedef unsigned __int128 double_limb;
+
+/* An unsigned integer, with the least significant limb first. */
+struct wide {
+    uint64_t limb[LIMBS];
+};
+
+static struct wide wide_of(double_limb number)
+{
+    return (struct wide){{(uint64_t)number, (uint64_t)(number >> 64)}};
+}
+
+static struct wide wide_add(struct wide a, struct wide b)
+{
+    double_limb carry = 0;
+    for (int i = 0; i < LIMBS; i++, carry >>= 64) {
+        carry += (double_limb)a.limb[i] + b.limb[i];
+        a.limb[i] = (uint64_t)carry;
+    }
+    return a;
+}
+
+static struct wide wide_subtract(struct wide a, struct wide b)
+{
+    for (int i = 0; i < LIMBS; i++) {
+        b.limb[i] = ~b.limb[i];
+    }
+    return wide_add(wide_add(a, b), wide_of(1));
+}
+
+static struct wide wide_multiply(struct wide a, double_limb b)
+{
+    struct wide product = {{0}};
+    for (int j = 0; b != 0; j++, b >>= 64) {
+        double_limb carry = 0;
+        for (int i = 0; i + j < LIMBS; i++, carry >>= 64) {
+            carry += (double_limb)a.limb[i] * (uint64_t)b + product.limb[i + j];
+            product.limb[i + j] = (uint64_t)carry;
+        }
+    }
+    return product;
+}
+
+/* Divides in place and returns the remainder. */
+static uint64_t wide_divide(struct wide *a, uint64_t by)
+{
+    double_limb rest = 0;
+    for (int i = LIMBS - 1; i >= 0; i--) {
+        rest = rest << 64 | a->limb[i];
+        a->limb[i] = (uint64_t)(rest / by);
+        rest %= by;
+    }
+    return (uint64_t)rest;
+}
+
+static int wide_compare(struct wide a, struct wide b)
+{
+    int i = LIMBS - 1;
+    while (i > 0 && a.limb[i] == b.limb[i]) {
+        i--;
+    }
+    return (a.limb[i] > b.limb[i]) - (a.limb[i] < b.limb[i]);
+}
+
+static struct wide square_of(double_limb number)
+{
+    return wide_multiply(wide_of(number), number);
+}
+
+/* The square root of a number below 2^256, rounded down. */
+static double_limb wide_root(struct wide square)
+{
+    int top = 3;
+    while (top > 0 && square.limb[top] == 0) {
+        top--;
+    }
+    int highest_bit = 64 * top + 63 - __builtin_clzll(square.limb[top] | 1);
+    double_limb root = 0;
+    for (double_limb bit = (double_limb)1 << (highest_bit / 2); bit != 0; bit >>= 1) {
+        if (wide_compare(square_of(root | bit), square) <= 0) {
+            root |= bit;
+        }
+    }
+    return root;
+}
+
+/* An empty text is 0. */
+static struct wide load(leat_bytes stored)
+{
+    struct wide number = {{0}};
+    for (int i = STORED_LIMBS - 1; i >= 0; i--) {
+        (void)stored_take(&stored, &number.limb[i], 8);
+    }
+    return number;
+}
+
+static leat_bytes store(leat_context *ctx, struct wide number)
+{
+    unsigned char *made = leat_scratch(ctx, STORED_SIZE);
+    for (size_t i = 0; i < STORED_LIMBS; i++) {
+        stored_put(made + 8 * i, number.limb[STORED_LIMBS - 1 - i], 8);
+    }
+    return (leat_bytes){made, STORED_SIZE};
+}
+
+static double_limb magnitude(decimal number)
+{
+    return (double_limb)(number < 0 ? -number : number);
+}
+
+leat_bytes deviation_square(leat_context *ctx, decimal number)
+{
+    return store(ctx, square_of(magnitude(number)));
+}
+
+void deviation_add(leat_context *ctx, struct total *total, leat_bytes squares)
+{
+    total->text = store(ctx, wide_add(load(total->text), load(squares)));
+}
+
+void deviation_subtract(leat_context *ctx, struct total *total, leat_bytes squares)
+{
+    total->text = store(ctx, wide_subtract(load(total->text), load(squares)));
+}
+
+/* The variance is (n * squares - sum^2) / (n * (n - 1)). The root of four times that is twice the
+ * deviation, so its last bit says how to round. */
+static decimal deviation_of(const struct total *total)
+{
+    struct wide spread = wide_subtract(wide_multiply(load(total->text), total->count),
+                                       square_of(magnitude(total->number)));
+    spread = wide_multiply(spread, 4);
+    uint64_t rest = wide_divide(&spread, total->count);
+    rest |= wide_divide(&spread, total->count - 1);
+    double_limb twice = wide_root(spread), down = twice / 2;
+    bool tie = rest == 0 && wide_compare(square_of(twice), spread) == 0;
+    return (decimal)(down + (twice % 2 == 1 && (!tie || down % 2 == 1)));
+}
+
+size_t deviation_write(const struct total *total, int places, char *text)
+{
+    const uint64_t half = UINT64_C(10000000000000000000); /* 10^19 */
+    const decimal limit = (decimal)half * half;
+    decimal deviation = deviation_of(total);
+    if (deviation < limit) {
+        return decimal_write(deviation, places, text);
+    }
+    /* It is below 1.5 * 10^38, and has one digit more than a decimal. So half the limit is taken
+     * off, which leaves 38 digits, and is put back in the text. */
+    char rest[DECIMAL_SIZE];
+    size_t size = decimal_write(deviation - limit / 2, places, rest);
+    rest[0] = (char)(rest[0] - 5);
+    text[0] = '1';
+    memcpy(text + 1, rest, size);
+    return size + 1;
+}

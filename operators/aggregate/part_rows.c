@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The first half of an aggregate over a table (tables.h). Loading a topology puts it in place. */
+#include "parameters.h"
+#include "tables.h"
+
+#include <stdlib.h>
+
+struct rows {
+    struct windows windows;
+    bool grouped; /* The node has `by`. */
+};
+
+static void rows_close(void *self)
+{
+    struct rows *rows = self;
+    windows_close(&rows->windows);
+    free(rows);
+}
+
+static leat_status rows_init(leat_context *ctx, void **self)
+{
+    struct rows *rows = calloc(1, sizeof *rows);
+    if (rows == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    rows->grouped = leat_param_count(ctx, "by") > 0;
+    leat_declare_keys(ctx, 0);
+    leat_status status = windows_open(ctx, "rows", &rows->windows);
+    if (status != LEAT_OK) {
+        rows_close(rows);
+        return status;
+    }
+    *self = rows;
+    return LEAT_OK;
+}
+
+static leat_status rows_process(void *self, leat_context *ctx, const leat_record *record)
+{
+    const struct rows *rows = self;
+    leat_status status = tables_process_row(&rows->windows, ctx, record, rows->grouped);
+    if (status == LEAT_OK) {
+        leat_report_key(ctx, record->key, LEAT_KEY_STATE);
+    }
+    return status;
+}
+
+static const leat_store_spec stores[] = {
+    {"rows", "the key of a table's row -> its arguments and its group", 0},
+    {0},
+};
+
+static const leat_operator rows_operator = {
+    LEAT_OPERATOR_SIZES,
+    .name = "aggregate",
+    .version = "0.2.0",
+    .summary = "turns the records of a table into changes of its groups",
+    .params = aggregate_parameters,
+    .stores = stores,
+    .init = rows_init,
+    .process = rows_process,
+    .close = rows_close,
+};
+
+const leat_operator *leat_operator_entry(void)
+{
+    return &rows_operator;
+}

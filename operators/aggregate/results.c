@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "results.h"
+
+#include "../base/decimal.h"
+#include "../base/stored.h"
+#include "../sql/expressions.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct results {
+    bool window_key;
+    struct expressions *having; /* NULL if there is none. */
+    leat_store *entries;        /* NULL unless `having` is applied to a table. */
+};
+
+static leat_status check_window_key(leat_context *ctx, bool having, bool updates)
+{
+    const char *window = leat_param_string(ctx, "window");
+    bool windowed = strcmp(window, "none") != 0, window_key = leat_param_bool(ctx, "window_key");
+    if (window_key && !windowed) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "`window_key` has no effect without a window; remove it, or set `window`");
+    }
+    if (window_key || !windowed || !updates) {
+        return LEAT_OK;
+    }
+    if (having) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "`having` with a window and emit \"update\" needs \"window_key\": true, "
+                         "so that a tombstone can name its window; set it, or use emit \"close\"");
+    }
+    if (strcmp(window, "session") == 0) {
+        leat_warn_once(ctx, "window_key",
+                       "with emit \"update\", nothing withdraws the results of a session whose "
+                       "start moves or that merges into another; \"window_key\": true puts the "
+                       "start into the key and sends tombstones for them");
+    }
+    return LEAT_OK;
+}
+
+leat_status results_open(leat_context *ctx, struct results **made)
+{
+    const struct expression having = {"having", leat_param_string(ctx, "having"), EXPRESSION_TRUTH};
+    bool filters = having.text[0] != 0;
+    bool updates = strcmp(leat_param_string(ctx, "window"), "none") == 0 ||
+                   strcmp(leat_param_string(ctx, "emit"), "update") == 0;
+    leat_status status = check_window_key(ctx, filters, updates);
+    if (status != LEAT_OK || !(filters || leat_param_bool(ctx, "window_key"))) {
+        return status;
+    }
+    struct results *results = calloc(1, sizeof *results);
+    if (results == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    results->window_key = leat_param_bool(ctx, "window_key");
+    if (filters) {
+        status = expressions_compile(ctx, &having, 1, &results->having);
+    }
+    if (status == LEAT_OK && filters && updates) {
+        status = leat_store_open(ctx, "entries", &results->entries);
+    }
+    if (status != LEAT_OK) {
+        results_close(results);
+        return status;
+    }
+    *made = results;
+    return LEAT_OK;
+}
+
+void results_close(struct results *results)
+{
+    if (results != NULL) {
+        expressions_free(results->having);
+        free(results);
+    }
+}
+
+static leat_bytes window_key(leat_context *ctx, leat_bytes key, int64_t start)
+{
+    char *made = memcpy(leat_scratch(ctx, key.size + 1 + DECIMAL_SIZE), key.data, key.size);
+    made[key.size] = '@';
+    return (leat_bytes){made, key.size + 1 + decimal_write(start, 0, made + key.size + 1)};
+}
+
+/* The entries of count(DISTINCT x) have the number of a column in place of UINT32_MAX. */
+static leat_bytes passed_key(leat_context *ctx, leat_bytes key, int64_t start)
+{
+    struct stored_key made = stored_key_begin(ctx, key, 8 + 4);
+    stored_key_add_time(&made, start);
+    stored_key_add_number(&made, UINT32_MAX);
+    return stored_key_bytes(&made);
+}
+
+/* Stores whether this result passes, and sets `*passed` to whether the one before did. */
+static leat_status remember(leat_store *entries, leat_bytes key, bool passes, bool *passed)
+{
+    leat_bytes unused;
+    leat_status status = leat_get(entries, key, &unused);
+    *passed = status == LEAT_OK;
+    if (status != LEAT_OK && status != LEAT_NOT_FOUND) {
+        return status;
+    }
+    if (passes == *passed) {
+        return LEAT_OK;
+    }
+    return passes ? leat_put(entries, key, (leat_bytes){"", 0}) : leat_remove(entries, key);
+}
+
+/* `key` is that of the records. */
+static leat_status forward_having(const struct results *results, leat_context *ctx, leat_record out,
+                                  leat_bytes key, int64_t start)
+{
+    bool tombstone = out.value.data == NULL, passed = false;
+    leat_bytes truth = {0};
+    leat_status status = LEAT_OK;
+    if (!tombstone) {
+        expressions_bind(results->having, ctx, &out);
+        status = expressions_get(results->having, 0, &truth);
+    }
+    bool passes = truth.data != NULL;
+    if (status == LEAT_OK && results->entries != NULL) {
+        status = remember(results->entries, passed_key(ctx, key, start), passes, &passed);
+    }
+    if (status != LEAT_OK || !(passes || passed || tombstone)) {
+        return status;
+    }
+    out.value = passes ? out.value : (leat_bytes){0};
+    return leat_forward(ctx, 0, &out);
+}
+
+leat_status results_apply(const struct results *results, leat_context *ctx,
+                          const leat_record *result, int64_t start)
+{
+    leat_record out = *result;
+    if (results->window_key) {
+        out.key = window_key(ctx, result->key, start);
+    }
+    return results->having == NULL ? leat_forward(ctx, 0, &out)
+                                   : forward_having(results, ctx, out, result->key, start);
+}
+
+leat_status results_withdraw(const struct results *results, leat_context *ctx,
+                             const leat_record *record, int64_t start)
+{
+    leat_record tombstone = *record;
+    tombstone.value = (leat_bytes){0};
+    return results != NULL && results->window_key ? results_apply(results, ctx, &tombstone, start)
+                                                  : LEAT_OK;
+}
+
+leat_status results_forget(const struct results *results, leat_context *ctx, leat_bytes key,
+                           int64_t start)
+{
+    return results == NULL || results->entries == NULL
+               ? LEAT_OK
+               : leat_remove(results->entries, passed_key(ctx, key, start));
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Results: what happens to a result on its way out: `window_key` and `having`.
+ *
+ * Where the output is a table, an entry in the store `entries` says that the last result of a key
+ * or window passed `having`. Computing the earlier result again would not do, because `having` may
+ * read the timestamp and the headers, and may change while there is state.
+ */
+#ifndef LEAT_AGGREGATE_RESULTS_H
+#define LEAT_AGGREGATE_RESULTS_H
+
+#include "leat/operator.h"
+
+struct results;
+
+/** In init. Reads and checks the parameters. `*made` stays NULL if results leave unchanged; all
+ *  functions here take that. */
+leat_status results_open(leat_context *ctx, struct results **made);
+void results_close(struct results *results);
+
+/* `start` is that of the window, or 0 without one. */
+
+leat_status results_apply(const struct results *results, leat_context *ctx,
+                          const leat_record *result, int64_t start);
+/** Forwards a result or a tombstone. It has the key of the records. */
+static inline leat_status results_forward(const struct results *results, leat_context *ctx,
+                                          const leat_record *result, int64_t start)
+{
+    return results == NULL ? leat_forward(ctx, 0, result)
+                           : results_apply(results, ctx, result, start);
+}
+/** With `window_key`, sends a tombstone for a session start that the record has ended. */
+leat_status results_withdraw(const struct results *results, leat_context *ctx,
+                             const leat_record *record, int64_t start);
+/** Removes what is kept of the results of a window that has closed. */
+leat_status results_forget(const struct results *results, leat_context *ctx, leat_bytes key,
+                           int64_t start);
+
+#endif

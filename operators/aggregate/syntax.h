@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The text of a column, cut into its parts.
+ *
+ *   column = (function "(" arguments ")" | name) ["FILTER" "(" "WHERE" condition ")"] ["AS" label]
+ */
+#ifndef LEAT_AGGREGATE_SYNTAX_H
+#define LEAT_AGGREGATE_SYNTAX_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/** Each part points into the text, without blanks around it, or is NULL. */
+struct syntax {
+    char *function; /* NULL for a field alone, which is then in `arguments` */
+    char *arguments;
+    char *filter;
+    char *name;
+};
+
+/** Cuts the text in place. Returns false if it is no column. */
+bool syntax_read(char *text, struct syntax *syntax);
+/** Cuts the first of the arguments off. `*arguments` becomes NULL after the last one. */
+char *syntax_take_argument(char **arguments);
+/** Removes a leading DISTINCT, and returns whether there was one. */
+bool syntax_take_distinct(char **arguments);
+/** Whether the text is one name or path, such as `unit-price`, `2024` or `a."b c"[0]`. */
+bool syntax_is_name(const char *text);
+
+#endif

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tables.h"
+
+#include "../base/stored.h"
+#include "equality.h"
+
+enum { CHANGE_REMOVES = 1, CHANGE_ADDS = 2 };
+
+/* ---- Rows ---- */
+
+/* Both are null if there is no such row. */
+struct row {
+    leat_bytes totals, group;
+};
+
+static leat_status load_row(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                            struct row *row)
+{
+    leat_bytes stored;
+    *row = (struct row){{0}};
+    leat_status status = leat_get(windows->store, key, &stored);
+    if (status != LEAT_OK) {
+        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    }
+    struct total copy = {0}; /* The next write ends the view. */
+    total_append(ctx, &copy, stored);
+    row->group = copy.text;
+    status = windows_load(windows, ctx, &row->group, totals_none(ctx, &windows->columns));
+    row->totals = (leat_bytes){copy.own, stored.size - row->group.size};
+    return status;
+}
+
+/* Takes the group from the header that `by` has appended, and removes that header. */
+static leat_status take_group(leat_context *ctx, leat_record *record, leat_bytes *group)
+{
+    if (record->header_count == 0 ||
+        strcmp(record->headers[record->header_count - 1].name, "leat.group") != 0) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "a row came without its group; write `by` beside `use`, not in `params`");
+    }
+    *group = record->headers[--record->header_count].value;
+    return LEAT_OK;
+}
+
+static leat_status put_row(const struct windows *windows, leat_context *ctx,
+                           const leat_record *record, struct row *row)
+{
+    /* The second half must not refuse a row that this half has stored. */
+    if (windows_key(ctx, row->group, 0).size + 4 > STORED_KEY_LIMIT) {
+        return leat_fail(
+            ctx, LEAT_ERR_RECORD,
+            "the key of the row's group has %zu bytes, which is too long for the store",
+            row->group.size);
+    }
+    struct total *totals = totals_none(ctx, &windows->columns);
+    leat_status status = totals_read(ctx, &windows->columns, record, totals);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    row->totals = windows_value(windows, ctx, 0, totals);
+    struct total stored = {0};
+    total_append(ctx, &stored, row->totals);
+    total_append(ctx, &stored, row->group);
+    return leat_put(windows->store, record->key, stored.text);
+}
+
+static leat_status send_change(leat_context *ctx, leat_record change, leat_bytes group,
+                               leat_bytes removed, leat_bytes added)
+{
+    unsigned char flags =
+        (removed.data == NULL ? 0 : CHANGE_REMOVES) | (added.data == NULL ? 0 : CHANGE_ADDS);
+    if (flags == 0) {
+        return LEAT_OK;
+    }
+    struct total value = {0};
+    total_append(ctx, &value, (leat_bytes){&flags, 1});
+    if (removed.data != NULL) {
+        total_append(ctx, &value, removed);
+    }
+    if (added.data != NULL) {
+        total_append(ctx, &value, added);
+    }
+    change.key = group;
+    change.value = value.text;
+    return leat_forward(ctx, 0, &change);
+}
+
+static leat_status send_changes(leat_context *ctx, const leat_record *record, const struct row *old,
+                                const struct row *new)
+{
+    const leat_bytes none = {0};
+    if (old->group.data != NULL && new->group.data != NULL &&
+        equality_compare(old->group, new->group) == 0) {
+        return send_change(ctx, *record, new->group, old->totals, new->totals);
+    }
+    leat_status status = send_change(ctx, *record, old->group, old->totals, none);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    return send_change(ctx, *record, new->group, none, new->totals);
+}
+
+static leat_status replace_row(const struct windows *windows, leat_context *ctx,
+                               leat_record *record, bool grouped, struct row *row)
+{
+    if (record->value.data == NULL) {
+        return leat_remove(windows->store, record->key);
+    }
+    row->group = record->key;
+    leat_status status = grouped ? take_group(ctx, record, &row->group) : LEAT_OK;
+    return status == LEAT_OK ? put_row(windows, ctx, record, row) : status;
+}
+
+leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
+                               const leat_record *record, bool grouped)
+{
+    leat_record change = *record;
+    struct row old, new = {{0}};
+    leat_status status = stored_check_key(ctx, record->key, "it names the row of a table");
+    if (status != LEAT_OK) {
+        return status;
+    }
+    status = load_row(windows, ctx, record->key, &old);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    status = replace_row(windows, ctx, &change, grouped, &new);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    return send_changes(ctx, &change, &old, &new);
+}
+
+/* ---- Groups ---- */
+
+static leat_status apply(const struct windows *windows, leat_context *ctx, leat_bytes change,
+                         struct total *totals)
+{
+    const struct columns *columns = &windows->columns;
+    struct total *row = totals_none(ctx, columns);
+    uint64_t flags = 0;
+    if (!stored_take(&change, &flags, 1) || flags == 0 || flags > (CHANGE_REMOVES | CHANGE_ADDS)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "a record is no change of a table, so `table` was added while records "
+                         "were on their way; give the node a new name or restore its parameters");
+    }
+    leat_status status = LEAT_OK;
+    if ((flags & CHANGE_REMOVES) != 0) {
+        status = windows_load(windows, ctx, &change, row);
+        if (status == LEAT_OK) {
+            status = totals_subtract(ctx, columns, totals, row);
+        }
+    }
+    if (status != LEAT_OK || (flags & CHANGE_ADDS) == 0) {
+        return status;
+    }
+    return windows_add(windows, ctx, change, totals);
+}
+
+leat_status tables_process_change(const struct windows *windows, leat_context *ctx,
+                                  const leat_record *change)
+{
+    struct total *totals = totals_none(ctx, &windows->columns);
+    leat_bytes key = windows_key(ctx, change->key, 0), before;
+    leat_status status = leat_get(windows->store, key, &before);
+    if (status == LEAT_OK) {
+        status = windows_add(windows, ctx, before, totals);
+    }
+    if (status == LEAT_OK || status == LEAT_NOT_FOUND) {
+        status = apply(windows, ctx, change->value, totals);
+    }
+    if (status != LEAT_OK) {
+        return status;
+    }
+    leat_record result = *change;
+    if (totals[windows->columns.shown].count > 0) {
+        status = windows_put(windows, ctx, key, 0, totals);
+        result.value = totals_result(ctx, &windows->columns, totals, (leat_bytes){"", 0});
+    } else {
+        status = leat_remove(windows->store, key);
+        result.value = (leat_bytes){0};
+    }
+    return status == LEAT_OK ? results_forward(windows->results, ctx, &result, 0) : status;
+}

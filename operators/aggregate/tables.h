@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tables: `"table": true`, in two halves with the repartition of `by` between them. The first half
+ * (part_rows.c) keeps each row's group and totals, and turns records into changes. The second half
+ * applies the changes to the totals of the groups.
+ *
+ * A change has the key of its group. Its value is one byte of CHANGE_ flags, and then for each flag
+ * the totals of one row as windows_value writes them, the old ones first.
+ */
+#ifndef LEAT_AGGREGATE_TABLES_H
+#define LEAT_AGGREGATE_TABLES_H
+
+#include "windows.h"
+
+/** The first half. `windows` was opened on the store `rows`. */
+leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
+                               const leat_record *record, bool grouped);
+/** The second half. */
+leat_status tables_process_change(const struct windows *windows, leat_context *ctx,
+                                  const leat_record *change);
+
+#endif

@@ -1,0 +1,410 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Expressions, the functions beyond list, `having`, `window_key` and tables, as a topology file has
+ * them. Every case ends with leat_driver_prove. In the texts here ' stands for " and ` for '.
+ */
+#include "../test_expect.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { TEXT_SIZE = 2048 };
+
+struct text {
+    char is[TEXT_SIZE];
+};
+
+static struct text quoted(const char *from)
+{
+    struct text text = {""};
+    cr_assert_lt(strlen(from), TEXT_SIZE);
+    for (size_t i = 0; from[i] != 0; i++) {
+        text.is[i] = from[i];
+        if (from[i] == '\'' || from[i] == '`') {
+            text.is[i] = from[i] == '`' ? '\'' : '"';
+        }
+    }
+    return text;
+}
+
+/* The node `test` between the topics `in` and `out`. `keys` go beside `use`, with a comma. */
+static leat_driver *load(const char *keys, const char *params)
+{
+    const char *directory = getenv("TMPDIR");
+    char path[TEXT_SIZE], topology[TEXT_SIZE];
+    (void)snprintf(path, sizeof path, "%s/leat-jobs.XXXXXX", directory ? directory : "/tmp");
+    (void)snprintf(topology, sizeof topology,
+                   "{'application':'jobs','sources':{'in':{'topic':'in'}},"
+                   "'operators':{'test':{'use':'aggregate','from':'in',%s'params':{%s}}},"
+                   "'sinks':{'out':{'topic':'out','from':'test'}}}",
+                   keys, params);
+    struct text text = quoted(topology);
+    int file = mkstemp(path);
+    cr_assert_geq(file, 0);
+    cr_assert_eq(write(file, text.is, strlen(text.is)), (ssize_t)strlen(text.is));
+    cr_assert_eq(close(file), 0);
+    leat_driver *driver = leat_driver_load(path);
+    cr_assert_eq(unlink(path), 0);
+    return driver;
+}
+
+static leat_driver *open_node(const char *keys, const char *params)
+{
+    leat_driver *driver = load(keys, params);
+    cr_assert_str_empty(leat_driver_error(driver));
+    return driver;
+}
+
+static void finish(leat_driver *driver)
+{
+    expect_proved(driver, 1);
+    leat_driver_destroy(driver);
+}
+
+static leat_status send_at(leat_driver *driver, const char *key, const char *value, int64_t time)
+{
+    struct text text = quoted(value == NULL ? "" : value);
+    return leat_driver_send_text(driver, "in", quoted(key).is, value == NULL ? NULL : text.is,
+                                 time);
+}
+
+/* `results` has all that comes out, each as "KEY VALUE;" or, for a tombstone, "KEY;". */
+static void step(leat_driver *driver, const char *key, const char *value, int64_t time,
+                 const char *results)
+{
+    cr_assert_eq(send_at(driver, key, value, time), LEAT_OK, "%s", leat_driver_error(driver));
+    char found[TEXT_SIZE] = "";
+    for (leat_record record; leat_driver_read(driver, "out", &record);) {
+        size_t size = strlen(found);
+        bool null = record.value.data == NULL;
+        (void)snprintf(found + size, sizeof found - size, "%.*s%s%.*s;", (int)record.key.size,
+                       (const char *)record.key.data, null ? "" : " ", (int)record.value.size,
+                       null ? "" : (const char *)record.value.data);
+    }
+    struct text wanted = quoted(results);
+    cr_assert(strcmp(found, wanted.is) == 0, "%s gave %s, not %s", value, found, wanted.is);
+}
+
+static void expect_error(const leat_driver *driver, const char *part)
+{
+    cr_assert_not_null(strstr(leat_driver_error(driver), quoted(part).is), "\"%s\" lacks \"%s\"",
+                       leat_driver_error(driver), part);
+}
+
+static void bad(leat_driver *driver, const char *key, const char *value, const char *part)
+{
+    cr_assert_eq(send_at(driver, key, value, 1), LEAT_ERR_RECORD, "%s", value);
+    expect_error(driver, part);
+}
+
+/* ---- Arguments ---- */
+
+Test(arguments, are_expressions_unless_they_are_one_name_or_no_sql)
+{
+    static const char *const cases[][2] = {
+        {"sum(price * qty)", "{'price':2.5,'qty':2}"},
+        {"sum(a - b)", "{'a':7,'b':2}"},
+        {"sum(a-b)", "{'a':9,'b':2,'a-b':5}"},
+        {"sum(km/h)", "{'km':10,'h':2}"},
+        {"sum(km/h)", "{'km':8,'h':2,'km/h':5}"},
+        {"sum(value)", "{'value':5}"},
+        {"sum(timestamp)", "{'timestamp':5}"},
+        {"sum(record.timestamp)", "{'timestamp':1,'record':{'timestamp':1}}"},
+        {"sum(key.id)", "{'key':{'id':1}}"},
+        {"sum(key.id + 1)", "{'key.id + 1':5}"},
+        {"sum(value->>`a`)", "{'a':5}"},
+        {"sum(length(value))", "plain"},
+        {"sum(CAST(round(a) AS INTEGER))", "{'a':4.6}"},
+        {"sum(length(`) AS `))", "{}"},
+        {"first(coalesce(a, b))", "{'b':5}"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char params[128];
+        (void)snprintf(params, sizeof params, "'columns':['%s AS x']", cases[i][0]);
+        leat_driver *driver = open_node("", params);
+        step(driver, "{'id':5}", cases[i][1], 5, "{'id':5} {'x':5};");
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(arguments, warn_only_of_the_fields_that_they_read)
+{
+    leat_driver *driver =
+        open_node("", "'columns':['sum(km/h) AS a','sum(pric * 2) AS b','sum(qyt) AS c']");
+    step(driver, "a", "{'km/h':5,'price':1,'qty':1}", 1, "a {'a':5,'b':null,'c':null};");
+    leat_driver_end(driver);
+    expect_warning(driver, "field:km", NULL);
+    expect_warning(driver, "field:km/h", NULL);
+    expect_warning(driver, "field:pric", "the most similar name is price");
+    expect_warning(driver, "field:qyt", "qyt");
+    leat_driver_destroy(driver);
+}
+
+Test(arguments, count_only_where_the_filter_holds)
+{
+    leat_driver *driver = open_node(
+        "",
+        "'columns':['zone','shop.name','shop.id AS shop','count(*) FILTER (WHERE s = `)`) AS n',"
+        "'sum(v)filter(where(s IS NULL))AS t','list(json_array(v, s)) AS l']");
+#define SHOP "a {'zone':'n','name':'x','shop':1.0,"
+    step(driver, "a", "{'zone':'n','shop':{'name':'x','id':1.0},'s':')','v':'n/a'}", 1,
+         SHOP "'n':1,'t':null,'l':[['n/a',')']]};");
+    step(driver, "a", "{'zone':'s','v':2}", 2, SHOP "'n':1,'t':2,'l':[['n/a',')'],[2,null]]};");
+    bad(driver, "a", "{'v':'n/a'}", "sum needs a number");
+    bad(driver, "a", "[1]", "not a JSON object");
+    bad(driver, "a", "{'v':", "JSON");
+    finish(driver);
+}
+
+Test(columns, with_a_mistake_are_refused)
+{
+#define HOPPING ",'window':'hopping','size':'2s','advance':'1s'"
+#define SESSION ",'window':'session','gap':'1s'"
+    static const char *const cases[][3] = {
+        {"", "'columns':['sum(a *) AS x']", "column 'x'"},
+        {"", "'columns':['sum(*) AS x']", "column 'x'"},
+        {"", "'columns':['sum(a * count(b)) AS x']", "aggregate"},
+        {"", "'columns':['sum(a) FILTER (WHERE b =) AS x']", "FILTER of column 'x'"},
+        {"", "'columns':['sum(a) FILTER (b) AS x']", "is no column"},
+        {"", "'columns':['a * b AS x']", "is no column"},
+        {"", "'columns':['items[0]']", "add AS"},
+        {"", "'columns':['a.id','b.id']", "two are called 'id'"},
+        {"", "'columns':['sum(DISTINCT a) AS x']", "only count takes"},
+        {"", "'columns':['count(DISTINCT a, b) AS x']", "more than one argument"},
+        {"", "'columns':['top(a) AS x']", "top(x, n)"},
+        {"", "'columns':['top(a, 0) AS x']", "top(x, n)"},
+        {"", "'columns':['top(a, 1.5) AS x']", "top(x, n)"},
+        {"", "'columns':['top(a, 1, b, c) AS x']", "top(x, n)"},
+        {"", "'columns':['top(a, 1001) AS x']", "list_limit"},
+        {"", "'columns':['earliest(a) AS x']" HOPPING, "use first or last"},
+        {"", "'columns':['latest(a) AS x']" SESSION, "use first or last"},
+        {"", "'columns':['count(DISTINCT a) AS x'],'emit':'update'" HOPPING, "use emit 'close'"},
+        {"", "'window_key':true", "without a window"},
+        {"'having':'count >',", "", "having"},
+        {"'having':'count > 1',", "'emit':'update'" SESSION, "needs 'window_key'"},
+        {"'table':true,", "'emit':'close'" SESSION, "a window does not work"},
+        {"'table':true,", "'columns':['max(a) AS x']", "cannot be taken out"},
+        {"'table':true,", "'columns':['count(DISTINCT a) AS x']", "cannot be taken out"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        leat_driver *driver = load(cases[i][0], cases[i][1]);
+        expect_error(driver, cases[i][2]);
+        leat_driver_destroy(driver);
+    }
+}
+
+/* ---- Functions ---- */
+
+Test(functions, take_numbers_by_value_and_strings_unescaped_as_distinct)
+{
+    /* The values of a row are equal, and differ from those of all other rows. */
+    static const char *const rows[][3] = {
+        {"7", "7.0", "0.70E+1"},
+        {"'7'", "'\\u0037'", "'7'"},
+        {"-7", "-700e-2", "-0.007e3"},
+        {"70", "7e1", "7e00000000000000000000001"},
+        {"0.07", "7e-2", "70e-3"},
+        {"0", "-0.0", "0e99"},
+        {"9007199254740993", "9007199254740993.0", "90071992547409930e-1"},
+        {"9007199254740992", "9.007199254740992e15", "9007199254740992"},
+        {"1e1000000000000000000", "10e999999999999999999", "0.1e1000000000000000001"},
+        {"1e-999999999999999999", "10e-1000000000000000000", "0.1e-999999999999999998"},
+        {"'a,\\'b'", "'a,\\u0022b'", "'\\u0061,\\'b'"},
+        {"[1,2]", "[1,2]", "[1,2]"},
+        {"[1, 2]", "[1, 2]", "[1, 2]"},
+        {"true", "true", "true"},
+    };
+    leat_driver *driver = open_node("", "'columns':['count(DISTINCT v) AS n','set(v) AS s']");
+    step(driver, "a", "{'v':null}", 1, "a {'n':0,'s':null};");
+    char set[TEXT_SIZE / 2] = "", value[64], result[TEXT_SIZE];
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        size_t size = strlen(set);
+        (void)snprintf(set + size, sizeof set - size, "%s%s", i == 0 ? "" : ",", rows[i][0]);
+        (void)snprintf(result, sizeof result, "a {'n':%zu,'s':[%s]};", i + 1, set);
+        for (size_t j = 0; j < 3; j++) {
+            (void)snprintf(value, sizeof value, "{'v':%s}", rows[i][j]);
+            step(driver, "a", value, 1, result);
+        }
+    }
+    step(driver, "b", "{'v':7}", 1, "b {'n':1,'s':[7]};");
+    finish(driver);
+}
+
+Test(functions, cut_a_set_at_the_limit_and_refuse_a_distinct_value_that_is_too_long)
+{
+    leat_driver *driver =
+        open_node("", "'columns':['set(v) AS s','count(DISTINCT printf(`%.*c`, w, `x`)) AS n'],"
+                      "'list_limit':1");
+    step(driver, "a", "{'v':1,'w':60000}", 1, "a {'s':[1],'n':1};");
+    step(driver, "a", "{'v':1,'w':60001}", 1, "a {'s':[1],'n':2};");
+    expect_warning(driver, "list_limit", NULL);
+    step(driver, "a", "{'v':2,'w':60000}", 1, "a {'s':[1],'n':2};");
+    cr_assert_eq(leat_driver_counted(driver, "test", "truncated"), 1);
+    bad(driver, "a", "{'w':70000}", "Count a shorter field");
+    finish(driver);
+}
+
+Test(functions, compare_texts_by_their_bytes)
+{
+    leat_driver *driver = open_node("", "'columns':['min_text(v) AS a','max_text(v) AS z']");
+    step(driver, "a", "{'v':'a b'}", 1, "a {'a':'a b','z':'a b'};");
+    step(driver, "a", "{'v':'a'}", 1, "a {'a':'a','z':'a b'};");
+    step(driver, "a", "{'v':'\\u00e4'}", 1, "a {'a':'a','z':'\\u00e4'};");
+    step(driver, "a", "{'v':''}", 1, "a {'a':'','z':'\\u00e4'};");
+    bad(driver, "a", "{'v':7}", "min_text needs a string");
+    finish(driver);
+}
+
+Test(functions, rank_equal_numbers_as_first_does_and_know_the_order_of_arrival)
+{
+    leat_driver *driver = open_node("", "'columns':['top(v, 3) AS t','top(v, 3, w) AS w',"
+                                        "'earliest(w) AS e','latest(w) AS l']");
+    step(driver, "a", "{}", 5, "a {'t':null,'w':null,'e':null,'l':null};");
+    step(driver, "a", "{'v':-1,'w':'p'}", 5, "a {'t':[-1],'w':['p'],'e':'p','l':'p'};");
+    step(driver, "a", "{'v':'2.50'}", 5, "a {'t':[2.5,-1],'w':[null,'p'],'e':'p','l':'p'};");
+    step(driver, "a", "{'v':-1,'w':'q'}", 5,
+         "a {'t':[2.5,-1,-1],'w':[null,'p','q'],'e':'p','l':'q'};");
+    step(driver, "a", "{'v':-1,'w':'r'}", 4,
+         "a {'t':[2.5,-1,-1],'w':[null,'r','p'],'e':'p','l':'r'};");
+    bad(driver, "a", "{'v':'n/a'}", "top needs a number");
+    finish(driver);
+}
+
+/* The expected digits are those of Python's decimal module. */
+Test(functions, give_the_exact_deviation_rounded_half_to_even)
+{
+    leat_driver *driver = open_node("", "'columns':['stddev(v) AS s']");
+    step(driver, "a", "{'v':1e27}", 1, "a {'s':null};");
+    step(driver, "a", "{'v':1000000000000000000000000001}", 1, "a {'s':0.707106781};");
+    step(driver, "a", "{'v':1000000000000000000000000002}", 1, "a {'s':1};");
+    step(driver, "b", "{'v':9e28}", 1, "b {'s':null};");
+    step(driver, "b", "{'v':-9e28}", 1, "b {'s':127279220613578554392151985178.872827071};");
+    finish(driver);
+    driver = open_node("", "'columns':['stddev(v) AS s'],'places':0");
+    static const char *const steps[][3] = {
+        {"a", "{'v':0}", "a {'s':null};"}, {"a", "{'v':0}", "a {'s':0};"},
+        {"a", "{'v':0}", "a {'s':0};"},    {"a", "{'v':5}", "a {'s':2};"}, /* 2.5 */
+        {"b", "{'v':0}", "b {'s':null};"}, {"b", "{'v':0}", "b {'s':0};"},
+        {"b", "{'v':0}", "b {'s':0};"},    {"b", "{'v':-7}", "b {'s':4};"}, /* 3.5 */
+    };
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        step(driver, steps[i][0], steps[i][1], 1, steps[i][2]);
+    }
+    finish(driver);
+}
+
+/* ---- Windows ---- */
+
+#define MERGED                                                                                     \
+    "'columns':['count(DISTINCT v) AS n','set(v) AS s','top(v, 2) AS t','stddev(v) AS d'],"
+
+Test(distinct, values_of_hopping_windows_are_merged_and_removed)
+{
+    leat_driver *driver = open_node(
+        "", MERGED "'window':'hopping','size':'20ms','advance':'10ms','offset':'5ms','grace':'1s'");
+    static const int64_t times[] = {1, 2, 6, 7, 26};
+    static const char *const values[] = {"{'v':1}", "{'v':2}", "{'v':2}", "{'v':3}", "{}"};
+    for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
+        step(driver, "a", values[i], times[i], "");
+    }
+    step(driver, "end", "{}", 5000,
+         "a {'window_start':-15,'window_end':5,'n':2,'s':[1,2],'t':[2,1],'d':0.707106781};"
+         "a {'window_start':-5,'window_end':15,'n':3,'s':[1,2,3],'t':[3,2],'d':0.816496581};"
+         "a {'window_start':5,'window_end':25,'n':2,'s':[2,3],'t':[3,2],'d':0.707106781};"
+         "a {'window_start':15,'window_end':35,'n':0,'s':null,'t':null,'d':null};"
+         "a {'window_start':25,'window_end':45,'n':0,'s':null,'t':null,'d':null};");
+    cr_assert_eq(leat_driver_count(driver, "test/entries"), 0);
+    finish(driver);
+}
+
+Test(distinct, values_of_sessions_follow_a_start_that_moves_and_are_merged)
+{
+    leat_driver *driver = open_node("", MERGED "'window':'session','gap':'10ms','grace':'1s'");
+    static const int64_t times[] = {40, 35, 36, 15, 14, 25};
+    static const char *const values[] = {"{'v':1}", "{'v':2}", "{'v':3}",
+                                         "{'v':3}", "{'v':4}", "{'v':1}"};
+    for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
+        step(driver, "a", values[i], times[i], "");
+    }
+    cr_assert_eq(leat_driver_count(driver, "test/entries"), 4);
+    step(driver, "end", "{}", 5000,
+         "a {'window_start':14,'window_end':41,'n':4,'s':[3,4,1,2],'t':[4,3],'d':1.211060142};");
+    cr_assert_eq(leat_driver_count(driver, "test/entries"), 0);
+    finish(driver);
+}
+
+Test(updates, of_hopping_windows_go_to_each_open_window_earliest_first)
+{
+    leat_driver *driver =
+        open_node("", "'columns':['list(v) AS l'],'window':'hopping','size':'30ms',"
+                      "'advance':'10ms','emit':'update','window_key':true");
+    step(driver, "a", "{'v':1}", 5,
+         "a@-20 {'window_start':-20,'window_end':10,'l':[1]};"
+         "a@-10 {'window_start':-10,'window_end':20,'l':[1]};"
+         "a@0 {'window_start':0,'window_end':30,'l':[1]};");
+    step(driver, "a", "{'v':2}", 25,
+         "a@0 {'window_start':0,'window_end':30,'l':[1,2]};"
+         "a@10 {'window_start':10,'window_end':40,'l':[2]};"
+         "a@20 {'window_start':20,'window_end':50,'l':[2]};");
+    step(driver, "a", "{'v':3}", 15,
+         "a@0 {'window_start':0,'window_end':30,'l':[1,3,2]};"
+         "a@10 {'window_start':10,'window_end':40,'l':[3,2]};");
+    step(driver, "b", "{}", 100,
+         "b@80 {'window_start':80,'window_end':110,'l':null};"
+         "b@90 {'window_start':90,'window_end':120,'l':null};"
+         "b@100 {'window_start':100,'window_end':130,'l':null};");
+    cr_assert_eq(leat_driver_count(driver, "test/windows"), 1);
+    finish(driver);
+}
+
+Test(updates, of_sessions_withdraw_the_starts_that_end)
+{
+#define CLICKS "'window':'session','gap':'10ms','grace':'1s','emit':'update'"
+    leat_driver *driver = open_node("", CLICKS ",'window_key':true");
+    step(driver, "a", "{}", 10, "a@10 {'window_start':10,'window_end':11,'count':1};");
+    step(driver, "a", "{}", 25, "a@25 {'window_start':25,'window_end':26,'count':1};");
+    step(driver, "a", "{}", 17, "a@25;a@10 {'window_start':10,'window_end':26,'count':3};");
+    step(driver, "a", "{}", 5, "a@10;a@5 {'window_start':5,'window_end':26,'count':4};");
+    expect_warning(driver, "window_key", NULL);
+    finish(driver);
+    driver = open_node("", CLICKS);
+    expect_warning(driver, "window_key", "nothing withdraws");
+    leat_driver_destroy(driver);
+}
+
+/* ---- having ---- */
+
+Test(having, gives_a_tombstone_only_after_a_result_that_passed)
+{
+    leat_driver *driver = open_node("'having':'s > 10',", "'columns':['sum(v) AS s']");
+    step(driver, "a", "{'v':5}", 1, "");
+    step(driver, "a", "{'v':6}", 1, "a {'s':11};");
+    step(driver, "b", "{'v':1}", 1, "");
+    step(driver, "a", "{'v':-6}", 1, "a;");
+    step(driver, "a", "{'v':1}", 1, "");
+    finish(driver);
+    driver = open_node("'having':'CAST(value AS INTEGER) = 2',", "");
+    step(driver, "a", "", 1, "");
+    step(driver, "a", "", 1, "a 2;");
+    step(driver, "a", "", 1, "a;");
+    finish(driver);
+}
+
+Test(having, works_for_each_window)
+{
+#define TENS "'window':'tumbling','size':'10ms','grace':'10ms','window_key':true"
+    leat_driver *driver = open_node("'having':'count = 1',", TENS ",'emit':'update'");
+    step(driver, "a", "{}", 1, "a@0 {'window_start':0,'window_end':10,'count':1};");
+    step(driver, "a", "{}", 11, "a@10 {'window_start':10,'window_end':20,'count':1};");
+    step(driver, "a", "{}", 2, "a@0;");
+    step(driver, "a", "{}", 3, "");
+    step(driver, "a", "{}", 50, "a@50 {'window_start':50,'window_end':60,'count':1};");
+    cr_assert_eq(leat_driver_count(driver, "test/entries"), 1);
+    finish(driver);
+    driver = open_node("'having':'count = 1',", TENS);
+    step(driver, "a", "{}", 1, "");
+    step(driver, "a", "{}", 2, "");
+    step(driver, "b", "{}", 3, "");
+    step(driver, "a", "{}", 50, "b@0 {'window_start':0,'window_end':10,'count':1};");
+    finish(driver);
+}

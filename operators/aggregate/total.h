@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Total: what one column has of some records: of one record, of a pane, of a window. */
+#ifndef LEAT_AGGREGATE_TOTAL_H
+#define LEAT_AGGREGATE_TOTAL_H
+
+#include "../base/decimal.h"
+
+#include <string.h>
+
+/** All zero if there was no value. README.md says which parts each function uses. */
+struct total {
+    decimal number;
+    bool set; /* There is a number. */
+    uint64_t count;
+    int64_t time;
+    leat_bytes text; /* Empty if there is none. It is a view, or lies at the beginning of `own`. */
+    char *own;       /* in scratch memory */
+    size_t room;     /* of `own` */
+};
+
+/** Appends a copy of `more` to the text. */
+static inline void total_append(leat_context *ctx, struct total *total, leat_bytes more)
+{
+    size_t size = total->text.size + more.size;
+    if (size > total->room || total->own == NULL) {
+        total->room = 2 * size;
+        char *own = leat_scratch(ctx, total->room);
+        if (total->text.size > 0) {
+            memcpy(own, total->text.data, total->text.size);
+        }
+        total->own = own;
+    }
+    memcpy(total->own + total->text.size, more.data, more.size);
+    total->text = (leat_bytes){total->own, size};
+}
+
+#endif
