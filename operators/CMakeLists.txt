@@ -24,7 +24,8 @@ add_library(operators_base STATIC base/decimal.c base/fields.c base/joined.c bas
 set_target_properties(operators_base PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_include_directories(operators_base PUBLIC base)
 target_link_libraries(operators_base PUBLIC leat::json PRIVATE leat_flags)
-foreach(operator split filter extract aggregate distinct join_streams join_table join_tables sql sql_keyed)
+foreach(operator split filter extract aggregate distinct join_streams join_table join_tables sql sql_keyed
+        clause)
     add_subdirectory(${operator})
 endforeach()
 add_subdirectory(outlets)

@@ -85,67 +85,35 @@ static json_t *describe_parameters(const struct plugin *plugin, const struct par
     return params;
 }
 
-/* ---- The parts of a node, in the order in which a record passes them ---- */
-
-static json_t *add_part(json_t *parts, const char *kind, const char *port, struct buffer *text)
+static json_t *describe_step(const struct program *program, const struct config_step *step,
+                             struct buffer *text)
 {
-    json_t *part = json_pack("{s:s, s:s?}", "kind", kind, "input", port);
-    buffer_format(text, "    %-10s %s%s", kind, port == NULL ? "" : port, port == NULL ? "" : ": ");
-    (void)json_array_append_new(parts, part);
-    return part;
-}
-
-static void describe_clause(const struct config_clauses *clauses, const char *port, json_t *parts,
-                            struct buffer *text)
-{
-    const struct config_clause *clause = config_clause_for(clauses, port);
-    if (clause == NULL) {
-        return;
+    json_t *part = json_pack("{s:s, s:s?}", "kind", step->kind, "input", step->port);
+    buffer_format(text, "    %-10s %s%s", step->kind, step->port == NULL ? "" : step->port,
+                  step->port == NULL ? "" : ": ");
+    if (step->rows != NULL) {
+        const leat_store_spec *store =
+            program->plugins[step->rows - program->config->operators]->stores;
+        buffer_format(text, "store %s/%s: %s\n", step->rows->name, store->name, store->summary);
+        (void)json_object_set_new(part, "store", json_string(store->name));
+        return part;
     }
-    const struct value *value = &clause->given.value;
-    bool list = value->kind == VALUE_LIST;
+    if (step->repartition != NULL) {
+        buffer_format(text, "%s, topic %s\n", step->repartition->name, step->repartition->topic);
+        (void)json_object_set_new(part, "name", json_string(step->repartition->name));
+        (void)json_object_set_new(part, "topic", json_string(step->repartition->topic));
+        return part;
+    }
     json_t *expressions = json_array();
-    (void)json_object_set_new(add_part(parts, clause->given.name, clause->port, text),
-                              "expressions", expressions);
-    for (size_t i = 0; i < (list ? value->item_count : 1); i++) {
-        const char *expression = list ? value->items[i] : value->text;
+    for (size_t i = 0; i < step->expression_count; i++) {
         buffer_append_text(text, i == 0 ? "" : ", ");
-        text_print_json(text, bytes_of(expression));
-        (void)json_array_append_new(expressions, json_string(expression));
+        text_print_json(text, bytes_of(step->expressions[i]));
+        (void)json_array_append_new(expressions, json_string(step->expressions[i]));
     }
     buffer_append_text(text, "\n");
+    (void)json_object_set_new(part, "expressions", expressions);
+    return part;
 }
-
-static json_t *describe_node_parts(const struct program *program,
-                                   const struct config_operator *node, struct buffer *text)
-{
-    json_t *parts = json_array();
-    for (size_t i = 0; i < node->input_count; i++) {
-        const struct config_input *input = &node->inputs[i];
-        describe_clause(&node->where, input->port, parts, text);
-        describe_clause(&node->by, input->port, parts, text);
-        if (input->rows != NULL) {
-            const leat_store_spec *store =
-                program->plugins[input->rows - program->config->operators]->stores;
-            (void)json_object_set_new(add_part(parts, "rows", NULL, text), "store",
-                                      json_string(store->name));
-            buffer_format(text, "store %s/%s: %s\n", node->name, store->name, store->summary);
-        }
-        if (input->repartition != NULL) {
-            json_t *part = add_part(parts, "repartition",
-                                    config_clause_for(&node->by, input->port)->port, text);
-            (void)json_object_set_new(part, "name", json_string(input->repartition->name));
-            (void)json_object_set_new(part, "topic", json_string(input->repartition->topic));
-            buffer_format(text, "%s, topic %s\n", input->repartition->name,
-                          input->repartition->topic);
-        }
-    }
-    describe_clause(&node->having, NULL, parts, text);
-    describe_clause(&node->select, NULL, parts, text);
-    return parts;
-}
-
-/* ---- Nodes ---- */
 
 static json_t *describe_operator(const struct program *program, const struct graph_node *node,
                                  struct buffer *text)
@@ -166,7 +134,10 @@ static json_t *describe_operator(const struct program *program, const struct gra
                       given->backoff_ms);
     }
     buffer_append_text(text, "\n");
-    json_t *parts = describe_node_parts(program, given, text);
+    json_t *parts = json_array();
+    for (size_t i = 0; i < given->step_count; i++) {
+        (void)json_array_append_new(parts, describe_step(program, &given->steps[i], text));
+    }
     json_t *params = describe_parameters(plugin, program->parameters[node->config_index], text);
     for (uint32_t i = 0; i < plugin->store_count; i++) {
         buffer_format(text, "    store      %s/%s: %s\n", node->name, plugin->stores[i].name,

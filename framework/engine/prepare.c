@@ -97,7 +97,12 @@ static int32_t default_partitions(const struct look *look, const struct graph_to
     uint32_t largest = largest_input(look, &look->graph->sub_topologies[topic->sub_topology]);
     int32_t count =
         topic->partition == CONFIG_PARTITION_ALL ? look->topics->items[largest].partition_count : 0;
-    return count != 0 ? count : largest_above(look, topic->node);
+    for (uint32_t t = 0; t < look->graph->topic_count; t++) {
+        if (graph_sets_partitions(look->graph, &look->graph->topics[t], topic)) {
+            raise_to(&count, look->topics->items[t].partition_count);
+        }
+    }
+    return count != 0 ? count : largest_above(look, look->graph->nodes[topic->node].owner);
 }
 
 /* A changelog's inputs have one partition count, and so has it. 0: none of them is there. */

@@ -520,7 +520,11 @@ struct histogram_sum metrics_latency(const struct metrics *metrics, uint32_t nod
 {
     struct histogram_sum sum = {0};
     for (uint32_t t = 0; t < metrics->thread_count; t++) {
-        (void)add_histogram(&sum, &metrics->recorders[t]->latency[node]);
+        for (uint32_t n = 0; n < metrics->graph->node_count; n++) {
+            if (metrics->graph->nodes[n].owner == node) {
+                (void)add_histogram(&sum, &metrics->recorders[t]->latency[n]);
+            }
+        }
     }
     return sum;
 }

@@ -74,14 +74,16 @@ static void print_counters(struct page *page)
     for (int m = 0; m < METER_COUNT; m++) {
         family(page, meters[m].name, "counter", meters[m].help);
         for (uint32_t n = 0; n < graph->node_count; n++) {
-            integer(page, "node", graph->nodes[n].name, page->view->nodes[n].counts[m]);
+            if (!graph_is_part(graph, n)) {
+                integer(page, "node", graph->nodes[n].name, page->view->nodes[n].counts[m]);
+            }
         }
     }
     family(page, "leat_watermark_seconds", "gauge",
            "Watermark of a timed node in its slowest task here, as Unix time.");
     for (uint32_t n = 0; n < graph->node_count; n++) {
         int64_t ms = metrics_watermark(page->view->metrics, n);
-        if (graph->nodes[n].timed && ms >= 0) {
+        if (graph->nodes[n].timed && !graph_is_part(graph, n) && ms >= 0) {
             series(page, "", "node", graph->nodes[n].name);
             buffer_format(page->out, "} %" PRId64 ".%03" PRId64 "\n", ms / 1000, ms % 1000);
         }
@@ -89,7 +91,9 @@ static void print_counters(struct page *page)
     family(page, "leat_operator_seconds_total", "counter",
            "Time of the workers inside a node, sampled.");
     for (uint32_t n = 0; n < graph->node_count; n++) {
-        seconds(page, "node", graph->nodes[n].name, page->view->nodes[n].spent_us);
+        if (!graph_is_part(graph, n)) {
+            seconds(page, "node", graph->nodes[n].name, page->view->nodes[n].spent_us);
+        }
     }
 }
 
@@ -118,7 +122,9 @@ static void print_warnings(struct page *page)
     family(page, "leat_warnings_total", "counter",
            "Warnings that a node's results may be wrong or incomplete; each counts once.");
     for (uint32_t n = 0; n < graph->node_count; n++) {
-        integer(page, "node", graph->nodes[n].name, counts.by_node[n]);
+        if (!graph_is_part(graph, n)) {
+            integer(page, "node", graph->nodes[n].name, counts.by_node[n]);
+        }
     }
     free(counts.by_node);
 }

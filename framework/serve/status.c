@@ -74,6 +74,31 @@ static void put_kind(struct buffer *out, const struct graph *graph, const struct
     }
 }
 
+static void put_parts(struct buffer *out, const struct config_operator *node)
+{
+    buffer_append_text(out, ",\"parts\":[");
+    for (size_t i = 0; i < node->step_count; i++) {
+        const struct config_step *step = &node->steps[i];
+        comma(out, i == 0);
+        buffer_format(out, "{\"kind\":\"%s\",", step->kind);
+        if (step->port != NULL) {
+            put_text(out, "input", step->port);
+            buffer_append_text(out, ",");
+        }
+        if (step->repartition != NULL) {
+            put_text(out, "name", step->repartition->name);
+            buffer_append_text(out, ",");
+        }
+        buffer_append_text(out, "\"expressions\":[");
+        for (size_t e = 0; e < step->expression_count; e++) {
+            comma(out, e == 0);
+            text_print_json(out, bytes_of(step->expressions[e]));
+        }
+        buffer_append_text(out, "]}");
+    }
+    buffer_append_text(out, "]");
+}
+
 static void put_event_time(struct buffer *out, const struct view *view, uint32_t index)
 {
     const struct graph_node *node = &view->program->graph->nodes[index];
@@ -99,9 +124,16 @@ static void put_nodes(struct buffer *out, const struct view *view)
     buffer_append_text(out, ",\"nodes\":[");
     for (uint32_t i = 0; i < graph->node_count; i++) { /* whoever feeds a node is before it */
         const struct view_node *node = &view->nodes[graph->order[i]];
+        const struct graph_node *planned = &graph->nodes[graph->order[i]];
+        if (graph_is_part(graph, graph->order[i])) {
+            continue;
+        }
         comma(out, i == 0);
         buffer_append_text(out, "{");
-        put_kind(out, graph, &graph->nodes[graph->order[i]]);
+        put_kind(out, graph, planned);
+        if (planned->kind == GRAPH_OPERATOR) {
+            put_parts(out, &graph->config->operators[planned->config_index]);
+        }
         if (node->threads > 0) {
             buffer_format(out, ",\"stopped_ms\":%" PRId64, node->stopped_ms);
         }
@@ -174,6 +206,7 @@ static void put_errors(struct buffer *out, const struct view *view)
 {
     static const char *const kinds[RECENT_KINDS] = {"skipped", "dead letter", "retried", "aborted",
                                                     "restored"};
+    const struct graph_node *nodes = view->program->graph->nodes;
     struct recent_error all[RECENT_LIMIT];
     size_t count = metrics_errors(view->metrics, all);
     buffer_append_text(out, ",\"errors\":[");
@@ -181,7 +214,7 @@ static void put_errors(struct buffer *out, const struct view *view)
         comma(out, i == 0);
         buffer_format(out, "{\"time_ms\":%" PRId64 ",", all[i].time_ms);
         put_text(out, "node",
-                 all[i].node == GRAPH_NONE ? "" : view->program->graph->nodes[all[i].node].name);
+                 all[i].node == GRAPH_NONE ? "" : nodes[nodes[all[i].node].owner].name);
         buffer_format(out, ",\"what\":\"%s\",\"count\":%" PRId64 ",", kinds[all[i].kind],
                       all[i].count);
         put_text(out, "text", all[i].text);

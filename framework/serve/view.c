@@ -53,7 +53,7 @@ static void take_lag(struct view *view, const struct partition_metrics *row)
     int64_t lag = partition_lag(row);
     int64_t since_ms = larger(gauge_get(&row->time_ms), gauge_get(&row->caught_up_ms));
     int64_t lag_ms = lag == 0 ? 0 : view->wall_ms - (since_ms < 0 ? row->created_ms : since_ms);
-    struct view_node *node = &view->nodes[row->node];
+    struct view_node *node = &view->nodes[view->program->graph->nodes[row->node].owner];
     node->lag += lag;
     node->lag_ms = larger(node->lag_ms, lag_ms);
     view->lag += lag;
@@ -97,6 +97,17 @@ static void take_nodes(struct view *view)
         }
         if (kind == GRAPH_SINK && node->threads == 0) {
             node->counts[METER_OUT] = node->counts[METER_IN];
+        }
+    }
+    /* Tasks count for a node what its operator parts do. Its repartitions have their own counts. */
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        struct view_node *part = &view->nodes[n];
+        struct view_node *owner = &view->nodes[graph->nodes[n].owner];
+        if (part != owner) {
+            owner->reads = owner->reads || part->reads;
+            owner->counts[METER_SKIPPED] += part->counts[METER_SKIPPED];
+            owner->counts[METER_LETTERS] += part->counts[METER_LETTERS];
+            *part = (struct view_node){0};
         }
     }
     /* No task counts for a sink that reads a source itself, nor for a source that only sinks read.

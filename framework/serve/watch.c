@@ -63,7 +63,7 @@ void watch_sample(struct watch *watch)
         watch->spent_us[watch_spent(watch, w, activity)] += passed_us;
         if (activity == ACTIVITY_OPERATORS) {
             ensure((uint32_t)busy < graph->node_count);
-            watch->spent_us[busy] += passed_us;
+            watch->spent_us[graph->nodes[busy].owner] += passed_us;
         }
     }
     ensure(pthread_mutex_unlock(&watch->lock) == 0);

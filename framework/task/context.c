@@ -174,8 +174,10 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
             late_note_backdating(task->program->late, instance->node);
         }
     }
-    meters_add(task->meters, meter_slot(instance->node, METER_OUT), 1);
     const struct graph_output *port = &instance->graph_node->outputs[output];
+    if (!port->inner) {
+        meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_OUT), 1);
+    }
     return answer(port->assigns ? deliver_assigned(instance, port, &passed)
                                 : task_deliver(task, port, &passed));
 }
@@ -375,7 +377,7 @@ static void host_count(leat_context *context, const char *name, int64_t delta)
 {
     const struct instance *instance = instance_of(context);
     struct meters *meters = instance->task->meters;
-    uint32_t slot = meters_name(meters, instance->node, name);
+    uint32_t slot = meters_name(meters, instance->graph_node->owner, name);
     if (instance->phase == INSTANCE_CALLBACK) {
         meters_add(meters, slot, delta);
     } else {

@@ -377,7 +377,9 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         if (instance->keys.of_records != NULL) {
             key_sample_add(instance->keys.of_records, given.key, LEAT_KEY_STATE, given.input, 0);
         }
-        meters_add(task->meters, meter_slot(node, METER_IN), 1);
+        if (!output->inner) {
+            meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_IN), 1);
+        }
         task_enter(instance, given.timestamp_ms);
         leat_status returned =
             output->edges[i].lookup
@@ -385,7 +387,7 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
                 : instance->plugin->descriptor.process(instance->self, &instance->context, &given);
         enum status status = task_leave(instance, returned);
         if (status != STATUS_OK) {
-            if (task->origin == NULL && task->failed_node == node) {
+            if (task->origin == NULL && task->failed_node == instance->graph_node->owner) {
                 task->given = task_copy_record(&task->arena, &given);
             }
             return status;

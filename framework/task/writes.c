@@ -243,7 +243,7 @@ enum status task_fail(struct task *task, uint32_t node, enum status status, enum
     const char *name = task->program->graph->nodes[node].name;
     error_set(&task->failure, status, code, "node \"%s\": %s", name, text);
     task->failed = true;
-    task->failed_node = node;
+    task->failed_node = task->program->graph->nodes[node].owner;
     if (status != STATUS_BAD_RECORD) {
         task->doom = status;
     }

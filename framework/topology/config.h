@@ -86,6 +86,16 @@ struct config_clauses {
     size_t count;
 };
 
+/** What a record passes in a node beside the operator itself, for those who show the node. */
+struct config_step {
+    const char *kind; /* "where", "by", "rows", "repartition", "having" or "select" */
+    const char *port; /* NULL: the node has one input, or the step comes behind it. */
+    const char *const *expressions;
+    size_t expression_count;
+    const struct config_operator *rows;           /* Of the kind "rows", or else NULL. */
+    const struct config_repartition *repartition; /* Of that kind, or else NULL. */
+};
+
 /** An entry of an object form `"from": {"left": [...]}`; port NULL for the list form. */
 struct config_input {
     const char *port;
@@ -124,6 +134,8 @@ struct config_operator {
     int32_t partitions;                  /* Of the repartitions of `by`; 0 = not given. */
     bool table;                          /* As it stands beside `use`. `params` have it too. */
     const struct config_operator *after; /* This part may be NULL. */
+    struct config_step *steps;           /* In the order in which a record passes them. */
+    size_t step_count;
     enum config_part part;
     const struct config_operator *owner; /* The node that this is a part of, or NULL. */
     const char *port; /* The input that a part stands before; NULL = the first. */
@@ -222,9 +234,6 @@ enum status config_parse(const char *text, size_t size, const char *file,
 /** Takes NULL. */
 void config_destroy(struct config *config);
 
-/** The clause that applies to an input, which is NULL in the list form of `from`; or NULL. */
-const struct config_clause *config_clause_for(const struct config_clauses *clauses,
-                                              const char *input);
 /** Whether the node uses `aggregate`, which applies `having` itself and has a part for `table`. */
 bool config_uses_aggregate(const struct config_operator *node);
 

@@ -193,6 +193,12 @@ static void append_edge(struct graph_output *output, struct graph_edge edge)
     output->edges[output->edge_count++] = edge;
 }
 
+static void link_part(const struct graph_build *build, uint32_t from, struct graph_edge to)
+{
+    append_edge(&build->graph->nodes[from].outputs[0], to);
+    build->graph->nodes[from].outputs[0].inner = true;
+}
+
 /* Readers of the first output of a node with `having` or `select` read the part behind it. */
 static struct graph_output *read_output(const struct graph_build *build,
                                         const struct graph_node *node, uint32_t index)
@@ -283,7 +289,7 @@ static struct graph_edge link_parts(const struct graph_build *build,
         input->before == NULL ? GRAPH_NONE : operator_node(config, input->before)};
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         if (parts[i] != GRAPH_NONE) {
-            append_edge(&build->graph->nodes[parts[i]].outputs[0], entry);
+            link_part(build, parts[i], entry);
             entry = (struct graph_edge){.node = parts[i]};
         }
     }
@@ -299,8 +305,8 @@ static enum status resolve_operator(const struct graph_build *build, uint32_t re
     enum status status = STATUS_OK;
     ensure(reading->input_count > 0 || reading->owner != NULL || build->config->mistakes != NULL);
     if (reading->after != NULL) {
-        append_edge(&build->graph->nodes[reader].outputs[0],
-                    (struct graph_edge){.node = operator_node(build->config, reading->after)});
+        link_part(build, reader,
+                  (struct graph_edge){.node = operator_node(build->config, reading->after)});
     }
     for (size_t i = 0; i < reading->input_count && status == STATUS_OK; i++) {
         const struct config_input *input = &reading->inputs[i];

@@ -11,10 +11,9 @@
  *  - A sink that an outlet writes is fed by a source alone and reads its topics itself, or it has a
  *    topic of its own between, which is written like that of any sink.
  *  - `topics` has all that the application reads or writes: those of sources, then repartitions in
- *    `order` (first those by key; parts where their node stands), sinks, those that outlets alone read, that of dead letters,
- *    changelogs. Whoever needs to know a
- *    topic has its index there. A topic that is used twice (read and written, or written by two
- *    sinks) has two rows.
+ *    `order` (first those by key; parts where their node stands), sinks, those that outlets alone
+ *    read, that of dead letters, changelogs. Whoever needs to know a topic has its index there. A
+ *    topic that is used twice (read and written, or written by two sinks) has two rows.
  *  - Read-only after graph_build and graph_plan_time; the config must outlive it.
  */
 #ifndef LEAT_TOPOLOGY_GRAPH_H
@@ -102,6 +101,7 @@ struct graph_output {
     struct graph_edge *edges; /* in file order of the readers */
     uint32_t edge_count;
     bool assigns; /* the nodes behind it follow the timestamps that it forwards */
+    bool inner;   /* it links two parts of a node, so the node's metrics do not count it */
 };
 
 struct graph_node {

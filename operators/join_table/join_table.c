@@ -146,7 +146,8 @@ static const leat_param params[] = {
 
 static const leat_port inputs[] = {
     {"left", "a stream of JSON values"},
-    {"right", "a table: the newest JSON value of each key; null removes the row", .first = true},
+    {"right", "a table: the newest JSON value of each key; null removes the row", .first = true,
+     .table = true},
     {0},
 };
 

@@ -12,6 +12,8 @@ if(TARGET topology)
     leat_add_script_test(serve_event_time LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/event_time.py")
     leat_add_script_test(serve_event_time_page LABEL browser prove
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/event_time.py" --browser)
+    leat_add_script_test(serve_parts LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/parts.py")
+    leat_add_script_test(serve_parts_page LABEL browser prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/parts.py" --browser)
     leat_add_script_test(serve_signs LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/signs.py")
     leat_add_script_test(serve_page LABEL browser prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/page.py")
     leat_add_script_test(serve_prometheus LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/prometheus.py")

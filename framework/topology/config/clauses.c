@@ -139,7 +139,7 @@ static bool aggregates_table(const struct config_operator *node)
 
 /* ---- Which input a clause is for ---- */
 
-const struct config_clause *config_clause_for(const struct config_clauses *clauses,
+static const struct config_clause *clause_for(const struct config_clauses *clauses,
                                               const char *input)
 {
     for (size_t i = 0; i < clauses->count; i++) {
@@ -271,8 +271,8 @@ static enum status expand_input(const struct expansion *expansion, struct config
                                 struct config_input *input)
 {
     struct arena *arena = expansion->reader->arena;
-    const struct config_clause *where = config_clause_for(&node->where, input->port);
-    const struct config_clause *by = config_clause_for(&node->by, input->port);
+    const struct config_clause *where = clause_for(&node->where, input->port);
+    const struct config_clause *by = clause_for(&node->by, input->port);
     bool has_rows = aggregates_table(node) && input == node->inputs;
     if (where != NULL || by != NULL) {
         struct config_operator *part = add_part(expansion->config, node, CONFIG_PART_BEFORE);
@@ -318,6 +318,41 @@ static enum status expand_output(const struct expansion *expansion, struct confi
     return STATUS_OK;
 }
 
+static void add_clause_step(struct config_operator *node, const struct config_clause *clause)
+{
+    if (clause == NULL) {
+        return;
+    }
+    const struct value *value = &clause->given.value;
+    bool list = value->kind == VALUE_LIST;
+    node->steps[node->step_count++] =
+        (struct config_step){.kind = clause->given.name,
+                             .port = clause->port,
+                             .expressions = list ? value->items : &value->text,
+                             .expression_count = list ? value->item_count : 1};
+}
+
+static void list_steps(struct arena *arena, struct config_operator *node)
+{
+    node->steps = config_take(arena, (4 * node->input_count + 2) * sizeof *node->steps);
+    for (size_t i = 0; i < node->input_count; i++) {
+        const struct config_input *input = &node->inputs[i];
+        const struct config_clause *by = clause_for(&node->by, input->port);
+        add_clause_step(node, clause_for(&node->where, input->port));
+        add_clause_step(node, by);
+        if (input->rows != NULL) {
+            node->steps[node->step_count++] =
+                (struct config_step){.kind = "rows", .rows = input->rows};
+        }
+        if (by != NULL && input->repartition != NULL) {
+            node->steps[node->step_count++] = (struct config_step){
+                .kind = "repartition", .port = by->port, .repartition = input->repartition};
+        }
+    }
+    add_clause_step(node, node->having.items);
+    add_clause_step(node, node->select.items);
+}
+
 static enum status check_node(const struct expansion *expansion, const struct config_operator *node,
                               const struct config_node *written)
 {
@@ -357,6 +392,7 @@ static enum status expand_node(const struct expansion *expansion, struct config_
     for (size_t i = 0; i < node->input_count && status == STATUS_OK; i++) {
         status = expand_input(expansion, node, &node->inputs[i]);
     }
+    list_steps(reader->arena, node);
     return status;
 }
 

@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * part_clause: evaluates `where` and `by` in front of a node, or `having` and `select` behind it.
+ * Topology files do not name it: framework/topology/config/clauses.c adds it where these keys
+ * stand, and docs/configuration.md describes them.
+ */
+#include "../sql/expressions.h"
+#include "../sql/statement.h"
+#include "list_key.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct clause {
+    bool table, join, group_header;
+    bool passes_tombstones;
+    struct expressions *expressions; /* The items of `by`, then the condition. NULL = neither. */
+    size_t by_count;                 /* 0 = the key stays. */
+    bool has_condition;
+    char *columns; /* The text of `select`. NULL = none. */
+    struct database database;
+    struct statement select;
+};
+
+static void clause_close(void *self)
+{
+    struct clause *clause = self;
+    if (clause->columns != NULL) {
+        statement_finish(&clause->select);
+        database_close(&clause->database);
+        free(clause->columns);
+    }
+    expressions_free(clause->expressions);
+    free(clause);
+}
+
+static leat_status check_by(const struct clause *clause, leat_context *ctx)
+{
+    for (size_t i = 0; clause->table && !clause->group_header && i < clause->by_count; i++) {
+        if (!expressions_read_key_only(clause->expressions, i)) {
+            return leat_fail(ctx, LEAT_ERR_FATAL,
+                             "by: \"%.100s\" reads more than the key, but this input is a table, "
+                             "and the tombstone that deletes a row has only its key; write key or "
+                             "key.NAME, or give the rows this key in a node before",
+                             leat_param_item(ctx, "by", i));
+        }
+    }
+    return LEAT_OK;
+}
+
+static leat_status open_expressions(struct clause *clause, leat_context *ctx)
+{
+    const char *label = leat_param_given(ctx, "where") ? "where" : "having";
+    size_t count = leat_param_count(ctx, "by");
+    clause->group_header = clause->group_header && count > 0;
+    if (count == 1 && strcmp(leat_param_item(ctx, "by", 0), "key") == 0) {
+        count = 0;
+    }
+    clause->by_count = count;
+    clause->has_condition = leat_param_given(ctx, label);
+    if (count == 0 && !clause->has_condition) {
+        return LEAT_OK;
+    }
+    struct expression *list = calloc(count + 1, sizeof *list);
+    if (list == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    for (size_t i = 0; i < count; i++) {
+        list[i] = (struct expression){"by", leat_param_item(ctx, "by", i),
+                                      count == 1 ? EXPRESSION_KEY : EXPRESSION_JSON};
+    }
+    list[count] = (struct expression){label, leat_param_string(ctx, label), EXPRESSION_TRUTH};
+    leat_status status =
+        expressions_compile(ctx, list, count + clause->has_condition, &clause->expressions);
+    free(list);
+    return status == LEAT_OK ? check_by(clause, ctx) : status;
+}
+
+/* The line ends before the comma, since an item may end in a comment. */
+static char *join_columns(leat_context *ctx)
+{
+    size_t count = leat_param_count(ctx, "select");
+    size_t size = 1;
+    for (size_t i = 0; i < count; i++) {
+        size += strlen(leat_param_item(ctx, "select", i)) + 2;
+    }
+    char *columns = malloc(size);
+    char *to = columns;
+    for (size_t i = 0; columns != NULL && i < count; i++) {
+        to = stpcpy(stpcpy(to, i == 0 ? "" : "\n,"), leat_param_item(ctx, "select", i));
+    }
+    return columns;
+}
+
+static leat_status open_select(struct clause *clause, leat_context *ctx)
+{
+    clause->columns = join_columns(ctx);
+    if (clause->columns == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    leat_status status = database_open(&clause->database, ctx, false);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    status = statement_prepare_columns(&clause->select, &clause->database, ctx, "select",
+                                       clause->columns);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    if (clause->table && clause->select.names_key) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "select: the column key is not possible here, since this output is a "
+                         "table, and its tombstones would keep their old key; write key AS NAME "
+                         "for a member, or set the key in a node behind this one");
+    }
+    if (statement_assigns_time(&clause->select)) {
+        leat_declare_time(ctx, LEAT_TIME_ASSIGNS, 0);
+    }
+    return LEAT_OK;
+}
+
+static leat_status clause_init(leat_context *ctx, void **self)
+{
+    struct clause *clause = calloc(1, sizeof *clause);
+    if (clause == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    bool selects = leat_param_given(ctx, "select");
+    clause->table = leat_param_bool(ctx, "table");
+    clause->join = leat_param_bool(ctx, "join");
+    clause->group_header = leat_param_bool(ctx, "group_header");
+    clause->passes_tombstones = selects || leat_param_given(ctx, "having");
+    leat_status status = open_expressions(clause, ctx);
+    if (status == LEAT_OK && selects) {
+        status = open_select(clause, ctx);
+    }
+    if (status != LEAT_OK) {
+        clause_close(clause);
+        return status;
+    }
+    *self = clause;
+    return LEAT_OK;
+}
+
+/* Leaves `*key` alone if `by` only regroups. */
+static leat_status compute_key(const struct clause *clause, leat_context *ctx, leat_bytes *key)
+{
+    if (clause->by_count == 0) {
+        return LEAT_OK;
+    }
+    leat_bytes *items = leat_scratch(ctx, clause->by_count * sizeof *items);
+    bool has_null = false;
+    for (size_t i = 0; i < clause->by_count; i++) {
+        leat_status status = expressions_get(clause->expressions, i, &items[i]);
+        if (status != LEAT_OK) {
+            return status;
+        }
+        has_null = has_null || items[i].data == NULL;
+    }
+    if (has_null && clause->join) {
+        *key = (leat_bytes){0};
+    } else if (clause->by_count > 1) {
+        *key = list_key(ctx, items, clause->by_count);
+    } else {
+        *key = has_null ? (leat_bytes){"null", 4} : items[0];
+    }
+    return LEAT_OK;
+}
+
+/* The store of rows needs both the key of the row and its group. */
+static leat_status forward_with_group(const struct clause *clause, leat_context *ctx,
+                                      leat_record *row)
+{
+    leat_bytes group = row->key;
+    leat_status status = compute_key(clause, ctx, &group);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    leat_header *headers = leat_scratch(ctx, (row->header_count + 1) * sizeof *headers);
+    for (uint32_t i = 0; i < row->header_count; i++) {
+        headers[i] = row->headers[i];
+    }
+    headers[row->header_count++] = (leat_header){"leat.group", group};
+    row->headers = headers;
+    return leat_forward(ctx, 0, row);
+}
+
+static leat_status clause_process(void *self, leat_context *ctx, const leat_record *record)
+{
+    struct clause *clause = self;
+    leat_record out = *record;
+    if (clause->expressions != NULL) {
+        expressions_bind(clause->expressions, ctx, record);
+    }
+    bool deletes = record->value.data == NULL && (clause->table || clause->passes_tombstones);
+    if (clause->has_condition && !deletes) {
+        leat_bytes truth;
+        leat_status status = expressions_get(clause->expressions, clause->by_count, &truth);
+        if (status != LEAT_OK || (truth.data == NULL && !clause->table)) {
+            return status;
+        }
+        deletes = truth.data == NULL;
+    }
+    if (deletes) {
+        out.value = (leat_bytes){0};
+    } else if (clause->group_header) {
+        return forward_with_group(clause, ctx, &out);
+    } else if (clause->columns != NULL) {
+        uint64_t count;
+        database_bind(&clause->database, ctx, record);
+        return statement_forward(&clause->select, ctx, record, &count);
+    }
+    leat_status status = clause->group_header ? LEAT_OK : compute_key(clause, ctx, &out.key);
+    return status == LEAT_OK ? leat_forward(ctx, 0, &out) : status;
+}
+
+static const leat_param params[] = {
+    {"where", LEAT_PARAM_STRING, "", "the condition on an input"},
+    {"by", LEAT_PARAM_LIST, "", "the expressions that make the new key"},
+    {"having", LEAT_PARAM_STRING, "", "the condition on an output"},
+    {"select", LEAT_PARAM_LIST, "", "the result columns"},
+    {"table", LEAT_PARAM_BOOL, "false", "a row that fails the condition becomes a tombstone"},
+    {"join", LEAT_PARAM_BOOL, "false", "a NULL in by gives a null key"},
+    {"group_header", LEAT_PARAM_BOOL, "false", "by sets the last header, leat.group, not the key"},
+    {0},
+};
+
+static const leat_operator clause_operator = {
+    LEAT_OPERATOR_SIZES,
+    .name = "clause",
+    .version = "0.1.0",
+    .summary = "evaluates the keys where, by, having and select of a node",
+    .params = params,
+    .init = clause_init,
+    .process = clause_process,
+    .close = clause_close,
+};
+
+const leat_operator *leat_operator_entry(void)
+{
+    return &clause_operator;
+}

@@ -1,0 +1,238 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The keys where, by, having and select of a node, through the `topology` program."""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+BUILD = pathlib.Path(os.environ.get("LEAT_BUILD", ROOT / "build" / "dev")).resolve()
+BOTH = {"left": "a", "right": "b"}
+COUNT = {"use": "aggregate", "from": "a"}
+PASS = {"use": "sql", "from": "a", "params": {"select": "SELECT * FROM record"}}
+JOIN = {"use": "join_table", "from": BOTH}
+TABLES = {"use": "join_tables", "from": BOTH}
+
+
+def to(topic, key, value, ms=1):
+    return {"to": topic, "key": key, "value": value, "timestamp_ms": ms}
+
+
+def out(key, value, topic="out", **fields):
+    return {"from": topic, "key": key, "value": value, **fields}
+
+
+def pair(left, right):
+    return {"left": left, "right": right}
+
+
+class Job(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="leat-clauses."))
+        self.addCleanup(shutil.rmtree, self.folder)
+
+    def call(self, command, *words, given="", code=0):
+        done = subprocess.run([BUILD / "topology", command, "t.json", *words], cwd=self.folder, input=given, text=True,
+                              capture_output=True, timeout=120, check=False)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr if code else done.stdout
+
+    def write(self, node, others=None, **more):
+        """The node `n` between the topics a and b, and out. Each key of the file has a line of its own."""
+        operators = {"n": node, **(others or {})}
+        sources = ("a", "b") if '"b"' in json.dumps(operators) else ("a",)
+        (self.folder / "t.json").write_text(json.dumps({
+            "application": "t", "instance": "i", "broker": {"membership": "dynamic"},
+            "sources": {name: {"topic": name} for name in sources}, "operators": operators,
+            "sinks": {"out": {"topic": "out", "from": "n"}}, **more}, indent=1))
+
+
+class Results(Job):
+    def case(self, node, *steps, others=None, **more):
+        self.write(node, others, **more)
+        (self.folder / "case.jsonl").write_text("".join(json.dumps(step) + "\n" for step in steps))
+        self.call("test", "case.jsonl", "--restart-between")
+
+    def test_all_four_in_order_on_any_operator(self):
+        self.case({"use": "distinct", "from": "a", "where": "n > 0", "by": "shop.id", "having": "n < 9",
+                   "select": ["key AS shop -- the new key", "n * 2 AS twice"]},
+                  to("a", None, {"shop": {"id": 7}, "n": 0}),
+                  to("a", None, {"shop": {"id": 7}, "n": 1}), out("7", {"shop": "7", "twice": 2}),
+                  to("a", None, {"shop": {"id": 7}, "n": 2}),
+                  to("a", None, {"shop": {"id": 8}, "n": 9}), to("a", None, {"shop": {"id": 8}, "n": 1}))
+
+    def test_null_is_one_group(self):
+        self.case({**COUNT, "by": "shop"}, to("a", "k", {}), out("null", "1"), to("a", "j", {"shop": None}), out("null", "2"),
+                  to("a", "k", None), out("null", "3"))
+
+    def test_a_list_is_compact_and_escaped_in_one_way(self):
+        key = '["é/\\"\\n\\u0001",7,null,{"x":["A"]}]'
+        self.case({**COUNT, "by": ["s", "n + 1", "absent", "o"]},
+                  to("a", None, '{"s":"é/\\"\\n\\u0001","n":6,"o":{"x":["A"]}}'), out(key, "1"),
+                  to("a", None, '{"s": "\\u00e9\\/\\u0022\\u000a\\u0001", "n": 6, "o": { "x": [ "\\u0041" ] }}'), out(key, "2"))
+
+    def test_a_list_of_one_is_its_item_and_key_only_regroups(self):
+        self.case({**PASS, "by": ["s"]}, to("a", "k", {"s": "x"}), out("x", {"s": "x"}))
+        self.case({**PASS, "by": "key"}, to("a", "k", "no JSON"), out("k", "no JSON"), to("a", None, "x"), out(None, "x"))
+
+    def test_null_matches_nothing_in_a_join(self):
+        half, whole = {"x": 1}, {"x": 1, "y": 2}
+        self.case({"use": "join_streams", "from": BOTH, "by": {"left": ["x", "y"], "right": ["x", "y"]},
+                   "params": {"before": "1s", "after": "1s"}},
+                  to("a", "k", half), to("b", "k", half), to("a", "p", whole), to("b", "q", whole),
+                  out("[1,2]", pair(whole, whole)))
+        self.case({**JOIN, "by": {"left": "id"}, "params": {"type": "left"}},
+                  to("b", "null", half), to("a", "null", {}), out(None, pair({}, None)))
+
+    def test_a_tombstone_passes_having_and_select(self):
+        self.case({**PASS, "having": "n > 1", "select": "n AS m"}, to("a", "k", None), out("k", None), to("a", "k", {"n": 1}),
+                  to("a", "k", {"n": 2}), out("k", {"m": 2}))
+
+    def test_where_judges_a_tombstone_of_a_stream(self):
+        self.case({**PASS, "where": "n > 1"}, to("a", "k", None))
+
+    def test_only_the_first_output_is_shaped(self):
+        self.case({**PASS, "params": {"select": "SELECT * FROM record WHERE n > 1"}, "select": "n AS m"},
+                  to("a", "k", {"n": 2}), out("k", {"m": 2}), to("a", "k", {"n": 1}), out("k", {"n": 1}, "rest"),
+                  sinks={"out": {"topic": "out", "from": "n.out"}, "rest": {"topic": "rest", "from": "n.rest"}})
+
+    def test_a_row_that_fails_where_is_deleted(self):
+        row = {"open": True}
+        self.case({**JOIN, "where": {"right": "open"}, "by": {"left": "id", "right": "key.id"}},
+                  to("b", '{"id":7}', row), to("a", None, {"id": 7}), out("7", pair({"id": 7}, row)),
+                  to("b", '{"id":7}', {"open": False}), to("a", None, {"id": 7}),
+                  to("b", '{"id":7}', row), to("b", '{"id":7}', None), to("a", None, {"id": 7}))
+
+    def test_a_result_that_fails_having_is_deleted(self):
+        self.case({**TABLES, "where": {"left": "n > 0"}, "having": "left.n < right.n", "select": "left.n"},
+                  to("b", "k", {"n": 5}), to("a", "k", {"n": 1}), out("k", {"n": 1}), to("a", "k", {"n": 6}), out("k", None),
+                  to("a", "k", {"n": 2}), out("k", {"n": 2}), to("a", "k", {"n": 0}), out("k", None))
+
+    def test_select_may_assign_time(self):
+        self.case({**COUNT, "from": "dated", "params": {"window": "tumbling", "size": "10ms"}},
+                  to("a", "k", {"at": 11}, 500), to("a", "k", {"at": 12}, 600), to("a", "k", {"at": 20}, 700),
+                  out("k", {"window_start": 10, "window_end": 20, "count": 2}),
+                  others={"dated": {**PASS, "select": "at AS timestamp"}})
+
+    def test_a_failure_is_that_of_the_node(self):
+        headers = [{"name": "leat.error.node", "value": "n"}, {"name": "leat.error.operator", "value": "distinct"}]
+        self.case({"use": "distinct", "from": "a", "where": "n > 0", "select": "unhex AS m, zeroblob(n) AS b",
+                   "on_error": "dead_letter"},
+                  to("a", "k", "{torn"), out("k", "{torn", "bad", headers=headers),
+                  to("a", "k", {"n": 1}), out("k", {"n": 1}, "bad", headers=headers), dead_letter="bad")
+
+
+class Mistakes(Job):
+    def refused(self, node, key, *texts, command="check"):
+        self.write(node)
+        message = self.call(command, code=2)
+        lines = (self.folder / "t.json").read_text().splitlines()
+        line = max(i for i, text in enumerate(lines, 1) if f'"{key.split(".")[-1]}":' in text)
+        for text in (f"t.json:{line}: $.operators.n.{key}: ", *texts):
+            self.assertIn(text, message)
+        self.assertNotIn("clause", message)
+
+    def test_an_expression_is_reported_with_its_line(self):
+        self.refused({**COUNT, "where": "n > > 1"}, "where", "syntax error")
+        self.refused({**COUNT, "by": ["a", "lowr(b)"]}, "by", "lowr", "is lower", command="run")
+        self.refused({**PASS, "select": "n + 1"}, "select", "AS")
+        self.refused({**JOIN, "where": {"right": 'status = "in progress"'}}, "where.right", "in progress")
+
+    def test_aggregate_functions(self):
+        for key in ("where", "by", "having", "select"):
+            self.refused({**PASS, key: "count(*) AS n" if key == "select" else "count(*)"}, key, "aggregate")
+
+    def test_all_are_reported_at_once(self):
+        self.write({**PASS, "where": "(", "having": ")", "retries": -1})
+        self.assertIn("3 mistakes", self.call("check", code=2))
+
+    def test_a_table_keeps_its_tombstones_meaningful(self):
+        self.refused({**JOIN, "by": {"right": "id"}}, "by.right", "only its key")
+        self.refused({**TABLES, "by": {"left": ["key.a", "b"]}}, "by.left", '"b" reads more than the key')
+        self.refused({**TABLES, "select": "left.id AS key"}, "select", "table")
+        self.refused({**COUNT, "select": "value AS key"}, "select", "table")
+
+    def test_the_form_fits_the_operator(self):
+        self.refused({**JOIN, "from": "a", "by": "id"}, "by", "several")
+        self.refused({**COUNT, "from": {"in": "a"}, "by": {"in": "id"}}, "by.in", "one input")
+        self.refused({"use": "split", "from": "a", "table": True}, "table", 'no parameter "table"')
+
+    def test_parts_have_no_names_of_their_own(self):
+        self.write({**COUNT, "from": ["a", "n"], "by": "id", "select": "value AS m"})
+        self.assertIn("expected no cycle, found n -> n\n", self.call("check", code=2))
+        self.write({**COUNT, "by": "id"}, sinks={"out": {"topic": "out", "from": "n_by"}})
+        self.assertIn('found "n_by"', self.call("check", code=2))
+
+
+class Shown(Job):
+    def test_describe_shows_a_node_once_with_its_parts(self):
+        self.write({**JOIN, "where": {"left": "paid"}, "by": {"left": ["x", "y"]}, "select": "left.id"})
+        self.assertIn("4 nodes, 2 sub-topologies", self.call("check"))
+        text = self.call("describe")
+        self.assertEqual(text.count("  operator "), 1)
+        self.assertIn('    where      left: "paid"\n    by         left: "x", "y"\n'
+                      '    repartition left: n_left, topic t-n_left-repartition\n    select     "left.id"\n', text)
+        self.assertIn("t-n_left-repartition: as many partitions as the inputs of its node without by", text)
+        nodes = [node for part in json.loads(self.call("describe", "--json"))["sub_topologies"] for node in part["nodes"]]
+        self.assertEqual([node["name"] for node in nodes], ["n", "out"])
+        self.assertEqual([part["kind"] for part in nodes[0]["parts"]], ["where", "by", "repartition", "select"])
+
+
+class OnBroker(Job):
+    def create(self, **partitions):
+        for topic, count in {"out": 1, **partitions}.items():
+            self.call("topics", "create", topic, "--partitions", str(count))
+
+    def send(self, topic, *records):
+        """Records are (key, value), or (key, value, timestamp)."""
+        lines = [{"key": key, "value": None if value is None else json.dumps(value), "timestamp_ms": at[0] if at else 1}
+                 for key, value, *at in records]
+        self.call("produce", topic, "--format", "json", given="".join(json.dumps(line) + "\n" for line in lines))
+
+    def results(self, *options):
+        lines = self.call("consume", "out", *(options or ["--until-end"]), "--format", "json").splitlines()
+        return [(record["key"], record["value"] and json.loads(record["value"])) for record in map(json.loads, lines)]
+
+
+class Partitions(OnBroker):
+    def counts(self):
+        self.call("run", "--until-end")
+        topics = map(json.loads, self.call("topics", "list", "--json").splitlines())
+        return {topic["topic"].split("-")[1]: topic["partitions"] for topic in topics if topic["topic"].endswith("-repartition")}
+
+    def test_as_the_node_says(self):
+        self.write({**JOIN, "by": {"left": "id", "right": "key"}, "partitions": 3})
+        self.create(a=1, b=2)
+        self.assertEqual(self.counts(), {"n_left": 3, "n_right": 3})
+
+    def test_as_the_largest_source_above_any_input(self):
+        self.write({**JOIN, "by": {"left": "id", "right": "key"}})
+        self.create(a=1, b=2)
+        self.assertEqual(self.counts(), {"n_left": 2, "n_right": 2})
+
+    def test_as_the_inputs_without_by_even_if_these_are_regrouped_above(self):
+        self.write({**JOIN, "from": {"left": "once", "right": "b"}, "by": {"right": "key"}},
+                   {"pass": PASS, "once": {"use": "distinct", "from": "pass", "by": "id", "partitions": 2}})
+        self.create(a=1, b=3)
+        self.assertEqual(self.counts(), {"once_by": 2, "n_right": 2})
+
+
+class State(OnBroker):
+    def test_state_verify_and_reset_know_the_node_by_its_name(self):
+        self.write({**COUNT, "where": "n > 0", "by": "shop"})
+        self.create(a=2)
+        self.send("a", *((f"sale{n}", {"shop": f"s{n % 2}", "n": n}) for n in range(6)))
+        self.call("run", "--until-end")
+        self.assertEqual(sorted(self.call("state", "scan", "n/state").splitlines()), ["s0\t2", "s1\t3"])
+        self.call("verify")
+        self.call("reset", "--to", "beginning", "--execute")
+        self.call("run", "--until-end")
+        self.assertEqual(self.call("state", "get", "n/state", "s1"), "s1\t3\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
