@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-leat_add_operator(http http.c)
-target_link_libraries(http PRIVATE outlets_network CURL::libcurl)
+leat_add_operator(http http.c template.c)
+target_link_libraries(http PRIVATE outlets_network outlets_sql CURL::libcurl)
 if(LEAT_TESTS)
-    leat_add_test(http LABEL operator SOURCES http.c ../testing_trial.c
-        LINK leat_testing outlets_network CURL::libcurl MicroHttpd::MicroHttpd)
+    leat_add_test(http LABEL operator SOURCES http.c template.c ../testing_trial.c
+        LINK leat_testing outlets_network outlets_sql CURL::libcurl MicroHttpd::MicroHttpd)
     target_include_directories(test_http PRIVATE "${PROJECT_SOURCE_DIR}/operators")
 endif()

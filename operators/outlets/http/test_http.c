@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 
+#include <arpa/inet.h>
 #include <criterion/criterion.h>
 #include <microhttpd.h>
 #include <stdatomic.h>
@@ -15,8 +16,10 @@
 static struct MHD_Daemon *daemon_thread;
 static char url[64];
 static struct trial trial;
-static struct buffer got;    /* a line for each request */
-static unsigned answers[16]; /* to the first ones; 0 and behind them: 200 */
+static struct buffer targets; /* a line for each request: its target as it was sent, and X-A */
+static struct buffer got;     /* a line for each request */
+static unsigned answers[16];  /* to the first ones; 0 and behind them: 200 */
+static _Atomic(const char *) retry_after; /* a header of each answer; NULL: none */
 static size_t answered;
 static atomic_bool held; /* no answer until it is false */
 
@@ -24,7 +27,16 @@ static atomic_bool held; /* no answer until it is false */
 
 struct request {
     struct buffer body;
+    bool begun;
 };
+
+static void *begin_request(void *opaque, const char *target, struct MHD_Connection *connection)
+{
+    (void)opaque;
+    (void)connection;
+    buffer_format(&targets, "%s", target);
+    return memory_allocate(sizeof(struct request));
+}
 
 static const char *header(struct MHD_Connection *connection, const char *name)
 {
@@ -40,8 +52,9 @@ static enum MHD_Result take(void *opaque, struct MHD_Connection *connection, con
     struct request *request = *state;
     (void)opaque;
     (void)version;
-    if (request == NULL) {
-        *state = memory_allocate(sizeof *request);
+    if (!request->begun) {
+        request->begun = true;
+        buffer_format(&targets, " [%s]\n", header(connection, "X-A"));
         return MHD_YES;
     }
     if (*size > 0) {
@@ -59,6 +72,10 @@ static enum MHD_Result take(void *opaque, struct MHD_Connection *connection, con
     answered++;
     struct MHD_Response *response =
         MHD_create_response_from_buffer(sizeof text - 1, text, MHD_RESPMEM_PERSISTENT);
+    (void)MHD_add_response_header(response, "Location", "/moved?token=1");
+    if (retry_after != NULL) {
+        (void)MHD_add_response_header(response, "Retry-After", retry_after);
+    }
     enum MHD_Result result = MHD_queue_response(connection, answer, response);
     MHD_destroy_response(response);
     return result;
@@ -80,8 +97,12 @@ static void forget(void *opaque, struct MHD_Connection *connection, void **state
 static void set_up(void)
 {
     static const char *usual[] = {"url", url, NULL};
-    daemon_thread = MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, take, NULL,
-                                     MHD_OPTION_NOTIFY_COMPLETED, forget, NULL, MHD_OPTION_END);
+    const struct sockaddr_in loopback = {.sin_family = AF_INET,
+                                         .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    daemon_thread =
+        MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, take, NULL,
+                         MHD_OPTION_NOTIFY_COMPLETED, forget, NULL, MHD_OPTION_URI_LOG_CALLBACK,
+                         begin_request, NULL, MHD_OPTION_SOCK_ADDR, &loopback, MHD_OPTION_END);
     cr_assert_not_null(daemon_thread);
     const union MHD_DaemonInfo *info =
         MHD_get_daemon_info(daemon_thread, MHD_DAEMON_INFO_BIND_PORT);
@@ -94,6 +115,7 @@ static void clean_up(void)
     trial_close(&trial);
     MHD_stop_daemon(daemon_thread);
     buffer_finish(&got);
+    buffer_finish(&targets);
 }
 TestSuite(http, .init = set_up, .fini = clean_up);
 
@@ -116,9 +138,10 @@ Test(http, posts_each_value_in_order_with_a_key_that_tells_it_when_it_comes_agai
 {
     open_it(NULL);
     write_three(STATUS_OK);
-    cr_assert_str_eq(buffer_text(&got), "POST /in application/json - orders-3-0={\"n\":1}\n"
-                                        "POST /in application/json - orders-3-1=\n"
-                                        "POST /in application/json - orders-3-2={\"n\":3}\n");
+    cr_assert_str_eq(buffer_text(&got),
+                     "POST /in application/json - orders-3-0-e10e54e403395e00={\"n\":1}\n"
+                     "POST /in application/json - orders-3-1-ebf5edda9b59d7ed=\n"
+                     "POST /in application/json - orders-3-2-fee3904df0580c40={\"n\":3}\n");
 }
 
 Test(http, sends_the_password_as_a_bearer_token_and_the_headers_that_were_given)
@@ -126,7 +149,8 @@ Test(http, sends_the_password_as_a_bearer_token_and_the_headers_that_were_given)
     open_it(PARAMS("password", "hunter2", "headers", "X-A: b,content-type: text/plain"));
     trial_add(&trial, "a", "1");
     trial_expect_written(&trial);
-    cr_assert_str_eq(buffer_text(&got), "POST /in text/plain Bearer hunter2 orders-3-0=1\n");
+    cr_assert_str_eq(buffer_text(&got),
+                     "POST /in text/plain Bearer hunter2 orders-3-0-86aa7f3ffe28dc36=1\n");
 }
 
 Test(http, refuses_what_cannot_be_meant)
@@ -137,7 +161,94 @@ Test(http, refuses_what_cannot_be_meant)
     trial_expect_refused(&trial, PARAMS("url", "http://a", "password", "hunter2"), unsafe);
     trial_expect_refused(&trial, PARAMS("url", "http://localhost.a", "password", "hunter2"),
                          unsafe);
-    open_it(PARAMS("url", "http://localhost:1", "password", "hunter2"));
+    trial_expect_refused(&trial, PARAMS("url", "http://127.invalid", "password", "hunter2"),
+                         unsafe);
+    trial_expect_refused(&trial, PARAMS("url", "http://127.0.0.1@a.invalid", "password", "hunter2"),
+                         unsafe);
+    trial_expect_refused(
+        &trial, PARAMS("url", "http://localhost:1@a.invalid", "password", "hunter2"), unsafe);
+    trial_expect_refused(&trial, PARAMS("headers", "X-A: 1\r\nX-B: 2"), "X-A holds a line break");
+    trial_expect_refused(&trial, PARAMS("password", "hunter2\nX-B: 2"), "holds a line break");
+    trial_expect_refused(&trial, PARAMS("url", "https://:key.invalid/"),
+                         "in the path and the query only");
+    trial_expect_refused(&trial, PARAMS("tombstones", "delete"), "must say what is deleted");
+    trial_expect_refused(&trial, PARAMS("headers", "X-A: :value.unit-price"), "double quotes");
+    trial_expect_refused(&trial, PARAMS("rejected", "4xx"), "expected a status");
+    open_it(PARAMS("url", "http://[::1]:1", "password", "hunter2"));
+}
+
+/* The test's server is the proxy too. A request for a proxy has the whole address as its target. */
+Test(http, keeps_a_token_in_plain_text_away_from_the_proxy)
+{
+    (void)setenv("http_proxy", url, 1);
+    (void)unsetenv("no_proxy");
+    (void)unsetenv("NO_PROXY");
+    open_it(PARAMS("password", "hunter2"));
+    trial_add(&trial, "a", "1");
+    trial_expect_written(&trial);
+    cr_assert_str_eq(buffer_text(&targets), "/in [-]\n");
+}
+
+/* ---- Parameters ---- */
+
+static const char *below(const char *rest)
+{
+    static char longer[200];
+    (void)snprintf(longer, sizeof longer, "%s%s", url, rest);
+    return longer;
+}
+
+Test(http, encodes_parameters_so_that_they_stay_text)
+{
+    open_it(PARAMS("url", below("/:key/a:key/:other?n=:value.n&at=:partition-:offset"), "headers",
+                   "X-A: :value.s"));
+    trial_add(&trial, "a/../b?c#d %\xc3\xa4",
+              "{\"n\":1234567890123456789,\"s\":\" a b\\r\\nX-B: \\u0000%\"}");
+    trial_add(&trial, "...", "{\"n\":\"a&b=c\"}");
+    trial_add(&trial, "c", "{\"n\":\"\",\"s\":\"\"}");
+    trial_expect_written(&trial);
+    cr_assert_str_eq(buffer_text(&targets),
+                     "/in/a%2F..%2Fb%3Fc%23d%20%25%C3%A4/a:key/:other?n=1234567890123456789&at=3-0 "
+                     "[%20a b%0D%0AX-B: %00%25]\n"
+                     "/in/.../a:key/:other?n=a%26b%3Dc&at=3-1 [-]\n"
+                     "/in/c/a:key/:other?n=&at=3-2 []\n");
+}
+
+Test(http, a_record_that_would_lead_to_another_address_is_bad)
+{
+    static const char *const values[] = {
+        "{\"id\":\"..\"}", "{\"id\":\".\"}", "{\"id\":\"\"}", "{}", "no JSON", NULL};
+    open_it(PARAMS("url", below("/:value.id/x")));
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+        trial_add(&trial, "a", values[i]);
+        cr_assert_eq(trial_write(&trial), STATUS_BAD_RECORD, "%zu", i);
+    }
+    trial_expect_text(&trial, "\"tombstones\"");
+    cr_assert_eq(answered, 0);
+}
+
+Test(http, an_idempotency_key_of_the_user_replaces_its_own)
+{
+    open_it(PARAMS("headers", "idempotency-key: :value.id"));
+    trial_add(&trial, "a", "{\"id\":7}");
+    trial_expect_written(&trial);
+    cr_assert_str_eq(buffer_text(&got), "POST /in application/json - 7={\"id\":7}\n");
+}
+
+Test(http, deletes_for_a_tombstone_also_what_is_gone)
+{
+    answers[1] = 404;
+    open_it(PARAMS("url", below("/:key"), "tombstones", "delete"));
+    write_three(STATUS_OK);
+    cr_assert_not_null(strstr(buffer_text(&got), "\nDELETE /in/b "), "%s", buffer_text(&got));
+    cr_assert_not_null(strstr(buffer_text(&got), "\nPOST /in/c "), "%s", buffer_text(&got));
+}
+
+Test(http, skips_tombstones)
+{
+    open_it(PARAMS("url", below("/:value.n"), "tombstones", "skip"));
+    write_three(STATUS_OK);
+    cr_assert_str_eq(buffer_text(&targets), "/in/1 [-]\n/in/3 [-]\n");
 }
 
 /* ---- Answers ---- */
@@ -154,7 +265,7 @@ Test(http, tells_which_record_is_bad)
 
 Test(http, tries_again_when_the_other_side_asks_for_it)
 {
-    static const unsigned later[] = {408, 425, 429, 500, 503, 301};
+    static const unsigned later[] = {408, 425, 429, 500, 503, 307};
     open_it(NULL);
     for (size_t i = 0; i < sizeof later / sizeof *later; i++) {
         answered = 0;
@@ -162,6 +273,58 @@ Test(http, tries_again_when_the_other_side_asks_for_it)
         write_three(STATUS_RETRY);
         cr_assert_eq(trial.bad, 2, "%u", later[i]);
     }
+}
+
+Test(http, stops_at_a_fault_of_the_caller_or_the_address)
+{
+    static const unsigned lasting[] = {401, 403, 404, 405, 407, 414, 415, 501, 301, 302, 303, 308};
+    open_it(NULL);
+    for (size_t i = 0; i < sizeof lasting / sizeof *lasting; i++) {
+        answered = 0;
+        answers[2] = lasting[i];
+        write_three(STATUS_FATAL);
+        cr_assert_eq(trial.bad, 2, "%u", lasting[i]);
+    }
+    trial_expect_text(&trial, "offset 2: http: HTTP status 308 to http://127.0.0.1:");
+    trial_expect_text(&trial, "/moved (correct \"url\"");
+}
+
+Test(http, takes_the_meaning_of_a_status_from_the_user)
+{
+    answers[0] = 303;
+    answers[1] = 404;
+    open_it(PARAMS("accepted", "409,303", "rejected", "404"));
+    write_three(STATUS_BAD_RECORD);
+    cr_assert_eq(trial.bad, 1);
+}
+
+Test(http, a_record_is_bad_when_it_has_had_its_retries_after_server_errors)
+{
+    static const unsigned statuses[] = {500, 503, 500, 500};
+    memcpy(answers, statuses, sizeof statuses);
+    answers[4] = 500;
+    open_it(PARAMS("retries", "2"));
+    for (int i = 0; i < 4; i++) { /* 503 speaks of the service, and does not count. */
+        write_three(i < 3 ? STATUS_RETRY : STATUS_BAD_RECORD);
+    }
+    trial.at.offset++;
+    write_three(STATUS_RETRY);
+}
+
+Test(http, hands_retry_after_to_the_host)
+{
+    answers[0] = 429;
+    answers[1] = answers[2] = 503;
+    open_it(NULL);
+    retry_after = "3";
+    write_three(STATUS_RETRY);
+    cr_assert_eq(trial.retry_after_ms, 3000);
+    retry_after = "Thu, 01 Jan 2015 00:00:00 GMT";
+    write_three(STATUS_RETRY);
+    cr_assert_eq(trial.retry_after_ms, 0);
+    retry_after = "Fri, 01 Jan 2100 00:00:00 GMT";
+    write_three(STATUS_RETRY);
+    cr_assert_gt(trial.retry_after_ms, 0);
 }
 
 Test(http, gives_up_in_time_and_tells_how_far_it_came)

@@ -110,44 +110,6 @@ static bool make_room(struct query *query)
     return parameters != NULL && fields != NULL;
 }
 
-leat_status query_add(struct query *query, leat_context *ctx, const char *name, const char *at,
-                      size_t *size)
-{
-    size_t first = name_size(at + 1);
-    size_t whole = spelling_size(at + 1);
-    bool path = whole > first;
-    for (size_t i = 0; i < PART_COUNT; i++) {
-        if (strlen(parts[i].name) != first || strncmp(parts[i].name, at + 1, first) != 0 ||
-            (path && !parts[i].path) || (!path && parts[i].part == QUERY_HEADER)) {
-            continue;
-        }
-        char *spelling = make_room(query) ? strndup(at, whole + 1) : NULL;
-        if (spelling == NULL) {
-            return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
-        }
-        query->parameters[query->count++] = (struct query_parameter){
-            .part = parts[i].part, .name = spelling, .path = path ? spelling + first + 2 : NULL};
-        *size = whole + 1;
-        return LEAT_OK;
-    }
-    return refuse(ctx, name, at + 1, whole);
-}
-
-bool query_is_field(const struct query_parameter *parameter)
-{
-    return parameter->path != NULL && parameter->part != QUERY_HEADER;
-}
-
-const struct query_parameter *query_parameter_at(const struct query *query, size_t offset)
-{
-    for (size_t i = 0; i < query->count; i++) {
-        if (query->parameters[i].offset >= offset) {
-            return &query->parameters[i];
-        }
-    }
-    return NULL;
-}
-
 /* Refuses a name that goes on behind the parameter, because the database would take the rest for
    SQL: :value.unit-price would be :value.unit minus the column price. */
 static leat_status check_end(leat_context *ctx, const char *name,
@@ -166,6 +128,58 @@ static leat_status check_end(leat_context *ctx, const char *name,
                      "list as :value.items[0]%s",
                      name, parameter->name, (int)(size > 60 ? 60 : size), rest, parameter->name,
                      dash ? ". To subtract, put spaces around the minus sign" : "");
+}
+
+bool query_is_parameter(const char *at)
+{
+    size_t size = name_size(at + 1);
+    for (size_t i = 0; i < PART_COUNT; i++) {
+        if (strlen(parts[i].name) == size && strncmp(parts[i].name, at + 1, size) == 0) {
+            return parts[i].part != QUERY_HEADER || at[1 + size] == '.';
+        }
+    }
+    return false;
+}
+
+leat_status query_add(struct query *query, leat_context *ctx, const char *name, const char *at,
+                      size_t *size)
+{
+    size_t first = name_size(at + 1);
+    size_t whole = spelling_size(at + 1);
+    bool path = whole > first;
+    for (size_t i = 0; i < PART_COUNT; i++) {
+        if (strlen(parts[i].name) != first || strncmp(parts[i].name, at + 1, first) != 0 ||
+            (path && !parts[i].path) || (!path && parts[i].part == QUERY_HEADER)) {
+            continue;
+        }
+        char *spelling = make_room(query) ? strndup(at, whole + 1) : NULL;
+        if (spelling == NULL) {
+            return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+        }
+        query->parameters[query->count++] = (struct query_parameter){
+            .part = parts[i].part, .name = spelling, .path = path ? spelling + first + 2 : NULL};
+        *size = whole + 1;
+        /* Other signs may follow a parameter in an address or in Lua, but not in SQL. */
+        return at[*size] == '-'
+                   ? check_end(ctx, name, &query->parameters[query->count - 1], at + *size)
+                   : LEAT_OK;
+    }
+    return refuse(ctx, name, at + 1, whole);
+}
+
+bool query_is_field(const struct query_parameter *parameter)
+{
+    return parameter->path != NULL && parameter->part != QUERY_HEADER;
+}
+
+const struct query_parameter *query_parameter_at(const struct query *query, size_t offset)
+{
+    for (size_t i = 0; i < query->count; i++) {
+        if (query->parameters[i].offset >= offset) {
+            return &query->parameters[i];
+        }
+    }
+    return NULL;
 }
 
 /* Copies the text into the query, with the marks of the database in place of the parameters. */

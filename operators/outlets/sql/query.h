@@ -46,6 +46,8 @@ struct query {
 leat_status query_read(struct query *query, enum query_dialect dialect, leat_context *ctx,
                        const char *name);
 void query_finish(struct query *query);
+/** Whether the colon at `at` is followed by the name of a part of a record. */
+bool query_is_parameter(const char *at);
 /** Appends the parameter whose colon is at `at`, and sets the size of its spelling. The query may
  * be all zero. LEAT_ERR_FATAL: it is unknown; the message names the sink's parameter `name`. */
 leat_status query_add(struct query *query, leat_context *ctx, const char *name, const char *at,
