@@ -107,7 +107,7 @@ static enum verdict usual_verdict(long status)
     default:
         break;
     }
-    /* A 302 or 303 may follow a request that was processed, but it may also lead to a login page. */
+    /* A 302 or 303 may follow a request that was processed, but may also lead to a login page. */
     static const enum verdict by_class[] = {VERDICT_TEMPORARY, VERDICT_TEMPORARY,
                                             VERDICT_ACCEPTED,  VERDICT_SET_UP,
                                             VERDICT_REJECTED,  VERDICT_SERVER_ERROR};

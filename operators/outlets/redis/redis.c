@@ -7,7 +7,12 @@
  * scripts, each of which begins where the one before it ended. When one of them does not end well,
  * the position lies between two of them or behind a record. The host asks for it then, and goes on
  * from there.
+ *
+ * In a cluster no position is kept, because it cannot lie on one node with all keys. Only the
+ * script knows the keys of a record, so it runs on the node that was used last, and reports the
+ * first key that belongs elsewhere. The same call with that key declared is then answered by MOVED.
  */
+#include "script.h"
 #include "wire.h"
 
 #include "outlets/network.h"
@@ -17,44 +22,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RECORDS = 1000, RECORD_PARTS = 4, NUMBER_SIZE = 24, SHA_SIZE = 40 };
+enum { RECORDS = 1000, NUMBER_SIZE = 24, SHA_SIZE = 40, HOST_SIZE = 256, REDIRECTS = 5 };
 
-/* The user's Lua stands between these two, from the first line on, so that its lines are counted
-   right. KEYS: the place of the position. ARGV: the old one or -1 or -2, the new one, the number of
-   records, and one array in MessagePack with key, value, timestamp, offset of each: that costs the
-   server less than an argument for each. Returns 0, or -1 = moved, or the number of the record
-   that failed, and why. */
-static const char script_begin[] = "local redis, cjson, pcall = redis, cjson, pcall " /* faster */
-                                   "local function write(key, value, timestamp, offset) ";
-static const char script_end[] =
-    "\nend\n"
-    "local place, from = KEYS[1], ARGV[1]\n"
-    "if from ~= '-2' then\n"
-    "  local found = redis.call('HMGET', place, 'next_offset', 'last_hash')\n"
-    "  if (found[1] or '-1') ~= from or (found[1] and found[2] ~= ARGV[2]) then return {-1} end\n"
-    "end\n"
-    "local parts, at = cmsgpack.unpack(ARGV[6]), 0\n"
-    "for i = 1, tonumber(ARGV[5]) do\n"
-    "  local good, why = pcall(write, parts[at + 1], parts[at + 2], parts[at + 3], parts[at + 4])\n"
-    "  if not good then\n"
-    "    if i > 1 and from ~= '-2' then\n"
-    "      local behind = string.format('%.0f', parts[at] + 1)\n"
-    "      redis.call('HSET', place, 'next_offset', behind, 'last_hash', 0)\n"
-    "    end\n"
-    "    return {i, type(why) == 'table' and why.err or tostring(why)}\n"
-    "  end\n"
-    "  at = at + 4\n"
-    "end\n"
-    "if from ~= '-2' then redis.call('HSET', place, 'next_offset', ARGV[3], 'last_hash', ARGV[4]) "
-    "end\n"
-    "return {0}\n";
-
-struct outlet {
+/* The server of `connection`, or another node of its cluster. */
+struct node {
+    struct node *next;
     struct wire wire;
     struct wire_address address;
+    char host[HOST_SIZE], port[NUMBER_SIZE];
+};
+
+struct outlet {
+    struct node first;
+    struct node *node; /* Commands go to this one. */
     const char *application, *sink, *password;
-    int64_t timeout_ms;
-    char *script;
+    bool exact, cluster;
+    int64_t timeout_ms, deadline_ms;
+    struct script *script;
     char sha[SHA_SIZE + 1]; /* by which the server knows the script */
 };
 
@@ -67,30 +51,70 @@ static struct wire_part part(const char *text)
 
 static bool begins_with(const char *text, const char *const *words)
 {
-    while (*words != NULL && strncmp(text, *words, strlen(*words)) != 0) {
+    while (*words != NULL && strncasecmp(text, *words, strlen(*words)) != 0) {
         words++;
     }
     return *words != NULL;
 }
 
-/* `usual` is what an error means that is none of the moment and none of the script. */
+/* Whether the first word of the text is one of these error codes. BUSYKEY is not BUSY. */
+static bool has_code(const char *text, const char *const *codes)
+{
+    size_t size = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    while (*codes != NULL && (strlen(*codes) != size || strncmp(text, *codes, size) != 0)) {
+        codes++;
+    }
+    return *codes != NULL;
+}
+
+/* Redis has one code, ERR, for most errors, so their words must tell them apart. These are those of
+   Redis 6.2, 7 and 8 and of Valkey. */
+static bool is_set_up_fault(const char *text)
+{
+    static const char *const faults[] = {"ACL failure",
+                                         "The user executing the script",
+                                         "Unknown command",
+                                         "Unknown Redis command",
+                                         "Unknown Valkey command",
+                                         "Unknown subcommand",
+                                         "Wrong number of arg",
+                                         "Please specify at least one argument",
+                                         "syntax error",
+                                         "This Redis command is not allowed",
+                                         "This Valkey command is not allowed",
+                                         "Write commands not allowed",
+                                         "DB index is out of range",
+                                         "SELECT is not allowed",
+                                         NULL};
+    return begins_with(text, faults) || strstr(text, "same slot") != NULL;
+}
+
+static bool is_temporary(const char *text)
+{
+    return strstr(text, "max number of clients") != NULL ||
+           strstr(text, "while the cluster is down") != NULL ||
+           strstr(text, "slot not served") != NULL || strstr(text, "slot migration") != NULL ||
+           strstr(text, "rehashing of slot") != NULL;
+}
+
+/* A misspelled name in the Lua itself. With '?' the name came from a record. */
+static bool is_lua_mistake(const char *text)
+{
+    static const char *const mistakes[] = {
+        "Script attempted to access nonexistent global", "Script attempted to create global",
+        "Attempt to modify a readonly table", "attempt to call field", NULL};
+    return begins_with(text, mistakes) && strstr(text, "field '?'") == NULL;
+}
+
+/* `usual` is what an error means that neither passes nor lies in the set-up. */
 static leat_status failed(leat_context *ctx, const char *text, leat_status usual)
 {
-    static const char *const moments[] = {"OOM",        "READONLY",   "LOADING",
-                                          "BUSY",       "MISCONF",    "NOREPLICAS",
-                                          "MASTERDOWN", "UNKILLABLE", "ERR max number of clients",
-                                          NULL};
-    static const char *const mistakes[] = {"ERR Unknown Redis command",
-                                           "ERR unknown command",
-                                           "ERR Wrong number of args",
-                                           "ERR wrong number of args",
-                                           "NOPERM",
-                                           "ERR The user executing the script",
-                                           "Script attempted to access nonexistent global",
-                                           "Script attempted to create global",
-                                           "Attempt to modify a readonly table",
-                                           NULL};
-    /* Lua puts a place before its own errors, older servers before all: "@user_script: 3: -OOM" */
+    static const char *const passing[] = {"OOM",        "READONLY",    "LOADING",  "BUSY",
+                                          "MISCONF",    "NOREPLICAS",  "TRYAGAIN", "MASTERDOWN",
+                                          "UNKILLABLE", "CLUSTERDOWN", "ASK",      NULL};
+    static const char *const lasting[] = {"NOPERM", "NOAUTH", "CROSSSLOT", NULL};
+    /* Lua puts "user_script:3: " before its errors and those of the user. The server puts "ERR "
+       before its own, and Redis 6 "@user_script: 3: ", as in "@user_script: 3: -OOM". */
     static const char place[] = "user_script:";
     const char *rest = text + (*text == '@');
     if (strncmp(rest, place, sizeof place - 1) == 0) {
@@ -98,10 +122,16 @@ static leat_status failed(leat_context *ctx, const char *text, leat_status usual
         rest += strspn(rest, " 0123456789");
         rest += strspn(rest, ": -");
     }
-    leat_status status = begins_with(rest, moments)    ? LEAT_ERR_RETRY
-                         : begins_with(rest, mistakes) ? LEAT_ERR_FATAL
-                                                       : usual;
-    return leat_fail(ctx, status, "%s", text);
+    bool generic = strncmp(rest, "ERR ", 4) == 0;
+    bool from_server = generic || *text == '@';
+    rest += generic ? 4 : 0;
+    if (has_code(rest, passing) || (from_server && is_temporary(rest))) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "%s", text);
+    }
+    if (has_code(rest, lasting) || is_lua_mistake(rest) || (from_server && is_set_up_fault(rest))) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "%s", text);
+    }
+    return leat_fail(ctx, usual, "%s", text);
 }
 
 /* ---- Commands ---- */
@@ -110,7 +140,7 @@ static leat_status failed(leat_context *ctx, const char *text, leat_status usual
 static leat_status ask(struct outlet *outlet, leat_context *ctx, const struct wire_part *parts,
                        size_t count, redisReply **reply)
 {
-    leat_status status = wire_ask(&outlet->wire, ctx, parts, count, reply);
+    leat_status status = wire_ask(&outlet->node->wire, ctx, parts, count, reply);
     if (status == LEAT_OK && (*reply)->type == REDIS_REPLY_ERROR) {
         status = failed(ctx, (*reply)->str, LEAT_ERR_FATAL);
         freeReplyObject(*reply);
@@ -131,7 +161,8 @@ static leat_status tell(struct outlet *outlet, leat_context *ctx, const struct w
 
 static leat_status load_script(struct outlet *outlet, leat_context *ctx)
 {
-    const struct wire_part load[] = {part("SCRIPT"), part("LOAD"), part(outlet->script)};
+    const struct wire_part load[] = {part("SCRIPT"), part("LOAD"),
+                                     part(script_text(outlet->script))};
     redisReply *reply = NULL;
     leat_status status = ask(outlet, ctx, load, 3, &reply);
     if (reply != NULL) {
@@ -147,25 +178,30 @@ static leat_status check_server(struct outlet *outlet, leat_context *ctx)
     const struct wire_part info[] = {part("INFO")};
     redisReply *reply = NULL;
     leat_status status = ask(outlet, ctx, info, 1, &reply);
-    if (reply != NULL && strstr(reply->str, "cluster_enabled:1") != NULL) {
-        status =
-            leat_fail(ctx, LEAT_ERR_FATAL,
-                      "the server is part of a cluster, where one script cannot write what lies "
-                      "on several nodes; use a Redis without cluster_enabled");
+    if (status != LEAT_OK) {
+        return status;
     }
-    if (reply != NULL && strstr(reply->str, "maxmemory_policy:allkeys-") != NULL) {
-        status = leat_fail(ctx, LEAT_ERR_FATAL,
-                           "maxmemory-policy of the server is allkeys-..., which could drop the "
-                           "position, so records would come twice; set it to noeviction or "
-                           "volatile-...");
-    }
+    outlet->cluster = strstr(reply->str, "cluster_enabled:1") != NULL;
+    bool evicts = strstr(reply->str, "maxmemory_policy:allkeys-") != NULL;
     freeReplyObject(reply);
-    return status;
+    if (outlet->exact && outlet->cluster) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "the server is part of a cluster, where a position and its records lie on "
+                         "different nodes; use a Redis without cluster_enabled, or set "
+                         "\"delivery\" to \"at_least_once\"");
+    }
+    if (outlet->exact && evicts) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "maxmemory-policy of the server is allkeys-..., which could drop the "
+                         "position, so records would come twice; set it to noeviction or "
+                         "volatile-..., or set \"delivery\" to \"at_least_once\"");
+    }
+    return LEAT_OK;
 }
 
 static leat_status log_in(struct outlet *outlet, leat_context *ctx)
 {
-    const struct wire_address *address = &outlet->address;
+    const struct wire_address *address = &outlet->node->address;
     bool named = *address->user != 0;
     const struct wire_part login[] = {part("AUTH"), part(named ? address->user : outlet->password),
                                       part(outlet->password)};
@@ -177,28 +213,79 @@ static leat_status log_in(struct outlet *outlet, leat_context *ctx)
     return status == LEAT_OK && *address->database != 0 ? tell(outlet, ctx, choice, 2) : status;
 }
 
-/* What each call begins with. */
-static leat_status connect_again(struct outlet *outlet, leat_context *ctx)
+/* Connects to the current node, unless its connection is still open. */
+static leat_status connect_node(struct outlet *outlet, leat_context *ctx)
 {
-    outlet->wire.deadline_ms = network_now_ms() + outlet->timeout_ms;
-    if (outlet->wire.socket >= 0) {
+    struct wire *wire = &outlet->node->wire;
+    wire->deadline_ms = outlet->deadline_ms;
+    if (wire_is_open(wire)) {
         return LEAT_OK;
     }
-    leat_status status = wire_connect(&outlet->wire, ctx, &outlet->address);
+    wire_disconnect(wire);
+    leat_status status = wire_connect(wire, ctx, &outlet->node->address);
     status = status == LEAT_OK ? log_in(outlet, ctx) : status;
     status = status == LEAT_OK ? check_server(outlet, ctx) : status;
     status = status == LEAT_OK ? load_script(outlet, ctx) : status;
     if (status != LEAT_OK) {
-        wire_disconnect(&outlet->wire);
+        wire_disconnect(wire);
     }
     return status;
 }
 
-/* What each call ends with. Another server may stand behind the same name by now. */
+/* Goes to the node that "MOVED 3999 10.0.0.7:6379" names. Without a host it is the same host. */
+static leat_status follow(struct outlet *outlet, leat_context *ctx, const char *moved)
+{
+    const char *host = strrchr(moved, ' ') + 1;
+    const char *colon = strrchr(host, ':');
+    if (colon == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "%s", moved);
+    }
+    struct node wanted = {.next = outlet->first.next, .address = outlet->first.address};
+    (void)snprintf(wanted.port, sizeof wanted.port, "%s", colon + 1);
+    (void)snprintf(wanted.host, sizeof wanted.host, "%.*s", (int)(colon - host), host);
+    if (colon == host && outlet->node->address.host != NULL) {
+        (void)snprintf(wanted.host, sizeof wanted.host, "%s", outlet->node->address.host);
+    }
+    if (!wanted.address.tls && !network_is_local(wanted.host)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "the cluster has a node at %s, so \"connection\" must begin with "
+                         "rediss://, which is TLS",
+                         host);
+    }
+    struct node *node = outlet->first.next;
+    while (node != NULL &&
+           (strcmp(node->host, wanted.host) != 0 || strcmp(node->port, wanted.port) != 0)) {
+        node = node->next;
+    }
+    if (node == NULL) {
+        if ((node = malloc(sizeof *node)) == NULL) {
+            return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+        }
+        *node = wanted;
+        node->address.host = node->host;
+        node->address.port = node->port;
+        node->address.path = NULL;
+        wire_init(&node->wire);
+        outlet->first.next = node;
+    }
+    outlet->node = node;
+    return connect_node(outlet, ctx);
+}
+
+/* What each call begins with. */
+static leat_status connect_again(struct outlet *outlet, leat_context *ctx)
+{
+    outlet->deadline_ms = network_now_ms() + outlet->timeout_ms;
+    return connect_node(outlet, ctx);
+}
+
+/* What each call ends with. Another server may stand behind the same name by now, and in a cluster
+   another node may know more. */
 static leat_status end(struct outlet *outlet, leat_status status)
 {
     if (status == LEAT_ERR_RETRY) {
-        wire_disconnect(&outlet->wire);
+        wire_disconnect(&outlet->node->wire);
+        outlet->node = outlet->node->next != NULL ? outlet->node->next : &outlet->first;
     }
     return status;
 }
@@ -208,25 +295,16 @@ static leat_status end(struct outlet *outlet, leat_status status)
 static void close_outlet(void *self)
 {
     struct outlet *outlet = self;
-    wire_disconnect(&outlet->wire);
-    wire_address_finish(&outlet->address);
-    free(outlet->script);
+    while (outlet->first.next != NULL) {
+        struct node *node = outlet->first.next;
+        outlet->first.next = node->next;
+        wire_disconnect(&node->wire);
+        free(node);
+    }
+    wire_disconnect(&outlet->first.wire);
+    wire_address_finish(&outlet->first.address);
+    script_free(outlet->script);
     free(outlet);
-}
-
-static leat_status read_script(struct outlet *outlet, leat_context *ctx)
-{
-    const char *text = leat_param_string(ctx, "write");
-    size_t size = sizeof script_begin + strlen(text) + sizeof script_end;
-    if (text[strspn(text, " \t\r\n")] == 0) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "\"write\" is empty");
-    }
-    outlet->script = malloc(size);
-    if (outlet->script == NULL) {
-        return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
-    }
-    (void)snprintf(outlet->script, size, "%s%s%s", script_begin, text, script_end);
-    return LEAT_OK;
 }
 
 static leat_status open_outlet(leat_context *ctx, void **self)
@@ -235,13 +313,15 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     if (outlet == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
-    wire_init(&outlet->wire);
+    outlet->node = &outlet->first;
+    wire_init(&outlet->node->wire);
+    outlet->exact = strcmp(leat_param_string(ctx, "delivery"), "exactly_once") == 0;
     outlet->application = leat_param_string(ctx, "application");
     outlet->sink = leat_node(ctx);
     outlet->password = leat_param_string(ctx, "password");
     outlet->timeout_ms = leat_param_int(ctx, "timeout");
-    leat_status status = wire_address_read(&outlet->address, ctx);
-    status = status == LEAT_OK ? read_script(outlet, ctx) : status;
+    leat_status status = wire_address_read(&outlet->node->address, ctx);
+    status = status == LEAT_OK ? script_read(ctx, &outlet->script) : status;
     status = status == LEAT_OK ? connect_again(outlet, ctx) : status;
     if (status != LEAT_OK) {
         close_outlet(outlet);
@@ -298,52 +378,18 @@ struct run {
     leat_position from, to;
     const leat_record *records;
     size_t count;
-    size_t bad; /* out, with LEAT_ERR_RECORD */
+    leat_bytes key; /* In a cluster, a key of the first record, if one is known. */
+    /* The results. `bad` is `count` unless a record has failed. `elsewhere` is not null if the
+       cause is that this key belongs to another node. */
+    size_t bad;
+    leat_bytes elsewhere;
 };
-
-/* MessagePack: a kind, then a number or a size, highest byte first. */
-enum { PACK_NIL = 0xc0, PACK_INT64 = 0xd3, PACK_TEXT32 = 0xdb, PACK_ARRAY32 = 0xdd, HEAD_SIZE = 9 };
-
-static uint8_t *pack(uint8_t *at, uint8_t kind, uint64_t value)
-{
-    *at++ = kind;
-    for (int size = kind == PACK_NIL ? 0 : kind == PACK_INT64 ? 8 : 4; size > 0; size--) {
-        *at++ = (uint8_t)(value >> (8 * (size - 1)));
-    }
-    return at;
-}
-
-static uint8_t *pack_bytes(uint8_t *at, leat_bytes bytes)
-{
-    if (bytes.data == NULL) {
-        return pack(at, PACK_NIL, 0);
-    }
-    at = pack(at, PACK_TEXT32, bytes.size);
-    memcpy(at, bytes.data, bytes.size);
-    return at + bytes.size;
-}
-
-static struct wire_part pack_records(leat_context *ctx, const struct run *run)
-{
-    size_t size = (1 + run->count * RECORD_PARTS) * HEAD_SIZE;
-    for (size_t i = 0; i < run->count; i++) {
-        size += run->records[i].key.size + run->records[i].value.size;
-    }
-    uint8_t *packed = leat_scratch(ctx, size);
-    uint8_t *at = pack(packed, PACK_ARRAY32, run->count * RECORD_PARTS);
-    for (size_t i = 0; i < run->count; i++) {
-        const leat_record *record = &run->records[i];
-        at = pack_bytes(at, record->key);
-        at = pack_bytes(at, record->value);
-        at = pack(at, record->timestamp_ms < 0 ? PACK_NIL : PACK_INT64,
-                  (uint64_t)record->timestamp_ms);
-        at = pack(at, PACK_INT64, (uint64_t)record->offset);
-    }
-    return (struct wire_part){(const char *)packed, (size_t)(at - packed)};
-}
 
 static leat_status read_answer(leat_context *ctx, const redisReply *reply, struct run *run)
 {
+    if (reply->type == REDIS_REPLY_ERROR) {
+        return failed(ctx, reply->str, LEAT_ERR_FATAL);
+    }
     if (reply->type != REDIS_REPLY_ARRAY || reply->elements == 0) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "the script has an answer of its own: \"write\" must "
@@ -354,72 +400,112 @@ static leat_status read_answer(leat_context *ctx, const redisReply *reply, struc
         return number == 0 ? LEAT_OK : LEAT_MOVED;
     }
     run->bad = (size_t)number - 1;
-    return failed(ctx,
-                  reply->elements > 1 && reply->element[1]->str != NULL ? reply->element[1]->str
-                                                                        : "refused",
-                  LEAT_ERR_RECORD);
+    if (reply->elements < 3 || reply->element[2]->str == NULL) {
+        bool said = reply->elements > 1 && reply->element[1]->str != NULL;
+        return failed(ctx, said ? reply->element[1]->str : "refused", LEAT_ERR_RECORD);
+    }
+    const redisReply *key = reply->element[2];
+    if (run->bad == 0 && run->key.data != NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "the keys of the record lie on several nodes of the cluster; give them "
+                         "one hash tag, as in {ann}:balance and {ann}:payments");
+    }
+    run->elsewhere =
+        (leat_bytes){memcpy(leat_scratch(ctx, key->len + 1), key->str, key->len), key->len};
+    return LEAT_OK;
 }
 
-static leat_status write_run(struct outlet *outlet, leat_context *ctx, struct run *run)
+static bool is_error(const redisReply *reply, const char *code)
 {
-    const struct wire_part parts[] = {
-        part("EVALSHA"),
-        part(outlet->sha),
-        part("1"),
-        place_of(outlet, ctx, &run->to),
-        number(ctx, run->from.offset),
-        number(ctx, run->from.hash),
-        number(ctx, run->to.offset),
-        number(ctx, run->to.hash),
-        number(ctx, (int64_t)run->count),
-        pack_records(ctx, run),
-    };
-    size_t count = sizeof parts / sizeof *parts;
-    redisReply *reply = NULL;
-    leat_status status = wire_ask(&outlet->wire, ctx, parts, count, &reply);
-    if (status == LEAT_OK && reply->type == REDIS_REPLY_ERROR &&
-        strncmp(reply->str, "NOSCRIPT", strlen("NOSCRIPT")) == 0) {
-        freeReplyObject(
-            reply); /* somebody has emptied the server's memory of them; nothing was run */
-        reply = NULL;
-        status = load_script(outlet, ctx);
-        status = status == LEAT_OK ? wire_ask(&outlet->wire, ctx, parts, count, &reply) : status;
+    return reply->type == REDIS_REPLY_ERROR && strncmp(reply->str, code, strlen(code)) == 0;
+}
+
+static leat_status write_run(struct outlet *outlet, leat_context *ctx, struct run *run,
+                             leat_bytes packed)
+{
+    struct wire_part parts[11] = {part("EVALSHA"), part(outlet->sha), part("1")};
+    size_t count = 3;
+    if (!outlet->cluster) {
+        parts[count++] = place_of(outlet, ctx, &run->to);
+    } else if (run->key.data != NULL) {
+        parts[count++] = (struct wire_part){run->key.data, run->key.size};
+    } else {
+        parts[2] = part("0");
     }
-    if (status == LEAT_OK) {
-        status = reply->type == REDIS_REPLY_ERROR ? failed(ctx, reply->str, LEAT_ERR_FATAL)
-                                                  : read_answer(ctx, reply, run);
+    parts[count++] = number(ctx, run->from.offset);
+    parts[count++] = number(ctx, run->from.hash);
+    parts[count++] = number(ctx, run->to.offset);
+    parts[count++] = number(ctx, run->to.hash);
+    parts[count++] = number(ctx, (int64_t)run->count);
+    parts[count++] = (struct wire_part){packed.data, packed.size};
+    parts[count++] = part(outlet->cluster ? "1" : "0");
+    /* After NOSCRIPT and MOVED nothing has run. */
+    for (int tries = 0; tries < REDIRECTS; tries++) {
+        redisReply *reply = NULL;
+        leat_status status = wire_ask(&outlet->node->wire, ctx, parts, count, &reply);
+        if (status != LEAT_OK) {
+            return status;
+        }
+        bool forgotten = is_error(reply, "NOSCRIPT");
+        bool moved = is_error(reply, "MOVED ");
+        status = forgotten ? load_script(outlet, ctx)
+                 : moved   ? follow(outlet, ctx, reply->str)
+                           : read_answer(ctx, reply, run);
+        freeReplyObject(reply);
+        if (status != LEAT_OK || (!forgotten && !moved)) {
+            return status;
+        }
     }
-    freeReplyObject(reply);
+    return leat_fail(ctx, LEAT_ERR_RETRY, "no node of the cluster takes the script");
+}
+
+/* Writes up to `most` further records of the batch, and notes how far it came. */
+static leat_status write_next(struct outlet *outlet, leat_context *ctx, leat_batch *batch,
+                              struct run *run, size_t most)
+{
+    size_t left = batch->count - batch->written;
+    *run = (struct run){.from = run->to,
+                        .to = batch->to,
+                        .records = left == 0 ? NULL : &batch->records[batch->written],
+                        .count = left < most ? left : most,
+                        .key = run->elsewhere};
+    leat_bytes packed;
+    leat_status status = script_pack(outlet->script, ctx, run->records, &run->count, &packed);
+    if (status != LEAT_OK) {
+        batch->bad = batch->written;
+        return status;
+    }
+    if (run->count < left && batch->from.offset != LEAT_NOT_KEPT) {
+        run->to.offset = run->records[run->count - 1].offset + 1;
+        run->to.hash = 0; /* the host alone knows the hash of a record */
+    }
+    run->bad = run->count;
+    status = write_run(outlet, ctx, run, packed);
+    if (status == LEAT_MOVED && batch->written > 0) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "another writer has moved the position");
+    }
+    if (status == LEAT_OK || run->bad < run->count) {
+        batch->written += run->bad;
+        batch->bad = status == LEAT_OK ? batch->bad : batch->written;
+    }
     return status;
 }
 
 static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
 {
     struct outlet *outlet = self;
-    struct run run = {.from = batch->from};
-    size_t done = 0;
+    struct run run = {.to = batch->from};
     leat_status status = connect_again(outlet, ctx);
+    /* In a cluster few records in a row belong to one node, so the runs begin short. */
+    size_t most = outlet->cluster ? 1 : RECORDS;
     while (status == LEAT_OK) {
-        size_t left = batch->count - done;
-        run.records = left == 0 ? NULL : &batch->records[done];
-        run.count = left < RECORDS ? left : RECORDS;
-        run.to = batch->to;
-        if (run.count < left) { /* the host alone knows the hash of a record */
-            run.to.offset = run.records[run.count - 1].offset + 1;
-            run.to.hash = 0;
-        }
-        status = write_run(outlet, ctx, &run);
-        if (status == LEAT_ERR_RECORD) {
-            batch->bad = batch->written = done + run.bad;
-        } else if (status == LEAT_MOVED && done > 0) {
-            status = leat_fail(ctx, LEAT_ERR_RETRY, "another writer has moved the position");
-        }
-        done += run.count;
-        batch->written = status == LEAT_OK ? done : batch->written;
-        if (done == batch->count) {
+        status = write_next(outlet, ctx, batch, &run, most);
+        bool late = batch->from.offset == LEAT_NOT_KEPT && batch->written > 0 &&
+                    outlet->deadline_ms - network_now_ms() < outlet->timeout_ms / 2;
+        if (batch->written == batch->count || (late && run.elsewhere.data == NULL)) {
             break;
         }
-        run.from = batch->from.offset == LEAT_NOT_KEPT ? batch->from : run.to;
+        most = run.elsewhere.data != NULL ? 1 : most * 2 < RECORDS ? most * 2 : RECORDS;
     }
     return end(outlet, status);
 }
@@ -429,15 +515,15 @@ static const leat_param params[] = {
      "where: redis://user@host:6379/0, rediss:// for TLS, redis:///path for a Unix socket"},
     {"password", LEAT_PARAM_SECRET, "", "of the user, like {\"file\": \"secrets/shop\"}"},
     {"write", LEAT_PARAM_STRING, NULL,
-     "Lua for each record, with key, value (nil = null), timestamp, offset: a text or a list of "
-     "lines"},
+     "Lua for each record, with key, value (nil = null), timestamp, offset and :value.FIELD: a "
+     "text or a list of lines"},
     {0}};
 
 static const leat_outlet descriptor = {
     LEAT_OUTLET_SIZES,
     .flags = LEAT_OUTLET_POSITIONS,
     .name = "redis",
-    .version = "1.0",
+    .version = "1.1",
     .summary = "Writes records into Redis, each exactly once",
     .params = params,
     .open = open_outlet,

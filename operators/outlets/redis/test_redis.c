@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "../../../tests/unit/time_bound.h"
+#include "base/bytes.h"
 #include "base/clock.h"
 #include "outlets/testing_trial.h"
 
@@ -9,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -156,6 +158,82 @@ Test(redis, the_script_gets_key_value_timestamp_and_offset)
     trial_close(&trial);
 }
 
+Test(redis, parameters_are_exact_texts_and_the_colons_of_lua_stay)
+{
+    struct trial trial = {.usual = usual};
+    use(14);
+    trial_start(
+        &trial,
+        PARAMS("write",
+               "local o = {key = function(self, text) return text end} -- don't :take\n"
+               "--[==[ ]] :this ]==] redis.call('RPUSH', 'a:key', :value.id, :value.\"a b\"[1],\n"
+               ":value.none or \"\\\":value\", :key:upper()..:offset, o:key [[:key]], "
+               "o:key(:value.o))"));
+    trial_add(&trial, "k", "{\"id\":1234567890123456789,\"a b\":[0,19.990],\"o\":{\"x\":true}}");
+    trial_add(&trial, "k", "no JSON");
+    trial_add(&trial, "k", "{}");
+    cr_assert_eq(trial_write(&trial), STATUS_BAD_RECORD, "%s", trial.error.text);
+    cr_assert_eq(trial.bad, 1, "%s", trial.error.text);
+    cr_assert_eq(trial_stored(&trial), 1);
+    cr_assert_str_eq(ask("LRANGE a:key 0 -1"),
+                     "1234567890123456789 19.990 \":value K0 :key {\"x\":true}");
+    trial_close(&trial);
+    trial_expect_refused(&trial, PARAMS("write", "return :valeu.id"), "did you mean :value");
+}
+
+/* The script that stands in a page of the manual between two texts. Free it. */
+static char *script_of(const char *page, const char *begin, const char *end)
+{
+    static char text[64 * 1024];
+    FILE *file = fopen(page, "r");
+    cr_assert_not_null(file, "%s", page);
+    text[fread(text, 1, sizeof text - 1, file)] = 0;
+    (void)fclose(file);
+    const char *at = strstr(text, begin);
+    cr_assert_not_null(at, "%s", page);
+    at += strlen(begin);
+    return strndup(at, (size_t)(strstr(at, end) - at));
+}
+
+Test(redis, the_examples_of_the_manual_keep_every_digit_and_every_payment)
+{
+    struct trial trial = {.usual = usual};
+    use(15);
+    char *script = script_of(LEAT_SOURCE_DIR "/docs/database-sinks.md", "```lua\n", "```");
+    trial_start(&trial, PARAMS("write", script));
+    trial_add(&trial, "ann", "{\"id\":1234567890123456001,\"amount\":5}");
+    trial_add(&trial, "ann", "{\"id\":1234567890123456002,\"amount\":5}");
+    trial_add(&trial, "ann", "{\"id\":1234567890123456001,\"amount\":5}");
+    trial_expect_written(&trial);
+    for (int run = 0; run < 2;
+         run++) { /* A restart must not take a failed payment for a known one. */
+        trial_add(&trial, "ann", "{\"id\":\"p2\",\"amount\":2.5}");
+        cr_assert_eq(trial_write(&trial), STATUS_BAD_RECORD);
+    }
+    trial_add(&trial, "ann", "{\"amount\":1}");
+    cr_assert_eq(trial_write(&trial), STATUS_BAD_RECORD);
+    cr_assert_str_eq(ask("HGET balances ann"), "10");
+    trial_close(&trial);
+    free(script);
+
+    script =
+        script_of(LEAT_SOURCE_DIR "/operators/outlets/redis/README.md", "\"write\": [\"", "\"]");
+    for (char *at = script;
+         (at = strchr(at, '"')) != NULL;) { /* The items of the list become lines. */
+        memset(at, ' ', at[1] == ',' ? 2 : 1);
+    }
+    trial = (struct trial){.usual = usual, .sink = "other"};
+    trial_start(&trial, PARAMS("write", script));
+    trial_add(&trial, "a", "{\"balance\":19.99}");
+    trial_add(&trial, "b", "{\"balance\":1234567890123456789}");
+    trial_add(&trial, "c", "{\"balance\":1}");
+    trial_add(&trial, "c", NULL);
+    trial_expect_written(&trial);
+    cr_assert_str_eq(ask("HMGET accounts a b c"), "19.99 1234567890123456789 null");
+    trial_close(&trial);
+    free(script);
+}
+
 /* ---- Bad records and troubles ---- */
 
 Test(redis, those_before_a_bad_record_are_written_and_the_position_says_so)
@@ -290,6 +368,17 @@ Test(redis, what_is_no_fault_of_the_record_makes_none_bad)
         {"number = 1", STATUS_FATAL},
         {"error({err = \"OOM command not allowed when used memory > 'maxmemory'.\"})",
          STATUS_RETRY},
+        /* The words of Redis 6.2, of Redis 8 and of Valkey. */
+        {"error({err = '@user_script: 1: The user executing the script can not'})", STATUS_FATAL},
+        {"error({err = '@user_script: 1: Unknown Redis command called from Lua'})", STATUS_FATAL},
+        {"error({err = '@user_script: 1: Wrong number of args calling Redis'})", STATUS_FATAL},
+        {"error({err = '@user_script: 1: -OOM command not allowed'})", STATUS_RETRY},
+        {"error({err = 'ERR ACL failure in script: No permissions to access'})", STATUS_FATAL},
+        {"error({err = 'ERR Unknown command called from script'})", STATUS_FATAL},
+        {"error({err = 'ERR This Valkey command is not allowed from script'})", STATUS_FATAL},
+        {"error('unknown command ' .. value)", STATUS_BAD_RECORD},
+        {"error({err = 'BUSYKEY Target key name already exists.'})", STATUS_BAD_RECORD},
+        {"local handlers = {} handlers[value]()", STATUS_BAD_RECORD},
         {"redis.call('SET', key, value.a.b)", STATUS_BAD_RECORD},
         {"redis.call('SET', key, cjson.decode(value).n)", STATUS_BAD_RECORD},
     };
@@ -361,60 +450,207 @@ Test(redis, tls_wants_a_certificate_that_is_trusted)
     trial_close(&trial);
 }
 
-/* ---- A server of a test's own, behind a Unix socket ---- */
+/* ---- Servers of a test's own: Debian's, or the program that LEAT_REDIS_SERVER names ---- */
 
 static char folder[] = "/tmp/leat-redis-XXXXXX";
+static const char *const open_to_all[] = {"connection", connection, NULL};
+static struct {
+    pid_t pid;
+    char host[20];
+    redisContext *client;
+} own[2];
+static size_t own_count;
 
-static pid_t start_server(const char *option, const char *value)
+/* Each server has a loopback address that follows from the pid of the test, so no two meet. From
+   here on `ask` and `connection` go to this one. */
+static void start_server(const char *option, const char *value)
 {
-    char path[64];
-    cr_assert_not_null(mkdtemp(folder));
-    (void)snprintf(path, sizeof path, "%s/socket", folder);
-    (void)snprintf(connection, sizeof connection, "redis://%s", path);
-    pid_t pid = fork();
-    if (pid == 0) {
-        (void)execlp("redis-server", "redis-server", "--port", "0", "--unixsocket", path, "--dir",
-                     folder, "--save", "", "--logfile", "/dev/null", option, value, NULL);
+    const char *program = getenv("LEAT_REDIS_SERVER");
+    program = program == NULL ? "redis-server" : program;
+    unsigned pid = (unsigned)getpid();
+    char port[10];
+    char *host = own[own_count].host;
+    cr_assert(own_count > 0 || mkdtemp(folder) != NULL);
+    (void)snprintf(host, sizeof own->host, "127.%zu.%u.%u", 64 * (own_count + 1) + (pid >> 16 & 63),
+                   pid >> 8 & 255, pid & 255);
+    (void)snprintf(port, sizeof port, "%d", PORT);
+    (void)snprintf(connection, sizeof connection, "redis://%s:%d", host, PORT);
+    pid_t child = fork();
+    if (child == 0) {
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+        (void)execlp(program, program, "--bind", host, "--port", port, "--protected-mode", "no",
+                     "--dir", folder, "--save", "", "--logfile", "/dev/null",
+                     "--cluster-config-file", host, "--cluster-announce-ip", host, option, value,
+                     NULL);
         _exit(127);
     }
-    for (int tries = 0; access(path, F_OK) != 0; tries++) {
-        cr_assert_lt(tries, 6000, "redis-server does not start");
+    own[own_count].pid = child;
+    while ((server = redisConnect(host, PORT))->err != 0) {
+        redisFree(server);
+        cr_assert_eq(waitpid(child, NULL, WNOHANG), 0,
+                     "%s does not start; scripts/setup --tests installs it", program);
         clock_sleep_ms(clock_system(), 10);
     }
-    return pid;
+    own[own_count++].client = server;
 }
 
-static void end_server(pid_t pid)
+static void end_servers(void)
 {
     char text[100];
-    (void)kill(pid, SIGKILL);
-    (void)waitpid(pid, NULL, 0);
+    for (size_t i = 0; i < own_count; i++) {
+        redisFree(own[i].client);
+        (void)kill(own[i].pid, SIGKILL);
+        (void)waitpid(own[i].pid, NULL, 0);
+    }
     (void)snprintf(text, sizeof text, "rm -r %s", folder);
     cr_assert_eq(system(text), 0);
 }
 
-Test(redis, a_server_that_could_drop_positions_is_refused)
+TestSuite(own_server, .fini = end_servers);
+
+static void open_without_position(struct trial *trial, const char *write)
 {
-    static const char *const open[] = {"connection", connection, NULL};
-    struct trial trial = {.usual = open};
-    pid_t pid = start_server("--maxmemory-policy", "allkeys-lru");
-    const char *const *params = PARAMS("write", "redis.call('INCRBY', key, value)");
-    trial_expect_refused(&trial, params, "set it to noeviction");
-    redisContext *own = redisConnectUnix(connection + strlen("redis://"));
-    freeReplyObject(redisCommand(own, "CONFIG SET maxmemory-policy volatile-lru"));
-    trial_start(&trial, params);
-    trial_add(&trial, "a", "5");
-    trial_expect_written(&trial);
-    trial_close(&trial);
-    redisFree(own);
-    end_server(pid);
+    *trial = (struct trial){.usual = open_to_all, .delivery = CONFIG_AT_LEAST_ONCE};
+    cr_assert_eq(trial_open(trial, PARAMS("write", write)), STATUS_OK, "%s", trial->error.text);
 }
 
-Test(redis, a_cluster_is_refused)
+static enum status write_without_position(struct trial *trial)
 {
-    static const char *const open[] = {"connection", connection, NULL};
-    const struct trial trial = {.usual = open};
-    pid_t pid = start_server("--cluster-enabled", "yes");
+    leat_batch batch = {.from = trial->at, .records = trial->records, .count = trial->count};
+    batch.from.offset = LEAT_NOT_KEPT;
+    batch.to = batch.from;
+    enum status status = outlet_write(trial->outlet, &batch, &trial->error);
+    cr_assert_eq(batch.written, batch.bad, "%s", trial->error.text);
+    trial->bad = batch.bad;
+    trial->count = 0;
+    return status;
+}
+
+Test(own_server, tells_faults_of_the_set_up_from_those_of_a_record_and_from_passing_ones)
+{
+    static const struct {
+        const char *write;
+        enum status status;
+    } faults[] = {
+        {"redis.call('DEL', key)", STATUS_FATAL},
+        {"redis.call('SET', 'forbidden', 1)", STATUS_FATAL},
+        {"redis.call('PUBLISH', 'forbidden', 1)", STATUS_FATAL},
+        {"redis.call('NIX', key)", STATUS_FATAL},
+        {"redis.call('OBJECT', 'NIX')", STATUS_FATAL},
+        {"redis.call('MULTI')", STATUS_FATAL},
+        {"redis.call('SET', key)", STATUS_FATAL},
+        {"redis.call('HSET', key, 1, 2, 3)", STATUS_FATAL},
+        {"redis.call('SET', key, value, 'EXX', 1)", STATUS_FATAL},
+        {"redis.cal('SET', key, value)", STATUS_FATAL},
+        {"redis.call('SET', key, valeu)", STATUS_FATAL},
+        {"number = 1", STATUS_FATAL},
+        {"redis.call('INCRBY', key, :value.n)", STATUS_BAD_RECORD},
+        {"redis.call('SET', key, :value.none)", STATUS_BAD_RECORD},
+        {"redis.call('SET', key, :value.n) redis.call('HGET', key, 1)", STATUS_BAD_RECORD},
+        {"redis.call('SET', key, :value.n)", STATUS_RETRY},
+    };
+    char limited[100];
+    start_server("--appendonly", "no");
+    (void)ask(
+        "ACL SETUSER leat on nopass ~leat:* ~a resetchannels +auth +select +info +script|load "
+        "+evalsha +hmget +hset +set +hget +incrby +publish +object +multi");
+    (void)snprintf(limited, sizeof limited, "redis://leat@%s:%d", own->host, PORT);
+    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
+        struct trial trial = {.usual = PARAMS("connection", limited)};
+        (void)ask("FLUSHDB");
+        trial_start(&trial, PARAMS("write", faults[i].write));
+        (void)ask("CONFIG SET maxmemory %d", faults[i].status == STATUS_RETRY);
+        trial_add(&trial, "a", "{\"n\":2.5}");
+        cr_assert_eq(trial_write(&trial), faults[i].status, "%s: %s", faults[i].write,
+                     trial.error.text);
+        cr_assert_eq(trial.bad, 0);
+        cr_assert_eq(trial_stored(&trial), 0);
+        trial_close(&trial);
+    }
+}
+
+Test(own_server, one_that_could_drop_positions_is_refused_for_exactly_once_alone)
+{
+    static const char write[] = "redis.call('INCRBY', key, value)";
+    struct trial trial = {.usual = open_to_all};
+    start_server("--maxmemory-policy", "allkeys-lru");
+    trial_expect_refused(&trial, PARAMS("write", write), "set it to noeviction");
+    open_without_position(&trial, write);
+    trial_add(&trial, "a", "5");
+    cr_assert_eq(write_without_position(&trial), STATUS_OK, "%s", trial.error.text);
+    trial_close(&trial);
+    (void)ask("CONFIG SET maxmemory-policy volatile-lru");
+    trial = (struct trial){.usual = open_to_all};
+    trial_start(&trial, PARAMS("write", write));
+    trial_add(&trial, "a", "5");
+    trial_expect_written(&trial);
+    cr_assert_str_eq(ask("GET a"), "10");
+    trial_close(&trial);
+}
+
+Test(own_server, a_connection_that_was_closed_while_idle_costs_no_batch)
+{
+    char path[64];
+    struct trial trial = {.usual = open_to_all};
+    start_server("--unixsocket", "socket");
+    (void)snprintf(path, sizeof path, "redis://%s/socket", folder);
+    trial_start(&trial, PARAMS("write", "redis.call('INCRBY', key, value)", "connection", path));
+    cr_assert_str_eq(ask("CLIENT KILL TYPE normal"), "1");
+    trial_add(&trial, "a", "5");
+    trial_expect_written(&trial);
+    cr_assert_str_eq(ask("GET a"), "5");
+    trial_close(&trial);
+}
+
+/* Two nodes with half of the slots each. The keys b, c, f and g are on the first, a, d, e and h on
+   the second. */
+static void start_cluster(void)
+{
+    for (int half = 0; half < 2; half++) {
+        struct buffer command = {0};
+        start_server("--cluster-enabled", "yes");
+        buffer_append_text(&command, "CLUSTER ADDSLOTS");
+        for (int slot = 0; slot < 8192; slot++) {
+            buffer_format(&command, " %d", half * 8192 + slot);
+        }
+        (void)ask(buffer_text(&command));
+        buffer_finish(&command);
+    }
+    (void)ask("CLUSTER MEET %s %d", own[0].host, PORT);
+    for (int half = 0; half < 2; half++) {
+        server = own[half].client;
+        while (strstr(ask("CLUSTER INFO"), "cluster_state:ok") == NULL) {
+            clock_sleep_ms(clock_system(), 20);
+        }
+    }
+}
+
+Test(own_server, a_cluster_gets_each_record_on_its_node_but_not_exactly_once)
+{
+    static const char *const keys[] = {"a", "b", "c", "f", "g", "b", "d", "e", "h", "a", "b", "a"};
+    struct trial trial = {.usual = open_to_all};
+    start_cluster();
     trial_expect_refused(&trial, PARAMS("write", "redis.call('INCRBY', key, value)"), "cluster");
-    end_server(pid);
+    open_without_position(&trial,
+                          "redis.call('TIME') pcall(redis.pcall, 'INCR', '{' .. key .. '}n')\n"
+                          "redis.call('INCRBY', key, value)");
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        trial_add(&trial, keys[i], "5");
+    }
+    trial_add(&trial, "c", "x");
+    cr_assert_eq(write_without_position(&trial), STATUS_BAD_RECORD, "%s", trial.error.text);
+    cr_assert_eq(trial.bad, 12);
+    cr_assert_str_eq(ask("MGET a {a}n"), "15 3");
+    cr_assert_str_eq(ask("MGET h {h}n"), "5 1");
+    server = own[0].client;
+    cr_assert_str_eq(ask("MGET b {b}n"), "15 3");
+    cr_assert_str_eq(ask("MGET g {g}n"), "5 1");
+    trial_close(&trial);
+
+    open_without_position(&trial, "redis.call('INCR', 'b') redis.call('INCR', 'a')");
+    trial_add(&trial, "a", "5");
+    cr_assert_eq(write_without_position(&trial), STATUS_FATAL);
+    trial_expect_text(&trial, "one hash tag");
+    cr_assert_str_eq(ask("GET b"), "16");
+    trial_close(&trial);
 }

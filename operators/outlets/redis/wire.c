@@ -17,7 +17,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { CHUNK_SIZE = 64 * 1024, NUMBER_SIZE = 32 };
+enum { CHUNK_SIZE = 16 * 1024, NUMBER_SIZE = 32 };
 
 /* ---- Address ---- */
 
@@ -121,6 +121,13 @@ void wire_disconnect(struct wire *wire)
     int64_t deadline_ms = wire->deadline_ms;
     wire_init(wire);
     wire->deadline_ms = deadline_ms;
+}
+
+bool wire_is_open(const struct wire *wire)
+{
+    /* The server sends nothing unasked, so anything to read is the end of the connection. */
+    struct pollfd wanted = {.fd = wire->socket, .events = POLLIN};
+    return wire->socket >= 0 && poll(&wanted, 1, 0) <= 0;
 }
 
 static leat_status lost(struct wire *wire, leat_context *ctx, const char *text)
@@ -281,7 +288,7 @@ static leat_status lost_or_late(struct wire *wire, leat_context *ctx)
 
 static leat_status receive(struct wire *wire, leat_context *ctx, redisReply **reply)
 {
-    char *chunk = leat_scratch(ctx, CHUNK_SIZE);
+    char chunk[CHUNK_SIZE];
     void *found = NULL;
     while (found == NULL) {
         size_t size = transfer(wire, chunk, CHUNK_SIZE, false);

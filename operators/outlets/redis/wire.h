@@ -35,6 +35,8 @@ struct wire {
 void wire_init(struct wire *wire);
 leat_status wire_connect(struct wire *wire, leat_context *ctx, const struct wire_address *address);
 void wire_disconnect(struct wire *wire);
+/** Whether it is connected, and the server has not closed the connection since the last reply. */
+bool wire_is_open(const struct wire *wire);
 
 /** An argument of a command. */
 struct wire_part {

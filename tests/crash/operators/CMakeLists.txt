@@ -42,4 +42,4 @@ foreach(outlet sqlite postgresql mysql)
     leat_add_wrong_outlet(${outlet} sql/position.c "next_offset = ?7 AND last_hash = ?8"
         "(next_offset = ?7 OR last_hash = ?8 OR next_offset >= 0)")
 endforeach()
-leat_add_wrong_outlet(redis redis/redis.c "if from ~= '-2' then\\n" "if false then\\n")
+leat_add_wrong_outlet(redis redis/script.c "if from ~= '-2' then\\n" "if false then\\n")
