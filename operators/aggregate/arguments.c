@@ -6,12 +6,13 @@
 #include "record/json.h"
 #include "syntax.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 struct argument {
     enum argument_kind kind;
-    char label[96];
+    char label[256];
     size_t name, expression; /* Their places in `expressions`. */
     bool known;              /* It has been read of this record. */
     struct field_watch watch;
@@ -48,16 +49,40 @@ static bool compiles(leat_context *ctx, const char *text)
     return valid;
 }
 
-/* Released files name fields such as `price (EUR)` without quotes, so what SQLite refuses is a
- * field. With `*` or `->` it is more likely an expression with a mistake, which is then reported.
- */
-enum argument_kind arguments_kind_of(leat_context *ctx, const char *text)
+/* Whether a bracket follows a word directly, as in `round(x)` but not in `price (EUR)`. */
+static bool has_call(const char *text)
+{
+    for (const char *at = strchr(text, '('); at != NULL; at = strchr(at + 1, '(')) {
+        if (at > text && isalnum((unsigned char)at[-1])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What SQLite refuses is a field, since names need no quotes. But what looks computed is taken as
+ * an expression all the same, so that its mistake is reported. */
+enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool released)
 {
     if (syntax_is_name(text) && !reads_column(text)) {
         return ARGUMENT_FIELD;
     }
-    bool computes = strchr(text, '*') != NULL || strstr(text, "->") != NULL;
-    return computes || compiles(ctx, text) ? ARGUMENT_EXPRESSION : ARGUMENT_FIELD;
+    if (strchr(text, '*') != NULL || strstr(text, "->") != NULL || compiles(ctx, text)) {
+        return ARGUMENT_EXPRESSION;
+    }
+    if (!has_call(text) || !expressions_is_sql(text)) {
+        return ARGUMENT_FIELD;
+    }
+    if (!released) {
+        return ARGUMENT_EXPRESSION;
+    }
+    char id[256];
+    (void)snprintf(id, sizeof id, "call:%s", text);
+    leat_warn_once(ctx, id,
+                   "columns: SQLite does not accept %.500s, so it is read as the name of a field; "
+                   "correct the function, or put the name in double quotes",
+                   text);
+    return ARGUMENT_FIELD;
 }
 
 struct arguments *arguments_create(size_t most)
@@ -95,8 +120,8 @@ size_t arguments_add(struct arguments *arguments, enum argument_kind kind, const
     }
     struct argument *argument = &arguments->list[arguments->count];
     argument->kind = kind;
-    (void)snprintf(argument->label, sizeof argument->label, "%scolumn \"%.64s\"",
-                   kind == ARGUMENT_CONDITION ? "FILTER of " : "", column);
+    (void)snprintf(argument->label, sizeof argument->label, "columns: \"%.200s\"%s", column,
+                   kind == ARGUMENT_CONDITION ? ", in its FILTER" : "");
     arguments->fields[arguments->count].name = text;
     arguments->field_count += kind == ARGUMENT_FIELD;
     return arguments->count++;

@@ -247,29 +247,32 @@ static leat_status read_column(leat_context *ctx, const struct columns *columns,
 }
 
 static enum argument_kind add_argument(leat_context *ctx, const struct columns *columns,
-                                       const char *name, struct column_argument *argument)
+                                       const char *text, bool released,
+                                       struct column_argument *argument)
 {
-    enum argument_kind kind = arguments_kind_of(ctx, argument->text);
-    argument->index = arguments_add(columns->arguments, kind, argument->text, name);
+    enum argument_kind kind = arguments_kind_of(ctx, argument->text, released);
+    argument->index = arguments_add(columns->arguments, kind, argument->text, text);
     return kind;
 }
 
-static leat_status add_arguments(leat_context *ctx, const struct columns *columns,
+static leat_status add_arguments(leat_context *ctx, const struct columns *columns, const char *text,
                                  struct column *column)
 {
+    bool released =
+        column->function <= COLUMN_LIST && column->filter.text == NULL && !columns->table;
     const char *subject = column->source == COLUMN_OF_VALUE ? NULL : column->argument.text;
     leat_status status =
         numbers_open(&column->numbers, ctx, functions[column->function].name, subject);
     if (column->source == COLUMN_OF_ARGUMENT) {
         column->numbers.computed =
-            add_argument(ctx, columns, column->name, &column->argument) == ARGUMENT_EXPRESSION;
+            add_argument(ctx, columns, text, released, &column->argument) == ARGUMENT_EXPRESSION;
     }
     if (column->shown.text != NULL) {
-        (void)add_argument(ctx, columns, column->name, &column->shown);
+        (void)add_argument(ctx, columns, text, false, &column->shown);
     }
     if (column->filter.text != NULL) {
-        column->filter.index = arguments_add(columns->arguments, ARGUMENT_CONDITION,
-                                             column->filter.text, column->name);
+        column->filter.index =
+            arguments_add(columns->arguments, ARGUMENT_CONDITION, column->filter.text, text);
     }
     return status;
 }
@@ -301,7 +304,7 @@ static leat_status add_column(leat_context *ctx, struct columns *columns, const 
     columns->by_time |=
         function == COLUMN_FIRST || function == COLUMN_LAST || column->shown.text != NULL;
     columns->distinct |= function == COLUMN_DISTINCT;
-    return add_arguments(ctx, columns, column);
+    return add_arguments(ctx, columns, text, column);
 }
 
 /* ---- All columns ---- */

@@ -140,6 +140,15 @@ Test(arguments, warn_only_of_the_fields_that_they_read)
     leat_driver_destroy(driver);
 }
 
+Test(arguments, that_sqlite_refuses_stay_fields_and_warn_if_they_look_like_a_call)
+{
+    leat_driver *driver = open_node("", "'columns':['sum(mass(kg)) AS a','sum(price (EUR)) AS b']");
+    step(driver, "a", "{'mass(kg)':1,'price (EUR)':2}", 1, "a {'a':1,'b':2};");
+    expect_warning(driver, "call:mass(kg)", "read as the name of a field");
+    expect_warning(driver, "call:price (EUR)", NULL);
+    leat_driver_destroy(driver);
+}
+
 Test(arguments, count_only_where_the_filter_holds)
 {
     leat_driver *driver = open_node(
@@ -161,10 +170,11 @@ Test(columns, with_a_mistake_are_refused)
 #define HOPPING ",'window':'hopping','size':'2s','advance':'1s'"
 #define SESSION ",'window':'session','gap':'1s'"
     static const char *const cases[][3] = {
-        {"", "'columns':['sum(a *) AS x']", "column 'x'"},
-        {"", "'columns':['sum(*) AS x']", "column 'x'"},
+        {"", "'columns':['sum(a *) AS x']", "columns: 'sum(a *) AS x': "},
+        {"", "'columns':['sum(*) AS x']", "syntax error"},
+        {"", "'columns':['stddev(rond(a)) AS x']", "the most similar name is round"},
         {"", "'columns':['sum(a * count(b)) AS x']", "aggregate"},
-        {"", "'columns':['sum(a) FILTER (WHERE b =) AS x']", "FILTER of column 'x'"},
+        {"", "'columns':['sum(a) FILTER (WHERE b =) AS x']", "in its FILTER"},
         {"", "'columns':['sum(a) FILTER (b) AS x']", "is no column"},
         {"", "'columns':['a * b AS x']", "is no column"},
         {"", "'columns':['items[0]']", "add AS"},
@@ -185,6 +195,7 @@ Test(columns, with_a_mistake_are_refused)
         {"'table':true,", "'emit':'close'" SESSION, "a window does not work"},
         {"'table':true,", "'columns':['max(a) AS x']", "cannot be taken out"},
         {"'table':true,", "'columns':['count(DISTINCT a) AS x']", "cannot be taken out"},
+        {"'table':true,'by':'a',", "'columns':['b']", "a field of"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         leat_driver *driver = load(cases[i][0], cases[i][1]);
@@ -406,5 +417,44 @@ Test(having, works_for_each_window)
     step(driver, "a", "{}", 2, "");
     step(driver, "b", "{}", 3, "");
     step(driver, "a", "{}", 50, "b@0 {'window_start':0,'window_end':10,'count':1};");
+    finish(driver);
+}
+
+/* ---- Tables ---- */
+
+Test(tables, give_one_result_for_each_group_that_a_change_touches)
+{
+    leat_driver *driver = open_node(
+        "'table':true,'by':'zone','where':'gone IS NULL',",
+        "'columns':['zone','count(*) AS n','sum(v) AS s','avg(v) AS a','stddev(v) AS d']");
+#define NO_NUMBER "'s':null,'a':null,'d':null};"
+    step(driver, "p", "{'zone':'n','v':1}", 1, "n {'zone':'n','n':1,'s':1,'a':1,'d':null};");
+    step(driver, "q", "{'zone':'n'}", 1, "n {'zone':'n','n':2,'s':1,'a':1,'d':null};");
+    step(driver, "q", "{'zone':'n','v':2}", 1,
+         "n {'zone':'n','n':2,'s':3,'a':1.5,'d':0.707106781};");
+    bad(driver, "q", "{'zone':'s','v':'n/a'}", "sum needs a number");
+    step(driver, "q", "{'zone':'n'}", 1, "n {'zone':'n','n':2,'s':1,'a':1,'d':null};");
+    step(driver, "p", "{'v':4}", 1,
+         "n {'zone':'n','n':1," NO_NUMBER "null {'zone':null,'n':1,'s':4,'a':4,'d':null};");
+    step(driver, "unknown", NULL, 1, "");
+    step(driver, "q", NULL, 1, "n;");
+    step(driver, "p", "{'v':4,'gone':true}", 1, "null;");
+    cr_assert_eq(leat_driver_count(driver, "test/rows"), 0);
+    cr_assert_eq(leat_driver_count(driver, "test/windows"), 0);
+    finish(driver);
+}
+
+Test(tables, count_and_sum_as_text_and_apply_having)
+{
+    leat_driver *driver =
+        open_node("'table':true,'by':'zone','having':'CAST(value AS INTEGER) > 1',", "");
+    step(driver, "p", "{'zone':'n'}", 1, "");
+    step(driver, "q", "{'zone':'n'}", 1, "n 2;");
+    step(driver, "q", "{'zone':'s'}", 1, "n;");
+    finish(driver);
+    driver = open_node("", "'table':true,'function':'sum'");
+    step(driver, "p", "1.5", 1, "p 1.5;");
+    step(driver, "p", "2", 1, "p 2;");
+    step(driver, "p", NULL, 1, "p;");
     finish(driver);
 }
