@@ -38,6 +38,14 @@ static json_t *text_json(const char *text)
     return json;
 }
 
+static void add_warning(void *warnings, const char *node, const char *id, const char *text)
+{
+    char *line = memory_format("node \"%s\": %s", node, text);
+    (void)id;
+    (void)json_array_append_new(warnings, text_json(line));
+    free(line);
+}
+
 /* Takes the warnings. */
 static void print_good(const struct command_line *line, const struct program *program,
                        json_t *warnings)
@@ -69,6 +77,7 @@ static void print_good(const struct command_line *line, const struct program *pr
                                    : ", topics as they must be");
         return;
     }
+    warnings_each(program->warnings, add_warning, warnings); /* The log has shown them as text. */
     command_print_json(json_pack("{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:o}", "file",
                                  text_json(config->file), "good", 1, "application",
                                  config->application, "nodes", (json_int_t)nodes, "sub_topologies",

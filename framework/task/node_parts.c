@@ -113,14 +113,10 @@ enum status node_parts_parameters(struct program *program, size_t index, struct 
 enum status node_parts_blame(const struct config_operator *node, const char *why,
                              struct error *error)
 {
-    bool evaluates_clauses = node->part == CONFIG_PART_BEFORE || node->part == CONFIG_PART_AFTER;
     for (size_t i = 0; i < node->param_count; i++) {
         const struct named_value *param = &node->params[i];
-        bool is_clause =
-            evaluates_clauses || (node->having.count > 0 && strcmp(param->name, "having") == 0);
         size_t size = strlen(param->name);
-        if (is_clause && strncmp(why, param->name, size) == 0 &&
-            strncmp(why + size, ": ", 2) == 0) {
+        if (strncmp(why, param->name, size) == 0 && strncmp(why + size, ": ", 2) == 0) {
             return place_error(param->place, error, "%s", why + size + 2);
         }
     }

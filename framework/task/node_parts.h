@@ -12,8 +12,8 @@
  *  NULL if the mistake is one that has been reported for the node. */
 enum status node_parts_parameters(struct program *program, size_t index, struct error *error);
 
-/** If `why`, the failure of an init, is about a key that stands beside `use`, reports it at the
- *  place of that key. Else STATUS_NOT_FOUND. */
+/** If `why`, the failure of an init, begins with "NAME: " for a parameter or a clause that the
+ *  file gives, reports it at that place. Else STATUS_NOT_FOUND. */
 enum status node_parts_blame(const struct config_operator *node, const char *why,
                              struct error *error);
 

@@ -142,6 +142,11 @@ class Mistakes(Job):
         self.refused({**PASS, "select": "n + 1"}, "select", "AS")
         self.refused({**JOIN, "where": {"right": 'status = "in progress"'}}, "where.right", "in progress")
 
+    def test_so_is_one_in_a_parameter(self):
+        self.refused({**COUNT, "having": "value >"}, "having")
+        self.refused({**COUNT, "params": {"columns": ["sum(x) FILTER (WHERE lowr(x)) AS n"]}}, "params.columns", "lowr")
+        self.refused({**PASS, "params": {"select": "SELECT i.sku FROM record, json_each(items) i"}}, "params.select", "sku")
+
     def test_aggregate_functions(self):
         for key in ("where", "by", "having", "select"):
             self.refused({**PASS, key: "count(*) AS n" if key == "select" else "count(*)"}, key, "aggregate")
@@ -169,6 +174,11 @@ class Mistakes(Job):
 
 
 class Shown(Job):
+    def test_check_lists_the_warnings_of_a_node(self):
+        self.write({**COUNT, "params": {"window": "session", "gap": "1s", "emit": "update"}})
+        (warning,) = json.loads(self.call("check", "--json"))["warnings"]
+        self.assertRegex(warning, '^node "n": .*window_key')
+
     def test_describe_shows_a_node_once_with_its_parts(self):
         self.write({**JOIN, "where": {"left": "paid"}, "by": {"left": ["x", "y"]}, "select": "left.id"})
         self.assertIn("4 nodes, 2 sub-topologies", self.call("check"))
