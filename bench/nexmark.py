@@ -74,9 +74,9 @@ def expected_rows(file):
 class Nexmark:
     """The events on a broker, and the queries that run on them."""
 
-    def __init__(self, topology, place, work, events, partitions=1):
+    def __init__(self, topology, place, work, events, partitions=1, folder=FOLDER):
         self.topology, self.place, self.work = topology, place, Path(work)
-        self.partitions, self.started = partitions, 0
+        self.partitions, self.folder, self.started = partitions, folder, 0
         self.events = len(Path(events).read_text().splitlines())
         self.create("events")
         self.create("side_input")
@@ -87,7 +87,7 @@ class Nexmark:
         self.call("produce", "q0", "side_input", "--format", "json", input=side)
 
     def call(self, name, query, *argv, **options):
-        return command(self.topology, name, FOLDER / f"{query}.json", *argv, "--broker", self.place,
+        return command(self.topology, name, self.folder / f"{query}.json", *argv, "--broker", self.place,
                        **options)
 
     def create(self, topic):
@@ -96,7 +96,7 @@ class Nexmark:
     def start(self, query, name, *more):
         """`name` is that of the application and its output."""
         self.started += 1
-        return Process([self.topology, "run", FOLDER / f"{query}.json", "--broker", self.place,
+        return Process([self.topology, "run", self.folder / f"{query}.json", "--broker", self.place,
                         "--set", f"application=nexmark_{name}", "--set", f"sinks.{query}.topic={name}",
                         "--set", f"state.directory={self.work / 'state'}", "--until-end", *more],
                        self.work / f"{name}-{self.started}.log")
@@ -128,7 +128,7 @@ class Nexmark:
         """What the query has written. Of a table the newest row of each key counts."""
         records = [json.loads(line) for line in
                    self.call("consume", query, name, "--until-end", "--format", "json").splitlines()]
-        if json.loads((FOLDER / f"{query}.json").read_text()).get("x-output") == "table":
+        if json.loads((self.folder / f"{query}.json").read_text()).get("x-output") == "table":
             records = {record["key"]: record for record in records}.values()
         return collections.Counter(canonical(json.loads(record["value"])) for record in records
                                    if record["value"] is not None)
@@ -197,6 +197,7 @@ def main():
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="of the kills")
     parser.add_argument("--broker", choices=["local", "kafka"], default="local")
     parser.add_argument("--partitions", type=int, default=1)
+    parser.add_argument("--long", action="store_true", help="run the files of long/")
     parser.add_argument("--only", action="append", choices=QUERIES, help="repeatable")
     options = parser.parse_args()
     if options.make_sample:
@@ -212,7 +213,8 @@ def main():
         try:
             if options.kills:
                 print(f"{options.kills} kills of each query on {options.broker}, --seed {options.seed}", flush=True)
-            nexmark = Nexmark(build / "topology", broker.place, work, events, options.partitions)
+            nexmark = Nexmark(build / "topology", broker.place, work, events, options.partitions,
+                              FOLDER / "long" if options.long else FOLDER)
             return 1 if check(nexmark, rows, options) else 0
         except Failure as failure:
             print(failure, file=sys.stderr)
