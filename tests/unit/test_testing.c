@@ -439,7 +439,7 @@ Test(testing, runs_a_topology_through_its_repartitions)
     expect("counts", "the", "2");
     expect("counts", "end", "1");
     expect_nothing("counts");
-    expect("word_count-by_word-repartition", "the", "the");
+    expect("word_count-count_by-repartition", "the", "the");
     cr_assert_eq(leat_driver_get(driver, "count/state", (leat_bytes){"the", 3}, &count), LEAT_OK);
     cr_assert(is(count, "2"));
 }
