@@ -23,21 +23,33 @@ static bool is_among(unsigned code, const unsigned *codes)
     return *codes != 0;
 }
 
+/* Whether the error speaks of the data. The server gives many of these no SQLSTATE of their own. */
+static bool is_of_record(unsigned code, const char *state)
+{
+    static const unsigned records[] = {
+        1118, 1263, 1265, 1292, 1301, 1366, 1367, 1411, 1441, 1525, /* a value that does not fit */
+        1298, 1916, 1917, 1918, 1919, 1958,       /* a zone, an overflow, base64 */
+        1267, 1270, 1271, 1300, 1977, 3854, 3988, /* a character that the column lacks */
+        1369, 3819, 4025, 1643, 1644,             /* CHECK and SIGNAL */
+        1526, 1591, 1172, 1242, 1329,             /* no partition; too many rows, or none */
+        1416, 3037,                               /* geometry */
+        3140, 3141, 3144, 3146, 3156, 3157, 3158, /* JSON in MySQL */
+        4035, 4036, 4037, 4038, 4039, 4040,       /* JSON in MariaDB */
+        0};
+    enum { AMBIGUOUS_COLUMN = 1052 };
+    return is_among(code, records) || strncmp(state, "22", 2) == 0 ||
+           (strncmp(state, "23", 2) == 0 && code != AMBIGUOUS_COLUMN);
+}
+
 static leat_status meaning(unsigned code)
 {
-    /* Null, a key twice, out of range, cut, wrong date, wrong character, too long, foreign keys,
-       CHECK; division by zero, date of a function, number of an expression, SIGNAL, JSON and CHECK
-       of MySQL. */
-    static const unsigned records[] = {1048, 1062, 1264, 1265, 1292, 1366, 1406, 1451, 1452,
-                                       4025, 1365, 1411, 1690, 1644, 3140, 3819, 0};
     /* Full disk, connections, shutdown, full table, lock, deadlock, read-only, killed; network,
        users' connections, a cluster that is not ready, commit, interrupted, too slow, a statement
        that must be prepared again, lost TLS. */
     static const unsigned moments[] = {1021, 1040, 1053, 1114, 1205, 1213, 1290,       1927,
                                        1158, 1159, 1160, 1161, 1203, 1226, 1047,       1180,
                                        1317, 1836, 1969, 4031, 1243, 1615, CLIENT_TLS, 0};
-    return is_among(code, records) ? LEAT_ERR_RECORD
-           : is_among(code, moments) || (code >= CLIENT_FIRST && code <= CLIENT_LAST)
+    return is_among(code, moments) || (code >= CLIENT_FIRST && code <= CLIENT_LAST)
                ? LEAT_ERR_RETRY
                : LEAT_ERR_FATAL;
 }
@@ -49,11 +61,9 @@ static bool is_tls_refused(unsigned code, const char *text)
            (strstr(text, "certificate") != NULL || strstr(text, "SSL is required") != NULL);
 }
 
-static leat_status failed(leat_context *ctx, unsigned code, const char *text,
-                          enum session_cause cause)
+static leat_status failed(leat_context *ctx, unsigned code, const char *text)
 {
     leat_status status = is_tls_refused(code, text) ? LEAT_ERR_FATAL : meaning(code);
-    status = status == LEAT_ERR_RECORD && cause == SESSION_OWN ? LEAT_ERR_FATAL : status;
     return leat_fail(ctx, status, "%s (%u)", text, code);
 }
 
@@ -100,6 +110,7 @@ static leat_status read_word(struct session *session, leat_context *ctx, char *n
         session->database = value;
     } else if (strcmp(name, "port") == 0) {
         unsigned long port = strtoul(value, &end, 10);
+        session->has_port = true;
         session->port = port > 0 && port < 65536 && *end == 0 ? (unsigned)port : 0;
         return session->port != 0 ? LEAT_OK
                                   : leat_fail(ctx, LEAT_ERR_FATAL,
@@ -192,6 +203,10 @@ static void set_options(const struct session *session)
     (void)mysql_options(session->server, MYSQL_SET_CHARSET_NAME, "utf8mb4");
     (void)mysql_options(session->server, MYSQL_OPT_SSL_ENFORCE, &tls);
     (void)mysql_options(session->server, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &tls);
+    if (session->has_port && *session->host != '/') { /* Else "localhost" is the usual socket. */
+        unsigned protocol = MYSQL_PROTOCOL_TCP;
+        (void)mysql_options(session->server, MYSQL_OPT_PROTOCOL, &protocol);
+    }
     /* For the few calls that cannot pause, as the one that closes. */
     (void)mysql_options(session->server, MYSQL_OPT_CONNECT_TIMEOUT, &timeout_s);
     (void)mysql_options(session->server, MYSQL_OPT_READ_TIMEOUT, &timeout_s);
@@ -223,8 +238,9 @@ static leat_status read_packet_size(struct session *session, leat_context *ctx)
     bool found = false;
     MYSQL_BIND column = {.buffer_type = MYSQL_TYPE_LONGLONG, .buffer = &size};
     leat_status status =
-        session_prepare(session, ctx, SESSION_SIZE, "SELECT @@max_allowed_packet", NULL);
-    status = status == LEAT_OK ? session_ask(session, ctx, SESSION_SIZE, &column, &found) : status;
+        session_prepare(session, ctx, SESSION_QUESTION, "SELECT @@max_allowed_packet", NULL);
+    status =
+        status == LEAT_OK ? session_ask(session, ctx, SESSION_QUESTION, &column, &found) : status;
     session->packet_size = (size_t)size;
     return status;
 }
@@ -247,8 +263,7 @@ leat_status session_connect(struct session *session, leat_context *ctx)
     }
     leat_status status = LEAT_OK;
     if (connected == NULL) {
-        status =
-            failed(ctx, mysql_errno(session->server), mysql_error(session->server), SESSION_OWN);
+        status = failed(ctx, mysql_errno(session->server), mysql_error(session->server));
     } else {
         session->is_mariadb = mariadb_connection(session->server) != 0;
         status = set_up(session, ctx);
@@ -274,9 +289,9 @@ static int run(struct session *session, const char *text)
 
 leat_status session_run(struct session *session, leat_context *ctx, const char *text)
 {
-    return run(session, text) == 0 ? LEAT_OK
-                                   : failed(ctx, mysql_errno(session->server),
-                                            mysql_error(session->server), SESSION_OWN);
+    return run(session, text) == 0
+               ? LEAT_OK
+               : failed(ctx, mysql_errno(session->server), mysql_error(session->server));
 }
 
 leat_status session_prepare(struct session *session, leat_context *ctx, int statement,
@@ -295,9 +310,22 @@ leat_status session_prepare(struct session *session, leat_context *ctx, int stat
         return LEAT_OK;
     }
     unsigned number = session_error(session, statement);
-    leat_status status = meaning(number) == LEAT_ERR_RETRY ? LEAT_ERR_RETRY : LEAT_ERR_FATAL;
-    return leat_fail(ctx, status, "%s%s%s (%u)", what == NULL ? "" : what, what == NULL ? "" : ": ",
-                     mysql_stmt_error(*made), number);
+    return leat_fail(ctx, meaning(number), "%s%s%s (%u)", what == NULL ? "" : what,
+                     what == NULL ? "" : ": ", mysql_stmt_error(*made), number);
+}
+
+leat_status session_describe(struct session *session, leat_context *ctx, const char *table,
+                             const char *what, const MYSQL_FIELD **columns, size_t *count)
+{
+    size_t size = strlen(table) + sizeof "SELECT * FROM ";
+    char *text = leat_scratch(ctx, size);
+    (void)snprintf(text, size, "SELECT * FROM %s", table);
+    leat_status status = session_prepare(session, ctx, SESSION_QUESTION, text, what);
+    if (status == LEAT_OK) {
+        *columns = mariadb_stmt_fetch_fields(session->statements[SESSION_QUESTION]);
+        *count = mysql_stmt_field_count(session->statements[SESSION_QUESTION]);
+    }
+    return status;
 }
 
 static int execute(struct session *session, int statement)
@@ -335,9 +363,14 @@ leat_status session_execute(struct session *session, leat_context *ctx, int stat
 {
     int code = execute(session, statement);
     code = code == 0 ? drop_results(session, statement) : code;
-    return code == 0 ? LEAT_OK
-                     : failed(ctx, session_error(session, statement),
-                              mysql_stmt_error(session->statements[statement]), cause);
+    if (code == 0) {
+        return LEAT_OK;
+    }
+    MYSQL_STMT *running = session->statements[statement];
+    unsigned number = mysql_stmt_errno(running);
+    leat_status status = failed(ctx, number, mysql_stmt_error(running));
+    bool of_record = cause == SESSION_RECORD && is_of_record(number, mysql_stmt_sqlstate(running));
+    return status == LEAT_ERR_FATAL && of_record ? LEAT_ERR_RECORD : status;
 }
 
 leat_status session_ask(struct session *session, leat_context *ctx, int statement,
@@ -354,8 +387,7 @@ leat_status session_ask(struct session *session, leat_context *ctx, int statemen
     code = code == 0 ? mysql_stmt_fetch(running) : code;
     *found = code == 0;
     if (code != 0 && code != MYSQL_NO_DATA) {
-        return failed(ctx, session_error(session, statement), mysql_stmt_error(running),
-                      SESSION_OWN);
+        return failed(ctx, session_error(session, statement), mysql_stmt_error(running));
     }
     (void)mysql_stmt_free_result(running); /* which is here already */
     return LEAT_OK;

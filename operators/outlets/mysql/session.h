@@ -12,15 +12,16 @@
 
 #include <mysql.h>
 
-/* Prepared statements have numbers; the first is the session's own. */
-enum { SESSION_SIZE, SESSION_STATEMENTS = 6 };
+/* The numbers of the prepared statements. The first is the session's own. Those of position.h
+   follow, then `write` and `delete`, then one for each form of upsert.h. */
+enum { SESSION_QUESTION, SESSION_WRITE = 4, SESSION_UPSERT = 6, SESSION_STATEMENTS = 9 };
 
 struct session {
     /* Of the parameter "connection". */
     char *words; /* its text, taken apart: the others point into it */
     const char *host, *user, *database;
     unsigned port;
-    bool tls;
+    bool has_port, tls;
     const char *password;
     int64_t timeout_ms, deadline_ms;
 
@@ -49,6 +50,9 @@ leat_status session_run(struct session *session, leat_context *ctx, const char *
 /** Prepares a statement, `what` of the parameters; NULL = one of the outlet's own. */
 leat_status session_prepare(struct session *session, leat_context *ctx, int statement,
                             const char *text, const char *what);
+/** The columns of a table, which are valid until the next such call. `what` is as above. */
+leat_status session_describe(struct session *session, leat_context *ctx, const char *table,
+                             const char *what, const MYSQL_FIELD **columns, size_t *count);
 /** Runs a prepared statement, whose parameters are bound, and drops what it returns. */
 leat_status session_execute(struct session *session, leat_context *ctx, int statement,
                             enum session_cause cause);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "outlets/testing_trial.h"
+#include "outlets/sql/testing_cases.h"
 
 #include "../../../tests/unit/time_bound.h"
 #include "base/clock.h"
@@ -48,7 +48,9 @@ static void set_up(void)
     (void)snprintf(name, sizeof name, "leat_%d", (int)getpid());
     (void)snprintf(server, sizeof server, "host=127.0.0.1 port=%d user=leat", PORT);
     (void)snprintf(connection, sizeof connection, "%s dbname=%s", server, name);
-    (void)snprintf(text, sizeof text, "CREATE OR REPLACE DATABASE %s", name);
+    (void)snprintf(text, sizeof text, "DROP DATABASE IF EXISTS %s", name);
+    (void)ask(text);
+    (void)snprintf(text, sizeof text, "CREATE DATABASE %s", name);
     (void)ask(text);
     cr_assert_eq(mysql_select_db(database, name), 0);
 }
@@ -194,7 +196,118 @@ Test(mysql, sums_are_exact_also_where_the_kinds_of_values_change)
     trial_close(&trial);
 }
 
+static const struct database db = {usual, ask};
+
+Test(mysql, a_number_is_one_beside_numbers_and_a_text_beside_texts)
+{
+    cases_check_numbers(&db);
+    (void)ask("CREATE TABLE t (id varbinary(9), total decimal(30,2))");
+    (void)ask("INSERT INTO t VALUES ('7', 12345678901234567), ('007', 0)");
+    cases_expect_rows(&db, "UPDATE t SET total = total + :value.n WHERE id = :value.id",
+                      "a {\"id\":7,\"n\":\"0.01\"}\na {\"id\":7,\"n\":1e-2}",
+                      "SELECT total FROM t ORDER BY id", "0.00 12345678901234567.02");
+}
+
+Test(mysql, the_server_changes_no_value_in_silence)
+{
+    struct trial trial = {.usual = usual};
+    (void)ask("CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY, n bigint)");
+    cases_expect_rows(&db, "REPLACE INTO t VALUES (:value.id, 1)", "a {\"id\":0}\nb {\"id\":0}",
+                      "SELECT id FROM t", "0");
+    cases_expect_rows(&db, "INSERT INTO t VALUES (0, round(:value.n))", "a {\"n\":2.5}",
+                      "SELECT n FROM t WHERE id > 0", "3");
+    trial_start(&trial, PARAMS("write", "UPDATE t SET n = :value.n"));
+    trial_add(&trial, "a", "{\"n\":2.5}");
+    cr_expect_eq(trial_write(&trial), STATUS_BAD_RECORD);
+    trial_expect_text(&trial, ":value.n: 2.5 has a fraction");
+    (void)ask("ALTER TABLE t MODIFY n decimal(4,1)");
+    trial_add(&trial, "a", "{\"n\":2.5}");
+    trial_expect_written(&trial);
+    cases_expect_answer(&db, "SELECT DISTINCT n FROM t", "2.5");
+    trial_close(&trial);
+}
+
+Test(mysql, strings_keep_their_nuls_and_stay_strings_in_json)
+{
+    (void)ask("CREATE TABLE t (k int, s text, j json)");
+    cases_expect_rows(&db, "INSERT INTO t VALUES (:key, :value.s, :value.j)",
+                      "1 {\"s\":\"a\\u0000\",\"j\":\"123\"}\n2 {\"j\":\"hello\"}\n3 {\"j\":true}\n"
+                      "4 {\"j\":\"[1]\"}\n5 {\"j\":5}",
+                      "SELECT j FROM t ORDER BY k", "\"123\" \"hello\" true [1] 5");
+    cases_expect_answer(&db, "SELECT hex(s) FROM t WHERE k = 1", "6100");
+}
+
+Test(mysql, tombstones_do_not_become_nulls)
+{
+    cases_check_tombstones(&db);
+}
+
+Test(mysql, upserts_rows_by_their_fields)
+{
+    cases_check_upsert(&db, "blob", "hex(raw)");
+    (void)ask("CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY, `a``b` decimal(30,2), at "
+              "timestamp(6) NULL, j json)");
+    cases_expect(
+        &db, PARAMS("upsert", "t"),
+        "0 {\"a`b\":12345678901234567.01,\"at\":\"2024-05-01T12:00:00.123456Z\",\"j\":\"x\"}",
+        "written");
+    cases_expect_answer(&db, "SELECT concat_ws('|', id, `a``b`, unix_timestamp(at), j) FROM t",
+                        "0|12345678901234567.01|1714564800.123456|\"x\"");
+}
+
+Test(mysql, a_batch_gives_the_same_tables_as_single_rows)
+{
+#define INSERT "INSERT INTO t VALUES (:key, :value.v, :value.s, :value.n) ON DUPLICATE KEY UPDATE "
+    cases_check_batches(
+        &db,
+        PARAMS(
+            INSERT "s = IF(v < :value.v, :value.s, s), v = GREATEST(v, :value.v)",
+            INSERT "s = IF(v < VALUES(v), VALUES(s), s), v = GREATEST(v, VALUES(v))",
+            INSERT "s = :value.s, n = :value.n, v = v + 1", INSERT "n = n + :value.n",
+            INSERT "n = (SELECT n FROM d WHERE d.k = :key)",
+            "REPLACE INTO t VALUES (:key, :value.v, :value.s, :value.n)",
+            "REPLACE INTO t SET k = :key, v = (SELECT n FROM d WHERE d.k = :key)",
+            "INSERT INTO log SET k = :key, v = 'k1' REGEXP :key",
+            "INSERT INTO log (k, v) VALUES (:key, (SELECT c FROM (SELECT count(*) c FROM log) x))",
+            "INSERT INTO log (k, s) VALUES (:key, CONVERT_TZ('2024-05-01 12:00:00', :value.zone, "
+            "'+00:00'))"));
+}
+
 /* ---- Bad records ---- */
+
+Test(mysql, a_fault_of_the_data_is_a_bad_record_whatever_its_number)
+{
+    static const char *const cases[][3] = {
+        {"UPDATE t SET n = 1 WHERE k = :key", "zoe\xf0\x9f\x98\x80 {}"},
+        {"UPDATE t SET n = 1 WHERE old = :key", "\xff\xfe {}"},
+        {"UPDATE t SET at = TIMESTAMP('1970-01-01') + INTERVAL :value.t / 1000 SECOND",
+         "a {\"t\":1714564800000000000}"},
+        {"UPDATE t SET n = json_extract(:value, '$.n')", "a {oops"},
+        {"UPDATE t SET n = (SELECT n FROM part WHERE n < :value.n)", "a {\"n\":9}"},
+        {"INSERT INTO part VALUES (:value.n)", "a {\"n\":99}"},
+    };
+    (void)ask("CREATE TABLE t (k varchar(9) CHARSET utf8mb3, old varchar(9) CHARSET latin1, n int, "
+              "at datetime)");
+    (void)ask("INSERT INTO t (k, old) VALUES ('a', 'a')");
+    (void)ask(
+        "CREATE TABLE part (n int) PARTITION BY RANGE (n) (PARTITION p VALUES LESS THAN (9))");
+    (void)ask("INSERT INTO part VALUES (1), (2)");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        cases_expect(&db, PARAMS("write", cases[i][0]), cases[i][1], "failed at 0");
+    }
+}
+
+Test(mysql, an_unknown_error_in_an_array_is_traced_to_its_record)
+{
+    (void)ask("CREATE TABLE t (n int)");
+    (void)ask("CREATE TRIGGER broken BEFORE INSERT ON t FOR EACH ROW IF new.n = 3 THEN CALL "
+              "nowhere(); END IF");
+    cases_expect(&db, PARAMS("write", "INSERT INTO t VALUES (:value)"), "a 1\nb 2\nc 3\nd 4",
+                 "stopped at 2: offset 2");
+    cases_expect_answer(&db, "SELECT count(*) FROM t", "0");
+    cases_expect(&db, PARAMS("write", "INSERT INTO t VALUES (? + :value)"), "",
+                 "refused: which nothing fills");
+}
 
 Test(mysql, a_bad_record_leaves_nothing_of_its_batch)
 {
@@ -335,6 +448,18 @@ Test(mysql, mistakes_are_found_when_it_opens)
     trial_expect_refused(&trial, PARAMS("write", "x", "connection", "tls=on"),
                          "neither verify nor off");
     cr_assert_str_eq(ask("SHOW TABLES"), "t", "who only opens it changes nothing");
+}
+
+Test(mysql, localhost_with_a_port_is_that_port_and_no_socket)
+{
+    char text[100];
+    (void)ask("CREATE TABLE t (port int)");
+    (void)setenv("MYSQL_UNIX_PORT", "/nowhere/socket", 1);
+    (void)snprintf(text, sizeof text, "host=localhost port=%d user=leat dbname=%s", PORT, name);
+    cases_expect(&db, PARAMS("write", "INSERT INTO t VALUES (@@port)", "connection", text), "a 1",
+                 "written");
+    (void)snprintf(text, sizeof text, "%d", PORT);
+    cases_expect_answer(&db, "SELECT port FROM t", text);
 }
 
 Test(mysql, who_may_not_make_the_table_is_told_how)

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME postgresql) # the package leat-postgresql
-leat_add_operator(postgresql postgresql.c session.c)
+set(sources commands.c inference.c postgresql.c session.c types.c)
+leat_add_operator(postgresql ${sources})
 target_link_libraries(postgresql PRIVATE outlets_sql outlets_network PostgreSQL::PostgreSQL)
 if(LEAT_TESTS)
     foreach(name postgresql postgresql_trouble)
         leat_add_test(${name} TIMED LABEL database
-            SOURCES postgresql.c session.c test_database.c ../testing_trial.c
+            SOURCES ${sources} test_database.c ../testing_trial.c ../sql/testing_cases.c
             LINK leat_testing outlets_sql outlets_network PostgreSQL::PostgreSQL)
         leat_needs_databases(${name})
     endforeach()

@@ -3,33 +3,20 @@
  * postgresql: writes records into PostgreSQL. A batch is one transaction, which goes out as one
  * pipeline: BEGIN, the position, a command for each record, COMMIT.
  */
+#include "commands.h"
+#include "inference.h"
 #include "outlets/sql/position.h"
-#include "session.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { BYTEA = 17 }; /* the type's number, which never changes */
-
-/* One of the user's statements. */
-struct statement {
-    struct query query;
-    int *formats; /* of its parameters: 1 = bytes, because the column takes these */
-};
-
 struct outlet {
     struct session session;
     const char *application, *sink, *table;
-    struct statement statements[2]; /* write, delete */
+    struct commands *commands;
     bool check_interval; /* the server can notice that a client is gone while it works for it */
-    /* The parameters of one record. */
-    struct query_value *values;
-    const char **texts;
-    int *sizes;
-    char *copies; /* of those that must end with a NUL */
-    size_t copies_size;
 };
 
 /* ---- Open and close ---- */
@@ -38,55 +25,8 @@ static void close_outlet(void *self)
 {
     struct outlet *outlet = self;
     session_disconnect(&outlet->session);
-    for (int i = 0; i < 2; i++) {
-        query_finish(&outlet->statements[i].query);
-        free(outlet->statements[i].formats);
-    }
-    free(outlet->values);
-    free(outlet->texts);
-    free(outlet->sizes);
-    free(outlet->copies);
+    commands_free(outlet->commands);
     free(outlet);
-}
-
-static leat_status read_statements(struct outlet *outlet, leat_context *ctx)
-{
-    size_t most = 1;
-    leat_status status = query_read(&outlet->statements[0].query, QUERY_POSTGRESQL, ctx, "write");
-    if (status == LEAT_OK) {
-        status = query_read(&outlet->statements[1].query, QUERY_POSTGRESQL, ctx, "delete");
-    }
-    for (int i = 0; i < 2; i++) {
-        size_t count = outlet->statements[i].query.count;
-        outlet->statements[i].formats = calloc(count + 1, sizeof(int));
-        most = count > most ? count : most;
-    }
-    outlet->values = calloc(most, sizeof *outlet->values);
-    outlet->texts = calloc(most, sizeof *outlet->texts);
-    outlet->sizes = calloc(most, sizeof *outlet->sizes);
-    if (status == LEAT_OK && outlet->statements[0].query.text == NULL) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "\"write\" is empty");
-    }
-    return status;
-}
-
-/* Asks the database what it takes the parameters for, which also finds mistakes. */
-static leat_status describe(struct outlet *outlet, leat_context *ctx, int which)
-{
-    struct session *session = &outlet->session;
-    struct statement *statement = &outlet->statements[which];
-    if (statement->query.text == NULL) {
-        return LEAT_OK;
-    }
-    session_begin(session);
-    session_describe(session, statement->query.text);
-    leat_status status = session_end(session, ctx, which == 0 ? "\"write\": " : "\"delete\": ");
-    for (size_t i = 0; i < statement->query.count && status == LEAT_OK; i++) {
-        const struct query_parameter *parameter = &statement->query.parameters[i];
-        bool field = parameter->path != NULL && parameter->part != QUERY_HEADER;
-        statement->formats[i] = !field && PQparamtype(session->last, (int)i) == BYTEA;
-    }
-    return status;
 }
 
 /* What each call begins with. */
@@ -103,9 +43,8 @@ static leat_status connect_again(struct outlet *outlet, leat_context *ctx)
         (void)session_send(
             session, "SELECT set_config('client_connection_check_interval', '1s', true)", NULL);
         outlet->check_interval = session_end(session, NULL, "") == LEAT_OK;
-        status = describe(outlet, ctx, 0);
+        status = commands_describe(outlet->commands, session, ctx);
     }
-    status = status == LEAT_OK ? describe(outlet, ctx, 1) : status;
     if (status != LEAT_OK) {
         session_disconnect(session);
     }
@@ -128,7 +67,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     (void)snprintf(session->name, sizeof session->name, "leat/%s/%s", outlet->application,
                    outlet->sink);
     leat_status status = session_check(session, ctx);
-    status = status == LEAT_OK ? read_statements(outlet, ctx) : status;
+    status = status == LEAT_OK ? commands_read(ctx, &outlet->commands) : status;
     status = status == LEAT_OK ? connect_again(outlet, ctx) : status;
     if (status != LEAT_OK) {
         close_outlet(outlet);
@@ -215,66 +154,17 @@ static leat_status read_position(void *self, leat_context *ctx, leat_position *p
 
 /* ---- Records ---- */
 
-/* Text goes out with a NUL at its end, so it may hold none. Else the database judges it. */
-static leat_status bind_texts(struct outlet *outlet, leat_context *ctx,
-                              const struct statement *statement)
+/* Sends the commands, until the database refuses something. */
+static void send_commands(struct session *session, const struct command *commands, size_t count)
 {
-    size_t size = 0;
-    for (size_t i = 0; i < statement->query.count; i++) {
-        size += outlet->values[i].bytes.size + 1;
-    }
-    if (size > outlet->copies_size) {
-        free(outlet->copies);
-        outlet->copies_size = 2 * size;
-        outlet->copies = malloc(outlet->copies_size);
-        if (outlet->copies == NULL) {
-            outlet->copies_size = 0;
-            return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+    for (size_t i = 0; i < count; i++) {
+        const struct command *command = &commands[i];
+        bool same = i > 0 && command->text == command[-1].text &&
+                    command->values.types == command[-1].values.types;
+        if (!session_send(session, same ? NULL : command->text, &command->values)) {
+            return;
         }
     }
-    char *copy = outlet->copies;
-    for (size_t i = 0; i < statement->query.count; i++) {
-        const struct query_value *value = &outlet->values[i];
-        outlet->texts[i] = value->bytes.data;
-        outlet->sizes[i] = (int)value->bytes.size;
-        if (value->kind == QUERY_NULL || statement->formats[i] == 1) {
-            continue;
-        }
-        if (memccpy(copy, value->bytes.data, 0, value->bytes.size) != NULL) {
-            return leat_fail(ctx, LEAT_ERR_RECORD, "a text with a NUL fits into bytea alone");
-        }
-        outlet->texts[i] = copy;
-        copy += value->bytes.size;
-        *copy++ = 0;
-    }
-    return LEAT_OK;
-}
-
-/* Sends the records, until one is bad or the database refuses something. */
-static leat_status send_records(struct outlet *outlet, leat_context *ctx, leat_batch *batch)
-{
-    const struct statement *last = NULL;
-    leat_status status = LEAT_OK;
-    bool useful = true;
-    for (size_t i = 0; i < batch->count && status == LEAT_OK && useful; i++) {
-        const leat_record *record = &batch->records[i];
-        bool gone = record->value.data == NULL && outlet->statements[1].query.text != NULL;
-        const struct statement *statement = &outlet->statements[gone];
-        status = query_bind(&statement->query, ctx, record, outlet->values);
-        status = status == LEAT_OK ? bind_texts(outlet, ctx, statement) : status;
-        if (status == LEAT_OK) {
-            struct session_values values = {.count = (int)statement->query.count,
-                                            .texts = outlet->texts,
-                                            .sizes = outlet->sizes,
-                                            .formats = statement->formats,
-                                            .size = record->key.size + record->value.size};
-            useful = session_send(&outlet->session,
-                                  statement == last ? NULL : statement->query.text, &values);
-        }
-        batch->bad = status == LEAT_ERR_RECORD ? i : batch->bad;
-        last = statement;
-    }
-    return status;
 }
 
 static void send_begin(struct outlet *outlet)
@@ -314,25 +204,39 @@ static void end_stopped(struct outlet *outlet, leat_context *ctx)
     }
 }
 
-/* What a refused batch means. Its records began with command `begin`. */
-static leat_status judge(struct outlet *outlet, leat_context *ctx, leat_batch *batch, size_t begin,
-                         leat_status answer)
+/* The commands of a batch's records. */
+struct sent {
+    struct command *commands;
+    size_t count;
+    size_t begin; /* the number of the first one in the pipeline */
+};
+
+/* What a refused batch means. */
+static leat_status classify(const struct session *session, leat_context *ctx, leat_batch *batch,
+                            const struct sent *sent, leat_status answer)
 {
-    struct session *session = &outlet->session;
-    bool of_position = batch->from.offset != LEAT_NOT_KEPT && session->failed + 1 == begin;
+    bool of_position = batch->from.offset != LEAT_NOT_KEPT && session->failed + 1 == sent->begin;
     if (of_position && session_failed_with(session, "22012")) {
         return LEAT_MOVED;
     }
     if (of_position && session_failed_with(session, "42P01")) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "the table of positions is gone");
     }
-    if (answer != LEAT_ERR_RECORD) {
+    if (answer == LEAT_ERR_RETRY) {
         return answer;
     }
-    /* A constraint that is checked at the commit belongs to no record that is known. */
-    bool known = session->failed < begin + batch->count;
-    batch->bad = known ? session->failed - begin : batch->count;
-    return session->failed < begin || batch->count == 0 ? LEAT_ERR_FATAL : LEAT_ERR_RECORD;
+    if (session->failed < sent->begin || sent->count == 0) {
+        return LEAT_ERR_FATAL;
+    }
+    if (session->failed >= sent->begin + sent->count) {
+        return answer; /* A constraint that is checked at the commit names no record. */
+    }
+    const struct command *command = &sent->commands[session->failed - sent->begin];
+    const char *name = command->query == NULL ? NULL : inference_blame(session, command->query);
+    batch->bad = command->record;
+    return name == NULL
+               ? answer
+               : leat_fail(ctx, answer, "%s: %s", name, session_failure_text(session, ctx));
 }
 
 static void roll_back(struct session *session)
@@ -352,22 +256,25 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
     if (status != LEAT_OK) {
         return status;
     }
+    struct sent sent = {0};
+    status = commands_make(outlet->commands, session, ctx, batch, &sent.commands, &sent.count);
+    if (status != LEAT_OK) {
+        return status;
+    }
     send_begin(outlet);
     if (batch->from.offset != LEAT_NOT_KEPT) {
         bool first = batch->from.offset < 0;
         send_position(outlet, ctx, first ? POSITION_FIRST : POSITION_MOVE, &batch->to, &batch->to,
                       first ? NULL : &batch->from);
     }
-    size_t begin = session->sent;
-    status = send_records(outlet, ctx, batch);
-    if (status == LEAT_OK) {
-        (void)session_send(session, "COMMIT", NULL);
-    }
+    sent.begin = session->sent;
+    send_commands(session, sent.commands, sent.count);
+    (void)session_send(session, "COMMIT", NULL);
     leat_status answer = session_end(session, ctx, "");
     bool locked = session_failed_with(session, "55P03");
     if (answer != LEAT_OK) {
-        status = judge(outlet, ctx, batch, begin, answer);
-    } else if (status == LEAT_OK && strcmp(PQcmdStatus(session->last), "COMMIT") != 0) {
+        status = classify(session, ctx, batch, &sent, answer);
+    } else if (strcmp(PQcmdStatus(session->last), "COMMIT") != 0) {
         status =
             leat_fail(ctx, LEAT_ERR_RETRY, "COMMIT was answered by %s", PQcmdStatus(session->last));
     }
@@ -382,10 +289,8 @@ static const leat_param params[] = {
     {"connection", LEAT_PARAM_STRING, NULL,
      "where the database is, in the words of libpq or as a URI; without a password"},
     {"password", LEAT_PARAM_SECRET, "", "the user's password"},
-    {"write", LEAT_PARAM_STRING, NULL, "the statement for each record: a text or a list of lines"},
-    {"delete", LEAT_PARAM_STRING, "",
-     "the one for a record whose value is null; \"write\" if empty"},
-    {"table", LEAT_PARAM_STRING, "leat_position", "where positions are kept; made if missing"},
+    STATEMENTS_PARAMS,
+    {"nul", LEAT_PARAM_ENUM, "fail", "fail|strip: a NUL in a text, which PostgreSQL cannot store"},
     {0}};
 
 static const leat_outlet descriptor = {

@@ -6,6 +6,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { STATE_SIZE = 5, CHUNK_SIZE = 64 * 1024, COMMAND_SIZE = 64 };
@@ -33,13 +34,41 @@ static bool is_among(const char *state, const char *const *classes)
 
 static leat_status meaning(const char *state)
 {
-    /* Of the record: wrong data, a constraint, too long for a page or an index, RAISE. */
-    static const char *const records[] = {"21", "22", "23", "44", "54000", "P0001", NULL};
-    /* Of the moment: connection, read-only, deadlock, resources, locks, shutdown, disk. */
-    static const char *const moments[] = {"08", "25006", "40", "53", "55", "57", "58", NULL};
+    /* Of the record: wrong data, a constraint, too long or too deep, RAISE, ASSERT and STRICT. */
+    static const char *const records[] = {"21", "22", "23", "44", "54000", "54001", "P0", NULL};
+    /* Of the moment: connection, read-only, deadlock, resources, locks, shutdown, disk. The rest of
+       class 55 lasts, such as a published table without a replica identity. */
+    static const char *const moments[] = {"08",    "25006", "40", "53", "55006",
+                                          "55P03", "57",    "58", NULL};
     return is_among(state, records)   ? LEAT_ERR_RECORD
            : is_among(state, moments) ? LEAT_ERR_RETRY
                                       : LEAT_ERR_FATAL;
+}
+
+static bool field_is_among(const PGresult *failure, int field, const char *const *beginnings)
+{
+    const char *text = PQresultErrorField(failure, field);
+    return text != NULL && is_among(text, beginnings);
+}
+
+/* Some faults of a record share their SQLSTATE with faults of the statement, and only the place in
+   the server's source tells them apart. */
+static leat_status meaning_of_failure(const PGresult *failure)
+{
+    static const char *const parsers[] = {"tsquery",   "tsvector",  "jsonpath", "ltree_io",
+                                          "ltxtquery", "hstore_io", NULL};
+    static const char *const raise[] = {"exec_stmt_raise", NULL};
+    static const char *const lasting[] = {"0A", "28", "3D", "3F", "42", "55", "XX", NULL};
+    const char *state = PQresultErrorField(failure, PG_DIAG_SQLSTATE);
+    if (state == NULL) {
+        return LEAT_ERR_RETRY;
+    }
+    leat_status status = meaning(state);
+    bool malformed =
+        strcmp(state, "42601") == 0 && field_is_among(failure, PG_DIAG_SOURCE_FILE, parsers);
+    bool raised =
+        field_is_among(failure, PG_DIAG_SOURCE_FUNCTION, raise) && !is_among(state, lasting);
+    return status == LEAT_ERR_FATAL && (malformed || raised) ? LEAT_ERR_RECORD : status;
 }
 
 bool session_failed_with(const struct session *session, const char *state)
@@ -139,6 +168,9 @@ static leat_status refused(struct session *session, leat_context *ctx)
     find_state(text, state);
     bool lasting = PQconnectionNeedsPassword(session->server) || is_tls_refused(text);
     leat_status status = *state != 0 ? meaning(state) : lasting ? LEAT_ERR_FATAL : LEAT_ERR_RETRY;
+    if (strcmp(state, "55000") == 0) { /* The database takes no connections for now. */
+        status = LEAT_ERR_RETRY;
+    }
     int size = place == NULL ? (int)strlen(text) : (int)(place - text);
     return leat_fail(ctx, status == LEAT_ERR_RECORD ? LEAT_ERR_FATAL : status, "%.*s", size, text);
 }
@@ -149,9 +181,63 @@ static void ignore_notice(void *opaque, const PGresult *notice)
     (void)notice;
 }
 
-leat_status session_connect(struct session *session, leat_context *ctx)
+/* The lists of the hosts that are still to be tried. NULL: as `connection` says. */
+struct hosts {
+    const char *names, *addresses, *ports;
+};
+
+static const char *behind_comma(const char *list)
 {
-    char silence[24]; /* a host that does not answer leaves time for the next one */
+    const char *comma = strchr(list, ',');
+    return comma == NULL ? list : comma + 1;
+}
+
+static bool begins_with(const char *list, const char *item)
+{
+    size_t size = strcspn(list, ",");
+    return size == strlen(item) && strncmp(list, item, size) == 0;
+}
+
+static const char *keep(leat_context *ctx, const char *text)
+{
+    return memcpy(leat_scratch(ctx, strlen(text) + 1), text, strlen(text) + 1);
+}
+
+/* Finds the hosts behind the one that libpq is trying. Returns how long that one may take: libpq
+   ignores connect_timeout when it is polled, and would wait for a frozen server for ever. */
+static int64_t host_deadline(const struct session *session, leat_context *ctx, struct hosts *rest)
+{
+    PQconninfoOption *options = PQconninfo(session->server);
+    if (options == NULL) {
+        return session->deadline_ms;
+    }
+    *rest =
+        (struct hosts){keep(ctx, option(options, "host")), keep(ctx, option(options, "hostaddr")),
+                       keep(ctx, option(options, "port"))};
+    int64_t given_ms = strtol(option(options, "connect_timeout"), NULL, 10) % INT32_MAX * 1000;
+    PQconninfoFree(options);
+    int64_t left = 0;
+    bool found = false;
+    const char *list = *rest->names != 0 ? rest->names : rest->addresses;
+    for (; strchr(list, ',') != NULL; list = behind_comma(list)) {
+        if (!found) {
+            found = begins_with(list, PQhost(session->server)) &&
+                    (strcspn(rest->ports, ",") == 0 ||
+                     begins_with(rest->ports, PQport(session->server)));
+            *rest = (struct hosts){behind_comma(rest->names), behind_comma(rest->addresses),
+                                   behind_comma(rest->ports)};
+        }
+        left += found;
+    }
+    int64_t now_ms = network_now_ms();
+    int64_t share_ms = (session->deadline_ms - now_ms) / (left < 2 ? 3 : left + 1);
+    return left == 0 ? session->deadline_ms
+                     : now_ms + (given_ms > 0 && given_ms < share_ms ? given_ms : share_ms);
+}
+
+static PGconn *start(const struct session *session, struct hosts hosts)
+{
+    char silence[24]; /* An address that does not answer leaves time for the host's next one. */
     (void)snprintf(silence, sizeof silence, "%d", (int)(session->timeout_ms / 3) + 1);
     /* What stands before "dbname" holds unless the user says otherwise. */
     const char *const names[] = {"application_name",
@@ -160,27 +246,51 @@ leat_status session_connect(struct session *session, leat_context *ctx)
                                  "dbname",
                                  "password",
                                  "client_encoding",
+                                 "host",
+                                 "hostaddr",
+                                 "port",
                                  NULL};
     const char *const values[] = {session->name,     silence, "read-write", session->connection,
-                                  session->password, "UTF8",  NULL};
-    session->server = PQconnectStartParams(names, values, 1);
-    if (session->server == NULL) {
+                                  session->password, "UTF8",  hosts.names,  hosts.addresses,
+                                  hosts.ports,       NULL};
+    return PQconnectStartParams(names, values, 1);
+}
+
+/* Sets `*again` if a host was silent and `hosts` has others. */
+static leat_status try_hosts(struct session *session, leat_context *ctx, struct hosts *hosts,
+                             bool *again)
+{
+    PGconn *server = session->server = start(session, *hosts);
+    if (server == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
-    (void)PQsetErrorVerbosity(session->server, PQERRORS_VERBOSE);
-    (void)PQsetNoticeReceiver(session->server, ignore_notice, NULL);
+    (void)PQsetErrorVerbosity(server, PQERRORS_VERBOSE);
+    (void)PQsetNoticeReceiver(server, ignore_notice, NULL);
     PostgresPollingStatusType step =
-        PQstatus(session->server) == CONNECTION_BAD ? PGRES_POLLING_FAILED : PGRES_POLLING_WRITING;
-    leat_status status = LEAT_OK;
-    while (status == LEAT_OK && step != PGRES_POLLING_OK) {
+        PQstatus(server) == CONNECTION_BAD ? PGRES_POLLING_FAILED : PGRES_POLLING_WRITING;
+    for (; step != PGRES_POLLING_OK; step = PQconnectPoll(server)) {
         if (step == PGRES_POLLING_FAILED) {
-            status = refused(session, ctx);
-        } else if (!wait_for(session, step == PGRES_POLLING_READING ? POLLIN : POLLOUT)) {
-            status = leat_fail(ctx, LEAT_ERR_RETRY, "%s:%s did not let us in within \"timeout\"",
-                               PQhost(session->server), PQport(session->server));
-        } else {
-            step = PQconnectPoll(session->server);
+            return refused(session, ctx);
         }
+        int64_t deadline_ms = host_deadline(session, ctx, hosts);
+        short events = step == PGRES_POLLING_READING ? POLLIN : POLLOUT;
+        if (network_wait(PQsocket(server), events, deadline_ms) == 0) {
+            *again = deadline_ms < session->deadline_ms;
+            return leat_fail(ctx, LEAT_ERR_RETRY, "%s:%s did not let us in within \"timeout\"",
+                             PQhost(server), PQport(server));
+        }
+    }
+    return LEAT_OK;
+}
+
+leat_status session_connect(struct session *session, leat_context *ctx)
+{
+    struct hosts hosts = {0};
+    leat_status status = LEAT_OK;
+    for (bool again = true; again;) {
+        again = false;
+        session_disconnect(session);
+        status = try_hosts(session, ctx, &hosts, &again);
     }
     if (status != LEAT_OK) {
         session_disconnect(session);
@@ -277,7 +387,7 @@ bool session_send(struct session *session, const char *text, const struct sessio
     }
     int sent = text == NULL ? PQsendQueryPrepared(session->server, "", values->count, values->texts,
                                                   values->sizes, values->formats, 0)
-                            : PQsendQueryParams(session->server, text, values->count, NULL,
+                            : PQsendQueryParams(session->server, text, values->count, values->types,
                                                 values->texts, values->sizes, values->formats, 0);
     session->sent += sent == 1;
     session->lost = sent != 1;
@@ -288,17 +398,9 @@ bool session_send(struct session *session, const char *text, const struct sessio
     return !session->lost && session->failure == NULL;
 }
 
-void session_describe(struct session *session, const char *text)
+const char *session_failure_text(const struct session *session, leat_context *ctx)
 {
-    session->lost = session->lost || PQsendPrepare(session->server, "", text, 0, NULL) != 1 ||
-                    PQsendDescribePrepared(session->server, "") != 1;
-    session->sent += session->lost ? 0 : 2;
-}
-
-/* The first failure in words. */
-static leat_status tell(const struct session *session, leat_context *ctx, const char *place,
-                        leat_status status)
-{
+    enum { SIZE = 1024 };
     const char *text = PQresultErrorField(session->failure, PG_DIAG_MESSAGE_PRIMARY);
     const char *detail = PQresultErrorField(session->failure, PG_DIAG_MESSAGE_DETAIL);
     const char *hint = PQresultErrorField(session->failure, PG_DIAG_MESSAGE_HINT);
@@ -306,10 +408,18 @@ static leat_status tell(const struct session *session, leat_context *ctx, const 
            : session->failure != NULL                    ? PQresultErrorMessage(session->failure)
            : PQstatus(session->server) == CONNECTION_BAD ? PQerrorMessage(session->server)
                                                          : "no answer within \"timeout\"";
+    char *whole = leat_scratch(ctx, SIZE);
+    (void)snprintf(whole, SIZE, "%s%s%s%s%s", text, detail == NULL ? "" : ": ",
+                   detail == NULL ? "" : detail, hint == NULL ? "" : ". ",
+                   hint == NULL ? "" : hint);
+    return whole;
+}
+
+static leat_status tell(const struct session *session, leat_context *ctx, const char *place,
+                        leat_status status)
+{
     return ctx == NULL ? status
-                       : leat_fail(ctx, status, "%s%s%s%s%s%s", place, text,
-                                   detail == NULL ? "" : ": ", detail == NULL ? "" : detail,
-                                   hint == NULL ? "" : ". ", hint == NULL ? "" : hint);
+                       : leat_fail(ctx, status, "%s%s", place, session_failure_text(session, ctx));
 }
 
 leat_status session_end(struct session *session, leat_context *ctx, const char *place)
@@ -325,8 +435,27 @@ leat_status session_end(struct session *session, leat_context *ctx, const char *
         session_disconnect(session);
         return status;
     }
-    const char *state = PQresultErrorField(session->failure, PG_DIAG_SQLSTATE);
     return session->failure == NULL
                ? LEAT_OK
-               : tell(session, ctx, place, state == NULL ? LEAT_ERR_RETRY : meaning(state));
+               : tell(session, ctx, place, meaning_of_failure(session->failure));
+}
+
+leat_status session_describe(struct session *session, leat_context *ctx, const char *text,
+                             int count, const Oid *types)
+{
+    session_begin(session);
+    session->lost = session->lost || PQsendPrepare(session->server, "", text, count, types) != 1 ||
+                    PQsendDescribePrepared(session->server, "") != 1;
+    session->sent += session->lost ? 0 : 2;
+    return session_end(session, ctx, "");
+}
+
+leat_status session_ask(struct session *session, leat_context *ctx, const char *text,
+                        const char *parameter, const char *place)
+{
+    const struct session_values values = {.count = 1, .texts = &parameter};
+    session_begin(session);
+    (void)session_send(session, text, &values);
+    leat_status status = session_end(session, ctx, place);
+    return status == LEAT_ERR_RECORD ? LEAT_ERR_FATAL : status;
 }

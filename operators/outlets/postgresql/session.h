@@ -36,6 +36,7 @@ struct session_values {
     const char *const *texts;
     const int *sizes, *formats; /* of text, format 0, the size is not looked at */
     size_t size;                /* of all */
+    const Oid *types;           /* NULL, or 0 for one of them, leaves the type to the server. */
 };
 
 /** Refuses a `connection` that holds a password or is none. */
@@ -50,11 +51,18 @@ void session_begin(struct session *session);
 /** Sends a command; text NULL: the same as before with other values. False: a command has failed or
  * the connection is lost, so that sending more is of no use. */
 bool session_send(struct session *session, const char *text, const struct session_values *values);
-/** Asks which parameters a statement has: then `last` tells. */
-void session_describe(struct session *session, const char *text);
 /** Waits for all answers. Says what the first failure means, with `place` before the database's
  * text. A lost connection is LEAT_ERR_RETRY and closed. ctx NULL: nobody wants the text. */
 leat_status session_end(struct session *session, leat_context *ctx, const char *place);
+/** A pipeline that asks which parameters a statement has: then `last` tells. The first `count` of
+ * them have these types. */
+leat_status session_describe(struct session *session, leat_context *ctx, const char *text,
+                             int count, const Oid *types);
+/** A pipeline with one question of the sink's own, which has one parameter; `last` answers. */
+leat_status session_ask(struct session *session, leat_context *ctx, const char *text,
+                        const char *parameter, const char *place);
+/** The first failure in words, in scratch memory. */
+const char *session_failure_text(const struct session *session, leat_context *ctx);
 /** Whether a command failed with this SQLSTATE. */
 bool session_failed_with(const struct session *session, const char *state);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/bytes.h"
+#include "outlets/sql/testing_cases.h"
 #include "test_database.h"
 
 #include <criterion/criterion.h>
@@ -67,7 +68,148 @@ Test(postgresql, bytes_go_into_bytea_as_they_are)
     trial_close(&trial);
 }
 
+static const char *const usual[] = {"connection", database_connection, "password", PASSWORD, NULL};
+static const struct database db = {usual, database_ask};
+
+Test(postgresql, a_number_is_one_beside_numbers_and_a_text_beside_texts)
+{
+    cases_check_numbers(&db);
+    (void)database_ask("CREATE TABLE t (s text, x numeric, n int, at timestamptz)");
+    (void)database_ask("INSERT INTO t VALUES ('', 0, 0)");
+    cases_expect_rows(
+        &db, "UPDATE t SET s = s || GREATEST(:value.a, :value.b, :value.c)",
+        "k {\"a\":9,\"b\":10,\"c\":2}\nk {\"a\":\"x\",\"b\":\"y\"}\nk {\"b\":20,\"c\":3}",
+        "SELECT s FROM t", "10y20");
+    cases_expect_rows(&db, "UPDATE t SET s = :value.a || :value.b WHERE :value.a > '10'",
+                      "k {\"a\":1e2,\"b\":2}\nk {\"a\":9,\"b\":2}", "SELECT s FROM t", "1e22");
+    cases_expect_rows(&db, "UPDATE t SET x = x + COALESCE(:value.a, 0) WHERE :value.a > 0",
+                      "k {\"a\":9.5}\nk {\"a\":1}\nk {\"a\":5000000000}\nk {\"a\":-0.5}",
+                      "SELECT x FROM t", "5000000010.5");
+    cases_expect_rows(&db, "UPDATE t SET n = n + :value.a", "k {\"a\":5.0}", "SELECT n FROM t",
+                      "5");
+    cases_expect(&db, PARAMS("write", "UPDATE t SET n = n + :value.a"), "k {\"a\":2.5}",
+                 "failed at 0: :value.a: invalid input syntax for type integer");
+    cases_expect(&db, PARAMS("write", "INSERT INTO t (n) VALUES (COALESCE(:value.a, 0))"),
+                 "k {\"a\":2.5}", "failed at 0: invalid input syntax for type integer");
+}
+
+Test(postgresql, a_refusal_names_the_parameter_and_the_cast)
+{
+    (void)database_ask("CREATE TABLE t (x numeric)");
+    cases_expect(
+        &db, PARAMS("write", "DELETE FROM t WHERE x = :key AND :value.a IS NOT NULL"), "",
+        "refused: data type of parameter :value.a (give a parameter its type by a cast, as "
+        "in :value.a::numeric");
+    cases_expect(&db,
+                 PARAMS("write", "SELECT '\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4', :key, "
+                                 ":value.price * :value.n"),
+                 "", "refused: :value.n::numeric");
+    cases_expect(&db, PARAMS("write", "DELETE FROM t WHERE x = :key OR x = $2"), "",
+                 "refused: which nothing fills");
+}
+
+Test(postgresql, lists_go_into_arrays_and_strings_into_json)
+{
+    (void)database_ask("CREATE DOMAIN whole AS int; CREATE DOMAIN grid AS whole[]");
+    (void)database_ask("CREATE TABLE t (k int, tags text[], g grid, j jsonb, js jsonb[])");
+    cases_expect_rows(&db,
+                      "INSERT INTO t VALUES (:key, :value.tags, :value.g, :value.j, :value.js)",
+                      "1 {\"tags\":[\"x\", "
+                      "\"a,\\\"\\\\\",null,\"NULL\",5],\"g\":[[1,2.0],[1e1,4]],\"j\":\"123\"}\n"
+                      "2 {\"tags\":[],\"j\":\"hel\\\"lo\",\"js\":[[1],\"s\",{\"a\":\"b\"}]}\n"
+                      "3 {\"tags\":\"{a}\",\"j\":\"{\\\"a\\\":1}\"}",
+                      "SELECT concat_ws('|', to_json(tags), g, j, to_json(js)) FROM t ORDER BY k",
+                      "[\"x\",\"a,\\\"\\\\\",null,\"NULL\",\"5\"]|{{1,2},{10,4}}|\"123\" "
+                      "[]|\"hel\\\"lo\"|[[1],\"s\",{\"a\": \"b\"}] [\"a\"]|{\"a\": 1}");
+    cases_expect_rows(&db, "DELETE FROM t WHERE k = ANY(:value)", "k [1,3]", "SELECT k FROM t",
+                      "2");
+}
+
+Test(postgresql, a_nul_fits_bytea_and_can_be_stripped_elsewhere)
+{
+    static const char write[] = "INSERT INTO t VALUES (:value.s, :value.s, :value, :value.l)";
+    static const char record[] = "k {\"s\":\"a\\u0000b\",\"t\":\"\\\\u0000\",\"l\":[\"\\u0000c\"]}";
+    (void)database_ask("CREATE TABLE t (raw bytea, s text, j jsonb, l text[])");
+    cases_expect(&db, PARAMS("write", write), record, "failed at 0: :value.s holds a NUL");
+    cases_expect_rows(&db, "INSERT INTO t VALUES (:value.s)", record, "DELETE FROM t RETURNING raw",
+                      "\\x610062");
+    cases_expect(&db, PARAMS("write", write, "nul", "strip"), record, "written");
+    cases_expect_answer(&db, "SELECT concat_ws('|', raw, s, j->>'s', j->>'t', l) FROM t",
+                        "\\x610062|ab|ab|\\u0000|{c}");
+}
+
+Test(postgresql, tombstones_do_not_become_nulls)
+{
+    cases_check_tombstones(&db);
+}
+
+Test(postgresql, upserts_rows_by_their_fields)
+{
+    cases_check_upsert(&db, "bytea", "encode(raw, 'hex')");
+    (void)database_ask(
+        "CREATE TABLE \"T\" (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, \"e-\"\"m\" numeric, "
+        "at "
+        "timestamp, j jsonb, raws bytea[], twice int GENERATED ALWAYS AS (2 * id) STORED)");
+    cases_expect(
+        &db, PARAMS("upsert", "\"T\""),
+        "4 {\"e-\\\"m\":12345678901234567.01,\"at\":\"2024-05-01T12:00:00.123456\",\"j\":\"x\","
+        "\"raws\":[\"AP8=\",null],\"twice\":0}\n4 {}",
+        "written");
+    cases_expect_answer(
+        &db, "SELECT to_json(t) FROM \"T\" t",
+        "{\"id\":4,\"e-\\\"m\":12345678901234567.01,\"at\":\"2024-05-01T12:00:00.123456\","
+        "\"j\":\"x\",\"raws\":[\"\\\\x00ff\",null],\"twice\":8}");
+}
+
+Test(postgresql, an_upsert_notices_a_new_column_and_reads_the_json_of_a_change_event)
+{
+    static const leat_header op = {"leat.op", {"c", 1}};
+    struct trial trial = TRIAL;
+    (void)database_ask("CREATE TABLE t (id int PRIMARY KEY)");
+    trial_start(&trial, PARAMS("upsert", "t"));
+    trial_add(&trial, "1", "{\"j\":\"5\"}");
+    trial_expect_written(&trial);
+    (void)database_ask("ALTER TABLE t ADD j jsonb");
+    trial_add(&trial, "2", "{\"j\":\"5\"}");
+    trial_add(&trial, "3", "{\"j\":\"5\"}");
+    trial.records[1].headers = &op;
+    trial.records[1].header_count = 1;
+    trial_expect_written(&trial);
+    cases_expect_answer(&db, "SELECT coalesce(j, 'null') FROM t ORDER BY id", "null \"5\" 5");
+    trial_close(&trial);
+}
+
+Test(postgresql, a_batch_gives_the_same_tables_as_single_rows)
+{
+    cases_check_batches(
+        &db, PARAMS("INSERT INTO t VALUES (:key, :value.v, :value.s, :value.n) ON CONFLICT (k) DO "
+                    "UPDATE SET v = :value.v, s = :value.s WHERE t.v < :value.v",
+                    "INSERT INTO log (k, s) VALUES (:key, GREATEST(:value.v, :value.n))"));
+}
+
 /* ---- Bad records ---- */
+
+Test(postgresql, a_fault_of_the_data_is_a_bad_record_and_any_other_names_its_record)
+{
+    static char deep[30100] = "a 1\nb ";
+    (void)database_ask("CREATE TABLE t (n int); INSERT INTO t VALUES (1)");
+    (void)database_ask("CREATE FUNCTION f(m int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN "
+                       "IF m = 3 THEN RAISE 'no' USING ERRCODE = 'ZZ001'; END IF; "
+                       "IF m = 4 THEN RAISE insufficient_privilege; END IF; "
+                       "IF m = 5 THEN EXECUTE 'SELEC'; END IF; "
+                       "IF m = 6 THEN RAISE object_not_in_prerequisite_state; END IF; "
+                       "SELECT n INTO STRICT m FROM t WHERE n = m; RETURN m; END $$");
+    const char *const *call = PARAMS("write", "SELECT f(:value)");
+    cases_expect(&db, call, "a 1\nb 2", "failed at 1: query returned no rows");
+    cases_expect(&db, call, "a 1\nb 3", "failed at 1: no");
+    cases_expect(&db, call, "a 1\nb 4", "stopped at 1: offset 1");
+    cases_expect(&db, call, "a 1\nb 5", "stopped at 1: syntax error");
+    cases_expect(&db, call, "a 1\nb 6", "stopped at 1: prerequisite");
+    cases_expect(&db, PARAMS("write", "SELECT to_tsquery(:value)"), "a x\nb x & &",
+                 "failed at 1: syntax error in tsquery");
+    memset(deep + strlen(deep), '[', 30000);
+    cases_expect(&db, PARAMS("write", "SELECT :value::jsonb"), deep, "failed at 1");
+}
 
 /* The record is refused, with its number and the text; nothing of its batch is written. */
 static void expect_bad(struct trial *trial, const char *value, size_t size, const char *part)

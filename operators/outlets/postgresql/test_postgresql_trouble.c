@@ -217,6 +217,22 @@ Test(postgresql_trouble, a_host_that_answers_nothing_leaves_time_for_the_next)
     (void)close(silent);
 }
 
+/* The kernel accepts connections for a frozen server, which then says nothing. */
+Test(postgresql_trouble, a_frozen_host_leaves_time_for_the_next)
+{
+    struct trial trial = TRIAL;
+    int port = 0;
+    int frozen = listen_anywhere(&port, 4);
+    (void)snprintf(database_connection, sizeof database_connection,
+                   "host=127.0.0.1,127.0.0.1,127.0.0.1 port=%d,%d,%d user=leat dbname=leat "
+                   "connect_timeout=1",
+                   port, port, LEAT_DATABASES_PORT);
+    cr_assert_eq(trial_open(&trial, PARAMS("write", "SELECT :key")), STATUS_OK, "%s",
+                 trial.error.text);
+    trial_close(&trial);
+    (void)close(frozen);
+}
+
 Test(postgresql_trouble, a_server_that_cannot_be_written_is_tried_again)
 {
     struct trial trial = TRIAL;

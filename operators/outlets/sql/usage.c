@@ -16,7 +16,7 @@ struct node {
     struct token token;
     size_t parent;  /* the bracket or CASE that it stands in, or 0 */
     size_t partner; /* the other bracket, or CASE and END; 0: none */
-    /* If a stored expression begins here: the node behind it, and its column by name or position. */
+    /* If a stored expression begins here: the node behind it, and its column or position. */
     size_t item_end, column;
     int position;
 };

@@ -4,8 +4,8 @@
  * position of its partition.
  */
 #include "outlets/sql/position.h"
+#include "table.h"
 
-#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,8 +25,10 @@ struct outlet {
     sqlite3 *connection;
     const char *application, *sink, *table;
     sqlite3_stmt *own[OWN_COUNT];
-    struct query queries[2]; /* write, delete */
-    sqlite3_stmt *compiled[2];
+    struct statements statements;
+    sqlite3_stmt *compiled[STATEMENT_COUNT];
+    enum number_form *forms[STATEMENT_COUNT];
+    struct table target;
     struct query_value *values;
     int64_t timeout_ms, deadline_ms;
 };
@@ -44,16 +46,16 @@ static int out_of_time(void *opaque)
     return now_ms() > outlet->deadline_ms;
 }
 
-/* What a code of SQLite means for the host. */
+/* What a code of SQLite means for the host, unless a record is at fault. */
 static leat_status failed(const struct outlet *outlet, leat_context *ctx, int code)
 {
     const char *text = code == SQLITE_INTERRUPT ? "it took longer than \"timeout\" allows"
                                                 : sqlite3_errmsg(outlet->connection);
+    if (code == SQLITE_READONLY || code == SQLITE_READONLY_DIRECTORY) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "%s: the file and its directory must be writable",
+                         text);
+    }
     switch (code & 0xff) {
-    case SQLITE_CONSTRAINT:
-    case SQLITE_MISMATCH:
-    case SQLITE_TOOBIG:
-        return leat_fail(ctx, LEAT_ERR_RECORD, "%s", text);
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
     case SQLITE_FULL:
@@ -67,6 +69,24 @@ static leat_status failed(const struct outlet *outlet, leat_context *ctx, int co
     default:
         return leat_fail(ctx, LEAT_ERR_FATAL, "%s", text);
     }
+}
+
+/* The same for the statement of a record. SQLITE_ERROR is also the code of a missing table or a
+   wrong JSON path, which would fail every record, so only the text tells a fault of the data. */
+static leat_status record_failed(const struct outlet *outlet, leat_context *ctx, int code)
+{
+    static const char *const faults[] = {"malformed JSON",       "JSON cannot hold BLOB",
+                                         "JSON nested too deep", "json_object() labels",
+                                         "integer overflow",     "LIKE or GLOB pattern too",
+                                         "fts5: syntax error",   "unterminated string"};
+    const char *text = sqlite3_errmsg(outlet->connection);
+    int primary = code & 0xff;
+    bool of_record =
+        primary == SQLITE_CONSTRAINT || primary == SQLITE_MISMATCH || primary == SQLITE_TOOBIG;
+    for (size_t i = 0; i < sizeof faults / sizeof *faults && code == SQLITE_ERROR; i++) {
+        of_record = of_record || strncmp(text, faults[i], strlen(faults[i])) == 0;
+    }
+    return of_record ? leat_fail(ctx, LEAT_ERR_RECORD, "%s", text) : failed(outlet, ctx, code);
 }
 
 /* Runs a statement to its end. */
@@ -102,23 +122,87 @@ static leat_status prepare_own(struct outlet *outlet, leat_context *ctx, int own
     return prepare(outlet, ctx, text, &outlet->own[own]);
 }
 
+static leat_status prepare_statement(struct outlet *outlet, leat_context *ctx, int kind)
+{
+    const struct statement *statement = &outlet->statements.of[kind];
+    leat_status status = prepare(outlet, ctx, statement->query.text, &outlet->compiled[kind]);
+    if (status != LEAT_OK) {
+        size_t offset = (size_t)sqlite3_error_offset(outlet->connection);
+        const struct query_parameter *parameter = query_parameter_at(&statement->query, offset);
+        return parameter == NULL || parameter->offset != offset
+                   ? status
+                   : leat_fail(ctx, status, "%s: %s", parameter->name,
+                               sqlite3_errmsg(outlet->connection));
+    }
+    if (outlet->compiled[kind] == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "\"%s\" is empty", statement->name);
+    }
+    status = statement_check_count(statement, ctx,
+                                   (size_t)sqlite3_bind_parameter_count(outlet->compiled[kind]));
+    if (status != LEAT_OK) {
+        return status;
+    }
+    outlet->forms[kind] = calloc(statement->query.count + 1, sizeof(enum number_form));
+    if (outlet->forms[kind] == NULL) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+    }
+    int code = values_describe(outlet->connection, statement, outlet->forms[kind]);
+    return code == SQLITE_OK ? LEAT_OK : failed(outlet, ctx, code);
+}
+
+static leat_status describe_table(struct outlet *outlet, leat_context *ctx)
+{
+    const struct upsert_table *table = &outlet->target.table;
+    if (table->name == NULL) {
+        return LEAT_OK;
+    }
+    int code = table_describe(&outlet->target, outlet->connection, ctx);
+    if (code != SQLITE_OK) {
+        return failed(outlet, ctx, code);
+    }
+    return table->count > 0
+               ? upsert_check(table, ctx)
+               : leat_fail(ctx, LEAT_ERR_FATAL, "\"upsert\": no such table: %s", table->name);
+}
+
 static leat_status prepare_queries(struct outlet *outlet, leat_context *ctx)
 {
-    static const char *const names[] = {"write", "delete"};
-    size_t most = 0;
-    leat_status status = LEAT_OK;
-    for (int i = 0; i < 2 && status == LEAT_OK; i++) {
-        struct query *query = &outlet->queries[i];
-        status = query_read(query, QUERY_SQLITE, ctx, names[i]);
-        if (status == LEAT_OK && query->text != NULL) {
-            status = prepare(outlet, ctx, query->text, &outlet->compiled[i]);
+    leat_status status = statements_read(&outlet->statements, QUERY_SQLITE, ctx);
+    for (int i = 0; i < STATEMENT_COUNT && status == LEAT_OK; i++) {
+        if (outlet->statements.of[i].query.text != NULL) {
+            status = prepare_statement(outlet, ctx, i);
         }
-        most = query->count > most ? query->count : most;
     }
-    outlet->values = calloc(most + 1, sizeof *outlet->values);
-    if (status == LEAT_OK && outlet->compiled[0] == NULL) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "\"write\" is empty");
+    if (status != LEAT_OK) {
+        return status;
     }
+    outlet->target.table =
+        (struct upsert_table){.name = outlet->statements.upsert, .dialect = QUERY_SQLITE};
+    outlet->values = calloc(outlet->statements.most + 1, sizeof *outlet->values);
+    return outlet->values != NULL ? describe_table(outlet, ctx)
+                                  : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+}
+
+/* SQLite enforces foreign keys only on a connection that asks for it. */
+static leat_status choose_foreign_keys(struct outlet *outlet, leat_context *ctx)
+{
+    if (leat_param_given(ctx, "foreign_keys")) {
+        int code = sqlite3_db_config(outlet->connection, SQLITE_DBCONFIG_ENABLE_FKEY,
+                                     (int)leat_param_bool(ctx, "foreign_keys"), NULL);
+        return code == SQLITE_OK ? LEAT_OK : failed(outlet, ctx, code);
+    }
+    sqlite3_stmt *asking = NULL;
+    leat_status status = prepare(outlet, ctx,
+                                 "SELECT t.name FROM sqlite_schema t, "
+                                 "pragma_foreign_key_list(t.name) WHERE t.type = 'table'",
+                                 &asking);
+    if (status == LEAT_OK && sqlite3_step(asking) == SQLITE_ROW) {
+        leat_warn_once(ctx, "foreign_keys",
+                       "the table %s declares a foreign key, which SQLite does not enforce unless "
+                       "\"foreign_keys\" is true; false turns this warning off",
+                       (const char *)sqlite3_column_text(asking, 0));
+    }
+    (void)sqlite3_finalize(asking);
     return status;
 }
 
@@ -141,7 +225,7 @@ static leat_status connect_file(struct outlet *outlet, leat_context *ctx)
     (void)sqlite3_busy_timeout(outlet->connection, (int)(outlet->timeout_ms / 2));
     sqlite3_progress_handler(outlet->connection, PROGRESS_STEPS, out_of_time, outlet);
     code = sqlite3_exec(outlet->connection, "PRAGMA journal_mode = WAL", NULL, NULL, NULL);
-    return code == SQLITE_OK ? LEAT_OK : failed(outlet, ctx, code);
+    return code == SQLITE_OK ? choose_foreign_keys(outlet, ctx) : failed(outlet, ctx, code);
 }
 
 static void close_outlet(void *self)
@@ -150,10 +234,12 @@ static void close_outlet(void *self)
     for (int i = 0; i < OWN_COUNT; i++) {
         (void)sqlite3_finalize(outlet->own[i]);
     }
-    for (int i = 0; i < 2; i++) {
+    for (int i = 0; i < STATEMENT_COUNT; i++) {
         (void)sqlite3_finalize(outlet->compiled[i]);
-        query_finish(&outlet->queries[i]);
+        free(outlet->forms[i]);
     }
+    table_finish(&outlet->target);
+    statements_finish(&outlet->statements);
     (void)sqlite3_close(outlet->connection);
     free(outlet->values);
     free(outlet);
@@ -262,66 +348,36 @@ static leat_status move_position(struct outlet *outlet, leat_context *ctx, const
 
 /* ---- Records ---- */
 
-/* A whole number that is too large for the database keeps its digits as a text. */
-static void bind_number(sqlite3_stmt *statement, int place, leat_bytes digits)
+static leat_status write_row(struct outlet *outlet, leat_context *ctx, const leat_record *record)
 {
-    const char *text = digits.data;
-    bool negative = *text == '-';
-    bool large = false;
-    int64_t whole = 0;
-    const char *at = text + negative;
-    for (; *at >= '0' && *at <= '9'; at++) { /* strtoll would cost a thirtieth of a small row */
-        large = large || __builtin_mul_overflow(whole, 10, &whole) ||
-                __builtin_add_overflow(whole, negative ? '0' - *at : *at - '0', &whole);
+    struct upsert_row row;
+    leat_status status = upsert_bind(&outlet->target.table, ctx, record, &row);
+    if (status != LEAT_OK) {
+        return status;
     }
-    if (*at != 0) {
-        (void)sqlite3_bind_double(statement, place, strtod(text, NULL));
-    } else if (!large) {
-        (void)sqlite3_bind_int64(statement, place, whole);
-    } else {
-        (void)sqlite3_bind_text(statement, place, text, (int)digits.size, SQLITE_STATIC);
-    }
-}
-
-/* Text that is none, or holds a NUL, is a BLOB. A number is one here too. */
-static void bind_value(sqlite3_stmt *statement, int place, const struct query_value *value)
-{
-    const char *text = value->bytes.data;
-    int size = (int)value->bytes.size;
-    switch (value->kind) {
-    case QUERY_NULL:
-        (void)sqlite3_bind_null(statement, place);
-        return;
-    case QUERY_BOOLEAN:
-        (void)sqlite3_bind_int(statement, place, *text == 't');
-        return;
-    case QUERY_NUMBER:
-        bind_number(statement, place, value->bytes);
-        return;
-    case QUERY_BYTES:
-    case QUERY_TEXT:
-        if (value->kind == QUERY_TEXT || query_is_text(value->bytes)) {
-            (void)sqlite3_bind_text(statement, place, text, size, SQLITE_STATIC);
-        } else {
-            (void)sqlite3_bind_blob(statement, place, text, size, SQLITE_STATIC);
-        }
-        return;
-    }
+    int code = table_write(&outlet->target, outlet->connection, ctx, &row);
+    return code == SQLITE_OK ? LEAT_OK : record_failed(outlet, ctx, code);
 }
 
 static leat_status write_record(struct outlet *outlet, leat_context *ctx, const leat_record *record)
 {
-    int which = record->value.data == NULL && outlet->compiled[1] != NULL;
-    const struct query *query = &outlet->queries[which];
+    enum statement_kind kind = statements_choose(&outlet->statements, record);
+    if (kind >= STATEMENT_COUNT) {
+        return kind == STATEMENT_UPSERT ? write_row(outlet, ctx, record)
+               : kind == STATEMENT_FAIL ? statements_fail(ctx)
+                                        : LEAT_OK;
+    }
+    const struct query *query = &outlet->statements.of[kind].query;
     leat_status status = query_bind(query, ctx, record, outlet->values);
     if (status != LEAT_OK) {
         return status;
     }
     for (size_t i = 0; i < query->count; i++) {
-        bind_value(outlet->compiled[which], (int)i + 1, &outlet->values[i]);
+        values_bind(ctx, outlet->compiled[kind], (int)i + 1, query->parameters[i].name,
+                    &outlet->values[i], outlet->forms[kind][i]);
     }
-    int code = run(outlet->compiled[which]);
-    return code == SQLITE_OK ? LEAT_OK : failed(outlet, ctx, code);
+    int code = run(outlet->compiled[kind]);
+    return code == SQLITE_OK ? LEAT_OK : record_failed(outlet, ctx, code);
 }
 
 static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
@@ -335,13 +391,16 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
         return status != LEAT_OK ? status : failed(outlet, ctx, code);
     }
     status = kept ? move_position(outlet, ctx, batch) : LEAT_OK;
+    if (status == LEAT_OK) {
+        status = describe_table(outlet, ctx);
+    }
     for (size_t i = 0; i < batch->count && status == LEAT_OK; i++) {
         status = write_record(outlet, ctx, &batch->records[i]);
-        batch->bad = status == LEAT_ERR_RECORD ? i : batch->bad;
+        batch->bad = status == LEAT_ERR_RECORD || status == LEAT_ERR_FATAL ? i : batch->bad;
     }
     if (status == LEAT_OK) {
         code = run(outlet->own[COMMIT]);
-        status = code == SQLITE_OK ? LEAT_OK : failed(outlet, ctx, code);
+        status = code == SQLITE_OK ? LEAT_OK : record_failed(outlet, ctx, code);
         /* A constraint that is checked at the commit belongs to no record that is known. */
         batch->bad = batch->count;
     }
@@ -353,10 +412,8 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
 
 static const leat_param params[] = {
     {"file", LEAT_PARAM_STRING, NULL, "the database; a relative path begins at the topology file"},
-    {"write", LEAT_PARAM_STRING, NULL, "the statement for each record: a text or a list of lines"},
-    {"delete", LEAT_PARAM_STRING, "",
-     "the one for a record whose value is null; \"write\" if empty"},
-    {"table", LEAT_PARAM_STRING, "leat_position", "where positions are kept; made if missing"},
+    STATEMENTS_PARAMS,
+    {"foreign_keys", LEAT_PARAM_BOOL, "false", "whether SQLite enforces the schema's foreign keys"},
     {0}};
 
 static const leat_outlet descriptor = {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "leat/testing.h"
-#include "outlet/outlet.h"
+#include "base/warnings.h"
+#include "outlets/sql/testing_cases.h"
 
 #include <criterion/criterion.h>
 #include <sqlite3.h>
@@ -9,10 +9,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PARAMS(...) ((const char *const[]){"file", "test.db", __VA_ARGS__, NULL})
-
 static char folder[] = "/tmp/leat-sqlite-XXXXXX";
+static char file[64];
 static sqlite3 *database;
+static struct warnings *warnings;
 
 static void execute(const char *text)
 {
@@ -23,14 +23,14 @@ static void execute(const char *text)
 
 static void connect_file(void)
 {
-    char path[64];
-    (void)snprintf(path, sizeof path, "%s/test.db", folder);
-    cr_assert_eq(sqlite3_open(path, &database), SQLITE_OK);
+    (void)snprintf(file, sizeof file, "%s/test.db", folder);
+    cr_assert_eq(sqlite3_open(file, &database), SQLITE_OK);
 }
 
 static void set_up(void)
 {
     cr_assert_not_null(mkdtemp(folder));
+    warnings = warnings_create();
     connect_file();
     execute("CREATE TABLE written (number INTEGER PRIMARY KEY, key TEXT, value INTEGER CHECK "
             "(value < 1000000))");
@@ -46,6 +46,7 @@ static void clean_up(void)
         (void)snprintf(path, sizeof path, "%s/%s", folder, names[i]);
         (void)unlink(path);
     }
+    warnings_destroy(warnings);
     cr_assert_eq(rmdir(folder), 0);
 }
 
@@ -122,6 +123,7 @@ static struct outlet *open_outlet(const char *write)
                                            .sink = "s",
                                            .directory = folder,
                                            .timeout_ms = 1000,
+                                           .warnings = warnings,
                                            .clock = clock_system()};
     cr_assert_eq(outlet_open(&options, &outlet, &error), STATUS_OK, "%s", error.text);
     return outlet;
@@ -144,11 +146,105 @@ Test(sqlite, binds_fields_as_the_types_of_the_database)
     expect_value(outlet, "{\"v\":-9223372036854775808}", "integer -9223372036854775808");
     expect_value(outlet, "{\"v\":9223372036854775808}", "text 9223372036854775808");
     expect_value(outlet, "{\"v\":1.5e1}", "real 15.0");
+    expect_value(outlet, "{\"v\":1.000000000000000001}", "text 1.000000000000000001");
+    expect_value(outlet, "{\"v\":1e999}", "text 1e999");
+    expect_value(outlet, "{\"v\":0.5000000000000000000}", "real 0.5");
     expect_value(outlet, "{\"v\":true}", "integer 1");
     expect_value(outlet, "{\"v\":\"5\"}", "text 5");
     expect_value(outlet, "{\"v\":[1]}", "text [1]");
     expect_value(outlet, "{\"v\":null}", "null");
     close_outlet(outlet);
+}
+
+Test(sqlite, warns_of_a_number_that_its_column_cannot_hold)
+{
+    execute("CREATE TABLE bound (value real)");
+    struct outlet *outlet =
+        open_outlet("INSERT INTO bound VALUES (round(1, 1) * :value.v - :value.v + 1)");
+    expect_value(outlet, "{\"v\":0.30000000000000004}", "real 1.0");
+    cr_expect_null(warnings_find(warnings, "s", "digits::value.v"));
+    expect_value(outlet, "{\"v\":1.000000000000000001}", "real 1.0");
+    cr_expect_not_null(warnings_find(warnings, "s", "digits::value.v"));
+    close_outlet(outlet);
+}
+
+static char *ask(const char *text)
+{
+    static char answer[4096];
+    sqlite3_stmt *statement = NULL;
+    answer[0] = 0;
+    cr_assert_eq(sqlite3_prepare_v2(database, text, -1, &statement, NULL), SQLITE_OK, "%s: %s",
+                 text, sqlite3_errmsg(database));
+    while (sqlite3_step(statement) == SQLITE_ROW) {
+        size_t used = strlen(answer);
+        const char *found = (const char *)sqlite3_column_text(statement, 0);
+        (void)snprintf(answer + used, sizeof answer - used, "%s%s", used == 0 ? "" : " ",
+                       found == NULL ? "null" : found);
+    }
+    cr_assert_eq(sqlite3_finalize(statement), SQLITE_OK, "%s: %s", text, sqlite3_errmsg(database));
+    return answer;
+}
+
+static const char *const usual[] = {"file", file, NULL};
+static const struct database db = {usual, ask};
+
+Test(sqlite, a_number_is_one_beside_numbers_and_a_text_beside_texts)
+{
+    cases_check_numbers(&db);
+}
+
+Test(sqlite, a_text_keeps_its_nuls)
+{
+    cases_expect_rows(&db, "INSERT INTO written (key) VALUES (:value.s)", "k {\"s\":\"a\\u0000b\"}",
+                      "SELECT typeof(key) || hex(key) FROM written", "text610062");
+}
+
+Test(sqlite, tombstones_do_not_become_nulls)
+{
+    cases_check_tombstones(&db);
+}
+
+Test(sqlite, upserts_rows_by_their_fields)
+{
+    cases_check_upsert(&db, "blob", "hex(raw)");
+    cases_expect_answer(&db, "SELECT DISTINCT typeof(raw) FROM person", "blob");
+}
+
+Test(sqlite, a_batch_gives_the_same_tables_as_single_rows)
+{
+    cases_check_batches(
+        &db, PARAMS("INSERT INTO t VALUES (:key, :value.v, :value.s, :value.n) ON CONFLICT (k) DO "
+                    "UPDATE SET v = :value.v, s = :value.s WHERE t.v < :value.v"));
+}
+
+/* ---- Errors ---- */
+
+Test(sqlite, a_fault_of_the_data_is_a_bad_record_and_any_other_names_its_record)
+{
+    cases_expect(&db, PARAMS("write", "SELECT json_extract(:value, '$.a')"), "a {}\nb {oops",
+                 "failed at 1: malformed JSON");
+    cases_expect(&db, PARAMS("write", "SELECT abs(:value.n)"), "a {\"n\":-9223372036854775808}",
+                 "failed at 0: integer overflow");
+    cases_expect(&db, PARAMS("write", "SELECT json_extract(:value, 'a')"), "a {}",
+                 "stopped at 0: offset 0");
+    cases_expect(&db, PARAMS("write", "SELECT ?, :key"), "", "refused: which nothing fills");
+    cases_expect(&db, PARAMS("write", "DELETE FROM :value.t"), "", "refused: :value.t: near");
+}
+
+Test(sqlite, enforces_foreign_keys_if_asked_and_warns_if_not_told)
+{
+    static const char write[] = "INSERT INTO child VALUES (:key)";
+    close_outlet(open_outlet("SELECT 1"));
+    cr_expect_null(warnings_find(warnings, "s", "foreign_keys"));
+    execute("CREATE TABLE child (key TEXT REFERENCES latest ON DELETE CASCADE)");
+    execute("INSERT INTO latest VALUES ('ann', 1)");
+    close_outlet(open_outlet(write));
+    cr_expect_not_null(warnings_find(warnings, "s", "foreign_keys"));
+    const char *const *params = PARAMS(
+        "write", write, "delete", "DELETE FROM latest WHERE key = :key", "foreign_keys", "true");
+    cases_expect(&db, params, "ann 1\nbob 1", "failed at 1: FOREIGN KEY");
+    cases_expect(&db, params, "ann 1\nann", "written");
+    cases_expect_rows(&db, write, "bob 1", "SELECT key FROM child", "bob");
 }
 
 Test(sqlite, writes_nothing_into_a_file_that_was_replaced)
@@ -175,7 +271,8 @@ Test(sqlite, keeps_the_promises_of_an_outlet_with_rows_that_are_added)
     const leat_record bad = {.key = {"a", 1}, .value = {"1000000", 7}};
     expect_kept(&(leat_outlet_trial){
         .outlet = leat_outlet_entry(),
-        .params = PARAMS("write", "INSERT INTO written (key, value) VALUES (:key, :value)"),
+        .params = PARAMS("file", "test.db", "write",
+                         "INSERT INTO written (key, value) VALUES (:key, :value)"),
         .directory = folder,
         .read = read_rows,
         .opaque = query,
@@ -189,7 +286,7 @@ Test(sqlite, keeps_the_promises_of_an_outlet_with_rows_that_are_replaced_and_del
     const leat_record bad = {.key = {"a", 1}, .value = {"1000000", 7}};
     expect_kept(&(leat_outlet_trial){
         .outlet = leat_outlet_entry(),
-        .params = PARAMS("write",
+        .params = PARAMS("file", "test.db", "write",
                          "INSERT INTO latest VALUES (:key, :value) ON CONFLICT (key) DO UPDATE SET "
                          "value = excluded.value",
                          "delete", "DELETE FROM latest WHERE key = :key"),

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "records.h"
+
+#include "outlets/sql/upsert.h"
+#include "values.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Errors of the server: a statement takes no arrays, and a column has no default. */
+enum { NO_ARRAYS = 1295, NO_DEFAULT = 1364 };
+
+struct records {
+    struct statements statements;
+    struct place *places[STATEMENT_COUNT];
+    bool arrays[STATEMENT_COUNT];
+    struct query_value *values; /* of the current record */
+    /* The rest is in scratch memory and lasts for one batch. */
+    struct cell *cells; /* `stride` of them for each record */
+    size_t stride;
+    struct upsert_table table;
+    struct place *column_places;
+    struct upsert_row *rows;
+    const struct upsert_row *prepared[UPSERT_MERGE]; /* A form's statement was made for this row. */
+};
+
+leat_status records_read(leat_context *ctx, struct records **out)
+{
+    struct records *records = *out = calloc(1, sizeof *records);
+    if (records == NULL) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+    }
+    leat_status status = statements_read(&records->statements, QUERY_MYSQL, ctx);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    size_t most = records->statements.most + 1;
+    records->table =
+        (struct upsert_table){.name = records->statements.upsert, .dialect = QUERY_MYSQL};
+    records->values = calloc(most, sizeof *records->values);
+    records->places[STATEMENT_WRITE] = calloc(most, sizeof(struct place));
+    records->places[STATEMENT_DELETE] = calloc(most, sizeof(struct place));
+    bool made = records->values != NULL && records->places[STATEMENT_WRITE] != NULL &&
+                records->places[STATEMENT_DELETE] != NULL;
+    return made ? LEAT_OK : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+}
+
+void records_free(struct records *records)
+{
+    if (records != NULL) {
+        statements_finish(&records->statements);
+        free(records->places[STATEMENT_WRITE]);
+        free(records->places[STATEMENT_DELETE]);
+        free(records->values);
+        free(records);
+    }
+}
+
+/* ---- What the server knows ---- */
+
+static leat_status describe_statements(struct records *records, struct session *session,
+                                       leat_context *ctx)
+{
+    leat_status status = LEAT_OK;
+    for (int i = 0; i < STATEMENT_COUNT && status == LEAT_OK; i++) {
+        status = values_describe(session, ctx, &records->statements.of[i], records->places[i]);
+    }
+    return status;
+}
+
+static leat_status describe_table(struct records *records, struct session *session,
+                                  leat_context *ctx)
+{
+    struct upsert_table *table = &records->table;
+    const MYSQL_FIELD *columns = NULL;
+    if (table->name == NULL) {
+        return LEAT_OK;
+    }
+    leat_status status =
+        session_describe(session, ctx, table->name, "\"upsert\"", &columns, &table->count);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    table->columns = leat_scratch(ctx, table->count * sizeof *table->columns);
+    records->column_places = leat_scratch(ctx, table->count * sizeof(struct place));
+    for (size_t i = 0; i < table->count; i++) {
+        size_t size = strlen(columns[i].name) + 1;
+        struct place place = records->column_places[i] = values_place_of(&columns[i]);
+        table->columns[i] =
+            (struct upsert_column){.name = memcpy(leat_scratch(ctx, size), columns[i].name, size),
+                                   .key = (columns[i].flags & PRI_KEY_FLAG) != 0,
+                                   .binary = place.column == COLUMN_BINARY,
+                                   .json = place.column == COLUMN_JSON};
+    }
+    return upsert_check(table, ctx);
+}
+
+/* The server takes 0 in an AUTO_INCREMENT column as the request for a new number. That is kept for
+   a statement which writes its own 0 there. */
+static bool stores_counter(const struct records *records)
+{
+    const struct statement *write = &records->statements.of[STATEMENT_WRITE];
+    for (size_t i = 0; i < write->query.count; i++) {
+        struct place place = records->places[STATEMENT_WRITE][i];
+        if (place.counter && place.role == USAGE_STORED && place.bare) {
+            return true;
+        }
+    }
+    return records->table.name != NULL;
+}
+
+static leat_status prepare_statement(struct records *records, struct session *session,
+                                     leat_context *ctx, int kind)
+{
+    const struct statement *statement = &records->statements.of[kind];
+    char what[16];
+    (void)snprintf(what, sizeof what, "\"%s\"", statement->name);
+    records->arrays[kind] =
+        session->is_mariadb && statement->usage.plain && statement->query.count > 0;
+    leat_status status =
+        session_prepare(session, ctx, SESSION_WRITE + kind, statement->query.text, what);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    return statement_check_count(statement, ctx,
+                                 mysql_stmt_param_count(session->statements[SESSION_WRITE + kind]));
+}
+
+leat_status records_prepare(struct records *records, struct session *session, leat_context *ctx)
+{
+    leat_status status = describe_statements(records, session, ctx);
+    if (status == LEAT_OK && stores_counter(records)) {
+        status = session_run(session, ctx, "SET sql_mode = 'TRADITIONAL,NO_AUTO_VALUE_ON_ZERO'");
+    }
+    if (status == LEAT_OK && records->table.name != NULL) {
+        status = session_run(session, ctx, "SET time_zone = '+00:00'");
+    }
+    for (int i = 0; i < STATEMENT_COUNT && status == LEAT_OK; i++) {
+        if (records->statements.of[i].query.text != NULL) {
+            status = prepare_statement(records, session, ctx, i);
+        }
+    }
+    return status != LEAT_OK ? status : describe_table(records, session, ctx);
+}
+
+/* ---- Values ---- */
+
+static leat_status bind_statement(struct records *records, const struct session *session,
+                                  leat_context *ctx, const leat_record *record, struct cell *cells)
+{
+    enum statement_kind kind = statements_choose(&records->statements, record);
+    const struct query *query = &records->statements.of[kind].query;
+    leat_status status = query_bind(query, ctx, record, records->values);
+    for (size_t i = 0; i < query->count && status == LEAT_OK; i++) {
+        status = values_convert(ctx, records->places[kind][i], query->parameters[i].name,
+                                &records->values[i], &cells[i]);
+    }
+    return status != LEAT_OK ? status : values_check_size(session, ctx, cells, query->count);
+}
+
+static leat_status bind_row(struct records *records, const struct session *session,
+                            leat_context *ctx, const leat_record *record, struct upsert_row *row,
+                            struct cell *cells)
+{
+    leat_status status = upsert_bind(&records->table, ctx, record, row);
+    for (size_t i = 0; i < row->count && status == LEAT_OK; i++) {
+        struct place place = records->column_places[row->columns[i]];
+        leat_bytes *text = &row->values[i].bytes;
+        /* The server refuses the Z of a time, and the session's zone is UTC. */
+        text->size -= place.column == COLUMN_DATETIME && text->size > 0 &&
+                      ((const char *)text->data)[text->size - 1] == 'Z';
+        status = values_convert(ctx, place, records->table.columns[row->columns[i]].name,
+                                &row->values[i], &cells[i]);
+    }
+    return status != LEAT_OK ? status : values_check_size(session, ctx, cells, row->count);
+}
+
+static leat_status bind_all(struct records *records, const struct session *session,
+                            leat_context *ctx, leat_batch *batch)
+{
+    leat_status status = LEAT_OK;
+    for (size_t i = 0; i < batch->count && status == LEAT_OK; i++) {
+        const leat_record *record = &batch->records[i];
+        struct cell *cells = &records->cells[i * records->stride];
+        enum statement_kind kind = statements_choose(&records->statements, record);
+        status = kind == STATEMENT_SKIP   ? LEAT_OK
+                 : kind == STATEMENT_FAIL ? statements_fail(ctx)
+                 : kind == STATEMENT_UPSERT
+                     ? bind_row(records, session, ctx, record, &records->rows[i], cells)
+                     : bind_statement(records, session, ctx, record, cells);
+        batch->bad = status == LEAT_OK ? batch->count : i;
+    }
+    return status;
+}
+
+leat_status records_bind(struct records *records, struct session *session, leat_context *ctx,
+                         leat_batch *batch)
+{
+    leat_status status = batch->count == 0 ? LEAT_OK : describe_table(records, session, ctx);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    size_t most = records->statements.most;
+    size_t rows = records->table.name == NULL ? 0 : batch->count;
+    records->stride = records->table.count > most ? records->table.count : most;
+    records->cells = leat_scratch(ctx, (batch->count * records->stride + 1) * sizeof(struct cell));
+    records->rows = leat_scratch(ctx, (rows + 1) * sizeof *records->rows);
+    memset((void *)records->prepared, 0, sizeof records->prepared);
+    if (bind_all(records, session, ctx, batch) == LEAT_OK) {
+        return LEAT_OK;
+    }
+    /* A column may have got another type since the statement was prepared. */
+    batch->bad = batch->count;
+    status = describe_statements(records, session, ctx);
+    return status != LEAT_OK ? status : bind_all(records, session, ctx, batch);
+}
+
+/* ---- Executions ---- */
+
+static leat_status run_form(struct records *records, struct session *session, leat_context *ctx,
+                            size_t index, enum upsert_form form)
+{
+    const struct upsert_row *row = &records->rows[index];
+    int slot = SESSION_UPSERT + (int)form;
+    if (records->prepared[form] == NULL || !upsert_is_alike(row, records->prepared[form])) {
+        const char *text = upsert_text(&records->table, ctx, row, form);
+        leat_status status = session_prepare(session, ctx, slot, text, "\"upsert\"");
+        if (status != LEAT_OK) {
+            return status;
+        }
+        records->prepared[form] = row;
+    }
+    values_bind(ctx, session->statements[slot], &records->cells[index * records->stride],
+                row->count, records->stride, 1);
+    return session_execute(session, ctx, slot, SESSION_RECORD);
+}
+
+/* ON DUPLICATE KEY UPDATE would also follow other unique keys, and need every NOT NULL column. */
+static leat_status write_row(struct records *records, struct session *session, leat_context *ctx,
+                             size_t index)
+{
+    if (records->rows[index].deleted) {
+        return run_form(records, session, ctx, index, UPSERT_DELETE);
+    }
+    leat_status status = run_form(records, session, ctx, index, UPSERT_UPDATE);
+    if (status != LEAT_OK ||
+        mysql_stmt_affected_rows(session->statements[SESSION_UPSERT + UPSERT_UPDATE]) > 0) {
+        return status;
+    }
+    /* With a statement of the user's this error meets every record; here only those without the
+       field. */
+    status = run_form(records, session, ctx, index, UPSERT_INSERT);
+    bool lacking = status == LEAT_ERR_FATAL &&
+                   session_error(session, SESSION_UPSERT + UPSERT_INSERT) == NO_DEFAULT;
+    return lacking ? LEAT_ERR_RECORD : status;
+}
+
+/* MySQL keeps the type that a number has given to a parameter, and would read a later text there as
+   a number. Returns whether the statement must therefore be prepared again for these values. */
+static bool outgrows_types(struct place *places, const struct cell *cells, size_t count)
+{
+    bool outgrown = false;
+    for (size_t i = 0; i < count; i++) {
+        outgrown = outgrown || (places[i].numeric && cells[i].type == MYSQL_TYPE_STRING &&
+                                places[i].role != USAGE_STORED);
+    }
+    for (size_t i = 0; i < count; i++) {
+        places[i].numeric = (places[i].numeric && !outgrown) ||
+                            cells[i].type == MYSQL_TYPE_NEWDECIMAL ||
+                            cells[i].type == MYSQL_TYPE_DOUBLE;
+    }
+    return outgrown;
+}
+
+/* Runs one execution for at most `*count` records from `first` on, and says for how many. */
+static leat_status write_run(struct records *records, struct session *session, leat_context *ctx,
+                             enum statement_kind kind, size_t first, size_t *count)
+{
+    const struct cell *cells = &records->cells[first * records->stride];
+    size_t columns = records->statements.of[kind].query.count;
+    int slot = SESSION_WRITE + (int)kind;
+    *count = values_measure(session, ctx, cells, columns, records->stride,
+                            records->arrays[kind] ? *count : 1);
+    if (!session->is_mariadb && outgrows_types(records->places[kind], cells, columns)) {
+        leat_status prepared = prepare_statement(records, session, ctx, (int)kind);
+        if (prepared != LEAT_OK) {
+            return prepared;
+        }
+    }
+    values_bind(ctx, session->statements[slot], cells, columns, records->stride, *count);
+    leat_status status = session_execute(session, ctx, slot, SESSION_RECORD);
+    if (status == LEAT_ERR_FATAL && *count > 1 && session_error(session, slot) == NO_ARRAYS) {
+        records->arrays[kind] = false;
+        *count = 0; /* Nothing was run. */
+        return LEAT_OK;
+    }
+    return status;
+}
+
+leat_status records_write(struct records *records, struct session *session, leat_context *ctx,
+                          leat_batch *batch, bool arrays)
+{
+    const struct statements *statements = &records->statements;
+    for (size_t i = 0, end = 0, count = 0; i < batch->count; i += count) {
+        enum statement_kind kind = statements_choose(statements, &batch->records[i]);
+        leat_status status = LEAT_OK;
+        count = 1;
+        if (kind == STATEMENT_UPSERT) {
+            status = write_row(records, session, ctx, i);
+        } else if (kind != STATEMENT_SKIP) {
+            for (end = end > i ? end : i + 1;
+                 end < batch->count &&
+                 statements_choose(statements, &batch->records[end]) == kind;) {
+                end++;
+            }
+            count = arrays ? end - i : 1;
+            status = write_run(records, session, ctx, kind, i, &count);
+        }
+        if (status != LEAT_OK) {
+            batch->bad = count == 1 && status != LEAT_ERR_RETRY ? i : batch->count;
+            return status;
+        }
+    }
+    return LEAT_OK;
+}

@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "values.h"
+
+#include "record/utf8.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* What a value takes in a packet besides its bytes, at most; and a packet besides its values. */
+enum { VALUE_SIZE = 10, PACKET_SIZE = 4096 };
+enum { DECIMAL_DIGITS = 65, BINARY_CHARSET = 63 };
+
+/* ---- Places ---- */
+
+static enum column_kind kind_of(const MYSQL_FIELD *column)
+{
+    MARIADB_CONST_STRING format = {0};
+    (void)mariadb_field_attr(&format, column, MARIADB_FIELD_ATTR_FORMAT_NAME);
+    if (column->type == MYSQL_TYPE_JSON ||
+        (format.length == strlen("json") && memcmp(format.str, "json", format.length) == 0)) {
+        return COLUMN_JSON;
+    }
+    switch (column->type) {
+    case MYSQL_TYPE_TINY:
+    case MYSQL_TYPE_SHORT:
+    case MYSQL_TYPE_INT24:
+    case MYSQL_TYPE_LONG:
+    case MYSQL_TYPE_LONGLONG:
+        return COLUMN_INTEGER;
+    case MYSQL_TYPE_DATETIME:
+    case MYSQL_TYPE_TIMESTAMP:
+        return COLUMN_DATETIME;
+    case MYSQL_TYPE_STRING: /* also ENUM and SET */
+    case MYSQL_TYPE_VAR_STRING:
+    case MYSQL_TYPE_BLOB:
+        return column->charsetnr == BINARY_CHARSET ? COLUMN_BINARY : COLUMN_TEXT;
+    default:
+        return COLUMN_OTHER;
+    }
+}
+
+struct place values_place_of(const MYSQL_FIELD *column)
+{
+    return (struct place){.role = USAGE_STORED,
+                          .column = kind_of(column),
+                          .bare = true,
+                          .counter = (column->flags & AUTO_INCREMENT_FLAG) != 0};
+}
+
+static const MYSQL_FIELD *find_column(const struct usage_parameter *use, const MYSQL_FIELD *columns,
+                                      size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (use->column != NULL ? strcasecmp(columns[i].name, use->column) == 0
+                                : use->position == (int)i) {
+            return &columns[i];
+        }
+    }
+    return NULL;
+}
+
+leat_status values_describe(struct session *session, leat_context *ctx,
+                            const struct statement *statement, struct place *places)
+{
+    const struct usage *usage = &statement->usage;
+    const MYSQL_FIELD *columns = NULL;
+    size_t count = 0;
+    /* A user who may only insert cannot see the columns, which then stay unknown. */
+    if (usage->table != NULL &&
+        session_describe(session, ctx, usage->table, NULL, &columns, &count) == LEAT_ERR_RETRY) {
+        return LEAT_ERR_RETRY;
+    }
+    for (size_t i = 0; i < usage->count; i++) {
+        const struct usage_parameter *use = &usage->parameters[i];
+        bool ours = use->role == USAGE_STORED || !usage->nested;
+        const MYSQL_FIELD *column = ours ? find_column(use, columns, count) : NULL;
+        bool numeric = places[i].numeric;
+        places[i] = column != NULL ? values_place_of(column)
+                                   : (struct place){.column = use->column != NULL ? COLUMN_UNKNOWN
+                                                                                  : COLUMN_NONE};
+        places[i].role = use->role;
+        places[i].bare = use->bare;
+        places[i].numeric = numeric;
+    }
+    return LEAT_OK;
+}
+
+/* ---- Values ---- */
+
+static bool fits_decimal(leat_bytes number)
+{
+    const char *text = number.data;
+    size_t size = 0;
+    size_t exponent = 0;
+    while (size < number.size && text[size] != 'e' && text[size] != 'E') {
+        size++;
+    }
+    for (size_t i = size; i < number.size && exponent <= DECIMAL_DIGITS; i++) {
+        exponent = text[i] >= '0' && text[i] <= '9' ? exponent * 10 + (size_t)(text[i] - '0') : 0;
+    }
+    return size + exponent <= DECIMAL_DIGITS;
+}
+
+/* A text beside a number is still compared as a number, so it is the safe choice for a column whose
+   type is not known. */
+static bool wants_text(struct place place)
+{
+    return place.role == USAGE_TEXT || place.column == COLUMN_TEXT ||
+           place.column == COLUMN_BINARY ||
+           (place.role == USAGE_COMPARED && place.column == COLUMN_UNKNOWN);
+}
+
+static struct cell number_cell(leat_context *ctx, struct place place, leat_bytes number)
+{
+    /* A column of unknown type may be for text, and DECIMAL would write an exponent out. */
+    bool spelled = place.role == USAGE_STORED && place.column <= COLUMN_UNKNOWN &&
+                   strpbrk(number.data, "eE") != NULL;
+    if (wants_text(place) || spelled) {
+        return (struct cell){MYSQL_TYPE_STRING, number};
+    }
+    if (fits_decimal(number)) {
+        return (struct cell){MYSQL_TYPE_NEWDECIMAL, number};
+    }
+    if (place.role != USAGE_COMPARED) {
+        return (struct cell){MYSQL_TYPE_STRING, number};
+    }
+    double *real = leat_scratch(ctx, sizeof *real);
+    *real = strtod(number.data, NULL);
+    return (struct cell){MYSQL_TYPE_DOUBLE, {real, sizeof *real}};
+}
+
+static bool has_fraction(leat_bytes text)
+{
+    int64_t whole = 0;
+    bool exact = true;
+    size_t plain = 0;
+    for (const char *at = text.data; plain < text.size && at[plain] >= '0' && at[plain] <= '9';) {
+        plain++;
+    }
+    return plain < text.size && leat_json_integer(text, 0, &whole, &exact) && !exact;
+}
+
+leat_status values_convert(leat_context *ctx, struct place place, const char *name,
+                           const struct query_value *value, struct cell *cell)
+{
+    leat_bytes bytes = value->bytes;
+    bool stored = place.role == USAGE_STORED && place.bare;
+    if (stored && place.column == COLUMN_INTEGER && has_fraction(bytes)) {
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "%s: %s has a fraction, but its column is for integers; round() would "
+                         "make it fit",
+                         name, leat_utf8_excerpt(bytes.data, bytes.size).text);
+    }
+    if (value->kind == QUERY_NULL) {
+        *cell = (struct cell){.type = MYSQL_TYPE_NULL};
+    } else if (stored && place.column == COLUMN_JSON) {
+        *cell = (struct cell){MYSQL_TYPE_STRING, query_as_json(value)};
+    } else if (value->kind == QUERY_BOOLEAN) {
+        *cell = number_cell(ctx, place, (leat_bytes){query_is_json(value, 't') ? "1" : "0", 1});
+    } else if (value->kind == QUERY_NUMBER) {
+        *cell = number_cell(ctx, place, bytes);
+    } else {
+        bool exact =
+            place.role == USAGE_COMPUTED && leat_json_is_number(bytes) && fits_decimal(bytes);
+        *cell = (struct cell){exact ? MYSQL_TYPE_NEWDECIMAL : MYSQL_TYPE_STRING, bytes};
+    }
+    return LEAT_OK;
+}
+
+/* ---- Executions ---- */
+
+static size_t size_of(const struct cell *cells, size_t count)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < count; i++) {
+        size += cells[i].bytes.size + VALUE_SIZE;
+    }
+    return size;
+}
+
+leat_status values_check_size(const struct session *session, leat_context *ctx,
+                              const struct cell *cells, size_t count)
+{
+    size_t size = PACKET_SIZE + size_of(cells, count);
+    return size <= session->packet_size
+               ? LEAT_OK
+               : leat_fail(ctx, LEAT_ERR_RECORD,
+                           "%zu bytes are more than max_allowed_packet of the server", size);
+}
+
+/* An array has one type for each parameter, which only NULL may depart from. */
+size_t values_measure(const struct session *session, leat_context *ctx, const struct cell *cells,
+                      size_t columns, size_t stride, size_t count)
+{
+    enum enum_field_types *types = leat_scratch(ctx, (columns + 1) * sizeof *types);
+    size_t size = PACKET_SIZE;
+    for (size_t row = 0; row < count; row++, cells += stride) {
+        bool fits = true;
+        for (size_t c = 0; c < columns; c++) {
+            enum enum_field_types type = cells[c].type;
+            types[c] = row == 0 || types[c] == MYSQL_TYPE_NULL ? type : types[c];
+            fits =
+                fits && type != MYSQL_TYPE_DOUBLE && (type == types[c] || type == MYSQL_TYPE_NULL);
+        }
+        size += size_of(cells, columns);
+        if (!fits || size > session->packet_size) {
+            return row > 0 ? row : 1;
+        }
+    }
+    return count;
+}
+
+static MYSQL_BIND array_of(leat_context *ctx, const struct cell *cells, size_t stride, size_t count)
+{
+    const void **texts = leat_scratch(ctx, count * sizeof *texts);
+    unsigned long *sizes = leat_scratch(ctx, count * sizeof *sizes);
+    char *nulls = leat_scratch(ctx, count);
+    enum enum_field_types type = MYSQL_TYPE_STRING;
+    for (size_t i = 0; i < count; i++) {
+        const struct cell *cell = &cells[i * stride];
+        texts[i] = cell->bytes.data;
+        sizes[i] = cell->bytes.size;
+        nulls[i] = cell->type == MYSQL_TYPE_NULL ? STMT_INDICATOR_NULL : STMT_INDICATOR_NONE;
+        type = cell->type == MYSQL_TYPE_NULL ? type : cell->type;
+    }
+    return (MYSQL_BIND){
+        .buffer_type = type, .buffer = (void *)texts, .length = sizes, .u.indicator = nulls};
+}
+
+void values_bind(leat_context *ctx, MYSQL_STMT *statement, const struct cell *cells, size_t columns,
+                 size_t stride, size_t count)
+{
+    MYSQL_BIND *binds = leat_scratch(ctx, (columns + 1) * sizeof *binds);
+    unsigned long *sizes = leat_scratch(ctx, (columns + 1) * sizeof *sizes);
+    unsigned array_size = count == 1 ? 0 : (unsigned)count;
+    for (size_t c = 0; c < columns; c++) {
+        sizes[c] = cells[c].bytes.size;
+        binds[c] = count > 1 ? array_of(ctx, &cells[c], stride, count)
+                             : (MYSQL_BIND){.buffer_type = cells[c].type,
+                                            .buffer = (void *)(uintptr_t)cells[c].bytes.data,
+                                            .buffer_length = sizes[c],
+                                            .length = &sizes[c]};
+    }
+    (void)mysql_stmt_attr_set(statement, STMT_ATTR_ARRAY_SIZE, &array_size);
+    (void)mysql_stmt_bind_param(statement, binds);
+}

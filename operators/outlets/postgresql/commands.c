@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "commands.h"
+
+#include "inference.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct commands {
+    struct statements statements;
+    struct inference *inferences[STATEMENT_COUNT];
+    struct encoding encoding;
+    struct query_value *values; /* of the current record */
+    /* For `upsert`. They are in scratch memory and last for one batch. */
+    struct upsert_table table;
+    struct type *column_types;
+    struct upsert_row last_row;
+    const char *last_text;
+};
+
+leat_status commands_read(leat_context *ctx, struct commands **out)
+{
+    struct commands *commands = *out = calloc(1, sizeof *commands);
+    if (commands == NULL) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+    }
+    leat_status status = statements_read(&commands->statements, QUERY_POSTGRESQL, ctx);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    commands->encoding.strips_nul = strcmp(leat_param_string(ctx, "nul"), "strip") == 0;
+    commands->table =
+        (struct upsert_table){.name = commands->statements.upsert, .dialect = QUERY_POSTGRESQL};
+    commands->values = calloc(commands->statements.most + 1, sizeof *commands->values);
+    return commands->values != NULL ? LEAT_OK : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+}
+
+void commands_free(struct commands *commands)
+{
+    if (commands == NULL) {
+        return;
+    }
+    for (int i = 0; i < STATEMENT_COUNT; i++) {
+        inference_free(commands->inferences[i]);
+    }
+    statements_finish(&commands->statements);
+    free(commands->values);
+    free(commands);
+}
+
+static leat_status read_table(struct commands *commands, struct session *session, leat_context *ctx)
+{
+    commands->last_row = (struct upsert_row){0};
+    return commands->table.name == NULL
+               ? LEAT_OK
+               : types_read_table(session, ctx, &commands->table, &commands->column_types);
+}
+
+leat_status commands_describe(struct commands *commands, struct session *session, leat_context *ctx)
+{
+    for (int i = 0; i < STATEMENT_COUNT; i++) {
+        const struct statement *statement = &commands->statements.of[i];
+        if (statement->query.text == NULL) {
+            continue;
+        }
+        inference_free(commands->inferences[i]);
+        leat_status status = inference_describe(session, ctx, statement, &commands->inferences[i]);
+        if (status != LEAT_OK) {
+            return status;
+        }
+    }
+    return read_table(commands, session, ctx);
+}
+
+/* The arrays of a command's parameters, while they are filled. */
+struct arrays {
+    const char **texts;
+    int *sizes, *formats;
+};
+
+static struct arrays make_arrays(leat_context *ctx, size_t count, struct session_values *values)
+{
+    struct arrays arrays = {.texts = leat_scratch(ctx, (count + 1) * sizeof(char *)),
+                            .sizes = leat_scratch(ctx, (2 * count + 1) * sizeof(int))};
+    arrays.formats = arrays.sizes + count;
+    *values = (struct session_values){.count = (int)count,
+                                      .texts = arrays.texts,
+                                      .sizes = arrays.sizes,
+                                      .formats = arrays.formats};
+    return arrays;
+}
+
+static void put(struct arrays arrays, size_t index, struct encoded encoded)
+{
+    arrays.texts[index] = encoded.text;
+    arrays.sizes[index] = encoded.size;
+    arrays.formats[index] = encoded.format;
+}
+
+static leat_status make_statement(struct commands *commands, struct session *session,
+                                  leat_context *ctx, const leat_record *record,
+                                  struct command *command)
+{
+    enum statement_kind kind = statements_choose(&commands->statements, record);
+    const struct query *query = &commands->statements.of[kind].query;
+    struct arrays arrays = make_arrays(ctx, query->count, &command->values);
+    const struct type *types = NULL;
+    command->text = query->text;
+    command->query = query;
+    leat_status status = query_bind(query, ctx, record, commands->values);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    status = inference_choose(commands->inferences[kind], session, ctx, commands->values, &types,
+                              &command->values.types);
+    for (size_t i = 0; i < query->count && status == LEAT_OK; i++) {
+        struct encoded encoded;
+        status = type_encode(&types[i], commands->encoding, ctx, query->parameters[i].name,
+                             &commands->values[i], &encoded);
+        put(arrays, i, encoded);
+    }
+    return status;
+}
+
+static leat_status make_upsert(struct commands *commands, leat_context *ctx,
+                               const leat_record *record, struct command *command)
+{
+    struct encoding encoding = {.strips_nul = commands->encoding.strips_nul, .base64 = true};
+    struct upsert_row row;
+    leat_status status = upsert_bind(&commands->table, ctx, record, &row);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    if (!upsert_is_alike(&row, &commands->last_row)) {
+        commands->last_row = row;
+        commands->last_text =
+            upsert_text(&commands->table, ctx, &row, row.deleted ? UPSERT_DELETE : UPSERT_MERGE);
+    }
+    command->text = commands->last_text;
+    struct arrays arrays = make_arrays(ctx, row.count, &command->values);
+    for (size_t i = 0; i < row.count && status == LEAT_OK; i++) {
+        struct encoded encoded;
+        status =
+            type_encode(&commands->column_types[row.columns[i]], encoding, ctx,
+                        commands->table.columns[row.columns[i]].name, &row.values[i], &encoded);
+        put(arrays, i, encoded);
+    }
+    return status;
+}
+
+leat_status commands_make(struct commands *commands, struct session *session, leat_context *ctx,
+                          leat_batch *batch, struct command **list, size_t *count)
+{
+    *list = leat_scratch(ctx, (batch->count + 1) * sizeof **list);
+    *count = 0;
+    for (int i = 0; i < STATEMENT_COUNT; i++) {
+        inference_begin(commands->inferences[i]);
+    }
+    leat_status status = batch->count == 0 ? LEAT_OK : read_table(commands, session, ctx);
+    for (size_t i = 0; i < batch->count && status == LEAT_OK; i++) {
+        const leat_record *record = &batch->records[i];
+        enum statement_kind kind = statements_choose(&commands->statements, record);
+        if (kind == STATEMENT_SKIP) {
+            continue;
+        }
+        struct command *command = &(*list)[(*count)++];
+        *command = (struct command){.record = i};
+        status = kind == STATEMENT_FAIL ? statements_fail(ctx)
+                 : kind == STATEMENT_UPSERT
+                     ? make_upsert(commands, ctx, record, command)
+                     : make_statement(commands, session, ctx, record, command);
+        command->values.size = record->key.size + record->value.size;
+        batch->bad = status == LEAT_ERR_RECORD ? i : batch->bad;
+    }
+    return status;
+}

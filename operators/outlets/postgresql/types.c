@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "types.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { NUMBER_SIZE = 24, DIMENSIONS = 6 };
+
+/* ---- The catalogue ---- */
+
+leat_status types_resolve(struct session *session, leat_context *ctx, struct type *types,
+                          size_t count)
+{
+    static const char question[] =
+        "WITH RECURSIVE step(type, n, item) AS ("
+        "SELECT *, false FROM unnest($1::oid[]) WITH ORDINALITY UNION ALL "
+        "SELECT CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, n, item OR typtype <> 'd' "
+        "FROM step JOIN pg_catalog.pg_type t ON t.oid = type WHERE typtype = 'd' OR typcategory = "
+        "'A') SELECT n, type, item, typdelim FROM step JOIN pg_catalog.pg_type t ON t.oid = type "
+        "WHERE typtype <> 'd' AND typcategory <> 'A'";
+    if (count == 0) {
+        return LEAT_OK;
+    }
+    char *list = leat_scratch(ctx, (count + 1) * NUMBER_SIZE);
+    char *end = list;
+    for (size_t i = 0; i < count; i++) {
+        end += snprintf(end, NUMBER_SIZE, "%c%u", i == 0 ? '{' : ',', types[i].oid);
+        types[i] = (struct type){.oid = types[i].oid, .base = types[i].oid};
+    }
+    (void)stpcpy(end, "}");
+    leat_status status = session_ask(session, ctx, question, list, "");
+    for (int row = 0; status == LEAT_OK && row < PQntuples(session->last); row++) {
+        struct type *type =
+            &types[(strtoul(PQgetvalue(session->last, row, 0), NULL, 10) - 1) % count];
+        type->base = (Oid)strtoul(PQgetvalue(session->last, row, 1), NULL, 10);
+        type->array = *PQgetvalue(session->last, row, 2) == 't';
+        type->delimiter = *PQgetvalue(session->last, row, 3);
+    }
+    return status;
+}
+
+static bool is_json(Oid oid)
+{
+    return oid == TYPE_JSON || oid == TYPE_JSONB;
+}
+
+bool type_is_integer(Oid oid)
+{
+    return oid == TYPE_SMALLINT || oid == TYPE_INTEGER || oid == TYPE_BIGINT;
+}
+
+static char *copy(leat_context *ctx, leat_bytes bytes)
+{
+    char *text = leat_scratch(ctx, bytes.size + 1);
+    *(char *)mempcpy(text, bytes.data, bytes.size) = 0;
+    return text;
+}
+
+leat_status types_read_table(struct session *session, leat_context *ctx, struct upsert_table *table,
+                             struct type **types)
+{
+    static const char question[] =
+        "SELECT attname, atttypid, attgenerated <> '', EXISTS (SELECT FROM "
+        "pg_catalog.pg_constraint WHERE conrelid = attrelid AND contype = 'p' AND attnum = "
+        "ANY(conkey)) FROM pg_catalog.pg_attribute WHERE attrelid = $1::regclass AND attnum > 0 "
+        "AND NOT attisdropped ORDER BY attnum";
+    leat_status status = session_ask(session, ctx, question, table->name, "\"upsert\": ");
+    if (status != LEAT_OK) {
+        return status;
+    }
+    const PGresult *answer = session->last;
+    table->count = (size_t)PQntuples(answer);
+    table->columns = leat_scratch(ctx, (table->count + 1) * sizeof *table->columns);
+    *types = leat_scratch(ctx, (table->count + 1) * sizeof **types);
+    for (int i = 0; i < PQntuples(answer); i++) {
+        leat_bytes name = {PQgetvalue(answer, i, 0), (size_t)PQgetlength(answer, i, 0)};
+        (*types)[i].oid = (Oid)strtoul(PQgetvalue(answer, i, 1), NULL, 10);
+        table->columns[i] = (struct upsert_column){.name = copy(ctx, name),
+                                                   .generated = *PQgetvalue(answer, i, 2) == 't',
+                                                   .key = *PQgetvalue(answer, i, 3) == 't'};
+    }
+    status = types_resolve(session, ctx, *types, table->count);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < table->count; i++) {
+        const struct type *type = &(*types)[i];
+        table->columns[i].binary = !type->array && type->base == TYPE_BYTEA;
+        table->columns[i].json = !type->array && is_json(type->base);
+    }
+    return upsert_check(table, ctx);
+}
+
+/* ---- Values ---- */
+
+static leat_bytes without_nul_escapes(leat_context *ctx, leat_bytes json)
+{
+    const char *from = json.data;
+    char *text = leat_scratch(ctx, json.size + 1);
+    size_t size = 0;
+    for (size_t i = 0; i < json.size;) {
+        if (json.size - i >= 6 && memcmp(from + i, "\\u0000", 6) == 0) {
+            i += 6;
+            continue;
+        }
+        if (from[i] == '\\' && i + 1 < json.size) {
+            text[size++] = from[i++];
+        }
+        text[size++] = from[i++];
+    }
+    return (leat_bytes){text, size};
+}
+
+/* The text of a value that is not null, for a type that is no array. */
+static leat_bytes scalar(Oid base, struct encoding encoding, leat_context *ctx,
+                         const struct query_value *value)
+{
+    int64_t whole = 0;
+    bool exact = false;
+    if (is_json(base)) {
+        leat_bytes json = query_as_json(value);
+        return encoding.strips_nul ? without_nul_escapes(ctx, json) : json;
+    }
+    if (value->kind == QUERY_NUMBER && type_is_integer(base) &&
+        strpbrk(value->bytes.data, ".eE") != NULL &&
+        leat_json_integer(value->bytes, 0, &whole, &exact) && exact) {
+        char *text = leat_scratch(ctx, NUMBER_SIZE);
+        return (leat_bytes){text, (size_t)snprintf(text, NUMBER_SIZE, "%" PRId64, whole)};
+    }
+    return value->bytes;
+}
+
+/* The literal of an array while it is written. */
+struct literal {
+    const struct type *type;
+    struct encoding encoding;
+    leat_context *ctx;
+    char *end;
+};
+
+/* False: the item should be base64 and is not. */
+static bool put_item(struct literal *literal, const leat_json_field *item)
+{
+    struct query_value value = query_field_value(literal->ctx, item);
+    bool binary = literal->encoding.base64 && literal->type->base == TYPE_BYTEA;
+    if (value.kind == QUERY_NULL) {
+        literal->end = stpcpy(literal->end, "NULL");
+        return true;
+    }
+    if (binary && !upsert_decode(literal->ctx, &value)) {
+        return false;
+    }
+    leat_bytes text = scalar(literal->type->base, literal->encoding, literal->ctx, &value);
+    char *end = stpcpy(literal->end, binary ? "\"\\\\x" : "\"");
+    for (size_t i = 0; i < text.size; i++) {
+        unsigned char c = ((const unsigned char *)text.data)[i];
+        if (binary) {
+            end += snprintf(end, 3, "%02x", c);
+            continue;
+        }
+        if (c == '"' || c == '\\') {
+            *end++ = '\\';
+        }
+        *end++ = (char)c;
+    }
+    literal->end = stpcpy(end, "\"");
+    return true;
+}
+
+/* A list in a list is a further dimension, unless the items are JSON themselves. */
+static bool put_list(struct literal *literal, leat_bytes list, int dimension)
+{
+    leat_json_field name;
+    leat_json_field item;
+    *literal->end++ = '{';
+    for (size_t at = 0, count = 0; leat_json_next(list, &at, &name, &item); count++) {
+        if (count > 0) {
+            *literal->end++ = literal->type->delimiter;
+        }
+        bool nested =
+            item.kind == LEAT_JSON_ARRAY && dimension < DIMENSIONS && !is_json(literal->type->base);
+        if (nested ? !put_list(literal, item.text, dimension + 1) : !put_item(literal, &item)) {
+            return false;
+        }
+    }
+    *literal->end++ = '}';
+    return true;
+}
+
+static bool is_list(leat_bytes text)
+{
+    size_t at = 0;
+    return text.size > 0 && *(const char *)text.data == '[' &&
+           leat_json_scan(text, NULL, 0, &at) == NULL;
+}
+
+/* A copy that ends with a NUL and holds no other. */
+static leat_bytes without_nuls(leat_context *ctx, leat_bytes bytes)
+{
+    char *text = copy(ctx, bytes);
+    size_t size = strlen(text);
+    for (size_t i = size; i < bytes.size; i++) {
+        text[size] = text[i];
+        size += text[i] != 0;
+    }
+    text[size] = 0;
+    return (leat_bytes){text, size};
+}
+
+leat_status type_encode(const struct type *type, struct encoding encoding, leat_context *ctx,
+                        const char *name, const struct query_value *value, struct encoded *encoded)
+{
+    leat_bytes text = value->bytes;
+    *encoded = (struct encoded){text.data, (int)text.size, 0};
+    if (value->kind == QUERY_NULL) {
+        return LEAT_OK;
+    }
+    /* A field goes as text, in which \x41 is a byte, unless text cannot hold it. */
+    if (type->base == TYPE_BYTEA && !type->array &&
+        (value->json.data == NULL || memchr(text.data, 0, text.size) != NULL)) {
+        encoded->format = 1;
+        return LEAT_OK;
+    }
+    if (!type->array) {
+        text = scalar(type->base, encoding, ctx, value);
+    } else if (is_list(text)) {
+        /* The item that grows most is 1e18, whose digits are written out. */
+        char *begin = leat_scratch(ctx, 8 * text.size);
+        struct literal literal = {type, encoding, ctx, begin};
+        if (!put_list(&literal, text, 1)) {
+            return leat_fail(ctx, LEAT_ERR_RECORD, "%s: an item of the list is not base64", name);
+        }
+        text = (leat_bytes){begin, (size_t)(literal.end - begin)};
+    }
+    bool nul = memchr(text.data, 0, text.size) != NULL;
+    if (nul && !encoding.strips_nul) {
+        return leat_fail(
+            ctx, LEAT_ERR_RECORD,
+            "%s holds a NUL, which fits into bytea alone; \"nul\": \"strip\" removes it", name);
+    }
+    if (nul || value->kind == QUERY_BYTES || text.data != value->bytes.data) {
+        text = without_nuls(ctx, text);
+    }
+    *encoded = (struct encoded){text.data, (int)text.size, 0};
+    return LEAT_OK;
+}

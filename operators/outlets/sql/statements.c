@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "outlets/sql/statements.h"
+
+#include <string.h>
+
+/* Whether a tombstone would turn into NULLs that the statement cannot tell from absent fields. */
+static bool needs_fields(const struct query *query)
+{
+    bool fields = false;
+    for (size_t i = 0; i < query->count; i++) {
+        const struct query_parameter *parameter = &query->parameters[i];
+        if (parameter->part == QUERY_VALUE && parameter->path == NULL) {
+            return false;
+        }
+        fields = fields || parameter->part == QUERY_VALUE;
+    }
+    return fields;
+}
+
+static leat_status choose_for_tombstones(struct statements *statements, leat_context *ctx)
+{
+    const char *rule = leat_param_string(ctx, "tombstones");
+    bool deletes = statements->of[STATEMENT_DELETE].query.text != NULL;
+    bool writes = strcmp(rule, "write") == 0;
+    if (strcmp(rule, "auto") == 0) {
+        statements->tombstones = deletes ? STATEMENT_DELETE
+                                 : needs_fields(&statements->of[STATEMENT_WRITE].query)
+                                     ? STATEMENT_FAIL
+                                     : statements->values;
+        return LEAT_OK;
+    }
+    if (deletes || (writes && statements->upsert != NULL)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "\"tombstones\": \"%s\" contradicts \"%s\"; leave one of them out", rule,
+                         deletes ? "delete" : "upsert");
+    }
+    statements->tombstones = writes ? STATEMENT_WRITE : STATEMENT_SKIP;
+    return LEAT_OK;
+}
+
+leat_status statements_read(struct statements *statements, enum query_dialect dialect,
+                            leat_context *ctx)
+{
+    const char *upsert = leat_param_string(ctx, "upsert");
+    *statements = (struct statements){.of = {{.name = "write"}, {.name = "delete"}},
+                                      .upsert = *upsert == 0 ? NULL : upsert,
+                                      .values = *upsert == 0 ? STATEMENT_WRITE : STATEMENT_UPSERT};
+    for (int i = 0; i < STATEMENT_COUNT; i++) {
+        struct statement *statement = &statements->of[i];
+        const struct query *query = &statement->query;
+        leat_status status = query_read(&statement->query, dialect, ctx, statement->name);
+        if (status != LEAT_OK) {
+            return status;
+        }
+        if (query->text != NULL && !usage_read(&statement->usage, query, dialect)) {
+            return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+        }
+        statements->most = query->count > statements->most ? query->count : statements->most;
+    }
+    bool writes = statements->of[STATEMENT_WRITE].query.text != NULL;
+    if (writes == (statements->upsert != NULL)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "%s",
+                         writes ? "\"write\" and \"upsert\" exclude each other; leave one out"
+                                : "\"write\" is empty: give a statement, or a table in \"upsert\"");
+    }
+    return choose_for_tombstones(statements, ctx);
+}
+
+void statements_finish(struct statements *statements)
+{
+    for (int i = 0; i < STATEMENT_COUNT; i++) {
+        usage_finish(&statements->of[i].usage);
+        query_finish(&statements->of[i].query);
+    }
+}
+
+leat_status statements_fail(leat_context *ctx)
+{
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "the record is a tombstone, so the fields in \"write\" would be NULL. Give a "
+                     "statement in \"delete\", or set \"tombstones\" to \"skip\" or \"write\"");
+}
+
+leat_status statement_check_count(const struct statement *statement, leat_context *ctx,
+                                  size_t count)
+{
+    return count == statement->query.count
+               ? LEAT_OK
+               : leat_fail(ctx, LEAT_ERR_FATAL,
+                           "\"%s\" has a parameter in the database's own form, such as ? or $1, "
+                           "which nothing fills; write :key, :value or :value.FIELD",
+                           statement->name);
+}

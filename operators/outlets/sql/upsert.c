@@ -1,0 +1,348 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "outlets/sql/upsert.h"
+
+#include "record/json.h"
+#include "record/utf8.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+leat_status upsert_check(const struct upsert_table *table, leat_context *ctx)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        if (table->columns[i].key) {
+            return LEAT_OK;
+        }
+    }
+    return leat_fail(ctx, LEAT_ERR_FATAL,
+                     "\"upsert\": the table %s has no primary key; add one, or give a statement in "
+                     "\"write\"",
+                     table->name);
+}
+
+/* ---- Values ---- */
+
+bool upsert_decode(leat_context *ctx, struct query_value *value)
+{
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    const char *text = value->bytes.data;
+    size_t size = value->bytes.size;
+    if (value->kind != QUERY_TEXT || size % 4 != 0) {
+        return false;
+    }
+    for (int i = 0; i < 2 && size > 0 && text[size - 1] == '='; i++) {
+        size--;
+    }
+    unsigned char *bytes = leat_scratch(ctx, size + 1);
+    size_t count = 0;
+    uint32_t bits = 0;
+    for (size_t i = 0; i < size; i++) {
+        const char *digit = memchr(digits, text[i], sizeof digits - 1);
+        if (digit == NULL) {
+            return false;
+        }
+        bits = (bits & 0xff) << 6 | (uint32_t)(digit - digits);
+        if (i % 4 != 0) {
+            bytes[count++] = (unsigned char)(bits >> (6 - 2 * (i % 4)));
+        }
+    }
+    *value = (struct query_value){.kind = QUERY_BYTES, .bytes = {bytes, count}};
+    return true;
+}
+
+/* Debezium sends each value of a JSON column as a string, also a number or a quoted text. */
+static bool is_change_event(const leat_record *record)
+{
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        if (strcmp(record->headers[i].name, "leat.op") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static leat_status convert(const struct upsert_column *column, leat_context *ctx,
+                           const leat_record *record, struct query_value *value)
+{
+    if (value->kind == QUERY_NULL) {
+        return LEAT_OK;
+    }
+    if (column->binary && !upsert_decode(ctx, value)) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "the column %s takes bytes in base64, not \"%s\"",
+                         column->name,
+                         leat_utf8_excerpt(value->bytes.data, value->bytes.size).text);
+    }
+    if (column->json) {
+        leat_bytes json = is_change_event(record) ? value->bytes : query_as_json(value);
+        *value = (struct query_value){.kind = QUERY_BYTES, .bytes = json};
+    }
+    return LEAT_OK;
+}
+
+/* ---- Fields and columns ---- */
+
+/* The column of exactly that name, else one that differs in case, else the count of columns. */
+static size_t find_column(const struct upsert_table *table, leat_bytes name, size_t guess,
+                          bool *exact)
+{
+    size_t similar = table->count;
+    for (size_t n = 0; n < table->count; n++) {
+        size_t i = (guess + n) % table->count;
+        const char *column = table->columns[i].name;
+        if (strlen(column) != name.size || strncasecmp(column, name.data, name.size) != 0) {
+            continue;
+        }
+        *exact = memcmp(column, name.data, name.size) == 0;
+        if (*exact) {
+            return i;
+        }
+        similar = i;
+    }
+    return similar;
+}
+
+/* Names come from the data, so there is a limit to the warnings. */
+static void warn_of_field(struct upsert_table *table, leat_context *ctx, leat_bytes name)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < name.size; i++) {
+        hash = hash * 1000003 + ((const unsigned char *)name.data)[i];
+    }
+    for (size_t i = 0; i < table->warned_count; i++) {
+        if (table->warned[i] == hash) {
+            return;
+        }
+    }
+    if (table->warned_count == UPSERT_WARNINGS) {
+        return;
+    }
+    table->warned[table->warned_count++] = hash;
+    char id[32];
+    (void)snprintf(id, sizeof id, "column:%" PRIx64, hash);
+    leat_warn_once(ctx, id, "the table %s has no column for the field \"%s\", which is left out",
+                   table->name, leat_utf8_excerpt(name.data, name.size).text);
+}
+
+/* Puts the members of a scanned object at the places of their columns. */
+static void match_fields(struct upsert_table *table, leat_context *ctx, leat_bytes object,
+                         bool warns, leat_json_field *fields)
+{
+    leat_json_field name;
+    leat_json_field field;
+    size_t guess = 0;
+    memset(fields, 0, table->count * sizeof *fields);
+    for (size_t at = 0; leat_json_next(object, &at, &name, &field);) {
+        leat_bytes text = leat_json_bytes(ctx, &name);
+        bool exact = false;
+        size_t i = find_column(table, text, guess, &exact);
+        if (i < table->count &&
+            (fields[i].kind == LEAT_JSON_ABSENT || (exact && !fields[i].path))) {
+            fields[i] = field;
+            fields[i].path = exact; /* An exact name replaces one that differs in case. */
+            guess = i + 1;
+        } else if (warns && !exact) {
+            warn_of_field(table, ctx, text);
+        }
+    }
+}
+
+/* A column of the primary key that the value lacks is a field of the key, or the whole key. */
+static struct query_value from_key(struct upsert_table *table, leat_context *ctx, leat_bytes key,
+                                   size_t column, bool alone)
+{
+    size_t at = 0;
+    if (key.data == NULL) {
+        return (struct query_value){0};
+    }
+    if (leat_json_root(key).kind == LEAT_JSON_OBJECT && leat_json_scan(key, NULL, 0, &at) == NULL) {
+        leat_json_field *fields = leat_scratch(ctx, table->count * sizeof *fields);
+        match_fields(table, ctx, key, false, fields);
+        return query_field_value(ctx, &fields[column]);
+    }
+    char *text = leat_scratch(ctx, key.size + 1);
+    *(char *)mempcpy(text, key.data, key.size) = 0;
+    enum query_kind kind = leat_json_is_number(key) ? QUERY_NUMBER
+                           : query_is_text(key)     ? QUERY_TEXT
+                                                    : QUERY_BYTES;
+    return alone ? (struct query_value){.kind = kind, .bytes = {text, key.size}}
+                 : (struct query_value){0};
+}
+
+static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
+                             const leat_record *record, const leat_json_field *fields,
+                             struct upsert_row *row)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        if (!table->columns[i].key) {
+            continue;
+        }
+        struct query_value value = fields[i].kind != LEAT_JSON_ABSENT
+                                       ? query_field_value(ctx, &fields[i])
+                                       : from_key(table, ctx, record->key, i, row->keys == 1);
+        if (value.kind == QUERY_NULL) {
+            return leat_fail(ctx, LEAT_ERR_RECORD,
+                             "the primary key of %s needs the field \"%s\" in the %s, and not null",
+                             table->name, table->columns[i].name,
+                             row->deleted ? "key of a tombstone" : "value or the key");
+        }
+        row->columns[row->count] = i;
+        row->values[row->count++] = value;
+    }
+    return LEAT_OK;
+}
+
+leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const leat_record *record,
+                        struct upsert_row *row)
+{
+    leat_json_field *fields = leat_scratch(ctx, table->count * sizeof *fields);
+    *row = (struct upsert_row){.columns = leat_scratch(ctx, table->count * sizeof *row->columns),
+                               .values = leat_scratch(ctx, table->count * sizeof *row->values),
+                               .deleted = record->value.data == NULL};
+    leat_status status = row->deleted ? LEAT_OK : leat_json_object(ctx, record->value, NULL, 0);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    match_fields(table, ctx, row->deleted ? (leat_bytes){"{}", 2} : record->value, true, fields);
+    for (size_t i = 0; i < table->count; i++) {
+        const struct upsert_column *column = &table->columns[i];
+        row->keys += column->key;
+        if (!column->key && !column->generated && fields[i].kind != LEAT_JSON_ABSENT) {
+            row->columns[row->count] = i;
+            row->values[row->count++] = query_field_value(ctx, &fields[i]);
+        }
+    }
+    status = bind_keys(table, ctx, record, fields, row);
+    for (size_t i = 0; i < row->count && status == LEAT_OK; i++) {
+        status = convert(&table->columns[row->columns[i]], ctx, record, &row->values[i]);
+    }
+    return status;
+}
+
+bool upsert_is_alike(const struct upsert_row *row, const struct upsert_row *other)
+{
+    return row->deleted == other->deleted && row->count == other->count &&
+           memcmp(row->columns, other->columns, row->count * sizeof *row->columns) == 0;
+}
+
+/* ---- Statements ---- */
+
+struct writing {
+    const struct upsert_table *table;
+    const struct upsert_row *row;
+    char *end;
+};
+
+static void put(struct writing *w, const char *text)
+{
+    w->end = stpcpy(w->end, text);
+}
+
+/* Writes the pattern for some values of the row, with @ as the column and ? as the parameter. */
+static void put_each(struct writing *w, size_t first, size_t end, const char *pattern,
+                     const char *between)
+{
+    enum { MARK_SIZE = 24 };
+    char quote = w->table->dialect == QUERY_MYSQL ? '`' : '"';
+    for (size_t i = first; i < end; i++) {
+        put(w, i == first ? "" : between);
+        for (const char *at = pattern; *at != 0; at++) {
+            if (*at == '?' && w->table->dialect == QUERY_POSTGRESQL) {
+                w->end += snprintf(w->end, MARK_SIZE, "$%zu", i + 1);
+                continue;
+            }
+            if (*at != '@') {
+                *w->end++ = *at;
+                continue;
+            }
+            *w->end++ = quote;
+            for (const char *c = w->table->columns[w->row->columns[i]].name; *c != 0; c++) {
+                w->end = mempcpy(w->end, (char[]){*c, *c}, *c == quote ? 2 : 1);
+            }
+            *w->end++ = quote;
+        }
+    }
+    *w->end = 0;
+}
+
+static void put_where(struct writing *w)
+{
+    put(w, " WHERE ");
+    put_each(w, w->row->count - w->row->keys, w->row->count, "@ = ?", " AND ");
+}
+
+static void put_update(struct writing *w)
+{
+    size_t others = w->row->count - w->row->keys;
+    put(w, "UPDATE ");
+    put(w, w->table->name);
+    put(w, " SET ");
+    put_each(w, 0, others > 0 ? others : 1, others > 0 ? "@ = ?" : "@ = @", ", ");
+    put_where(w);
+}
+
+static void put_insert(struct writing *w, const char *before, const char *after)
+{
+    put(w, "INSERT INTO ");
+    put(w, w->table->name);
+    put(w, " (");
+    put_each(w, 0, w->row->count, "@", ", ");
+    put(w, before);
+    put_each(w, 0, w->row->count, "?", ", ");
+    put(w, after);
+}
+
+/* PostgreSQL checks NOT NULL before ON CONFLICT, so a row with absent fields is updated first. */
+static void put_merge(struct writing *w)
+{
+    size_t others = w->row->count - w->row->keys;
+    if (w->row->count == w->table->count) {
+        put_insert(w, ") OVERRIDING SYSTEM VALUE VALUES (", ")");
+    } else {
+        put(w, "WITH leat_found AS (");
+        if (others > 0) {
+            put_update(w);
+        } else {
+            put(w, "SELECT FROM ");
+            put(w, w->table->name);
+            put_where(w);
+        }
+        put(w, others > 0 ? " RETURNING 1) " : ") ");
+        put_insert(w, ") OVERRIDING SYSTEM VALUE SELECT ",
+                   " WHERE NOT EXISTS (SELECT FROM leat_found)");
+    }
+    put(w, " ON CONFLICT (");
+    put_each(w, others, w->row->count, "@", ", ");
+    put(w, others > 0 ? ") DO UPDATE SET " : ") DO NOTHING");
+    put_each(w, 0, others, "@ = excluded.@", ", ");
+}
+
+const char *upsert_text(const struct upsert_table *table, leat_context *ctx,
+                        const struct upsert_row *row, enum upsert_form form)
+{
+    /* A name is written at most four times, and each of its bytes twice. */
+    size_t size = 2 * strlen(table->name) + 256;
+    for (size_t i = 0; i < row->count; i++) {
+        size += 8 * strlen(table->columns[row->columns[i]].name) + 96;
+    }
+    char *text = leat_scratch(ctx, size);
+    struct writing w = {table, row, text};
+    switch (form) {
+    case UPSERT_DELETE:
+        put(&w, "DELETE FROM ");
+        put(&w, table->name);
+        put_where(&w);
+        break;
+    case UPSERT_UPDATE:
+        put_update(&w);
+        break;
+    case UPSERT_INSERT:
+        put_insert(&w, ") VALUES (", ")");
+        break;
+    case UPSERT_MERGE:
+        put_merge(&w);
+        break;
+    }
+    return text;
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Upsert: the statements that make a table's row equal to the fields of a record, or delete it.
+ * Only the columns whose fields the record has are named, so the others stay as they are, or get
+ * their defaults in a new row. Names come from the database's catalogue, never from a record.
+ */
+#ifndef LEAT_OUTLETS_UPSERT_H
+#define LEAT_OUTLETS_UPSERT_H
+
+#include "outlets/sql/query.h"
+
+struct upsert_column {
+    const char *name;
+    bool key;       /* It is part of the primary key. */
+    bool generated; /* The database computes it, so its field is ignored. */
+    bool binary;    /* Its field is base64. */
+    bool json;
+};
+
+enum { UPSERT_WARNINGS = 100 };
+
+/** A sink reads the columns for each batch, so it notices new ones. */
+struct upsert_table {
+    const char *name; /* as the user wrote it */
+    enum query_dialect dialect;
+    struct upsert_column *columns;
+    size_t count;
+    uint64_t warned[UPSERT_WARNINGS]; /* hashes of the fields that had no column */
+    size_t warned_count;
+};
+
+/** What a record says of a row. The columns of the primary key come last. */
+struct upsert_row {
+    size_t *columns;
+    struct query_value *values; /* QUERY_BYTES for binary columns, ready JSON for JSON columns */
+    size_t count, keys;
+    bool deleted;
+};
+
+enum upsert_form {
+    UPSERT_DELETE,
+    UPSERT_UPDATE,
+    UPSERT_INSERT, /* follows an UPDATE that has found no row */
+    UPSERT_MERGE   /* both in one statement of PostgreSQL */
+};
+
+/** Refuses a table without a primary key. */
+leat_status upsert_check(const struct upsert_table *table, leat_context *ctx);
+/** Fills the row, in scratch memory. LEAT_ERR_RECORD: the record cannot be a row of the table. */
+leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const leat_record *record,
+                        struct upsert_row *row);
+/** Whether two rows have the same statements. `other` may be all zero. */
+bool upsert_is_alike(const struct upsert_row *row, const struct upsert_row *other);
+/** The statement, in scratch memory. Its parameters are the row's values, in their order. */
+const char *upsert_text(const struct upsert_table *table, leat_context *ctx,
+                        const struct upsert_row *row, enum upsert_form form);
+/** Turns the base64 of a string into its bytes. False: the value is something else. */
+bool upsert_decode(leat_context *ctx, struct query_value *value);
+
+#endif
