@@ -460,21 +460,40 @@ static void host_declare_time(leat_context *context, leat_time_use use, uint32_t
         return;
     }
     declared->declared = true;
+    declared->expires |= use == LEAT_TIME_EXPIRES;
     declared->releases |= use == LEAT_TIME_RELEASES;
     declared->unused = !declared->releases && (declared->unused || use == LEAT_TIME_UNUSED);
     declared->lookups |= use == LEAT_TIME_LOOKUP ? UINT64_C(1) << port : 0;
     declared->assigns |= use == LEAT_TIME_ASSIGNS ? UINT64_C(1) << port : 0;
 }
 
+/* An output such as `late_left` takes the records of `late` that came through the input `left`. */
+static bool is_late_taken(const struct instance *instance, uint32_t output)
+{
+    const struct graph_node *node = instance->graph_node;
+    if (output >= node->output_count || node->outputs[output].edge_count > 0) {
+        return output < node->output_count;
+    }
+    const char *late = node->outputs[output].name;
+    size_t size = strlen(late);
+    for (uint32_t i = 0; i < node->output_count; i++) {
+        const char *name = node->outputs[i].name;
+        if (strncmp(name, late, size) == 0 && name[size] == '_' &&
+            strcmp(name + size + 1, instance->plugin->inputs[instance->input].name) == 0) {
+            return node->outputs[i].edge_count > 0;
+        }
+    }
+    return false;
+}
+
 static void host_report_late(leat_context *context, uint32_t output, int64_t grace_ms)
 {
     struct instance *instance = instance_of(context);
     struct task *task = instance->task;
-    const struct graph_node *node = instance->graph_node;
     if (!allowed(instance, false, true, "leat_report_late")) {
         return;
     }
-    bool taken = output < node->output_count && node->outputs[output].edge_count > 0;
+    bool taken = is_late_taken(instance, output);
     enum meter meter = output == LEAT_LATE_IN_PART ? METER_LATE_PARTIAL
                        : taken                     ? METER_LATE_FORWARDED
                                                    : METER_LATE_DROPPED;

@@ -128,12 +128,15 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     append_counts(&text, counts);
     buffer_append_text(&text, end ? "; the latest came " : " so far; the latest came ");
     append_duration(&text, atomic_load(&own->behind_ms));
-    buffer_append_text(&text, " late, and \"grace\": \"");
+    bool looks_up = graph->nodes[node].time_use.lookups != 0;
+    buffer_format(&text, " late, and \"%s\": \"", looks_up ? "history" : "grace");
     append_duration(&text, atomic_load(&own->grace_ms));
     buffer_append_text(&text, "\" would have kept it");
+    if (end && !looks_up) {
+        buffer_append_text(&text, ", unless an earlier --close-windows had closed its window");
+    }
     if (end) {
-        buffer_append_text(&text, ", unless an earlier --close-windows had closed its window; "
-                                  "topology reset reads dropped records again");
+        buffer_append_text(&text, "; topology reset reads dropped records again");
     }
     for (uint32_t above = 0; above < graph->node_count; above++) {
         if (graph_reaches(graph, above, node, GRAPH_IN_TIME) && sets_time_in_vain(late, above)) {

@@ -172,7 +172,7 @@ static int64_t pull_of_readers(const struct node_times *times, const struct grap
     for (uint32_t o = 0; o < node->output_count; o++) {
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
-            if (!edge->lookup || times->graph->nodes[edge->node].timed) {
+            if (edge->counts) {
                 pull = larger(pull, times->nodes[edge->node].pull);
             }
         }

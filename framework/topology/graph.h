@@ -46,9 +46,10 @@ struct graph_topic {
     int32_t partitions;    /* as the file says; 0: see enum topic_role */
     enum config_partition partition; /* that a record is written to */
     enum leat_partitioner partitioner;
-    bool first;  /* it leads to an input that wants to be read first */
-    bool timed;  /* a repartition that leads to a timed node, also through other repartitions */
-    bool looped; /* a repartition whose readers also write it, be it through other tasks */
+    bool first;     /* it leads to an input that wants to be read first */
+    bool timed;     /* a repartition that leads to a timed node, also through other repartitions */
+    bool wins_ties; /* Of records with equal timestamps, a task takes those of this topic first. */
+    bool looped;    /* a repartition whose readers also write it, be it through other tasks */
 };
 
 /** What the graph must know of an operator's descriptor; from the plugin, given by the caller in
@@ -67,7 +68,7 @@ enum { GRAPH_TIME_PORTS = 64 };
 
 /** What an operator has said with leat_declare_time. */
 struct graph_time_use {
-    bool declared, unused, releases;
+    bool declared, unused, expires, releases;
     uint64_t lookups, assigns; /* one bit for each input, and for each output */
 };
 
@@ -86,7 +87,7 @@ struct graph_follow {
 enum graph_reach {
     GRAPH_ANYWHERE = 1,
     GRAPH_IN_TASK = 2, /* through operators alone */
-    GRAPH_IN_TIME = 4  /* not through the lookup table of a node that is not timed */
+    GRAPH_IN_TIME = 4  /* not through the lookup table of a node that needs no time of it */
 };
 
 /** One reader of an output. */
@@ -94,6 +95,7 @@ struct graph_edge {
     uint32_t node;
     uint32_t input;
     bool lookup; /* that input is a lookup table */
+    bool counts; /* its records matter to the reader's time */
 };
 
 struct graph_output {

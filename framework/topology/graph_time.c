@@ -4,8 +4,8 @@
  *
  * A *clock* is the time of one input of a task, as the input has it or as it is behind a node that
  * assigns time. A node *follows* the clocks whose records can reach it. A way through a lookup
- * table does not count, unless the node that looks up is timed: then that node follows the table's
- * clocks, and for the nodes behind it they only *hold* the watermark back.
+ * table does not count, unless the node that looks up has timers that may release results: then it
+ * follows the table's clocks, and for the nodes behind it they only *hold* the watermark back.
  */
 #include "base/bytes.h"
 #include "base/hash.h"
@@ -22,12 +22,6 @@ static bool has_port(uint64_t ports, uint32_t port)
 static bool is_operator(const struct graph *graph, uint32_t node)
 {
     return graph->nodes[node].kind == GRAPH_OPERATOR;
-}
-
-/* Whether the records of an edge matter to the time of its reader. */
-static bool edge_counts(const struct graph *graph, const struct graph_edge *edge)
-{
-    return !edge->lookup || graph->nodes[edge->node].timed;
 }
 
 /* ---- What reaches what ---- */
@@ -47,7 +41,7 @@ static void reach_through(struct graph *graph, uint32_t from, const struct graph
     uint8_t *row = reach_row(graph, from);
     const uint8_t *beyond = reach_row(graph, edge->node);
     uint8_t ways = GRAPH_ANYWHERE | GRAPH_IN_TASK;
-    ways |= edge_counts(graph, edge) ? GRAPH_IN_TIME : 0;
+    ways |= edge->counts ? GRAPH_IN_TIME : 0;
     row[edge->node] |= ways;
     ways &= is_operator(graph, edge->node) ? UINT8_MAX : GRAPH_ANYWHERE | GRAPH_IN_TIME;
     for (uint32_t to = 0; to < graph->node_count; to++) {
@@ -65,13 +59,46 @@ static void find_reach(struct graph *graph)
         for (uint32_t o = 0; o < node->output_count; o++) {
             for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
                 struct graph_edge *edge = &node->outputs[o].edges[e];
-                edge->lookup = has_port(graph->nodes[edge->node].time_use.lookups, edge->input);
+                const struct graph_node *reader = &graph->nodes[edge->node];
+                edge->lookup = has_port(reader->time_use.lookups, edge->input);
+                bool releases = reader->time_use.releases || !reader->time_use.expires;
+                edge->counts = !edge->lookup || (reader->timed && releases);
                 reach_through(graph, index, edge);
             }
         }
         node->timed = is_operator(graph, index) && node->has_timers && !node->time_use.unused;
         for (uint32_t to = 0; node->kind == GRAPH_REPARTITION && to < graph->node_count; to++) {
             node->timed |= graph_reaches(graph, index, to, GRAPH_IN_TIME) && graph->nodes[to].timed;
+        }
+    }
+}
+
+/* A timed node that does not wait for its lookup table looks rows up by time, so a row must be
+   there before a record of the same timestamp. Other tables keep the order of the file. */
+static bool feeds_versions(const struct graph *graph, uint32_t index)
+{
+    const struct graph_node *node = &graph->nodes[index];
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+            const struct graph_edge *edge = &node->outputs[o].edges[e];
+            if (!edge->counts && graph->nodes[edge->node].timed) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void find_tie_winners(struct graph *graph)
+{
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        struct graph_topic *topic = &graph->topics[t];
+        topic->wins_ties = false;
+        for (uint32_t n = 0; graph_is_input(topic) && n < graph->node_count; n++) {
+            topic->wins_ties |=
+                (n == topic->node ||
+                 (is_operator(graph, n) && graph_reaches(graph, topic->node, n, GRAPH_IN_TASK))) &&
+                feeds_versions(graph, n);
         }
     }
 }
@@ -108,12 +135,12 @@ static uint32_t clock_of(struct graph_sub_topology *sub, uint32_t input, uint32_
 }
 
 /* `own` and `passed` are by node: what it follows itself, and what it passes on to its readers. */
-static void pass_clock(const struct graph *graph, const struct graph_output *output,
-                       struct graph_follow follow, struct follows *own, struct follows *passed)
+static void pass_clock(const struct graph_output *output, struct graph_follow follow,
+                       struct follows *own, struct follows *passed)
 {
     for (uint32_t e = 0; e < output->edge_count; e++) {
         const struct graph_edge *edge = &output->edges[e];
-        if (edge_counts(graph, edge)) {
+        if (edge->counts) {
             add_follow(&own[edge->node], follow);
             add_follow(&passed[edge->node],
                        (struct graph_follow){follow.clock, follow.holds || edge->lookup});
@@ -146,7 +173,7 @@ static void pass_clocks(struct graph *graph, uint32_t index, struct follows *own
             if (output->assigns) {
                 follow.clock = clock_of(sub, sub->clocks[follow.clock].input, index);
             }
-            pass_clock(graph, output, follow, own, passed);
+            pass_clock(output, follow, own, passed);
         }
     }
 }
@@ -160,7 +187,7 @@ static void find_clocks(struct graph *graph)
         for (uint32_t i = 0; i < sub->input_count; i++) {
             const struct graph_node *read = &graph->nodes[graph->topics[sub->inputs[i]].node];
             struct graph_follow follow = {clock_of(sub, i, GRAPH_NONE), false};
-            pass_clock(graph, &read->outputs[0], follow, own, passed);
+            pass_clock(&read->outputs[0], follow, own, passed);
         }
     }
     for (uint32_t i = 0; i < graph->node_count; i++) {
@@ -264,6 +291,7 @@ void graph_plan_time(struct graph *graph)
         }
     }
     find_reach(graph);
+    find_tie_winners(graph);
     find_clocks(graph);
     mark_repartitions(graph);
 }

@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { OUT, LATE, LATE_LEFT, LATE_RIGHT };
+
 struct side {
     leat_store *held;
     int64_t back, ahead; /* how far a partner may lie before and behind a record of this side */
@@ -200,8 +202,10 @@ static leat_status streams_process(void *self, leat_context *ctx, const leat_rec
     }
     if (deadline(join, record) <= leat_stream_time(ctx)) {
         leat_count(ctx, "late", 1);
-        leat_report_late(ctx, 1, leat_stream_time(ctx) - deadline(join, record) + join->grace + 1);
-        return leat_forward(ctx, 1, record);
+        leat_report_late(ctx, LATE,
+                         leat_stream_time(ctx) - deadline(join, record) + join->grace + 1);
+        status = leat_forward(ctx, LATE, record);
+        return status == LEAT_OK ? leat_forward(ctx, LATE_LEFT + record->input, record) : status;
     }
     return take_keyed(join, ctx, record);
 }
@@ -248,8 +252,11 @@ static const leat_port inputs[] = {
 };
 
 static const leat_port outputs[] = {
-    {"out", "{\"left\":...,\"right\":...} for each pair, and for records without a partner"},
-    {"late", "records that came after their deadline, unchanged"},
+    [OUT] = {"out",
+             "{\"left\":...,\"right\":...} for each pair, and for records without a partner"},
+    [LATE] = {"late", "records that came after their deadline, unchanged"},
+    [LATE_LEFT] = {"late_left", "those of them that came through left"},
+    [LATE_RIGHT] = {"late_right", "those of them that came through right"},
     {0},
 };
 

@@ -344,3 +344,21 @@ Test(join_streams, warns_of_no_match_at_the_end)
     expect_warning(driver, "no_match", "a left key is 'a', and a right key is 'A'");
     leat_driver_destroy(driver);
 }
+
+Test(join_streams, gives_late_records_by_their_side_too)
+{
+    leat_driver *driver = open_driver(NULL);
+    leat_record more;
+    send_at(driver, "left", 100, "a", "0");
+    send_at(driver, "right", 100, "b", "0");
+    send_at(driver, "left", 1, "a", "1");
+    send_at(driver, "right", 2, "a", "2");
+    expect_from(driver, "late", 1, "a", "1", NULL);
+    expect_from(driver, "late", 2, "a", "2", NULL);
+    expect_from(driver, "late_left", 1, "a", "1", NULL);
+    expect_from(driver, "late_right", 2, "a", "2", NULL);
+    cr_assert_not(leat_driver_read(driver, "late_left", &more));
+    cr_assert_not(leat_driver_read(driver, "late_right", &more));
+    cr_assert_eq(leat_driver_counted(driver, "test", "late"), 2);
+    leat_driver_destroy(driver);
+}

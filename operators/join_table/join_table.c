@@ -1,22 +1,53 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* join_table: joins each record of a stream with the newest row of a table. See README.md. */
+/* join_table: joins each record of a stream with a row of a table. See README.md. */
 #include "../base/joined.h"
+#include "versions.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+enum { OUT, LATE };
+enum { WAIT_TIMER = 0 };
+
 struct join_table {
     leat_store *table, *waiting;
-    const char *key; /* field of the left value that names the row; "" = the record key */
-    int64_t wait;
+    const char *key;       /* field of the left value that names the row; "" = the record key */
+    int64_t wait, history; /* Without `history` it is 0, and there are no versions. */
+    struct versions versions;
     bool inner;
+    bool versions_match; /* The node has found a version, or has warned that all are too late. */
     struct field_watch watch;
     struct matching matching;
 };
 
+static leat_status open_versions(struct join_table *join, leat_context *ctx)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes key;
+    join->versions.table = join->table;
+    /* A left record that waits still needs the version of its time. */
+    join->versions.keep_ms = join->history > join->wait ? join->history : join->wait;
+    leat_status status = leat_store_open(ctx, "versions", &join->versions.store);
+    if (status == LEAT_OK) {
+        status = versions_any(&join->versions, &cursor, &key);
+    }
+    if (status == LEAT_OK && join->history == 0) {
+        status = leat_fail(ctx, LEAT_ERR_FATAL,
+                           "the table was stored with \"history\", which cannot be removed; put it "
+                           "back, or read the input again after topology reset");
+    } else if (status == LEAT_OK) {
+        matching_right(&join->matching, ctx, key);
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
 static leat_status table_init(leat_context *ctx, void **self)
 {
-    leat_declare_time(ctx, leat_param_int(ctx, "wait") > 0 ? LEAT_TIME_RELEASES : LEAT_TIME_UNUSED,
+    leat_declare_time(ctx,
+                      leat_param_int(ctx, "wait") > 0      ? LEAT_TIME_RELEASES
+                      : leat_param_int(ctx, "history") > 0 ? LEAT_TIME_EXPIRES
+                                                           : LEAT_TIME_UNUSED,
                       0);
     leat_declare_time(ctx, LEAT_TIME_LOOKUP, JOINED_RIGHT);
     struct join_table *join = calloc(1, sizeof *join);
@@ -25,6 +56,7 @@ static leat_status table_init(leat_context *ctx, void **self)
     }
     join->key = leat_param_string(ctx, "key");
     join->wait = joined_duration(ctx, "wait");
+    join->history = joined_duration(ctx, "history");
     join->inner = strcmp(leat_param_string(ctx, "type"), "inner") == 0;
     leat_declare_keys(ctx, 0);
     leat_status status = leat_store_open(ctx, "table", &join->table);
@@ -33,6 +65,9 @@ static leat_status table_init(leat_context *ctx, void **self)
     }
     if (status == LEAT_OK) {
         status = matching_restore(&join->matching, join->table);
+    }
+    if (status == LEAT_OK) {
+        status = open_versions(join, ctx);
     }
     if (status != LEAT_OK) {
         free(join);
@@ -49,29 +84,59 @@ static leat_status change_row(struct join_table *join, leat_context *ctx, const 
     if (status == LEAT_OK && !removes) {
         status = joined_check_json(ctx, record->value);
     }
+    if (status == LEAT_OK && join->history > 0) {
+        status = joined_check_time(ctx, record);
+    }
     if (status != LEAT_OK) {
         return status;
     }
-    leat_report_key(ctx, record->key, removes ? LEAT_KEY_ROW_REMOVED : LEAT_KEY_ROW);
+    bool newest = true;
+    status = join->history > 0 ? versions_put(&join->versions, ctx, record, &newest)
+                               : leat_put(join->table, record->key, record->value);
+    if (status == LEAT_OK && newest) {
+        leat_report_key(ctx, record->key, removes ? LEAT_KEY_ROW_REMOVED : LEAT_KEY_ROW);
+    }
     matching_right(&join->matching, ctx, record->key);
-    return leat_put(join->table, record->key, record->value);
+    return status;
+}
+
+/* A table that was loaded from a file has the time of its loading, which no older record sees. */
+static void observe_version(struct join_table *join, leat_context *ctx, leat_bytes key, bool found)
+{
+    if (join->versions_match) {
+        return;
+    }
+    if (!found) {
+        leat_expect_text(ctx, "no_version",
+                         "the join has matched no left record, since the rows, such as '%s', are "
+                         "all later than the records; give the table's source a \"timestamp\" from "
+                         "which each row holds, or leave out \"history\"",
+                         leat_utf8_excerpt(key.data, key.size).text);
+    }
+    join->versions_match = !leat_expect(ctx, "no_version", found);
 }
 
 static leat_status join_row(struct join_table *join, leat_context *ctx, const leat_record *record,
                             leat_bytes key)
 {
     leat_bytes row;
-    leat_status status = joined_row(join->table, key, &row);
+    bool too_early = false;
+    leat_status status = join->history > 0 ? versions_get(&join->versions, ctx, key,
+                                                          record->timestamp_ms, &row, &too_early)
+                                           : joined_row(join->table, key, &row);
     if (status != LEAT_OK) {
         return status;
     }
-    if (row.data != NULL) {
-        matching_found(&join->matching, ctx);
-        return joined_forward(ctx, record, record->value, row);
+    if (join->history > 0 && (row.data != NULL || too_early)) {
+        observe_version(join, ctx, key, !too_early);
     }
-    leat_report_key(ctx, key, LEAT_KEY_MISSED);
-    matching_missed(&join->matching, ctx, key);
-    if (join->inner) {
+    if (row.data != NULL || too_early) {
+        matching_found(&join->matching, ctx);
+    } else {
+        leat_report_key(ctx, key, LEAT_KEY_MISSED);
+        matching_missed(&join->matching, ctx, key);
+    }
+    if (row.data == NULL && join->inner) {
         leat_count(ctx, "unmatched", 1);
         if (key.size == 0 && join->key[0] == 0) {
             joined_warn_keyless(ctx);
@@ -89,9 +154,9 @@ static leat_status wait_for_rows(const struct join_table *join, leat_context *ct
     if (status == LEAT_OK) {
         status = leat_put(join->waiting, place, stored_record(ctx, record, 0));
     }
-    return status == LEAT_OK
-               ? leat_timer_set(ctx, LEAT_STREAM_TIME, 0, record->timestamp_ms + join->wait, place)
-               : status;
+    return status == LEAT_OK ? leat_timer_set(ctx, LEAT_STREAM_TIME, WAIT_TIMER,
+                                              record->timestamp_ms + join->wait, place)
+                             : status;
 }
 
 static leat_status table_process(void *self, leat_context *ctx, const leat_record *record)
@@ -105,11 +170,17 @@ static leat_status table_process(void *self, leat_context *ctx, const leat_recor
     if (status == LEAT_OK && join->key[0] == 0 && key.size > 0) {
         status = stored_check_key(ctx, key, "a join needs one");
     }
-    if (status == LEAT_OK && join->wait > 0) {
+    if (status == LEAT_OK && (join->wait > 0 || join->history > 0)) {
         status = joined_check_time(ctx, record);
     }
     if (status != LEAT_OK) {
         return status;
+    }
+    if (join->history > 0 && key.size > 0 &&
+        leat_stream_time(ctx) > record->timestamp_ms + join->history) {
+        leat_count(ctx, "late", 1);
+        leat_report_late(ctx, LATE, leat_stream_time(ctx) - record->timestamp_ms);
+        return leat_forward(ctx, LATE, record);
     }
     bool waits = join->wait > 0 && leat_stream_time(ctx) < record->timestamp_ms + join->wait;
     return waits ? wait_for_rows(join, ctx, record) : join_row(join, ctx, record, key);
@@ -118,6 +189,9 @@ static leat_status table_process(void *self, leat_context *ctx, const leat_recor
 static leat_status table_timer(void *self, leat_context *ctx, const leat_timer *timer)
 {
     struct join_table *join = self;
+    if (timer->id == VERSIONS_TIMER) {
+        return versions_expire(&join->versions, ctx, timer);
+    }
     leat_bytes stored, key;
     leat_record record;
     leat_status status = leat_get(join->waiting, timer->key, &stored);
@@ -141,6 +215,8 @@ static const leat_param params[] = {
      "field of the left value that names the row; \"\" is the record key"},
     {"wait", LEAT_PARAM_DURATION, "0ms",
      "how long a left record is held for rows that come late, in stream time"},
+    {"history", LEAT_PARAM_DURATION, "0ms",
+     "above 0, a left record joins the row of its time, and may be this far out of order"},
     {0},
 };
 
@@ -152,19 +228,21 @@ static const leat_port inputs[] = {
 };
 
 static const leat_port outputs[] = {
-    {"out", "{\"left\":...,\"right\":...} for each left record"},
+    [OUT] = {"out", "{\"left\":...,\"right\":...} for each left record"},
+    [LATE] = {"late", "left records that are more than history behind, unchanged"},
     {0},
 };
 
 static const leat_store_spec stores[] = {
     {"table", "the record key -> the newest row", 0},
     {"waiting", "key, time, number -> a left record that waits for late rows", 0},
+    {"versions", "key, time -> with history, the row from that time on", 0},
     {0},
 };
 
 static const leat_operator join_table_operator = {
     LEAT_OPERATOR_SIZES,  .name = "join_table",
-    .version = "0.1.0",   .summary = "joins each record of a stream with the newest row of a table",
+    .version = "0.1.0",   .summary = "joins each record of a stream with a row of a table",
     .params = params,     .inputs = inputs,
     .outputs = outputs,   .stores = stores,
     .init = table_init,   .process = table_process,

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "versions.h"
+
+#include "../base/joined.h"
+
+enum { TIME_SIZE = 8, KEY_END_SIZE = 2, NONE = -1 };
+
+struct version {
+    int64_t time_ms; /* NONE if there is no such version */
+    leat_bytes row;  /* null for a tombstone */
+};
+
+static leat_bytes place_of(leat_context *ctx, leat_bytes key, int64_t time_ms)
+{
+    struct stored_key place = stored_key_begin(ctx, key, TIME_SIZE);
+    stored_key_add_time(&place, time_ms);
+    return stored_key_bytes(&place);
+}
+
+static int64_t time_of(leat_bytes place)
+{
+    leat_bytes time = {(const char *)place.data + place.size - TIME_SIZE, TIME_SIZE};
+    int64_t time_ms = 0;
+    (void)stored_take_time(&time, &time_ms);
+    return time_ms;
+}
+
+/* The first version from `from` to before `to`, or with LEAT_REVERSE the last one. Its row is in
+ * scratch memory if `copy` is set, and else not read. */
+static leat_status find(const struct versions *versions, leat_context *ctx, leat_bytes from,
+                        leat_bytes to, uint32_t flags, bool copy, struct version *found)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes place, row;
+    *found = (struct version){.time_ms = NONE};
+    leat_status status = leat_scan(versions->store, from, to, flags, &cursor);
+    if (status == LEAT_OK && (status = leat_next(cursor, &place, &row)) == LEAT_OK) {
+        found->time_ms = time_of(place);
+        if (copy && row.size > 0) {
+            found->row = joined_bytes(ctx, row, (leat_bytes){"", 0});
+        }
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+leat_status versions_any(const struct versions *versions, leat_cursor **cursor, leat_bytes *key)
+{
+    leat_bytes row;
+    leat_status status = leat_scan(versions->store, (leat_bytes){0}, (leat_bytes){0}, 0, cursor);
+    if (status == LEAT_OK && (status = leat_next(*cursor, key, &row)) == LEAT_OK) {
+        key->size -= key->size > TIME_SIZE + KEY_END_SIZE ? TIME_SIZE + KEY_END_SIZE : 0;
+    }
+    return status;
+}
+
+/* ---- Writing ---- */
+
+static leat_status adopt_row(const struct versions *versions, leat_context *ctx, leat_bytes key)
+{
+    leat_bytes row;
+    leat_status status = joined_row(versions->table, key, &row);
+    if (status != LEAT_OK || row.data == NULL) {
+        return status;
+    }
+    status = leat_put(versions->store, place_of(ctx, key, 0), row);
+    return status == LEAT_OK ? leat_remove(versions->table, key) : status;
+}
+
+static int64_t expiry_of(const struct versions *versions, leat_bytes place)
+{
+    return time_of(place) + versions->keep_ms + 1;
+}
+
+static leat_status set_timer(const struct versions *versions, leat_context *ctx, leat_bytes place)
+{
+    return leat_timer_set(ctx, LEAT_STREAM_TIME, VERSIONS_TIMER, expiry_of(versions, place), place);
+}
+
+leat_status versions_put(const struct versions *versions, leat_context *ctx,
+                         const leat_record *record, bool *newest)
+{
+    leat_bytes key = record->key, place = place_of(ctx, key, record->timestamp_ms);
+    bool removes = record->value.data == NULL;
+    struct version before, after;
+    leat_status status = stored_check_key(ctx, place, "");
+    if (status == LEAT_OK) {
+        status = adopt_row(versions, ctx, key);
+    }
+    if (status == LEAT_OK) {
+        status = find(versions, ctx, place_of(ctx, key, 0), place, LEAT_REVERSE, false, &before);
+    }
+    if (status == LEAT_OK) {
+        status = find(versions, ctx, place_of(ctx, key, record->timestamp_ms + 1),
+                      place_of(ctx, key, INT64_MAX), 0, false, &after);
+    }
+    if (status != LEAT_OK) {
+        return status;
+    }
+    *newest = after.time_ms == NONE;
+    status = leat_put(versions->store, place, removes ? (leat_bytes){"", 0} : record->value);
+    if (status == LEAT_OK && (removes || before.time_ms != NONE)) {
+        status = set_timer(versions, ctx, place);
+    }
+    if (status == LEAT_OK && !*newest) {
+        status = set_timer(versions, ctx, place_of(ctx, key, after.time_ms));
+    }
+    return status;
+}
+
+/* ---- Reading ---- */
+
+leat_status versions_get(const struct versions *versions, leat_context *ctx, leat_bytes key,
+                         int64_t time_ms, leat_bytes *row, bool *too_early)
+{
+    leat_bytes behind = place_of(ctx, key, time_ms + 1);
+    struct version found;
+    *too_early = false;
+    if (key.size == 0 || behind.size > STORED_KEY_LIMIT) {
+        return joined_row(versions->table, key, row);
+    }
+    leat_status status =
+        find(versions, ctx, place_of(ctx, key, 0), behind, LEAT_REVERSE, true, &found);
+    *row = found.row;
+    if (status != LEAT_OK || found.time_ms != NONE) {
+        return status;
+    }
+    status = find(versions, ctx, behind, place_of(ctx, key, INT64_MAX), 0, false, &found);
+    *too_early = found.time_ms != NONE;
+    return status == LEAT_OK ? joined_row(versions->table, key, row) : status;
+}
+
+/* ---- Removing ---- */
+
+leat_status versions_expire(const struct versions *versions, leat_context *ctx,
+                            const leat_timer *timer)
+{
+    leat_bytes last = timer->key, place, row;
+    if (last.size <= TIME_SIZE) {
+        return LEAT_OK; /* It is a timer of an operator that the node had before. */
+    }
+    if (expiry_of(versions, last) > timer->time_ms) { /* `history` has grown since. */
+        return set_timer(versions, ctx, last);
+    }
+    leat_cursor *cursor = NULL;
+    leat_bytes key = {last.data, last.size - TIME_SIZE};
+    leat_status status = leat_scan(versions->store, key, last, 0, &cursor);
+    while (status == LEAT_OK && (status = leat_next(cursor, &place, &row)) == LEAT_OK) {
+        status = leat_remove(versions->store, joined_bytes(ctx, place, (leat_bytes){"", 0}));
+    }
+    leat_cursor_close(cursor);
+    if (status == LEAT_NOT_FOUND) {
+        status = leat_get(versions->store, last, &row);
+    }
+    if (status == LEAT_OK && row.size == 0) { /* A tombstone has nothing left to hide. */
+        return leat_remove(versions->store, last);
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
