@@ -2,6 +2,7 @@
 /* The scanner on its own: what is JSON, what is not, and what a
  * field holds. */
 #include "leat/json.h"
+#include "record/json_runs.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -212,4 +213,24 @@ Test(json, scans_any_value)
     cr_expect_not_null(leat_json_scan((leat_bytes){"1 2", 3}, NULL, 0, &at));
     cr_expect_eq(at, 2);
     cr_expect_not_null(leat_json_scan((leat_bytes){"", 0}, NULL, 0, &at));
+}
+
+/* Each byte at each place of texts around the width of a vector, in memory of exactly that size. */
+Test(json, vector_loops_stop_where_the_scalar_ones_do)
+{
+    int differences = 0;
+    for (size_t size = 1; size <= 50; size++) {
+        char *text = malloc(size), *end = text + size;
+        memset(text, '7', size);
+        for (size_t place = 0; place < size; place++) {
+            for (int byte = 0; byte < 256; byte++) {
+                text[place] = (char)byte;
+                differences += json_plain_end(text, end) != json_plain_end_scalar(text, end);
+                differences += json_digits_end(text, end) != json_digits_end_scalar(text, end);
+            }
+            text[place] = (char)('0' + place % 10);
+        }
+        free(text);
+    }
+    cr_assert_eq(differences, 0);
 }

@@ -10,6 +10,6 @@ target_link_libraries(operators_sql PUBLIC operators_base SQLite::SQLite3 PRIVAT
 leat_add_operator(sql sql.c)
 target_link_libraries(sql PRIVATE operators_sql)
 if(LEAT_TESTS)
-    leat_add_test(sql LABEL operator SOURCES sql.c test_expressions.c test_fields.c
+    leat_add_test(sql LABEL operator SOURCES sql.c test_expressions.c test_fields.c test_properties.c
         LINK leat_testing operators_sql)
 endif()

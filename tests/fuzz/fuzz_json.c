@@ -3,9 +3,11 @@
  * leat/json.h against jansson: both take the same objects and
  * refuse the same, and a field that was found has the kind and the text that jansson gives it. Left
  * out is what jansson limits (the size of numbers, NUL in names) and what the scanner limits
- * (depth). The first line of an input is the name of a field.
+ * (depth). The first line of an input is the name of a field. The vector loops must equal the
+ * scalar ones, and a tree of picks a list of fields.
  */
-#include "leat/json.h"
+#include "record/json.h"
+#include "record/json_runs.h"
 
 #include "fuzz_input.h"
 
@@ -113,6 +115,26 @@ static void check(const char *name, const char *text, size_t size)
     json_decref(wanted);
 }
 
+static void check_other_ways(const char *name, const char *text, size_t size)
+{
+    const char *end = text + size;
+    for (const char *at = text; at < end && at < text + 256; at++) {
+        ensure(json_plain_end(at, end) == json_plain_end_scalar(at, end));
+        ensure(json_digits_end(at, end) == json_digits_end_scalar(at, end));
+    }
+    leat_json_field field = {.name = name};
+    struct leat_json_pick root = {0}, pick = {.name = {name, strlen(name)}}, item = {.index = 1};
+    size_t scanned = 0, picked = 0;
+    leat_json_pick_add(&root, &pick);
+    leat_json_pick_add(&pick, &item);
+    const char *wrong = leat_json_scan((leat_bytes){text, size}, &field, 1, &scanned);
+    const char *also = leat_json_pick((leat_bytes){text, size}, &root, &picked);
+    ensure((wrong == NULL) == (also == NULL) && scanned == picked);
+    ensure(wrong != NULL ||
+           (field.kind == pick.value.kind && field.escaped == pick.value.escaped &&
+            field.text.data == pick.value.text.data && field.text.size == pick.value.text.size));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct fuzz_input input = {data, size > FUZZ_INPUT_MOST ? FUZZ_INPUT_MOST : size};
@@ -120,6 +142,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct bytes rest = {input.at, input.left};
     char *text = fuzz_exact(rest);
     check(name, text, rest.size);
+    check_other_ways(name, text, rest.size);
     free(text);
     free(name);
     free(scratch_memory);
