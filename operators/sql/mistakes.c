@@ -45,6 +45,9 @@ leat_status mistake_at(const struct draft *draft, const struct token *token, con
     }
     sqlite3_free(cure);
     char *message = sqlite3_str_finish(text);
+    for (char *at = message; at != NULL && (at = strpbrk(at, "\r\n")) != NULL;) {
+        *at = ' ';
+    }
     leat_status status = leat_fail(draft->ctx, LEAT_ERR_FATAL, "%s: %s", draft->label,
                                    message == NULL ? "out of memory" : message);
     sqlite3_free(message);
@@ -137,12 +140,12 @@ static leat_status refuse_other(const struct draft *draft, const struct token *t
         cure = nearest_name(draft, token, true);
     } else if (token != NULL && begins_with(what, "ambiguous column name")) {
         what = "ambiguous column name: %s";
-        cure = sqlite3_mprintf("%s", draft_mark(draft, token)->field >= 0
-                                         ? "a field needs record only once in FROM"
-                                         : "write the name of its table in front");
+        cure = draft_mark(draft, token)->field >= 0
+                   ? sqlite3_mprintf("a field needs record only once in FROM")
+                   : sqlite3_mprintf("write the name of its table in front, or value.%.*s for a "
+                                     "field of that name",
+                                     token->size, token->at);
     } else if (begins_with(what, "no such table")) {
-        bool is_field = strstr(what, FIELD_COLUMN) != NULL;
-        what = is_field ? "a field stands where a table is expected" : what;
         cure = sqlite3_mprintf("the record is the table record, and a list in it json_each(FIELD)");
     } else if (begins_with(what, "misuse of aggregate") || begins_with(what, "misuse of window")) {
         cure = sqlite3_mprintf("SQL sees one record at a time, and the operator aggregate many");
@@ -154,10 +157,29 @@ static leat_status refuse_other(const struct draft *draft, const struct token *t
     return status;
 }
 
+/* SQLite's message, with the path in place of the hidden column that it names. */
+static void copy_error(const struct draft *draft, char *to, size_t size)
+{
+    const char *what = sqlite3_errmsg(draft->database->connection);
+    const char *hidden = strstr(what, FIELD_COLUMN);
+    char *behind = NULL;
+    long field = hidden == NULL ? -1 : strtol(hidden + strlen(FIELD_COLUMN), &behind, 10);
+    const struct token *token = draft->tokens + 1;
+    while (token->kind != TOKEN_END && (field < 0 || draft_mark(draft, token)->field != field)) {
+        token++;
+    }
+    if (token->kind == TOKEN_END) {
+        (void)snprintf(to, size, "%s", what);
+    } else {
+        (void)snprintf(to, size, "%.*s%.*s%s", (int)(hidden - what), what, token->size, token->at,
+                       behind);
+    }
+}
+
 leat_status mistake_of_sqlite(const struct draft *draft, const struct token *token)
 {
     char what[512];
-    (void)snprintf(what, sizeof what, "%s", sqlite3_errmsg(draft->database->connection));
+    copy_error(draft, what, sizeof what);
     if (token != NULL && begins_with(what, "no such column")) {
         return refuse_unknown_column(draft, token);
     }

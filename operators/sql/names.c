@@ -205,7 +205,9 @@ leat_status names_resolve(struct draft *draft)
     leat_status status = LEAT_OK;
     const struct token *token = draft->tokens + 1;
     for (; status == LEAT_OK && token->kind != TOKEN_END; token++) {
-        if (token->kind == TOKEN_PATH && token->clause != CLAUSE_FROM) {
+        if (token->kind == TOKEN_PATH && token_is(token - 1, "as")) {
+            status = mistake_at(draft, token, "%s is no name", "write it in double quotes");
+        } else if (token->kind == TOKEN_PATH && token->clause != CLAUSE_FROM) {
             status = mark_path(draft, token);
         } else if (is_column_beside_record(token)) {
             struct step name = token_first_step(token);

@@ -36,6 +36,7 @@ struct source {
     const void *scanned; /* the text of the last scan, or NULL */
     const char *wrong;
     size_t wrong_at;
+    bool has_fields;
 };
 
 struct record_fields {
@@ -166,6 +167,7 @@ int record_fields_add(struct record_fields *fields, enum field_source source, co
     if (fields->count == FIELD_LIMIT) {
         return FIELD_TOO_MANY;
     }
+    fields->sources[source].has_fields = true;
     fields->fields[fields->count] = field;
     return fields->count++;
 }
@@ -258,13 +260,14 @@ static bool observe_expected(struct source *source, leat_context *ctx, struct wa
     return watch->missing.settled;
 }
 
-/* Most records never settle this, so a search for the name spares them the scan. */
+/* Most records never settle this. Unless fields need a scan anyway, a search for the name spares
+ * them that. */
 static bool observe_suspected(struct source *source, leat_context *ctx, const struct watch *watch,
                               leat_bytes text)
 {
     size_t size = strlen(watch->name);
-    if (memmem(text.data, text.size, watch->name, size) == NULL || !scan(source, text) ||
-        find(source, &watch->field) == NULL) {
+    if ((!source->has_fields && memmem(text.data, text.size, watch->name, size) == NULL) ||
+        !scan(source, text) || find(source, &watch->field) == NULL) {
         return false;
     }
     char id[48];

@@ -86,6 +86,9 @@ Test(sql_fields, fields_stand_in_every_clause)
         "{\"qty\":4,\"price\":2.50}");
     expect_value("SELECT qty + 1 AS qty FROM record WHERE value.qty = 4", "{\"qty\":5}");
     expect_value("SELECT id, count(*) AS n FROM record WHERE 0", "{\"id\":null,\"n\":0}");
+    expect_value("SELECT json_group_array(i.value->'sku') AS skus, (SELECT json_group_array(key) "
+                 "FROM json_each(shop)) AS names FROM record, json_each(items) i",
+                 "{\"skus\":[\"s1\",\"s2\"],\"names\":[\"name\",\"at\"]}");
     expect_row("SELECT oid AS key FROM record", SALE, "11", SALE);
 }
 
@@ -142,7 +145,10 @@ Test(sql_fields, mistakes_are_refused_in_the_users_words)
         {"SELECT a FROM record WHERE b c.d", "near \"c.d\": syntax error, at line 1, column 30"},
         {"SELECT a, order FROM record", "if order is a field, write value.order"},
         {"SELECT @timestamp FROM record", "value.\"@timestamp\""},
-        {"SELECT a FROM record WHERE b IN c.d", "a field stands where a table is expected"},
+        {"SELECT a FROM record WHERE b IN c.d", "no such table: c.d; the record is"},
+        {"SELECT a AS header.b FROM record", "header.b is no name, at line 1, column 13"},
+        {"SELECT a.b(1) AS c FROM record", "no such function: a.b"},
+        {"SELECT key, a FROM record, json_each(b)", "or value.key for a field"},
         {"SELECT a FROM orders", "no such table: orders; the record is the table record"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

@@ -30,7 +30,7 @@ Test(sql_keyed, tells_of_silence)
 {
     leat_driver *driver =
         open_driver(PARAMS("state", "timestamp", "select", "", "until", "state + 300000", "end",
-                           "SELECT key, json_object('silent_since', state) AS value FROM record"));
+                           "SELECT state AS silent_since FROM record"));
     send_at(driver, 1000, "a", "beat");
     send_at(driver, 2000, "b", NULL);
     send_at(driver, 200000, "a", "beat");
@@ -52,9 +52,9 @@ Test(sql_keyed, tells_of_silence)
 
 Test(sql_keyed, passes_the_newest_version_only)
 {
-    leat_driver *driver = open_driver(
-        PARAMS("state", "max(coalesce(state, -1), value->>'version')", "select",
-               "SELECT * FROM record WHERE before IS NULL OR value->>'version' > before"));
+    leat_driver *driver =
+        open_driver(PARAMS("state", "max(coalesce(state, -1), version)", "select",
+                           "SELECT * FROM record WHERE before IS NULL OR version > before"));
     send_text(driver, "a", "{\"version\":2}");
     send_text(driver, "a", "{\"version\":10}");
     restart(driver);
@@ -86,11 +86,11 @@ Test(sql_keyed, numbers_the_records_of_each_key)
 
 Test(sql_keyed, passes_ten_a_minute)
 {
-    leat_driver *driver = open_driver(PARAMS(
-        "state",
-        "json_object('minute', timestamp / 60000, 'n', CASE WHEN state->>'minute' = timestamp / "
-        "60000 THEN state->>'n' + 1 ELSE 1 END)",
-        "select", "SELECT * FROM record WHERE state->>'n' <= 10"));
+    leat_driver *driver = open_driver(
+        PARAMS("state",
+               "json_object('minute', timestamp / 60000, 'n', CASE WHEN state.minute = timestamp / "
+               "60000 THEN state.n + 1 ELSE 1 END)",
+               "select", "SELECT * FROM record WHERE state.n <= 10"));
     for (int64_t minute = 0; minute < 2; minute++) {
         for (int64_t i = 0; i < 12; i++) {
             send_at(driver, minute * 60000 + i, "a", "x");
@@ -125,8 +125,8 @@ Test(sql_keyed, keeps_the_top_three)
 Test(sql_keyed, passes_the_newest_value_every_ten_seconds)
 {
     leat_driver *driver = open_driver(PARAMS(
-        "state", "json_object('first', coalesce(state->>'first', timestamp), 'value', json(value))",
-        "select", "", "until", "state->>'first' + 10000", "end",
+        "state", "json_object('first', coalesce(state.first, timestamp), 'value', json(value))",
+        "select", "", "until", "state.first + 10000", "end",
         "SELECT key, state->'value' AS value FROM record"));
     send_at(driver, 1000, "a", "{\"x\":1.10}");
     send_at(driver, 10999, "a", "{\"x\":2.20}");
