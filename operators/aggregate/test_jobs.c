@@ -383,6 +383,40 @@ Test(updates, of_sessions_withdraw_the_starts_that_end)
     leat_driver_destroy(driver);
 }
 
+/* tests/crash/jobs.py checks the results themselves. */
+Test(windows, of_each_kind_survive_failures_with_every_column_and_leave_nothing_behind)
+{
+#define BY_ARRIVAL ",'earliest(w) AS e','latest(w) AS l'"
+#define DISTINCT ",'count(DISTINCT v) AS n'"
+#define UPDATES ",'emit':'update','window_key':true"
+    static const char *const cases[][2] = {
+        {BY_ARRIVAL DISTINCT, "'tumbling','size':'40ms'"},
+        {BY_ARRIVAL DISTINCT, "'tumbling','size':'40ms'" UPDATES},
+        {DISTINCT, "'hopping','size':'40ms','advance':'10ms'"},
+        {"", "'hopping','size':'40ms','advance':'10ms'" UPDATES},
+        {DISTINCT, "'session','gap':'6ms'"},
+        {DISTINCT, "'session','gap':'6ms'" UPDATES},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char text[512];
+        (void)snprintf(text, sizeof text,
+                       "'columns':['w','sum(v * 2) FILTER (WHERE v > 1) AS f','set(v) AS s',"
+                       "'min_text(w) AS a','max_text(w) AS z','top(v, 2, w) AS t','stddev(v) AS d'"
+                       "%s],'grace':'15ms','window':%s",
+                       cases[i][0], cases[i][1]);
+        leat_driver *driver = open_node("'by':'v % 2','having':'f % 3',", text);
+        for (int n = 0; n < 40; n++) {
+            (void)snprintf(text, sizeof text, "{'v':%d,'w':'%d'}", n * n % 7, n % 5);
+            cr_assert_eq(send_at(driver, "", text, 1 + 3 * n + n * 17 % 31), LEAT_OK);
+        }
+        cr_assert_eq(send_at(driver, "", "{}", 5000), LEAT_OK);
+        cr_assert(leat_driver_read(driver, "out", &(leat_record){0}));
+        cr_assert_eq(leat_driver_count(driver, "test/windows"), 1);
+        cr_assert_eq(leat_driver_count(driver, "test/entries"), 0);
+        finish(driver);
+    }
+}
+
 /* ---- having ---- */
 
 Test(having, gives_a_tombstone_only_after_a_result_that_passed)
@@ -456,5 +490,18 @@ Test(tables, count_and_sum_as_text_and_apply_having)
     step(driver, "p", "1.5", 1, "p 1.5;");
     step(driver, "p", "2", 1, "p 2;");
     step(driver, "p", NULL, 1, "p;");
+    finish(driver);
+}
+
+Test(tables, may_be_grouped_by_their_key_or_by_an_empty_text)
+{
+    leat_driver *driver =
+        open_node("'table':true,'by':'key',", "'columns':['key.id','sum(v) AS s']");
+    step(driver, "{'id':1}", "{'v':1}", 1, "{'id':1} {'id':1,'s':1};");
+    step(driver, "{'id':1}", "{'v':2}", 1, "{'id':1} {'id':1,'s':2};");
+    finish(driver);
+    driver = open_node("'table':true,'by':'zone',", "");
+    step(driver, "p", "{'zone':''}", 1, " 1;");
+    step(driver, "p", NULL, 1, ";");
     finish(driver);
 }
