@@ -5,6 +5,7 @@
 #include "engine/prepare.h"
 #include "engine/settings.h"
 #include "outlet/outlet.h"
+#include "registry/registry.h"
 
 static enum status check_sink(const struct program *program, size_t index, struct error *error)
 {
@@ -53,6 +54,11 @@ enum status online_check(const struct program *program, struct error_list *mista
     struct broker *broker = NULL;
     struct prepared_topics topics;
     enum status status = check_sinks(program, mistakes, error);
+    if (status == STATUS_OK && mistakes->count == 0) {
+        struct registry_patience patience = {
+            settings_connect_timeout(program->config, SETTINGS_READ)};
+        status = registry_bind_sinks(program->config, patience, false, error);
+    }
     if (status == STATUS_OK && mistakes->count == 0) {
         status = settings_open_broker(program->config, SETTINGS_READ, &broker, error);
     }

@@ -3,18 +3,18 @@
 # The formats that `produce` reads. The fuzz targets link them too.
 find_package(ZLIB REQUIRED)
 leat_room(input
-    SOURCES input/csv.c input/csv_layout.c input/csv_rows.c input/lines.c input/objects.c input/reader.c
+    SOURCES input/csv.c input/csv_layout.c input/lines.c input/objects.c input/reader.c
         input/stream.c json_text.c record_format.c text.c
-    LINK leat_json leat_base Jansson::Jansson ZLIB::ZLIB)
+    LINK leat_codec leat_json leat_base Jansson::Jansson ZLIB::ZLIB)
 
 # `topology`: main and one file a command.
 add_executable(topology
     command_config.c command_help.c command_line.c commands.c main.c stop.c
     case_run.c case_steps.c
     check.c consume.c csv_output.c describe.c lag.c operators.c outlets.c
-    produce.c produce_input.c reset.c run.c schema.c state.c state_save.c state_tasks.c test.c topics.c verify.c
+    produce.c produce_input.c reset.c run.c schema.c state.c state_save.c state_tasks.c test.c topic_format.c topics.c verify.c
     version.c)
-target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
+target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_registry leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
     leat_topology leat_base Jansson::Jansson)
 target_compile_options(topology PRIVATE ${leat_whole_program})
 target_link_options(topology PRIVATE ${leat_whole_program})

@@ -11,6 +11,7 @@
 #include "cli/csv_output.h"
 #include "cli/record_format.h"
 #include "cli/stop.h"
+#include "cli/topic_format.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -37,6 +38,7 @@ static const struct option_spec options[] = {
     {"count", "N", "stop after N records", NULL},
     {"until-end", NULL, "stop at the end of what is there", NULL},
     {"uncommitted", NULL, "also records of transactions that are open or were aborted", NULL},
+    {"raw", NULL, "do not decode records by the topic's format", NULL},
     {0}};
 
 enum from { FROM_BEGINNING, FROM_END, FROM_OFFSET };
@@ -64,7 +66,8 @@ struct consume {
     int32_t partition_count, seen_count, ended_count;
     int64_t moved_ms; /* when nothing came any more (monotonic) */
     bool moved, given_up;
-    struct csv_output *csv; /* of RECORD_CSV */
+    struct topic_format *decoder; /* NULL with --raw */
+    struct csv_output *csv;       /* of RECORD_CSV */
     struct buffer text;
     bool closed; /* nobody reads stdout any more */
     bool stopped;
@@ -196,21 +199,28 @@ static enum status consume_open(struct consume *consume, struct error *error)
     return status == STATUS_OK ? partitions_assign(consume, error) : status;
 }
 
-static void record_take(struct consume *consume, struct consumer_event *event)
+static enum status record_take(struct consume *consume, const struct consumer_event *event,
+                               struct error *error)
 {
     ensure(event->kind == CONSUMER_RECORD);
-    bool wanted = consume->from != FROM_OFFSET || event->record.offset >= consume->offset;
-    if (wanted && consume->count != 0) {
-        int32_t partition = consume->partitions[event->slot].number;
-        if (consume->csv != NULL) {
-            csv_output_print(consume->csv, partition, &event->record, &consume->text);
-        } else {
-            record_print(consume->format, consume->separator, consume->topic, partition,
-                         &event->record, &consume->text);
-        }
-        consume->count -= consume->count > 0 ? 1 : 0;
+    struct broker_record record = event->record;
+    int32_t partition = consume->partitions[event->slot].number;
+    if ((consume->from == FROM_OFFSET && record.offset < consume->offset) || consume->count == 0) {
+        return STATUS_OK;
     }
-    consumer_release(consume->consumer, &event->record);
+    if (consume->decoder != NULL &&
+        topic_format_decode(consume->decoder, partition, &record, error) != STATUS_OK) {
+        consume->stopped = error->code == ERROR_STOPPED;
+        return consume->stopped ? STATUS_OK : error->status;
+    }
+    if (consume->csv != NULL) {
+        csv_output_print(consume->csv, partition, &record, &consume->text);
+    } else {
+        record_print(consume->format, consume->separator, consume->topic, partition, &record,
+                     &consume->text);
+    }
+    consume->count -= consume->count > 0 ? 1 : 0;
+    return STATUS_OK;
 }
 
 /* A commit is answered before its records can be read (Kafka writes its markers after that), so an
@@ -230,9 +240,11 @@ static enum status event_take(struct consume *consume, struct consumer_event *ev
                               struct error *error)
 {
     switch (event->kind) {
-    case CONSUMER_RECORD:
-        record_take(consume, event);
-        return STATUS_OK;
+    case CONSUMER_RECORD: {
+        enum status status = record_take(consume, event, error);
+        consumer_release(consume->consumer, &event->record);
+        return status;
+    }
     case CONSUMER_END:
         ensure(event->slot < (uint32_t)consume->partition_count);
         end_take(consume, &consume->partitions[event->slot], event->offset);
@@ -330,9 +342,13 @@ static int run_consume(const struct command_line *line)
     bool good = command_config(line, 0, &config, &error) == STATUS_OK &&
                 command_broker(config, SETTINGS_READ, &consume.broker, &error) == STATUS_OK;
     stop_prepare();
+    if (good && !command_flag(line, "raw")) {
+        consume.decoder = topic_format_create(config, consume.topic);
+    }
     good = good && consume_open(&consume, &error) == STATUS_OK &&
            consume_all(&consume, &error) == STATUS_OK;
     code = good ? EXIT_DONE : command_failed(&error);
+    topic_format_destroy(consume.decoder);
     consumer_close(consume.consumer);
     broker_close(consume.broker);
     config_destroy(config);

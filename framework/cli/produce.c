@@ -14,6 +14,7 @@
 #include "cli/cli.h"
 #include "cli/produce_input.h"
 #include "cli/stop.h"
+#include "cli/topic_format.h"
 #include "record/partitioner.h"
 
 #include <inttypes.h>
@@ -42,7 +43,9 @@ static const struct option_spec options[] = {
      NULL},
     {"encoding", "NAME", "of input without a byte order mark, as iconv names it (default UTF-8)",
      NULL},
-    {"raw", NULL, "keep all bytes of a line: byte order marks, carriage returns, blank lines",
+    {"raw", NULL,
+     "keep all bytes of a line (byte order marks, carriage returns, blank lines), and do not apply "
+     "the topic's format",
      NULL},
     {"partitioner", "HASH", "how a key chooses its partition", "murmur2,crc32,fnv1a"},
     {"transactional", NULL, "all records or none", NULL},
@@ -67,6 +70,7 @@ struct produce {
     int32_t partitions, next_partition;
     uint64_t sent, acknowledged;
     const struct config *config;
+    struct topic_format *format; /* NULL with --raw */
 };
 
 /* ---- Options ---- */
@@ -247,14 +251,17 @@ static int32_t partition_for(struct produce *produce, const struct record_input 
     return produce->next_partition;
 }
 
-static enum status take_record(struct produce *produce, enum pass pass,
-                               const struct record_input *record, uint64_t line,
-                               struct error *error)
+static enum status take_record(struct produce *produce, enum pass pass, struct record_input *record,
+                               uint64_t line, struct error *error)
 {
     if (record->partition >= produce->partitions) {
         return error_set(error, STATUS_BAD_RECORD, ERROR_NO_TOPIC,
                          "partition %d asked for; topic %s has %d", record->partition,
                          produce->topic_name, produce->partitions);
+    }
+    if (produce->format != NULL &&
+        topic_format_encode(produce->format, record, error) != STATUS_OK) {
+        return error->status;
     }
     if (pass == PASS_CHECK) {
         return check_record(produce, record, error);
@@ -428,6 +435,8 @@ static int produce_with(const struct command_line *line, struct produce *produce
     if (status == STATUS_OK) {
         produce->patience_ms = config->broker.connect_timeout_ms;
         produce->config = config;
+        produce->format =
+            command_flag(line, "raw") ? NULL : topic_format_create(config, produce->topic_name);
         status = produce_run(produce, &error);
     }
     int code = status == STATUS_OK ? EXIT_DONE : command_failed(&error);
@@ -435,6 +444,7 @@ static int produce_with(const struct command_line *line, struct produce *produce
         (void)fprintf(stderr, "topology: %" PRIu64 " records were written\n",
                       produce->acknowledged);
     }
+    topic_format_destroy(produce->format);
     producer_close(produce->producer);
     broker_close(produce->broker);
     config_destroy(config);

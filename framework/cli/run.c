@@ -114,6 +114,14 @@ static int run_main(const struct command_line *line)
     stop_at_once(); /* until the runtime takes the signals: a broker may be waited for */
     enum status status = command_config(line, 0, &config, &error);
     status = status == STATUS_OK ? program_load(config, &program, &error) : status;
+    for (size_t i = 0; status == STATUS_OK && i < config->source_count + config->sink_count; i++) {
+        if (formats_used(config_compiled(i < config->source_count
+                                             ? &config->sources[i].formats
+                                             : &config->sinks[i - config->source_count].formats))) {
+            status =
+                error_set(&error, STATUS_BAD_CONFIG, ERROR_CONFIG, "run does not apply formats");
+        }
+    }
     if (status == STATUS_OK) {
         program_plan_time(program);
     }

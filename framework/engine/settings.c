@@ -53,6 +53,13 @@ static struct broker_property *copy_properties(const struct config_properties *p
     return copy;
 }
 
+int64_t settings_connect_timeout(const struct config *config, enum settings_use use)
+{
+    return use == SETTINGS_RUN || config->broker.connect_timeout_given
+               ? config->broker.connect_timeout_ms
+               : COMMAND_CONNECT_MS;
+}
+
 /* Without `broker`, the settings for Kafka are only checked. */
 static enum status apply(const struct config *config, enum settings_use use, struct broker **broker,
                          struct error *error)
@@ -72,9 +79,7 @@ static enum status apply(const struct config *config, enum settings_use use, str
     struct broker_settings settings = {
         .directory = given->directory,
         .read_only = use == SETTINGS_READ,
-        .connect_timeout_ms = use == SETTINGS_RUN || given->connect_timeout_given
-                                  ? given->connect_timeout_ms
-                                  : COMMAND_CONNECT_MS,
+        .connect_timeout_ms = settings_connect_timeout(config, use),
         .session_timeout_ms = given->session_timeout_ms,
         .transaction_timeout_ms = given->transaction_timeout_ms,
         .callback_timeout_ms = config->callback_timeout_ms,

@@ -19,6 +19,8 @@ enum settings_use {
 /** Whether every librdkafka property of the file may be set. STATUS_BAD_CONFIG with FILE:LINE, path
  * and the key to use instead. Nothing to check for the local broker. */
 enum status settings_check(const struct config *config, struct error *error);
+/** How long the command waits for a broker, or for the schema registry. */
+int64_t settings_connect_timeout(const struct config *config, enum settings_use use);
 /** settings_check, then broker_local_open or broker_kafka_open, with their errors. */
 enum status settings_open_broker(const struct config *config, enum settings_use use,
                                  struct broker **broker, struct error *error);

@@ -10,14 +10,14 @@ target_compile_definitions(leat_testing
 # What is installed as leat::testing: the rooms that the driver needs, in one archive.
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE)
     set(objects)
-    foreach(room base topology plugin state metrics policy task testing)
+    foreach(room base codec topology plugin state metrics policy task testing)
         list(APPEND objects $<TARGET_OBJECTS:leat_${room}>)
     endforeach()
     # Of the room outlet the plugin's caller alone: the rest needs a broker.
     list(APPEND objects "$<FILTER:$<TARGET_OBJECTS:leat_outlet>,INCLUDE,/outlet\\.c\\.[^/]*$>")
     add_library(leat_testing_bundle STATIC ${objects} $<TARGET_OBJECTS:leat_json>)
     target_link_libraries(leat_testing_bundle
-        INTERFACE leat_operator LMDB::LMDB Jansson::Jansson Threads::Threads ${CMAKE_DL_LIBS})
+        INTERFACE leat_operator LMDB::LMDB Jansson::Jansson Threads::Threads ${CMAKE_DL_LIBS} m)
     set(operators "$<INSTALL_PREFIX>")
     cmake_path(APPEND operators "${CMAKE_INSTALL_LIBDIR}" leat/operators)
     target_compile_definitions(leat_testing_bundle

@@ -38,6 +38,7 @@ void config_destroy(struct config *config)
     wipe(&config->broker.consumer);
     wipe(&config->broker.producer);
     config_close_times(config);
+    config_close_formats(config);
     arena_finish(&owned->arena);
     free(owned);
 }

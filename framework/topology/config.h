@@ -14,6 +14,7 @@
 #include "base/status.h"
 #include "base/value.h"
 #include "record/partitioner.h"
+#include "topology/config_formats.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -108,6 +109,7 @@ struct config_source {
     const char *name;
     const char **topics;
     size_t topic_count;
+    struct config_formats formats;
     enum config_start start;
     enum config_offset_lost on_offset_lost;
     int64_t idle_ms;
@@ -160,6 +162,7 @@ struct config_sink {
     enum config_partition partition;
     enum leat_partitioner partitioner;
     const struct place *place;
+    struct config_formats formats;
     /* What writes it elsewhere than into a topic; all below is for that. */
     const char *use; /* NULL = nothing does */
     struct named_value *params;
@@ -181,6 +184,7 @@ struct config {
     const char *directory; /* of the file; relative paths in the file are already joined to it */
     const char *application, *instance;
     struct config_broker broker;
+    struct config_registry registry;
     struct {
         const char *directory;
         bool fast;

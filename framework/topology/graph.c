@@ -392,6 +392,9 @@ enum status graph_build(const struct config *config, const struct graph_shape *s
         graph_take_outlets(&build);
         status = graph_divide(&build);
     }
+    if (status == STATUS_OK && error_count(config->mistakes) == 0) {
+        status = graph_check_key_formats(&build);
+    }
     free(build.names);
     if (status != STATUS_OK || error_count(config->mistakes) > 0) {
         graph_destroy(made);

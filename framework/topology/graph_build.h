@@ -30,6 +30,8 @@ enum status graph_sort(const struct graph_build *build);
 void graph_take_outlets(const struct graph_build *build);
 /** Fills graph->sub_topologies and every node's place in them. */
 enum status graph_divide(const struct graph_build *build);
+/** Refuses a store that is fed from topics whose key formats do not go together. */
+enum status graph_check_key_formats(const struct graph_build *build);
 /** Frees what graph_plan_time has made. */
 void graph_free_time(struct graph *graph);
 

@@ -16,6 +16,7 @@
 /* A good file in which every object of the tables exists. */
 static const char *const base =
     "{ \"application\": \"app\", \"broker\": {}, \"state\": {}, \"commit\": {},\n"
+    "  \"registry\": { \"url\": \"https://registry.example.org\" },\n"
     "  \"internal_topics\": {}, \"callback_timeout\": \"1h\",\n"
     "  \"sources\": { \"n\": { \"topic\": \"a\", \"timestamp\": \"t\" } },\n"
     "  \"operators\": { \"o\": { \"use\": \"u\", \"from\": \"n\", \"by\": \"k\" } },\n"

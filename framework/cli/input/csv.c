@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "cli/input/csv_layout.h"
-#include "cli/input/csv_rows.h"
+#include "codec/csv_rows.h"
 #include "leat/json.h"
 #include "record/utf8.h"
 

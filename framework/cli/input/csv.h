@@ -3,7 +3,7 @@
 #ifndef LEAT_CLI_INPUT_CSV_H
 #define LEAT_CLI_INPUT_CSV_H
 
-#include "cli/input/window.h"
+#include "codec/window.h"
 
 struct csv_options {
     const char *name;   /* of the input, for warnings; NULL = they were given before */

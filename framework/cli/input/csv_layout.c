@@ -9,7 +9,7 @@
  */
 #include "cli/input/csv_layout.h"
 
-#include "cli/input/csv_rows.h"
+#include "codec/csv_rows.h"
 #include "leat/json.h"
 
 enum { SAMPLE_ROWS = 100 };

@@ -3,7 +3,7 @@
 #ifndef LEAT_CLI_INPUT_CSV_LAYOUT_H
 #define LEAT_CLI_INPUT_CSV_LAYOUT_H
 
-#include "cli/input/window.h"
+#include "codec/window.h"
 
 enum { CSV_HEADER_MOST = 1 << 20 }; /* bytes, with all that stands above the header */
 

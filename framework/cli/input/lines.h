@@ -3,7 +3,7 @@
 #ifndef LEAT_CLI_INPUT_LINES_H
 #define LEAT_CLI_INPUT_LINES_H
 
-#include "cli/input/window.h"
+#include "codec/window.h"
 
 enum lines_mode {
     LINES_RAW,       /* every byte but the LF stays */

@@ -6,7 +6,7 @@
 #ifndef LEAT_CLI_INPUT_OBJECTS_H
 #define LEAT_CLI_INPUT_OBJECTS_H
 
-#include "cli/input/window.h"
+#include "codec/window.h"
 
 enum { OBJECT_SIZE_MOST = 48 << 20 }; /* as written, so a value of 16 MiB fits when indented */
 

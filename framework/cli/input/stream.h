@@ -6,7 +6,7 @@
 #ifndef LEAT_CLI_INPUT_STREAM_H
 #define LEAT_CLI_INPUT_STREAM_H
 
-#include "cli/input/window.h"
+#include "codec/window.h"
 
 struct stream_options {
     const char *encoding; /* a name of iconv, or NULL; a byte order mark overrules it */

@@ -20,6 +20,8 @@ enum config_key_type {
     KEY_FIELD,    /* const char *; a field of a JSON value */
     KEY_STRING,   /* const char *; any that is not empty */
     KEY_ADDRESS,  /* const char *; see value_parse_address */
+    KEY_VERSION,  /* const char *; the digits of a number from 1 on, or "latest" */
+    KEY_SECRET,   /* const char *; see config_read_secret */
     KEY_INTEGER,  /* minimum..maximum; 4 or 8 bytes */
     KEY_DURATION, /* int64_t ms */
     KEY_SIZE,     /* int64_t bytes */
@@ -29,9 +31,10 @@ enum config_key_type {
     KEY_TOPIC,    /* one topic, into const char ** and count */
     KEY_PATHS,    /* list of KEY_PATH; const char ** and count */
     KEY_TOPICS,   /* a list of topics, the same */
+    KEY_STRINGS,  /* a list of any strings, the same */
     KEY_FROM,     /* struct config_feeds */
     KEY_INPUTS,   /* struct config_input * and count: KEY_FROM or port -> KEY_FROM */
-    KEY_OBJECT,   /* `keys`, in the same struct */
+    KEY_OBJECT,   /* `keys`, in the same struct or in the one at `offset` */
     KEY_ENTRIES,  /* name -> object of `keys`; array of structs whose first member is the name */
     KEY_PARAMS,   /* struct named_value * and count */
     KEY_SECRET_PARAMS, /* the same, secrets allowed */
@@ -48,6 +51,7 @@ struct config_key {
     const char *name;
     enum config_key_type type;
     bool required;
+    bool takes_text;              /* KEY_OBJECT: a string may stand for the first of its keys */
     bool takes_list, takes_ports; /* KEY_CLAUSE: also a list of texts, or an object by input */
     const char *default_text; /* as it would stand in the file; NULL = none, or made (summary) */
     int64_t minimum, maximum;
@@ -62,6 +66,8 @@ struct config_key {
 
 /** The keys of the file's outermost object. */
 extern const struct config_key config_keys[];
+/** Those of struct config_format, and of the section `registry` (config/format_keys.c). */
+extern const struct config_key config_format_keys[], config_registry_keys[];
 
 /** NULL if the table has no such key. */
 const struct config_key *config_key_find(const struct config_key *keys, const char *name);

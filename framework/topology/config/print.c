@@ -37,8 +37,9 @@ static void print_scalar(const struct printer *printer, const char *path,
     const char *value = text;
     bool number = key->type == KEY_INTEGER;
     ensure(key->width > 0);
-    if (key->type == KEY_TEXT || key->type == KEY_PATH || key->type == KEY_ADDRESS) {
+    if (key->type < KEY_INTEGER) {
         memcpy(&value, (const uint8_t *)printer->config + key->offset, sizeof value);
+        value = key->type == KEY_SECRET && value != NULL ? "(secret)" : value;
     } else if (key->type == KEY_CHOICE) {
         const struct config_choice *choice = key->choices;
         while (choice->number != number_of(printer->config, key)) {
@@ -85,6 +86,9 @@ static void print_keys(const struct printer *printer, const char *prefix,
                        const struct config_key *keys)
 {
     for (const struct config_key *key = keys; key->name != NULL; key++) {
+        if (key->keys == config_registry_keys && printer->config->registry.url == NULL) {
+            continue;
+        }
         char *path = memory_format("%s%s", prefix, key->name);
         ensure(path != NULL);
         if (key->type == KEY_OBJECT) {

@@ -48,13 +48,14 @@ enum status config_read_text(const struct config_reader *reader, const struct co
     bool use = key->type == KEY_USE;
     bool field = key->type == KEY_FIELD;
     bool any = key->type == KEY_STRING;
-    const char *expected = path    ? "a path"
-                           : use   ? "the name or path of an operator"
-                           : field ? "the name of a field, or \"a.b\""
-                           : key->type == KEY_PARAMS || key->type == KEY_SECRET_PARAMS
-                               ? "a string (lists hold strings)"
-                           : any || key->extra != NULL ? "a string"
-                                                       : "the name of a node or \"node.port\"";
+    const char *expected =
+        path    ? "a path"
+        : use   ? "the name or path of an operator"
+        : field ? "the name of a field, or \"a.b\""
+        : key->type == KEY_PARAMS || key->type == KEY_SECRET_PARAMS || key->type == KEY_STRINGS
+            ? "a string (lists hold strings)"
+        : any || key->extra != NULL ? "a string"
+                                    : "the name of a node or \"node.port\"";
     enum status status = config_expect(reader, node, NODE_TEXT, expected, error);
     if (status != STATUS_OK) {
         return status;
@@ -140,16 +141,16 @@ static enum status read_boolean(const struct config_reader *reader, const struct
 static enum status read_choice(const struct config_reader *reader, const struct config_node *node,
                                const struct config_key *key, void *base, struct error *error)
 {
-    const char *names[8];
+    const char *names[16];
     size_t count = 0;
-    char listed[128] = "";
+    char listed[256] = "";
     size_t used = 0;
     for (const struct config_choice *choice = key->choices; choice->name != NULL; choice++) {
         if (node->kind == NODE_TEXT && strcmp(choice->name, node->text) == 0) {
             write_number(key, base, choice->number);
             return STATUS_OK;
         }
-        ensure(count < 8 && used < sizeof listed);
+        ensure(count < 16 && used < sizeof listed);
         used += (size_t)snprintf(listed + used, sizeof listed - used, "%s\"%s\"",
                                  count == 0 ? "" : " or ", choice->name);
         names[count++] = choice->name;
@@ -173,6 +174,56 @@ static enum status read_address(const struct config_reader *reader, const struct
                                    "expected \"off\", a port, \"HOST:PORT\" or \"*:PORT\", "
                                    "found %s",
                                    config_node_found(reader->arena, node));
+}
+
+static enum status read_version(const struct config_reader *reader, const struct config_node *node,
+                                const char **text, struct error *error)
+{
+    int64_t number = node->kind == NODE_INTEGER ? node->integer : 0;
+    if (node->kind == NODE_TEXT && strcmp(node->text, "latest") == 0) {
+        *text = node->text;
+        return STATUS_OK;
+    }
+    if ((node->kind == NODE_TEXT && !value_parse_integer(node->text, &number)) || number < 1 ||
+        number > INT32_MAX) {
+        return config_node_error(reader, node, error,
+                                 "expected a number from 1 on, or \"latest\", found %s",
+                                 config_node_found(reader->arena, node));
+    }
+    *text = config_format(reader->arena, "%" PRId64, number);
+    return STATUS_OK;
+}
+
+static enum status read_string(const struct config_reader *reader, const struct config_node *node,
+                               const struct config_key *key, const char **text, struct error *error)
+{
+    switch (key->type) {
+    case KEY_ADDRESS:
+        return read_address(reader, node, text, error);
+    case KEY_VERSION:
+        return read_version(reader, node, text, error);
+    case KEY_SECRET:
+        return node->kind == NODE_OBJECT
+                   ? config_read_secret(reader, node, text, error)
+                   : config_node_error(
+                         reader, node, error,
+                         "expected a secret, {\"env\": NAME} or {\"file\": PATH}, found %s",
+                         config_node_kind_name(node));
+    default:
+        return config_read_text(reader, node, key, text, error);
+    }
+}
+
+static enum status read_object(const struct config_reader *reader, const struct config_node *node,
+                               const struct config_key *key, void *base, struct error *error)
+{
+    base = (uint8_t *)base + key->offset;
+    if (key->takes_text && node->kind == NODE_TEXT) {
+        return read_choice(reader, node, &key->keys[0], base, error);
+    }
+    enum status status = config_expect(
+        reader, node, NODE_OBJECT, key->takes_text ? "a string or an object" : "an object", error);
+    return status != STATUS_OK ? status : config_read_keys(reader, node, key->keys, base, error);
 }
 
 static enum status read_entries(const struct config_reader *reader, const struct config_node *node,
@@ -223,8 +274,9 @@ static enum status read_key(const struct config_reader *reader, const struct con
     case KEY_FIELD:
     case KEY_STRING:
     case KEY_ADDRESS:
-        status = key->type == KEY_ADDRESS ? read_address(reader, node, &text, error)
-                                          : config_read_text(reader, node, key, &text, error);
+    case KEY_VERSION:
+    case KEY_SECRET:
+        status = read_string(reader, node, key, &text, error);
         if (status == STATUS_OK) {
             ensure(key->width == sizeof text);
             memcpy((uint8_t *)base + key->offset, &text, sizeof text);
@@ -245,14 +297,13 @@ static enum status read_key(const struct config_reader *reader, const struct con
     case KEY_CLAUSE:
         return config_read_clauses(reader, node, key, base, error);
     case KEY_OBJECT:
-        status = config_expect(reader, node, NODE_OBJECT, "an object", error);
-        return status != STATUS_OK ? status
-                                   : config_read_keys(reader, node, key->keys, base, error);
+        return read_object(reader, node, key, base, error);
     case KEY_ENTRIES:
         return read_entries(reader, node, key, base, error);
     case KEY_TOPIC:
     case KEY_PATHS:
     case KEY_TOPICS:
+    case KEY_STRINGS:
         return config_read_texts(reader, node, key, base, error);
     case KEY_FROM:
         return config_read_feeds(reader, node, key, (void *)((uint8_t *)base + key->offset), error);
@@ -273,7 +324,7 @@ static void read_defaults(const struct config_reader *reader, const struct confi
 {
     for (const struct config_key *key = keys; key->name != NULL; key++) {
         if (key->type == KEY_OBJECT) {
-            read_defaults(reader, key->keys, base);
+            read_defaults(reader, key->keys, (uint8_t *)base + key->offset);
         } else if (key->default_text != NULL) {
             struct config_node made = {.kind = NODE_TEXT, .loose = true, .text = key->default_text};
             enum status status = read_key(reader, &made, key, base, NULL);

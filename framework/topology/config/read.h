@@ -65,6 +65,16 @@ enum status config_open_times(const struct config_reader *reader, struct config 
                               struct error *error);
 void config_close_times(struct config *config);
 
+/* config/formats.c */
+/** Checks the registry and the formats of sources and sinks, and compiles the formats. */
+enum status config_open_formats(const struct config_reader *reader, struct config *config,
+                                struct error *error);
+void config_close_formats(struct config *config);
+
+/* config/registry.c */
+enum status config_check_registry(const struct config_reader *reader, struct config *config,
+                                  struct error *error);
+
 /* config/sinks.c */
 /** Whether each sink says where it writes, and says nothing that belongs to the other kind. */
 enum status config_check_sinks(const struct config_reader *reader, const struct config *config,

@@ -176,8 +176,16 @@ static json_t *key_schema(const struct config_key *key)
         return choice_schema(key);
     case KEY_CLAUSE:
         return clause_schema(key);
+    case KEY_VERSION:
+        return or_variable(either(json_pack("{s:s, s:i}", "type", "integer", "minimum", 1),
+                                  string_with("pattern", "^(latest|[1-9][0-9]*)$")));
+    case KEY_SECRET:
+        return reference("secret");
+    case KEY_STRINGS:
+        return list_schema(json_pack("{s:s}", "type", "string"), 1);
     case KEY_OBJECT:
-        return object_schema(key->keys);
+        return key->takes_text ? either(choice_schema(&key->keys[0]), object_schema(key->keys))
+                               : object_schema(key->keys);
     case KEY_ENTRIES:
         return entries_schema(key);
     case KEY_PATHS:

@@ -199,6 +199,17 @@ static enum status find_key(const struct set *set, const struct config_node *nod
                      value_hint(name, names, count).text);
 }
 
+/* Makes `"format": "avro"` the object that it stands for, so that a longer path can add to it. */
+static void spell_out(const struct set *set, struct config_node *node, const struct config_key *key)
+{
+    struct config_node *first = enter(set, node, key->keys[0].name);
+    first->kind = NODE_TEXT;
+    first->text = node->text;
+    first->source = node->source;
+    first->line = node->line;
+    node->kind = NODE_OBJECT;
+}
+
 static enum status set_path(const struct set *set)
 {
     struct config_node *node = set->reader->root;
@@ -209,6 +220,9 @@ static enum status set_path(const struct set *set)
         if (key.type < KEY_OBJECT) {
             return set_error(set, "= after \"%s\", which holds one value, found \".%.40s\"",
                              set->names[i - 1], name);
+        }
+        if (key.takes_text && node->kind == NODE_TEXT) {
+            spell_out(set, node, &key);
         }
         enum status status = config_expect(set->reader, node, NODE_OBJECT, "an object", set->error);
         if (status == STATUS_OK && key.type > KEY_ENTRIES) {
@@ -224,12 +238,15 @@ static enum status set_path(const struct set *set)
         if (key.type == KEY_TOPIC || key.type == KEY_TOPICS) {
             config_node_drop(node, key.type == KEY_TOPIC ? "topics" : "topic");
         }
+        if (key.type == KEY_SECRET) {
+            return set_named(set, node, KEY_SECRET_PARAMS, &set->names[i], set->count - i);
+        }
         node = enter(set, node, name);
         if (key.type == KEY_CLAUSE) {
             return set_clause(set, node, &key, &set->names[i + 1], set->count - i - 1);
         }
     }
-    return put_value(set, node, key.type);
+    return put_value(set, node, key.takes_text && *set->value != '{' ? KEY_TEXT : key.type);
 }
 
 static enum status set_broker(const struct config_reader *reader, const char *text,

@@ -40,6 +40,9 @@ enum status config_read_texts(const struct config_reader *reader, const struct c
         status = config_expect(reader, node, NODE_LIST,
                                topics ? "a list of topics" : "a list of paths", error);
     }
+    if (key->type == KEY_STRINGS) {
+        status = config_expect(reader, node, NODE_LIST, "a list of strings", error);
+    }
     if (status == STATUS_OK && topics && node->count == 0) {
         status = config_node_error(reader, node, error, "expected at least one topic, found none");
     }

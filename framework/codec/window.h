@@ -12,8 +12,8 @@
  * A parser remembers how far it has scanned, so its time is linear however the text arrives. It
  * refuses a record past its limit without waiting for the record's end, which bounds the window.
  */
-#ifndef LEAT_CLI_INPUT_WINDOW_H
-#define LEAT_CLI_INPUT_WINDOW_H
+#ifndef LEAT_CODEC_WINDOW_H
+#define LEAT_CODEC_WINDOW_H
 
 #include "base/bytes.h"
 #include "base/status.h"

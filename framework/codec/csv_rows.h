@@ -4,10 +4,10 @@
  * the end of a row, and a quote within an unquoted cell as text. Blanks around a quoted cell are
  * dropped. See window.h.
  */
-#ifndef LEAT_CLI_INPUT_CSV_ROWS_H
-#define LEAT_CLI_INPUT_CSV_ROWS_H
+#ifndef LEAT_CODEC_CSV_ROWS_H
+#define LEAT_CODEC_CSV_ROWS_H
 
-#include "cli/input/window.h"
+#include "codec/window.h"
 
 enum {
     CSV_ROW_MOST = 16 << 20,  /* bytes */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/input/csv_rows.h"
+#include "codec/csv_rows.h"
 
 #include <stdlib.h>
 

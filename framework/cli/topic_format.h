@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The formats of a topic as `produce` and `consume` apply them: those that a source or a sink of
+ * the topology file gives it. */
+#ifndef LEAT_CLI_TOPIC_FORMAT_H
+#define LEAT_CLI_TOPIC_FORMAT_H
+
+#include "cli/record_format.h"
+#include "topology/config.h"
+
+struct topic_format;
+
+/** The config and the topic's name must outlive it. Signals must be prepared (cli/stop.h). */
+struct topic_format *topic_format_create(const struct config *config, const char *topic);
+/** Takes NULL. */
+void topic_format_destroy(struct topic_format *format);
+
+/* Both replace the record's views by ones that are valid until the next call. Both may wait for
+ * the registry. */
+
+/** A record that does not decode stays as it is, with a warning. */
+enum status topic_format_decode(struct topic_format *format, int32_t partition,
+                                struct broker_record *record, struct error *error);
+enum status topic_format_encode(struct topic_format *format, struct record_input *record,
+                                struct error *error);
+
+#endif

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes the key and the value of a record: the frame, the format, and Debezium's envelope. */
+#include "codec/codec.h"
+#include "codec/wire.h"
+#include "record/utf8.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* ---- Frames ---- */
+
+struct schema_id_text schema_id_text(const struct schema_id *id)
+{
+    struct schema_id_text result = {""};
+    const uint8_t *at = id->bytes;
+    if (id->size == 4) {
+        (void)snprintf(result.text, sizeof result.text, "%" PRId32, (int32_t)get_u32(at));
+    } else {
+        (void)snprintf(result.text, sizeof result.text, "%08x-%04x-%04x-%04x-%04x%08x", get_u32(at),
+                       get_u16(at + 4), get_u16(at + 6), get_u16(at + 8), get_u16(at + 10),
+                       get_u32(at + 12));
+    }
+    return result;
+}
+
+static const leat_header *find_id_header(const leat_record *record, bool key)
+{
+    for (uint32_t i = record->header_count; i-- > 0;) {
+        const leat_header *header = &record->headers[i];
+        if (strcmp(header->name, schema_id_header(key)) == 0 && header->value.data != NULL) {
+            return header;
+        }
+    }
+    return NULL;
+}
+
+/* Returns NULL, or what is wrong. */
+static const char *take_id(struct wire *frame, bool in_header, struct schema_id *id)
+{
+    uint64_t magic = 0;
+    leat_bytes bytes;
+    if (!wire_fixed(frame, 1, &magic) || magic > (in_header ? 1 : 0) ||
+        !wire_bytes(frame, magic == 0 ? 4 : 16, &bytes)) {
+        return in_header ? "its header holds no schema id"
+                         : "it has no frame (the byte 0 and a schema id)";
+    }
+    *id = (struct schema_id){.size = (uint8_t)bytes.size};
+    memcpy(id->bytes, bytes.data, bytes.size);
+    return magic == 0 && id->bytes[0] >= 0x80 ? "its schema id is negative" : NULL;
+}
+
+bool format_needs_schema(const struct format *format, const leat_record *record, bool key,
+                         struct schema_id *id)
+{
+    leat_bytes data = key ? record->key : record->value;
+    if (format == NULL || data.data == NULL || !format_is_framed(&format->options) ||
+        format->options.type == FORMAT_JSON_SCHEMA) {
+        return false;
+    }
+    const leat_header *header = find_id_header(record, key);
+    struct wire frame = wire_of(header == NULL ? data : header->value);
+    return take_id(&frame, header != NULL, id) == NULL;
+}
+
+/* Returns NULL if the indexes lead to no message. */
+static const struct type *take_message(struct wire *frame, const struct type *file)
+{
+    int64_t count = 0;
+    if (!wire_zigzag(frame, &count) || count < 0) {
+        return NULL;
+    }
+    const struct type *message = count == 0 ? file->first_child : file;
+    for (; count > 0 && message != NULL; count--) {
+        int64_t index = 0;
+        if (!wire_zigzag(frame, &index) || index < 0) {
+            return NULL;
+        }
+        for (message = message->first_child; index > 0 && message != NULL; index--) {
+            message = message->sibling;
+        }
+    }
+    return message;
+}
+
+/* Leaves the data without its frame, and gives the type that it was written with. */
+static bool take_frame(struct walk *walk, const struct format *format, const struct schema *schema,
+                       const leat_header *header, leat_bytes *data, const struct type **type)
+{
+    leat_bytes framed = header == NULL ? *data : header->value;
+    struct wire frame = wire_of(framed);
+    struct schema_id id;
+    const char *wrong = take_id(&frame, header != NULL, &id);
+    if (wrong != NULL) {
+        return walk_fail(walk, "%s; it begins with \"%s\"", wrong,
+                         leat_utf8_excerpt(framed.data, framed.size).text);
+    }
+    if (format->options.type != FORMAT_JSON_SCHEMA) {
+        if (schema == NULL) {
+            return walk_fail(walk, "the registry has no schema %s", schema_id_text(&id).text);
+        }
+        if (schema->language != format_language(format->options.type)) {
+            return walk_fail(walk, "its schema %s is of the type %s", schema_id_text(&id).text,
+                             schema_language_name(schema->language));
+        }
+        *type = schema->language == SCHEMA_AVRO ? schema->root : take_message(&frame, schema->root);
+        if (*type == NULL) {
+            return walk_fail(walk, "its message indexes name no message of schema %s",
+                             schema_id_text(&id).text);
+        }
+    }
+    if (header == NULL) {
+        *data = (leat_bytes){frame.at, (size_t)(frame.end - frame.at)};
+    }
+    return true;
+}
+
+/* ---- Formats ---- */
+
+static bool decode_java_number(struct walk *walk, enum format_type format, leat_bytes data)
+{
+    const struct type *type = NULL;
+    size_t size = java_number(format, &type);
+    if (data.size != size) {
+        return walk_fail(walk, "expected %zu bytes, found %zu", size, data.size);
+    }
+    const uint8_t *bytes = data.data;
+    uint64_t bits = type->kind == TYPE_INTEGER && bytes[0] >= 0x80 ? UINT64_MAX : 0;
+    for (size_t i = 0; i < size; i++) {
+        bits = bits << 8 | bytes[i];
+    }
+    if (type->kind == TYPE_INTEGER) {
+        print_whole(walk, (int64_t)bits);
+    } else {
+        print_real(walk, type->kind, bits);
+    }
+    return true;
+}
+
+static const struct schema *connect_schema(struct codec *codec, leat_bytes text)
+{
+    for (size_t i = 0; i < CONNECT_CACHE_SIZE; i++) {
+        const struct connect_entry *entry = &codec->connect[i];
+        if (entry->text.size == text.size && memcmp(entry->text.data, text.data, text.size) == 0) {
+            return entry->schema;
+        }
+    }
+    struct schema *schema = NULL;
+    struct error error;
+    if (schema_compile(&(struct schema_source){SCHEMA_CONNECT, text}, &schema, &error) !=
+        STATUS_OK) {
+        (void)walk_fail(&codec->walk, "its \"schema\" does not compile: %s", error.text);
+        return NULL;
+    }
+    struct connect_entry *entry = &codec->connect[codec->connect_next++ % CONNECT_CACHE_SIZE];
+    schema_destroy(entry->schema);
+    entry->schema = schema;
+    entry->text.size = 0;
+    buffer_append(&entry->text, text.data, text.size);
+    return schema;
+}
+
+static bool decode_connect(struct codec *codec, const struct format *format, leat_bytes data)
+{
+    struct walk *walk = &codec->walk;
+    leat_json_field members[] = {{"schema"}, {"payload"}};
+    size_t at = 0;
+    const char *wrong = leat_json_scan(data, members, 2, &at);
+    if (wrong != NULL) {
+        return walk_fail(walk, "it is not JSON: %s at byte %zu", wrong, at);
+    }
+    if (members[1].kind == LEAT_JSON_ABSENT) {
+        return walk_fail(walk, "it has no \"payload\"; the type raw reads JSON without a schema");
+    }
+    if (members[0].kind == LEAT_JSON_ABSENT || members[0].kind == LEAT_JSON_NULL) {
+        json_compact(&walk->out, &members[1]);
+        return true;
+    }
+    if (members[0].kind != LEAT_JSON_OBJECT) {
+        return walk_expected(walk, "an object in \"schema\"", &members[0]);
+    }
+    const struct schema *schema = connect_schema(codec, members[0].text);
+    return schema != NULL && connect_decode(walk, schema->root, &members[1], format->options.named);
+}
+
+static bool decode_line(struct codec *codec, const struct format *format, leat_bytes line)
+{
+    struct line_reader *reader = codec->line_readers;
+    while (reader != NULL && reader->format != format) {
+        reader = reader->next;
+    }
+    bool csv = format->options.type == FORMAT_CSV;
+    if (reader == NULL) {
+        reader = memory_allocate(sizeof *reader);
+        *reader = (struct line_reader){format, .next = codec->line_readers};
+        codec->line_readers = reader;
+        ensure(csv || regex_compile(format->options.pattern, &reader->regex, NULL) == STATUS_OK);
+    }
+    return csv ? csv_decode(&codec->walk, format->type, format->options.separator, &reader->rows,
+                            line)
+               : regex_decode(&codec->walk, format->type, &reader->regex, line);
+}
+
+static bool decode_data(struct codec *codec, const struct format *format, const struct type *type,
+                        leat_bytes data)
+{
+    struct walk *walk = &codec->walk;
+    const struct format_options *options = &format->options;
+    switch (options->type) {
+    case FORMAT_AVRO:
+        return type->kind == TYPE_BYTES && !options->bare
+                   ? print_binary(walk, type, data)
+                   : avro_decode(walk, type, data, options->named);
+    case FORMAT_PROTOBUF:
+        return protobuf_decode(walk, type, data, options->named);
+    case FORMAT_CONNECT_JSON:
+        return decode_connect(codec, format, data);
+    case FORMAT_CSV:
+    case FORMAT_REGEX:
+        return decode_line(codec, format, data);
+    default:
+        return decode_java_number(walk, options->type, data);
+    }
+}
+
+/* A whole string becomes its text, and a whole null becomes a null. */
+static leat_bytes keep_whole(struct codec *codec, struct buffer *kept)
+{
+    leat_bytes json = codec_keep(codec, kept);
+    if (*kept->data == '"') {
+        leat_bytes inner = {kept->data + 1, json.size - 2};
+        return (leat_bytes){kept->data, leat_json_unescape(inner, (char *)kept->data)};
+    }
+    return *kept->data == 'n' ? (leat_bytes){0} : json;
+}
+
+bool decode_part(struct codec *codec, const struct format *format, const struct schema *schema,
+                 const leat_header *header, struct buffer *kept, leat_bytes *data)
+{
+    struct walk *walk = &codec->walk;
+    const struct format_options *options = &format->options;
+    const struct type *type = format->type;
+    if (!codec_begin(codec, *data) ||
+        (format_is_framed(options) && !take_frame(walk, format, schema, header, data, &type))) {
+        return false;
+    }
+    if (options->type != FORMAT_RAW && options->type != FORMAT_JSON_SCHEMA) {
+        if (!decode_data(codec, format, type, *data) || !walk_fits(walk)) {
+            return false;
+        }
+        *data = keep_whole(codec, options->unwrap ? &codec->previous : kept);
+    }
+    if (!options->unwrap || data->data == NULL) {
+        return true;
+    }
+    walk_begin(walk, data->size);
+    if (!debezium_unwrap(walk, *data, &codec->operation)) {
+        return false;
+    }
+    *data = keep_whole(codec, kept);
+    return true;
+}
+
+enum status codec_decode(struct codec *codec, struct formats formats, struct writer_schemas schemas,
+                         leat_record *record, struct error *error)
+{
+    leat_bytes key = record->key;
+    leat_bytes value = record->value;
+    codec->operation = 0;
+    if (formats.key != NULL && key.data != NULL &&
+        !decode_part(codec, formats.key, schemas.key, find_id_header(record, true), &codec->key,
+                     &key)) {
+        return codec_error(codec, formats.key, true, "decoded", error);
+    }
+    if (formats.value != NULL && value.data != NULL &&
+        !decode_part(codec, formats.value, schemas.value, find_id_header(record, false),
+                     &codec->value, &value)) {
+        return codec_error(codec, formats.value, false, "decoded", error);
+    }
+    record->key = key;
+    record->value = value;
+    codec_edit_headers(codec, formats, record);
+    return STATUS_OK;
+}

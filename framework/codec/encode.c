@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes the key and the value of a record, with their frames. */
+#include "base/hash.h"
+#include "base/log.h"
+#include "codec/codec.h"
+#include "record/json.h"
+#include "record/utf8.h"
+
+#include <stdio.h>
+
+/* ---- Fields that the schema lacks ---- */
+
+/* Returns true for the first thread that brings a name, while there is room. */
+static bool is_new_name(struct format *format, leat_bytes name)
+{
+    unsigned long long hash = hash_table(name.data, name.size) | 1;
+    for (size_t i = 0; i < DROPPED_NAME_LIMIT; i++) {
+        unsigned long long held = atomic_load_explicit(&format->dropped[i], memory_order_relaxed);
+        if (held == 0 && atomic_compare_exchange_strong(&format->dropped[i], &held, hash)) {
+            return true;
+        }
+        if (held == hash) {
+            return false;
+        }
+    }
+    return false;
+}
+
+static void warn_of_dropped(const struct codec *codec, struct format *format, const char *node,
+                            bool key)
+{
+    const leat_json_field *names = (const void *)codec->walk.dropped.data;
+    for (size_t i = 0; i < codec->walk.dropped.size / sizeof *names; i++) {
+        if (!is_new_name(format, names[i].text)) {
+            continue;
+        }
+        struct leat_excerpt name = leat_utf8_excerpt(names[i].text.data, names[i].text.size);
+        char id[sizeof name + 16];
+        char text[sizeof name + 80];
+        (void)snprintf(id, sizeof id, "dropped:%s", name.text);
+        (void)snprintf(text, sizeof text, "the field \"%s\" is dropped, because the %s's %s it",
+                       name.text, key ? "key" : "value",
+                       format->options.type == FORMAT_CSV ? "columns lack" : "schema lacks");
+        if (codec->warnings != NULL) {
+            warnings_once(codec->warnings, node, id, "%s", text);
+        } else {
+            log_warn("format", "%s: %s", node, text);
+        }
+    }
+}
+
+/* ---- Formats ---- */
+
+static bool encode_java_number(struct walk *walk, enum format_type format,
+                               const leat_json_field *value)
+{
+    const struct type *type = NULL;
+    size_t size = java_number(format, &type);
+    int64_t number = 0;
+    uint64_t bits = 0;
+    if (!(type->kind == TYPE_INTEGER ? parse_integer(walk, type, value, &number)
+                                     : parse_real(walk, type->kind, value, &bits))) {
+        return false;
+    }
+    for (bits |= (uint64_t)number; size-- > 0;) {
+        put_byte(walk, (uint8_t)(bits >> 8 * size));
+    }
+    return true;
+}
+
+static bool encode_connect(struct walk *walk, const struct format *format,
+                           const leat_json_field *value)
+{
+    put_text(walk, "{\"schema\":");
+    put_bytes(walk, format->schema->text.data, format->schema->text.size);
+    put_text(walk, ",\"payload\":");
+    bool good = connect_encode(walk, format->type, value);
+    put_byte(walk, '}');
+    return good;
+}
+
+static bool encode_value(struct walk *walk, const struct format *format,
+                         const leat_json_field *value)
+{
+    leat_bytes bytes = {0};
+    bool good = false;
+    put_bytes(walk, format->frame.data, format->frame.size);
+    switch (format->options.type) {
+    case FORMAT_AVRO:
+        if (format->type->kind != TYPE_BYTES || format->options.bare) {
+            return avro_encode(walk, format->type, value);
+        }
+        good = parse_binary(walk, format->type, value, &bytes);
+        put_bytes(walk, bytes.data, bytes.size);
+        return good;
+    case FORMAT_PROTOBUF:
+        return protobuf_encode(walk, format->type, value);
+    case FORMAT_CONNECT_JSON:
+        return encode_connect(walk, format, value);
+    case FORMAT_CSV:
+        return csv_encode(walk, format->type, format->options.separator, value);
+    default:
+        return encode_java_number(walk, format->options.type, value);
+    }
+}
+
+static bool encode_text(struct walk *walk, const struct format *format, leat_bytes text)
+{
+    size_t good = leat_utf8_prefix(text.data, text.size);
+    if (good < text.size) {
+        return walk_fail(walk, "it is not UTF-8 at \"%s\"",
+                         leat_utf8_excerpt((const char *)text.data + good, text.size - good).text);
+    }
+    return encode_value(walk, format, &(leat_json_field){.kind = LEAT_JSON_STRING, .text = text});
+}
+
+static bool encode_data(struct walk *walk, const struct format *format, leat_bytes data)
+{
+    const struct type *type = format->type;
+    if (type != NULL && type_reads_as_string(type)) {
+        return encode_text(walk, format, data);
+    }
+    leat_json_field value;
+    size_t at = 0;
+    const char *wrong = json_open(data, &value, &at);
+    bool needs_json = format->options.type == FORMAT_JSON_SCHEMA ||
+                      (type != NULL && type->kind == TYPE_RECORD && type->logical == LOGICAL_NONE);
+    if (wrong != NULL && needs_json) {
+        return walk_fail(walk, "it is not JSON: %s at byte %zu; it begins with \"%s\"", wrong, at,
+                         leat_utf8_excerpt(data.data, data.size).text);
+    }
+    if (wrong != NULL) {
+        return encode_text(walk, format, data);
+    }
+    if (format->options.type == FORMAT_JSON_SCHEMA) {
+        put_bytes(walk, format->frame.data, format->frame.size);
+        put_bytes(walk, data.data, data.size);
+        return true;
+    }
+    if (encode_value(walk, format, &value)) {
+        return true;
+    }
+    /* The text "true" may have come from the string of a union that has no boolean. An object
+       that does not fit is not taken for text, as that would hide the mistake. */
+    if (type == NULL || type->kind != TYPE_UNION || walk->exceeded ||
+        value.kind == LEAT_JSON_OBJECT || value.kind == LEAT_JSON_ARRAY) {
+        return false;
+    }
+    walk_begin(walk, data.size);
+    walk->trials++; /* The first reason stays. */
+    return encode_text(walk, format, data);
+}
+
+/* `produce` writes to the topics of sources, whose formats may only be able to read. */
+static bool is_written_as_is(const struct format *format, leat_bytes data)
+{
+    enum format_type type = format->options.type;
+    return type == FORMAT_RAW || type == FORMAT_REGEX || data.data == NULL;
+}
+
+static bool wrap_without_schema(struct walk *walk, leat_bytes data)
+{
+    leat_json_field members[] = {{"schema"}, {"payload"}};
+    size_t at = 0;
+    bool json = leat_json_scan(data, members, 2, &at) == NULL;
+    if (json && members[0].kind != LEAT_JSON_ABSENT && members[1].kind != LEAT_JSON_ABSENT) {
+        put_bytes(walk, data.data, data.size);
+        return true;
+    }
+    put_text(walk, "{\"schema\":null,\"payload\":");
+    put_bytes(walk, data.data, json ? data.size : 0);
+    bool good = json || print_string(walk, data);
+    put_byte(walk, '}');
+    return good;
+}
+
+static enum status encode_part(struct codec *codec, struct format *format, const char *node,
+                               bool key, leat_bytes *data, struct error *error)
+{
+    if (format == NULL || is_written_as_is(format, *data)) {
+        return STATUS_OK;
+    }
+    struct walk *walk = &codec->walk;
+    bool schemaless = format->options.type == FORMAT_CONNECT_JSON && format->schema == NULL;
+    if (!codec_begin(codec, *data) ||
+        !(schemaless ? wrap_without_schema(walk, *data) : encode_data(walk, format, *data)) ||
+        !walk_fits(walk)) {
+        return codec_error(codec, format, key, "encoded", error);
+    }
+    warn_of_dropped(codec, format, node, key);
+    *data = codec_keep(codec, key ? &codec->key : &codec->value);
+    return STATUS_OK;
+}
+
+enum status codec_encode(struct codec *codec, struct formats formats, const char *node,
+                         leat_record *record, struct error *error)
+{
+    leat_bytes key = record->key;
+    leat_bytes value = record->value;
+    if (encode_part(codec, formats.key, node, true, &key, error) != STATUS_OK ||
+        encode_part(codec, formats.value, node, false, &value, error) != STATUS_OK) {
+        return STATUS_BAD_RECORD;
+    }
+    record->key = key;
+    record->value = value;
+    codec->operation = 0;
+    codec_edit_headers(codec, formats, record);
+    return STATUS_OK;
+}
+
+static struct format *if_offline(struct format *format)
+{
+    enum format_type type = format == NULL ? FORMAT_RAW : format->options.type;
+    return (type == FORMAT_AVRO || type == FORMAT_PROTOBUF) && format->schema == NULL ? NULL
+                                                                                      : format;
+}
+
+enum status codec_round_trip(struct codec *codec, struct formats formats, const char *node,
+                             leat_record *record, struct error *error)
+{
+    leat_record result = *record;
+    formats = (struct formats){if_offline(formats.key), if_offline(formats.value)};
+    if (codec_encode(codec, formats, node, &result, error) != STATUS_OK) {
+        return STATUS_BAD_RECORD;
+    }
+    if (formats.key != NULL && result.key.data != NULL &&
+        !decode_part(codec, formats.key, formats.key->schema, NULL, &codec->key, &result.key)) {
+        return codec_error(codec, formats.key, true, "decoded", error);
+    }
+    if (formats.value != NULL && result.value.data != NULL &&
+        !decode_part(codec, formats.value, formats.value->schema, NULL, &codec->value,
+                     &result.value)) {
+        return codec_error(codec, formats.value, false, "decoded", error);
+    }
+    *record = result;
+    return STATUS_OK;
+}

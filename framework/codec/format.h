@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Formats: how the keys or the values of a topic are written, and the codec that turns them into
+ * JSON text and back. docs/formats.md has the mapping. Nothing in codec/ does I/O.
+ *
+ * Any thread may use a format once it is bound. A codec belongs to one thread.
+ */
+#ifndef LEAT_CODEC_FORMAT_H
+#define LEAT_CODEC_FORMAT_H
+
+#include "base/warnings.h"
+#include "codec/schema.h"
+
+enum format_type {
+    FORMAT_RAW,
+    FORMAT_AVRO,
+    FORMAT_PROTOBUF,
+    FORMAT_JSON_SCHEMA,
+    FORMAT_CONNECT_JSON,
+    FORMAT_CSV,
+    FORMAT_REGEX,
+    FORMAT_SHORT, /* This and all below are Java's numbers. */
+    FORMAT_INT,
+    FORMAT_LONG,
+    FORMAT_FLOAT,
+    FORMAT_DOUBLE
+};
+
+/** The strings must outlive the format. */
+struct format_options {
+    enum format_type type;
+    bool bare; /* Avro or Protobuf has no frame. */
+    bool named, unwrap;
+    const char *message;
+    const char **columns; /* An empty name leaves a group of `pattern` out. */
+    size_t column_count;
+    char separator;
+    const char *pattern;
+};
+
+static inline bool format_is_framed(const struct format_options *options)
+{
+    return options->type == FORMAT_JSON_SCHEMA ||
+           (!options->bare && (options->type == FORMAT_AVRO || options->type == FORMAT_PROTOBUF));
+}
+
+/** The language of the type's schemas, if it has any. */
+enum schema_language format_language(enum format_type type);
+
+struct format;
+
+/** Takes `schema`, which may be NULL, also when it fails with STATUS_BAD_CONFIG. */
+enum status format_create(const struct format_options *options, struct schema *schema,
+                          struct format **format, struct error *error);
+/** Takes NULL. */
+void format_destroy(struct format *format);
+enum format_type format_type(const struct format *format);
+/** Sets the id that a framed format writes. Unless `schema` is NULL, the format takes it and writes
+ *  by it. STATUS_BAD_CONFIG: the schema lacks the message. */
+enum status format_bind(struct format *format, int32_t id, struct schema *schema,
+                        struct error *error);
+
+/** NULL stands for raw bytes. */
+struct formats {
+    struct format *key, *value;
+};
+
+static inline bool formats_used(struct formats formats)
+{
+    return formats.key != NULL || formats.value != NULL;
+}
+
+/** What a frame names: four bytes of an id, or sixteen of a GUID. */
+struct schema_id {
+    uint8_t size;
+    uint8_t bytes[16];
+};
+
+struct schema_id_text {
+    char text[40];
+};
+
+struct schema_id_text schema_id_text(const struct schema_id *id);
+/** Gives the id of the schema that a key or value must be decoded with. Returns false if it needs
+ *  none, or has no frame. */
+bool format_needs_schema(const struct format *format, const leat_record *record, bool key,
+                         struct schema_id *id);
+
+/** The schemas of those ids. NULL means that the registry does not know the id. */
+struct writer_schemas {
+    const struct schema *key, *value;
+};
+
+struct codec;
+
+/** Fields that encoding drops are reported to `warnings`, or to the log if that is NULL. */
+struct codec *codec_create(struct warnings *warnings);
+/** Takes NULL. */
+void codec_destroy(struct codec *codec);
+
+/* These replace the key, the value and the headers of the record by views that are valid until the
+ * codec's next call. With STATUS_BAD_RECORD the record is unchanged. */
+
+enum status codec_decode(struct codec *codec, struct formats formats, struct writer_schemas schemas,
+                         leat_record *record, struct error *error);
+enum status codec_encode(struct codec *codec, struct formats formats, const char *node,
+                         leat_record *record, struct error *error);
+/** Gives what a reader would decode from the encoded record, without a registry. A part whose
+ *  schema only the registry has stays as it is. */
+enum status codec_round_trip(struct codec *codec, struct formats formats, const char *node,
+                             leat_record *record, struct error *error);
+
+#endif

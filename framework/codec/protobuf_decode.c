@@ -1,0 +1,429 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Protobuf's wire format to JSON. See walk.h.
+ *
+ * Fields may come in any order and several times, while the JSON follows the schema. So a message
+ * is first scanned into one list of occurrences for each field, and then written. The list of a
+ * message field is scanned as one message, which merges its occurrences.
+ */
+#include "codec/protobuf.h"
+
+#include <stdlib.h>
+
+/* The stack holds these two, which have one size. Index 0 ends a list. */
+struct occurrence {
+    uint32_t at : 29; /* The offset of the value in the data. */
+    uint32_t type : 3;
+    uint32_t next;
+};
+
+/* A frame has a slot for each field. Behind them, each oneof has its current member in `first`. */
+struct slot {
+    uint32_t first, last;
+};
+
+enum { WIRE_WHOLE = 7 }; /* The outermost message, which has no length. */
+
+struct decoder {
+    struct walk *walk;
+    struct wire data;
+};
+
+static struct occurrence *occurrence_at(const struct decoder *decoder, uint32_t index)
+{
+    return (struct occurrence *)(void *)decoder->walk->stack.data + index;
+}
+
+static struct slot *slot_at(const struct decoder *decoder, size_t index)
+{
+    return (struct slot *)(void *)decoder->walk->stack.data + index;
+}
+
+static uint32_t push(const struct decoder *decoder, size_t count)
+{
+    struct buffer *stack = &decoder->walk->stack;
+    uint32_t index = (uint32_t)(stack->size / sizeof(struct slot));
+    memset(extend(stack, count * sizeof(struct slot)), 0, count * sizeof(struct slot));
+    return index;
+}
+
+static void pop(const struct decoder *decoder, uint32_t index)
+{
+    decoder->walk->stack.size = index * sizeof(struct slot);
+}
+
+/* The scan has checked the value. Index 0 gives the zero value. */
+static struct wire_value value_at(const struct decoder *decoder, uint32_t index)
+{
+    struct wire_value value = {0, {"", 0}};
+    if (index == 0) {
+        return value;
+    }
+    const struct occurrence *occurrence = occurrence_at(decoder, index);
+    struct wire wire = {decoder->data.at + occurrence->at, decoder->data.end};
+    if (occurrence->type == WIRE_WHOLE) {
+        value.bytes = (leat_bytes){wire.at, (size_t)(wire.end - wire.at)};
+    } else {
+        (void)wire_value(&wire, occurrence->type, &value);
+    }
+    return value;
+}
+
+/* ---- Scanning ---- */
+
+static bool skip_group(struct wire *wire, int32_t group, int depth)
+{
+    int32_t number = 0;
+    enum wire_type type = WIRE_VARINT;
+    struct wire_value value;
+    while (depth < VALUE_DEPTH_LIMIT && wire_tag(wire, &number, &type)) {
+        if (type == WIRE_GROUP_END) {
+            return number == group;
+        }
+        if (!(type == WIRE_GROUP ? skip_group(wire, number, depth + 1)
+                                 : wire_value(wire, type, &value))) {
+            return false;
+        }
+    }
+    return false;
+}
+
+/* With another wire type a field counts as unknown, as in Google's libraries. */
+static const struct type_field *find_field(const struct type *message, int32_t number,
+                                           enum wire_type type)
+{
+    size_t usual = (size_t)number - 1;
+    const struct type_field *field =
+        usual < message->count && message->fields[usual].number == number
+            ? &message->fields[usual]
+            : type_find_number(message, number);
+    if (field == NULL) {
+        return NULL;
+    }
+    bool fits = field->repeated ? type == WIRE_COUNTED || type == wire_type_of(field->type->item)
+                                : type == wire_type_of(field->type);
+    return fits ? field : NULL;
+}
+
+static void note(const struct decoder *decoder, const struct type *message, uint32_t frame,
+                 const struct type_field *field, struct occurrence occurrence)
+{
+    uint32_t own = frame + (uint32_t)(field - message->fields);
+    if (field->oneof != 0) {
+        struct slot *current = slot_at(decoder, frame + message->count + field->oneof);
+        if (current->first != 0 && current->first != own) {
+            *slot_at(decoder, current->first) = (struct slot){0};
+        }
+        current->first = own;
+    }
+    uint32_t last = slot_at(decoder, own)->last;
+    if (last != 0 && field->type->kind < TYPE_RECORD) {
+        *occurrence_at(decoder, last) = occurrence;
+        return;
+    }
+    uint32_t added = push(decoder, 1);
+    *occurrence_at(decoder, added) = occurrence;
+    *(last == 0 ? &slot_at(decoder, own)->first : &occurrence_at(decoder, last)->next) = added;
+    slot_at(decoder, own)->last = added;
+}
+
+static bool scan_bytes(const struct decoder *decoder, const struct type *message, uint32_t frame,
+                       leat_bytes bytes)
+{
+    for (struct wire wire = wire_of(bytes); wire.at < wire.end;) {
+        int32_t number = 0;
+        enum wire_type type = WIRE_VARINT;
+        struct wire_value value;
+        if (!wire_tag(&wire, &number, &type)) {
+            return wire_ends_early(decoder->walk);
+        }
+        uint32_t at = (uint32_t)(wire.at - decoder->data.at);
+        if (!(type == WIRE_GROUP ? skip_group(&wire, number, 0)
+                                 : wire_value(&wire, type, &value))) {
+            return wire_ends_early(decoder->walk);
+        }
+        const struct type_field *field = find_field(message, number, type);
+        if (field != NULL) {
+            note(decoder, message, frame, field,
+                 (struct occurrence){at & 0x1fffffff, (uint32_t)type & 7, 0});
+        }
+    }
+    return true;
+}
+
+/* Scans one occurrence, or with `merge` also those behind it, and pushes a frame. */
+static bool scan(const struct decoder *decoder, const struct type *message, uint32_t index,
+                 bool merge, uint32_t *frame)
+{
+    *frame = push(decoder, message->count + 1 + message->oneof_count);
+    for (; index != 0; index = merge ? occurrence_at(decoder, index)->next : 0) {
+        if (!scan_bytes(decoder, message, *frame, value_at(decoder, index).bytes)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static uint32_t first_of(const struct decoder *decoder, const struct type *message, uint32_t frame,
+                         const struct type_field *field)
+{
+    return slot_at(decoder, frame + (size_t)(field - message->fields))->first;
+}
+
+/* ---- Writing ---- */
+
+static bool print_message(const struct decoder *decoder, const struct type *message, uint32_t index,
+                          bool merge, bool named);
+static bool print_field(const struct decoder *decoder, const struct type *type, uint32_t first);
+
+static int64_t integer_of(const struct type *type, uint64_t raw)
+{
+    raw = type->bits == 32 ? (uint32_t)raw : raw;
+    if (type->encoding == ENCODING_ZIGZAG) {
+        return from_zigzag(raw);
+    }
+    return type->bits == 32 && !type->is_unsigned ? (int32_t)raw : (int64_t)raw;
+}
+
+static bool print_scalar(struct walk *walk, const struct type *type, struct wire_value value)
+{
+    const struct type_field *symbol = NULL;
+    switch (type->kind) {
+    case TYPE_BOOLEAN:
+        put_text(walk, value.number != 0 ? "true" : "false");
+        return true;
+    case TYPE_INTEGER:
+        print_integer(walk, type, integer_of(type, value.number));
+        return true;
+    case TYPE_ENUM:
+        symbol = type_find_number(type, (int32_t)value.number);
+        if (symbol == NULL) {
+            print_whole(walk, (int32_t)value.number);
+        } else {
+            put_symbol(walk, symbol);
+        }
+        return true;
+    case TYPE_STRING:
+        return print_string(walk, value.bytes);
+    case TYPE_BYTES:
+        return print_base64(walk, value.bytes);
+    default:
+        print_real(walk, type->kind, value.number);
+        return true;
+    }
+}
+
+/* Writes the items of one occurrence, which are several if they are packed. */
+static bool print_items(const struct decoder *decoder, const struct type *item, uint32_t index,
+                        size_t *count)
+{
+    struct walk *walk = decoder->walk;
+    struct wire_value value = value_at(decoder, index);
+    bool packed = occurrence_at(decoder, index)->type != wire_type_of(item);
+    struct wire wire = wire_of(value.bytes);
+    for (bool more = !packed || wire.at < wire.end; more; more = packed && wire.at < wire.end) {
+        if (packed && !wire_value(&wire, wire_type_of(item), &value)) {
+            return wire_ends_early(walk);
+        }
+        put_text(walk, *count == 0 ? "" : ",");
+        bool good = item->kind == TYPE_RECORD ? print_message(decoder, item, index, false, false)
+                                              : print_scalar(walk, item, value);
+        if (!good || !walk_fits(walk)) {
+            return walk_in_item(walk, *count);
+        }
+        ++*count;
+    }
+    return true;
+}
+
+/* A key of a map, to find those that occur twice. The stack holds them while they are sorted. */
+struct map_key {
+    const uint8_t *text; /* It is NULL for a number. */
+    uint64_t number;     /* For a text, this is its size. */
+    uint64_t index;
+};
+
+static int compare_keys(const struct map_key *left, const struct map_key *right)
+{
+    if (left->number != right->number) {
+        return left->number < right->number ? -1 : 1;
+    }
+    return left->text == NULL ? 0 : memcmp(left->text, right->text, left->number);
+}
+
+static int compare_entries(const void *a, const void *b)
+{
+    const struct map_key *left = a;
+    const struct map_key *right = b;
+    int order = compare_keys(left, right);
+    return order != 0 ? order : (left->index > right->index) - (left->index < right->index);
+}
+
+/* Marks each entry whose key comes again, by giving it the wire type of a group. */
+static bool mark_replaced(const struct decoder *decoder, const struct type *entry, uint32_t first)
+{
+    enum { SLOTS = sizeof(struct map_key) / sizeof(struct slot) };
+    const struct type_field *field = entry->by_number[0];
+    uint32_t start = push(decoder, 1);
+    size_t count = 0;
+    for (uint32_t index = first; index != 0; index = occurrence_at(decoder, index)->next) {
+        uint32_t frame = 0;
+        /* The shortest entry with its own key has five bytes in JSON. */
+        if (++count > VALUE_SIZE_LIMIT / 5) {
+            return walk_too_large(decoder->walk);
+        }
+        if (!scan(decoder, entry, index, false, &frame)) {
+            return false;
+        }
+        struct wire_value value = value_at(decoder, first_of(decoder, entry, frame, field));
+        struct map_key key = {value.bytes.data, value.bytes.size, index};
+        if (field->type->kind != TYPE_STRING) {
+            key.text = NULL;
+            key.number = field->type->kind == TYPE_BOOLEAN
+                             ? value.number != 0
+                             : (uint64_t)integer_of(field->type, value.number);
+        }
+        pop(decoder, frame);
+        uint32_t added = push(decoder, SLOTS);
+        memcpy(slot_at(decoder, added), &key, sizeof key);
+    }
+    struct map_key *keys = (void *)slot_at(decoder, start + 1);
+    qsort(keys, count, sizeof *keys, compare_entries);
+    for (size_t i = 0; i + 1 < count; i++) {
+        if (compare_keys(&keys[i], &keys[i + 1]) == 0) {
+            occurrence_at(decoder, (uint32_t)keys[i].index)->type = WIRE_GROUP;
+        }
+    }
+    pop(decoder, start);
+    return true;
+}
+
+static bool print_entry(const struct decoder *decoder, const struct type *entry, uint32_t index,
+                        size_t *count)
+{
+    struct walk *walk = decoder->walk;
+    const struct type_field *key = entry->by_number[0];
+    const struct type_field *value = entry->by_number[1];
+    uint32_t frame = 0;
+    if (occurrence_at(decoder, index)->type == WIRE_GROUP) {
+        return true;
+    }
+    if (!scan(decoder, entry, index, false, &frame)) {
+        return false;
+    }
+    const char *quote = key->type->kind == TYPE_STRING ? "" : "\"";
+    put_text(walk, (*count)++ == 0 ? "" : ",");
+    size_t start = walk->out.size;
+    put_text(walk, quote);
+    if (!print_field(decoder, key->type, first_of(decoder, entry, frame, key))) {
+        return false;
+    }
+    put_text(walk, quote);
+    size_t size = walk->out.size - start - 2;
+    put_byte(walk, ':');
+    if (!print_field(decoder, value->type, first_of(decoder, entry, frame, value)) ||
+        !walk_fits(walk)) {
+        return walk_in_field(walk, (leat_bytes){walk->out.data + start + 1, size});
+    }
+    pop(decoder, frame);
+    return true;
+}
+
+static bool print_repeated(const struct decoder *decoder, const struct type *type, uint32_t first)
+{
+    struct walk *walk = decoder->walk;
+    bool map = type->kind == TYPE_MAP;
+    bool several = first != 0 && occurrence_at(decoder, first)->next != 0;
+    if (!walk_enter(walk) || (map && several && !mark_replaced(decoder, type->item, first))) {
+        return false;
+    }
+    put_byte(walk, map ? '{' : '[');
+    size_t count = 0;
+    for (uint32_t index = first; index != 0; index = occurrence_at(decoder, index)->next) {
+        if (!(map ? print_entry : print_items)(decoder, type->item, index, &count)) {
+            return false;
+        }
+    }
+    put_byte(walk, map ? '}' : ']');
+    walk->depth--;
+    return true;
+}
+
+/* Writes the zero value if there is no occurrence. */
+static bool print_field(const struct decoder *decoder, const struct type *type, uint32_t first)
+{
+    if (type->kind < TYPE_RECORD) {
+        return print_scalar(decoder->walk, type, value_at(decoder, first));
+    }
+    return type->kind == TYPE_RECORD ? print_message(decoder, type, first, true, false)
+                                     : print_repeated(decoder, type, first);
+}
+
+static bool print_fields(const struct decoder *decoder, const struct type *message, uint32_t frame,
+                         bool named)
+{
+    struct walk *walk = decoder->walk;
+    if (!walk_enter(walk)) {
+        return false;
+    }
+    bool empty = put_record_start(walk, message, named);
+    for (size_t i = 0; i < message->count; i++, empty = false) {
+        const struct type_field *field = &message->fields[i];
+        uint32_t first = slot_at(decoder, frame + i)->first;
+        put_label(walk, field, empty);
+        if (first == 0 && field->presence) {
+            put_text(walk, "null");
+        } else if (!print_field(decoder, field->type, first) || !walk_fits(walk)) {
+            return walk_in_field(walk, field->name);
+        }
+    }
+    put_byte(walk, '}');
+    walk->depth--;
+    return true;
+}
+
+static bool print_special(const struct decoder *decoder, const struct type *message, uint32_t frame)
+{
+    const struct slot *slots = slot_at(decoder, frame);
+    switch (message->logical) {
+    case LOGICAL_TIMESTAMP:
+        print_time(decoder->walk, message,
+                   (__int128)(int64_t)value_at(decoder, slots[0].first).number * 1000000000 +
+                       (int32_t)value_at(decoder, slots[1].first).number);
+        return true;
+    case LOGICAL_DECIMAL:
+        return print_decimal(decoder->walk, value_at(decoder, slots[0].first).bytes,
+                             (int32_t)value_at(decoder, slots[2].first).number);
+    case LOGICAL_WRAPPER:
+        return print_field(decoder, message->fields[0].type, slots[0].first);
+    default:
+        /* The first field of a Value stands for null. */
+        for (size_t i = 1; i < message->count; i++) {
+            if (slots[i].first != 0) {
+                return print_field(decoder, message->fields[i].type, slots[i].first);
+            }
+        }
+        put_text(decoder->walk, "null");
+        return true;
+    }
+}
+
+static bool print_message(const struct decoder *decoder, const struct type *message, uint32_t index,
+                          bool merge, bool named)
+{
+    uint32_t frame = 0;
+    bool good = scan(decoder, message, index, merge, &frame) &&
+                (message->logical == LOGICAL_NONE ? print_fields(decoder, message, frame, named)
+                                                  : print_special(decoder, message, frame));
+    pop(decoder, frame);
+    return good;
+}
+
+bool protobuf_decode(struct walk *walk, const struct type *type, leat_bytes data, bool named)
+{
+    ensure(data.size <= VALUE_SIZE_LIMIT);
+    struct decoder decoder = {walk, wire_of(data)};
+    uint32_t whole = push(&decoder, 2) + 1;
+    occurrence_at(&decoder, whole)->type = WIRE_WHOLE;
+    return print_message(&decoder, type, whole, false, named);
+}

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Strings, symbols, bytes and UUIDs as JSON. See walk.h. */
+#include "codec/walk.h"
+
+#include "record/utf8.h"
+
+#include <stdio.h>
+
+static const char hex_digits[] = "0123456789abcdef";
+static const char base64_digits[] =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+static void put_escape(struct walk *walk, uint8_t byte)
+{
+    static const char bytes[] = "\"\\\b\f\n\r\t";
+    const char *known = memchr(bytes, byte, sizeof bytes - 1);
+    put_byte(walk, '\\');
+    if (known != NULL) {
+        put_byte(walk, "\"\\bfnrt"[known - bytes]);
+        return;
+    }
+    put_text(walk, "u00");
+    put_byte(walk, hex_digits[byte >> 4]);
+    put_byte(walk, hex_digits[byte & 15]);
+}
+
+bool print_string(struct walk *walk, leat_bytes text)
+{
+    const uint8_t *bytes = text.data;
+    size_t written = 0;
+    put_byte(walk, '"');
+    for (size_t at = 0; at < text.size;) {
+        uint8_t byte = bytes[at];
+        if (byte >= 0x80) {
+            uint32_t point = 0;
+            size_t size = leat_utf8_decode(bytes + at, text.size - at, &point);
+            if (size == 0) {
+                return walk_fail(walk, "the text is not UTF-8 at \"%s\"",
+                                 leat_utf8_excerpt(bytes + at, text.size - at).text);
+            }
+            at += size;
+        } else if (byte >= 0x20 && byte != '"' && byte != '\\') {
+            at++;
+        } else {
+            put_bytes(walk, bytes + written, at - written);
+            put_escape(walk, byte);
+            written = ++at;
+            if (!walk_fits(walk)) {
+                return false;
+            }
+        }
+    }
+    put_bytes(walk, bytes + written, text.size - written);
+    put_byte(walk, '"');
+    return true;
+}
+
+bool parse_string(struct walk *walk, const leat_json_field *value, leat_bytes *text)
+{
+    *text = value->text;
+    if (value->kind != LEAT_JSON_STRING) {
+        return walk_expected(walk, "a string", value);
+    }
+    if (value->escaped) {
+        walk->text.size = 0;
+        char *to = (char *)extend(&walk->text, value->text.size);
+        *text = (leat_bytes){to, leat_json_unescape(value->text, to)};
+    }
+    return true;
+}
+
+bool parse_symbol(struct walk *walk, const struct type *type, const leat_json_field *value,
+                  int32_t *number)
+{
+    leat_bytes text;
+    const struct type_field *symbol =
+        parse_string(walk, value, &text) ? type_find_name(type, text) : NULL;
+    if (symbol != NULL) {
+        *number = symbol->number;
+        return true;
+    }
+    char expected[128];
+    (void)snprintf(expected, sizeof expected, "a symbol of %.100s", type->name);
+    return walk_expected(walk, expected, value);
+}
+
+/* ---- Bytes ---- */
+
+bool print_base64(struct walk *walk, leat_bytes data)
+{
+    size_t size = (data.size + 2) / 3 * 4 + 2;
+    if (size > VALUE_SIZE_LIMIT) {
+        return walk_too_large(walk);
+    }
+    const uint8_t *bytes = data.data;
+    char *to = (char *)extend(&walk->out, size);
+    *to++ = '"';
+    for (size_t i = 0; i < data.size; i += 3, to += 4) {
+        size_t left = data.size - i;
+        uint32_t group = (uint32_t)bytes[i] << 16 | (left > 1 ? (uint32_t)bytes[i + 1] << 8 : 0) |
+                         (left > 2 ? bytes[i + 2] : 0);
+        to[0] = base64_digits[group >> 18];
+        to[1] = base64_digits[group >> 12 & 63];
+        to[2] = left > 1 ? base64_digits[group >> 6 & 63] : '=';
+        to[3] = left > 2 ? base64_digits[group & 63] : '=';
+    }
+    *to = '"';
+    return true;
+}
+
+static int base64_value(char c)
+{
+    if (c >= 'A' && c <= 'Z') {
+        return c - 'A';
+    }
+    if (c >= 'a' && c <= 'z') {
+        return c - 'a' + 26;
+    }
+    if (c >= '0' && c <= '9') {
+        return c - '0' + 52;
+    }
+    return c == '+' ? 62 : c == '/' ? 63 : -1;
+}
+
+/* Padding is required, because ordinary words would otherwise pass for bytes. */
+bool parse_base64(struct walk *walk, const leat_json_field *value, leat_bytes *data)
+{
+    leat_bytes text;
+    if (!parse_string(walk, value, &text) || text.size % 4 != 0) {
+        return walk_expected(walk, "bytes in base64", value);
+    }
+    const char *digits = text.data;
+    for (int i = 0; i < 2 && text.size > 0 && digits[text.size - 1] == '='; i++) {
+        text.size--;
+    }
+    walk->binary.size = 0;
+    uint8_t *to = extend(&walk->binary, text.size + 1);
+    size_t size = 0;
+    uint32_t group = 0;
+    int bits = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        int digit = base64_value(digits[i]);
+        if (digit < 0) {
+            return walk_expected(walk, "bytes in base64", value);
+        }
+        group = (group & 0xff) << 6 | (uint32_t)digit;
+        bits += 6;
+        if (bits >= 8) {
+            bits -= 8;
+            to[size++] = (uint8_t)(group >> bits);
+        }
+    }
+    *data = (leat_bytes){to, size};
+    return !walk->strict || (group & ((1U << bits) - 1)) == 0;
+}
+
+static bool uuid_has_dash_before(size_t byte)
+{
+    return byte == 4 || byte == 6 || byte == 8 || byte == 10;
+}
+
+bool print_binary(struct walk *walk, const struct type *type, leat_bytes data)
+{
+    if (type->logical == LOGICAL_DECIMAL) {
+        return print_decimal(walk, data, type->scale);
+    }
+    if (type->logical != LOGICAL_UUID) {
+        return print_base64(walk, data);
+    }
+    const uint8_t *bytes = data.data;
+    put_byte(walk, '"');
+    for (size_t i = 0; i < data.size; i++) {
+        put_text(walk, uuid_has_dash_before(i) ? "-" : "");
+        put_byte(walk, hex_digits[bytes[i] >> 4]);
+        put_byte(walk, hex_digits[bytes[i] & 15]);
+    }
+    put_byte(walk, '"');
+    return true;
+}
+
+static int hex_value(char c)
+{
+    const char *found = memchr(hex_digits, c >= 'A' && c <= 'F' ? c | 0x20 : c, 16);
+    return found == NULL ? -1 : (int)(found - hex_digits);
+}
+
+static bool parse_uuid(struct walk *walk, const leat_json_field *value, leat_bytes *data)
+{
+    leat_bytes text;
+    if (!parse_string(walk, value, &text) || text.size != 36) {
+        return walk_expected(walk, "a UUID", value);
+    }
+    walk->binary.size = 0;
+    uint8_t *to = extend(&walk->binary, 16);
+    const char *at = text.data;
+    for (size_t i = 0; i < 16; i++, at += 2) {
+        if ((uuid_has_dash_before(i) && *at++ != '-') || hex_value(at[0]) < 0 ||
+            hex_value(at[1]) < 0) {
+            return walk_expected(walk, "a UUID", value);
+        }
+        to[i] = (uint8_t)(hex_value(at[0]) * 16 + hex_value(at[1]));
+    }
+    *data = (leat_bytes){to, 16};
+    return true;
+}
+
+static bool parse_unscaled(struct walk *walk, const struct type *type, const leat_json_field *value,
+                           leat_bytes *data)
+{
+    struct decimal decimal;
+    if (!parse_decimal(walk, type, value, &decimal)) {
+        return false;
+    }
+    *data = decimal.unscaled;
+    if (type->kind == TYPE_FIXED && data->size < type->size) {
+        walk->text.size = 0;
+        uint8_t *to = extend(&walk->text, type->size);
+        memset(to, *(const uint8_t *)data->data >= 0x80 ? 0xff : 0, type->size);
+        memcpy(to + type->size - data->size, data->data, data->size);
+        *data = (leat_bytes){to, type->size};
+    }
+    return true;
+}
+
+bool parse_binary(struct walk *walk, const struct type *type, const leat_json_field *value,
+                  leat_bytes *data)
+{
+    bool parsed = type->logical == LOGICAL_DECIMAL ? parse_unscaled(walk, type, value, data)
+                  : type->logical == LOGICAL_UUID  ? parse_uuid(walk, value, data)
+                                                   : parse_base64(walk, value, data);
+    if (parsed && type->kind == TYPE_FIXED && data->size != type->size) {
+        return walk_fail(walk, "expected %zu bytes, found %zu", type->size, data->size);
+    }
+    return parsed;
+}

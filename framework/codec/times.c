@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Dates, times of day and timestamps as JSON, down to nanoseconds. See walk.h. */
+#include "codec/walk.h"
+
+#include "record/number.h"
+#include "record/time_calendar.h"
+#include "record/time_text.h"
+
+enum { FIRST_DAY = -719162, END_DAY = 2932897 }; /* 0001-01-01 and 10000-01-01 */
+
+static int64_t units_per_second(const struct type *type)
+{
+    return type->scale == 3 ? 1000 : type->scale == 6 ? 1000000 : 1000000000;
+}
+
+static bool has_text(const struct type *type, __int128 stored)
+{
+    if (type->logical == LOGICAL_DATE) {
+        return stored >= FIRST_DAY && stored < END_DAY;
+    }
+    __int128 day = CALENDAR_DAY_S * units_per_second(type);
+    if (type->logical == LOGICAL_TIME) {
+        return stored >= 0 && stored < day;
+    }
+    return stored >= FIRST_DAY * day && stored < END_DAY * day;
+}
+
+static char *write_padded(char *at, int64_t number, int width, char behind)
+{
+    for (uint32_t rest = (uint32_t)number, i = (uint32_t)width; i-- > 0; rest /= 10) {
+        at[i] = (char)('0' + rest % 10);
+    }
+    at[width] = behind;
+    return at + width + 1;
+}
+
+static char *write_date(char *at, int64_t day)
+{
+    int64_t year = calendar_year(day);
+    /* No month is longer than 31 days, so this is the month or the one before it. */
+    int month = (int)((day - calendar_day(year, 1, 1)) / 31) + 1;
+    month += day >= calendar_day(year, month + 1, 1);
+    at = write_padded(at, year, 4, '-');
+    at = write_padded(at, month, 2, '-');
+    return write_padded(at, day - calendar_day(year, month, 1) + 1, 2, 'T');
+}
+
+void print_time(struct walk *walk, const struct type *type, __int128 stored)
+{
+    put_byte(walk, '"');
+    char text[40];
+    char *at = text;
+    if (!has_text(type, stored)) {
+        print_whole(walk, stored);
+    } else if (type->logical == LOGICAL_DATE) {
+        at = write_date(at, (int64_t)stored) - 1;
+    } else {
+        int64_t unit = units_per_second(type);
+        int64_t second = (int64_t)(stored / unit);
+        second -= (__int128)second * unit > stored;
+        int64_t day = calendar_divide(second, CALENDAR_DAY_S);
+        int64_t of_day = second - day * CALENDAR_DAY_S;
+        at = type->logical == LOGICAL_TIME ? at : write_date(at, day);
+        at = write_padded(at, of_day / CALENDAR_HOUR_S, 2, ':');
+        at = write_padded(at, of_day / 60 % 60, 2, ':');
+        at = write_padded(at, of_day % 60, 2, '.');
+        at = write_padded(at, (int64_t)(stored - (__int128)second * unit), type->scale, 'Z');
+        at -= type->logical != LOGICAL_TIMESTAMP;
+    }
+    *at++ = '"';
+    put_bytes(walk, text, (size_t)(at - text));
+}
+
+static bool take_date(struct time_text *text, int64_t *days)
+{
+    int year = 0;
+    int month = 0;
+    int day = 0;
+    if (!text_take_digits(text, 4, 4, &year) || !text_take(text, '-') ||
+        !text_take_digits(text, 2, 2, &month) || !text_take(text, '-') ||
+        !text_take_digits(text, 2, 2, &day) || month < 1 || month > 12 || day < 1) {
+        return false;
+    }
+    *days = calendar_day(year, month, day);
+    return *days < calendar_day(year, month + 1, 1);
+}
+
+/* Takes a time of day in the type's units. Finer parts are cut off. */
+static bool take_clock(struct time_text *text, const struct type *type, bool strict, int64_t *units)
+{
+    int hour = 0;
+    int minute = 0;
+    int second = 0;
+    if (!text_take_digits(text, 2, 2, &hour) || !text_take(text, ':') ||
+        !text_take_digits(text, 2, 2, &minute) || !text_take(text, ':') ||
+        !text_take_digits(text, 2, 2, &second) || hour > 23 || minute > 59 || second > 60) {
+        return false;
+    }
+    /* A leap second counts as the second before it, as in Java. */
+    *units = hour * CALENDAR_HOUR_S + minute * 60 + (second == 60 ? 59 : second);
+    bool point = text_take(text, '.');
+    int places = 0;
+    for (; point && text_is_digit(text_peek(text, 0)); text->at++) {
+        *units = places++ < type->scale ? *units * 10 + (*text->at - '0') : *units;
+    }
+    for (int i = places; i < type->scale; i++) {
+        *units *= 10;
+    }
+    return strict ? places == type->scale : point == (places > 0);
+}
+
+static bool take_timestamp(struct time_text *text, const struct type *type, bool strict,
+                           __int128 *stored)
+{
+    int64_t day = 0;
+    int64_t units = 0;
+    if (!take_date(text, &day) ||
+        !(text_take(text, 'T') || (!strict && (text_take(text, 't') || text_take(text, ' ')))) ||
+        !take_clock(text, type, strict, &units)) {
+        return false;
+    }
+    int offset_s = 0;
+    bool local = type->logical == LOGICAL_LOCAL_TIMESTAMP;
+    bool zoned = text_take(text, 'Z') || (!strict && leat_text_take_offset(text, &offset_s));
+    *stored = (__int128)(day * CALENDAR_DAY_S - offset_s) * units_per_second(type) + units;
+    return local ? !(strict && zoned) : zoned;
+}
+
+static bool take_time(struct time_text *text, const struct type *type, bool strict,
+                      __int128 *stored)
+{
+    if (type->logical != LOGICAL_DATE && type->logical != LOGICAL_TIME) {
+        return take_timestamp(text, type, strict, stored);
+    }
+    int64_t number = 0;
+    bool taken = type->logical == LOGICAL_DATE ? take_date(text, &number)
+                                               : take_clock(text, type, strict, &number);
+    *stored = number;
+    return taken;
+}
+
+/* Converts milliseconds to the type's units, and rounds down. */
+static bool from_milliseconds(leat_bytes number, const struct type *type, __int128 *stored)
+{
+    int64_t units = 0;
+    bool fits = leat_json_integer(number, type->scale - 3, &units, NULL);
+    *stored = units;
+    /* Protobuf's timestamp is wider than 64 bits. */
+    return fits || leat_number_round(number, type->scale - 3, stored) <= LEAT_NUMBER_COARSE;
+}
+
+bool parse_time(struct walk *walk, const struct type *type, const leat_json_field *value,
+                __int128 *stored)
+{
+    leat_bytes text = value->text;
+    if (value->kind == LEAT_JSON_STRING) {
+        (void)parse_string(walk, value, &text);
+        struct time_text cursor = {text.data, (const char *)text.data + text.size};
+        if (take_time(&cursor, type, walk->strict, stored) && cursor.at == cursor.end) {
+            return true;
+        }
+        if (leat_json_is_number(text) && leat_number_round(text, 0, stored) == LEAT_NUMBER_EXACT &&
+            !has_text(type, *stored)) {
+            return true;
+        }
+    }
+    if (type->logical == LOGICAL_DATE) {
+        return walk_expected(walk, "a date such as \"2024-05-01\"", value);
+    }
+    if (type->logical == LOGICAL_TIME) {
+        return walk_expected(walk, "a time of day such as \"12:00:00.250\"", value);
+    }
+    return (!walk->strict && leat_json_is_number(text) && from_milliseconds(text, type, stored)) ||
+           walk_expected(walk, "a timestamp such as \"2024-05-01T12:00:00Z\", or milliseconds",
+                         value);
+}

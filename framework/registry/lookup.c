@@ -1,0 +1,415 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "registry/lookup.h"
+
+#include "base/arena.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "leat/json.h"
+#include "record/utf8.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    FIRST_PAUSE_MS = 100,
+    LONGEST_PAUSE_MS = 5000,
+    CONFIRM_MS = 1000, /* A new schema may not have reached each server of the registry yet. */
+    REMIND_MS = 60000,
+    CODE_NO_SCHEMA = 40403
+};
+
+/* The schema that was asked for, or one that it refers to. */
+struct document {
+    const char *name, *path;
+    leat_bytes text;
+    struct buffer needs; /* The indexes of its references, one byte each. */
+    bool ordered;
+};
+
+struct lookup {
+    struct transport *transport;
+    struct clock *clock;
+    const char *url;
+    enum lookup_kind kind;
+    enum schema_language language;
+    struct arena arena;
+    const char *wanted; /* For messages, such as "schema 7". */
+    const char *body;
+    struct document documents[1 + SCHEMA_REFERENCE_LIMIT];
+    size_t count, fetched, size;
+    struct lookup_result result;
+    struct transport_request *request;
+    int64_t next_ms, pause_ms, remind_ms;
+    bool missed;
+    char problem[240]; /* Why the last request got no answer; empty if it got one. */
+};
+
+/* ---- Requests ---- */
+
+static const char *keep(struct lookup *lookup, struct buffer *text)
+{
+    const char *content = buffer_text(text);
+    const char *copy = arena_copy(&lookup->arena, content, text->size + 1);
+    buffer_finish(text);
+    return copy;
+}
+
+static void append_escaped(struct buffer *path, leat_bytes text)
+{
+    const unsigned char *at = text.data;
+    bool dots = text.size <= 2; /* A path of "." or ".." would leave its folder. */
+    for (size_t i = 0; i < text.size; i++) {
+        bool plain = (at[i] < 0x80 && isalnum(at[i]) != 0) || at[i] == '-' || at[i] == '_' ||
+                     (at[i] == '.' && !dots);
+        buffer_format(path, plain ? "%c" : "%%%02X", at[i]);
+    }
+}
+
+static const char *subject_path(struct lookup *lookup, leat_bytes subject, const char *rest,
+                                leat_bytes version)
+{
+    struct buffer path = {0};
+    buffer_append_text(&path, "/subjects/");
+    append_escaped(&path, subject);
+    buffer_append_text(&path, rest);
+    append_escaped(&path, version);
+    return keep(lookup, &path);
+}
+
+static const char *question_path(struct lookup *lookup, const struct question *question)
+{
+    leat_bytes subject = {question->subject, strlen(question->subject)};
+    if (question->kind == LOOKUP_VERSION) {
+        return subject_path(lookup, subject, "/versions/",
+                            (leat_bytes){question->version, strlen(question->version)});
+    }
+    if (question->kind != LOOKUP_ID) {
+        return subject_path(lookup, subject, question->kind == LOOKUP_TEXT ? "" : "/versions",
+                            (leat_bytes){0});
+    }
+    struct buffer path = {0};
+    bool guid = question->id.size != 4;
+    buffer_format(&path, "/schemas/%s/%s", guid ? "guids" : "ids",
+                  schema_id_text(&question->id).text);
+    if (!guid) {
+        buffer_append_text(&path, "?subject=");
+        append_escaped(&path, subject);
+    }
+    return keep(lookup, &path);
+}
+
+static const char *const type_names[] = {
+    [SCHEMA_AVRO] = "AVRO", [SCHEMA_PROTOBUF] = "PROTOBUF", [SCHEMA_JSON] = "JSON"};
+
+struct lookup *lookup_start(struct transport *transport, struct clock *clock, const char *url,
+                            const struct question *question)
+{
+    struct lookup *lookup = memory_allocate(sizeof *lookup);
+    lookup->transport = transport;
+    lookup->clock = clock;
+    lookup->url = url;
+    lookup->kind = question->kind;
+    lookup->language = question->language;
+    arena_init(&lookup->arena, 0);
+    lookup->documents[lookup->count++].path = question_path(lookup, question);
+    struct buffer text = {0};
+    if (question->kind == LOOKUP_ID) {
+        buffer_format(&text, "schema %s", schema_id_text(&question->id).text);
+    } else if (question->kind == LOOKUP_VERSION) {
+        buffer_format(&text, "version %s of subject %s", question->version, question->subject);
+    } else {
+        buffer_append_text(&text, "{\"schema\":");
+        text_print_json(&text, question->text);
+        if (question->language != SCHEMA_AVRO) {
+            buffer_format(&text, ",\"schemaType\":\"%s\"", type_names[question->language]);
+        }
+        buffer_append_text(&text, "}");
+        lookup->body = keep(lookup, &text);
+        buffer_format(&text, "the schema of subject %s", question->subject);
+    }
+    lookup->wanted = keep(lookup, &text);
+    return lookup;
+}
+
+void lookup_destroy(struct lookup *lookup)
+{
+    if (lookup == NULL) {
+        return;
+    }
+    if (lookup->request != NULL) {
+        lookup->transport->release(lookup->transport, lookup->request);
+    }
+    for (size_t i = 0; i < lookup->count; i++) {
+        buffer_finish(&lookup->documents[i].needs);
+    }
+    arena_finish(&lookup->arena);
+    free(lookup);
+}
+
+/* ---- Answers ---- */
+
+static enum status fail(const struct lookup *lookup, struct error *error)
+{
+    struct error cause = *error;
+    return error_set(error, STATUS_FATAL, ERROR_OTHER, "registry %.100s: %s: %s", lookup->url,
+                     lookup->wanted, cause.text);
+}
+
+static enum status try_later(struct lookup *lookup, int64_t asked_ms, const char *problem)
+{
+    int64_t now_ms = clock_monotonic_ms(lookup->clock);
+    lookup->pause_ms = lookup->pause_ms == 0 ? FIRST_PAUSE_MS : 2 * lookup->pause_ms;
+    if (lookup->pause_ms > LONGEST_PAUSE_MS) {
+        lookup->pause_ms = LONGEST_PAUSE_MS;
+    }
+    lookup->next_ms = now_ms + (asked_ms > 0 ? asked_ms : lookup->pause_ms);
+    (void)snprintf(lookup->problem, sizeof lookup->problem, "%s", problem);
+    if (now_ms >= lookup->remind_ms) {
+        lookup->remind_ms = now_ms + REMIND_MS;
+        log_warn("registry", "waiting for %s from the registry %s: %s", lookup->wanted, lookup->url,
+                 problem);
+    }
+    return STATUS_RETRY;
+}
+
+static leat_bytes keep_string(struct lookup *lookup, const leat_json_field *string)
+{
+    char *text = arena_take(&lookup->arena, string->text.size + 1);
+    size_t size = leat_json_unescape(string->text, text);
+    text[size] = 0;
+    return (leat_bytes){text, size};
+}
+
+/* Returns STATUS_RETRY if the reference is malformed. */
+static enum status add_reference(struct lookup *lookup, const leat_json_field *reference,
+                                 struct error *error)
+{
+    leat_json_field members[] = {{"name"}, {"subject"}, {"version"}};
+    size_t at = 0;
+    if (reference->kind != LEAT_JSON_OBJECT ||
+        leat_json_scan(reference->text, members, 3, &at) != NULL ||
+        members[0].kind != LEAT_JSON_STRING || members[1].kind != LEAT_JSON_STRING ||
+        (members[2].kind != LEAT_JSON_NUMBER && members[2].kind != LEAT_JSON_STRING)) {
+        return STATUS_RETRY;
+    }
+    const char *name = keep_string(lookup, &members[0]).data;
+    const char *path =
+        subject_path(lookup, keep_string(lookup, &members[1]), "/versions/", members[2].text);
+    uint8_t index = 1;
+    while (index < lookup->count && (strcmp(lookup->documents[index].path, path) != 0 ||
+                                     strcmp(lookup->documents[index].name, name) != 0)) {
+        index++;
+    }
+    if (index > SCHEMA_REFERENCE_LIMIT) {
+        return error_set(error, STATUS_FATAL, ERROR_LIMIT,
+                         "it has more than the limit of 200 references");
+    }
+    if (index == lookup->count) {
+        lookup->documents[lookup->count++] = (struct document){name, path};
+    }
+    buffer_append(&lookup->documents[lookup->fetched].needs, &index, 1);
+    return STATUS_OK;
+}
+
+static enum schema_language language_of(const leat_json_field *type)
+{
+    struct bytes name = {type->text.data, type->text.size};
+    if (type->kind != LEAT_JSON_STRING || bytes_equal(name, bytes_of(type_names[SCHEMA_AVRO]))) {
+        return SCHEMA_AVRO;
+    }
+    return bytes_equal(name, bytes_of(type_names[SCHEMA_PROTOBUF])) ? SCHEMA_PROTOBUF : SCHEMA_JSON;
+}
+
+static bool read_id(const leat_json_field *member, int32_t *id)
+{
+    int64_t number = -1;
+    bool good = member->kind == LEAT_JSON_NUMBER &&
+                leat_json_integer(member->text, 0, &number, NULL) && number >= 0 &&
+                number <= INT32_MAX;
+    *id = good ? (int32_t)number : 0;
+    return good;
+}
+
+static bool is_compiled(const struct lookup *lookup)
+{
+    return lookup->result.language == lookup->language && lookup->language != SCHEMA_JSON;
+}
+
+/* Returns STATUS_RETRY if the answer is nonsense. */
+static enum status take_document(struct lookup *lookup, struct bytes body, struct error *error)
+{
+    enum { ID, SCHEMA, TYPE, REFERENCES, MEMBERS };
+    leat_json_field members[MEMBERS] = {{"id"}, {"schema"}, {"schemaType"}, {"references"}};
+    size_t at = 0;
+    bool first = lookup->fetched == 0;
+    if (leat_json_scan((leat_bytes){body.data, body.size}, members, MEMBERS, &at) != NULL ||
+        (first && lookup->kind != LOOKUP_ID && !read_id(&members[ID], &lookup->result.id)) ||
+        (lookup->body == NULL && members[SCHEMA].kind != LEAT_JSON_STRING)) {
+        return STATUS_RETRY;
+    }
+    if (first) {
+        lookup->result.language = language_of(&members[TYPE]);
+    }
+    if (lookup->body != NULL || !is_compiled(lookup)) {
+        return STATUS_OK;
+    }
+    leat_json_field none;
+    leat_json_field item;
+    for (at = 0; members[REFERENCES].kind == LEAT_JSON_ARRAY &&
+                 leat_json_next(members[REFERENCES].text, &at, &none, &item);) {
+        enum status status = add_reference(lookup, &item, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+    }
+    leat_bytes text = keep_string(lookup, &members[SCHEMA]);
+    lookup->documents[lookup->fetched].text = text;
+    lookup->size += text.size;
+    return lookup->size <= SCHEMA_SIZE_LIMIT
+               ? STATUS_OK
+               : error_set(error, STATUS_FATAL, ERROR_LIMIT,
+                           "with its references it is larger than the limit of 4 MiB");
+}
+
+static const char *advice_for(int status, int32_t code)
+{
+    if (status == 401 || status == 403) {
+        return "; check registry.user, registry.password or registry.token";
+    }
+    return (status == 404 && code / 100 != 404) || status / 100 == 3 ? "; check registry.url" : "";
+}
+
+static enum status take_refusal(struct lookup *lookup, const struct transport_response *response,
+                                struct error *error)
+{
+    leat_json_field members[] = {{"error_code"}, {"message"}};
+    size_t at = 0;
+    int32_t code = 0;
+    leat_bytes message = {response->body.data, response->body.size};
+    if (leat_json_scan(message, members, 2, &at) == NULL) {
+        (void)read_id(&members[0], &code);
+        message = members[1].kind == LEAT_JSON_STRING ? members[1].text : message;
+    }
+    bool absent = response->status == 404 && lookup->fetched == 0;
+    if (absent && lookup->kind == LOOKUP_TEXT && code / 100 == 404) {
+        return STATUS_NOT_FOUND;
+    }
+    if (absent && lookup->kind == LOOKUP_ID && code == CODE_NO_SCHEMA) {
+        bool again = lookup->missed;
+        lookup->missed = true;
+        lookup->next_ms = clock_monotonic_ms(lookup->clock) + CONFIRM_MS;
+        return again ? STATUS_NOT_FOUND : STATUS_RETRY;
+    }
+    size_t shown = leat_utf8_prefix(message.data, message.size < 160 ? message.size : 160);
+    return error_set(error, STATUS_FATAL, ERROR_OTHER, "it answers %s %.100s with %d (%.*s)%s",
+                     lookup->body == NULL ? "GET" : "POST", lookup->documents[lookup->fetched].path,
+                     response->status, (int)shown, (const char *)message.data,
+                     advice_for(response->status, code));
+}
+
+/* Returns STATUS_OK when one more document is there. */
+static enum status take_response(struct lookup *lookup, enum transport_outcome outcome,
+                                 const struct transport_response *response, struct error *error)
+{
+    if (outcome == TRANSPORT_REFUSED) {
+        return error_set(error, STATUS_FATAL, ERROR_DENIED, "%s", response->problem);
+    }
+    if (outcome == TRANSPORT_SILENT) {
+        return try_later(lookup, 0, response->problem);
+    }
+    char problem[sizeof lookup->problem];
+    if (response->status == 408 || response->status == 429 || response->status >= 500) {
+        (void)snprintf(problem, sizeof problem, "it answers with %d", response->status);
+        return try_later(lookup, response->retry_after_ms, problem);
+    }
+    if (response->status / 100 != 2) {
+        return take_refusal(lookup, response, error);
+    }
+    enum status status = take_document(lookup, response->body, error);
+    if (status != STATUS_RETRY) {
+        return status;
+    }
+    (void)snprintf(problem, sizeof problem, "its answer is no schema, and begins with \"%s\"",
+                   leat_utf8_excerpt(response->body.data, response->body.size).text);
+    return try_later(lookup, 0, problem);
+}
+
+/* ---- The result ---- */
+
+/* Appends the references of a document, each behind those that it needs. */
+static void order(struct lookup *lookup, struct document *document,
+                  struct schema_reference *references, size_t *count)
+{
+    for (size_t i = 0; i < document->needs.size; i++) {
+        struct document *needed = &lookup->documents[document->needs.data[i]];
+        if (!needed->ordered) {
+            needed->ordered = true;
+            order(lookup, needed, references, count);
+            references[(*count)++] = (struct schema_reference){needed->name, needed->text};
+        }
+    }
+}
+
+static enum status finish(struct lookup *lookup, struct lookup_result *result, struct error *error)
+{
+    *result = lookup->result;
+    if (lookup->remind_ms != 0) {
+        log_info("registry", "the registry %s has answered for %s", lookup->url, lookup->wanted);
+    }
+    if (lookup->body != NULL) {
+        return STATUS_OK;
+    }
+    if (!is_compiled(lookup)) {
+        result->schema = schema_create(result->language);
+        return STATUS_OK;
+    }
+    struct schema_reference references[SCHEMA_REFERENCE_LIMIT];
+    struct schema_source source = {lookup->language, lookup->documents[0].text, references};
+    order(lookup, &lookup->documents[0], references, &source.reference_count);
+    if (schema_compile(&source, &result->schema, error) != STATUS_OK) {
+        (void)error_prefix(error, "it does not compile");
+        return fail(lookup, error);
+    }
+    return STATUS_OK;
+}
+
+/* Returns STATUS_RETRY while the next document is not there. */
+static enum status fetch(struct lookup *lookup, struct error *error)
+{
+    struct transport *transport = lookup->transport;
+    if (lookup->request == NULL) {
+        if (clock_monotonic_ms(lookup->clock) < lookup->next_ms) {
+            return STATUS_RETRY;
+        }
+        lookup->request =
+            transport->start(transport, lookup->documents[lookup->fetched].path, lookup->body);
+    }
+    struct transport_response response = {0};
+    enum transport_outcome outcome = transport->poll(transport, lookup->request, &response);
+    if (outcome == TRANSPORT_PENDING) {
+        return STATUS_RETRY;
+    }
+    *lookup->problem = 0;
+    enum status status = take_response(lookup, outcome, &response, error);
+    transport->release(transport, lookup->request);
+    lookup->request = NULL;
+    return status;
+}
+
+enum status lookup_poll(struct lookup *lookup, struct lookup_result *result, struct error *error)
+{
+    for (; lookup->fetched < lookup->count; lookup->fetched++, lookup->pause_ms = 0) {
+        enum status status = fetch(lookup, error);
+        if (status == STATUS_RETRY) {
+            return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
+                             "%s from the registry %.100s%s%s", lookup->wanted, lookup->url,
+                             *lookup->problem == 0 ? "" : ": ", lookup->problem);
+        }
+        if (status != STATUS_OK) {
+            return status == STATUS_FATAL ? fail(lookup, error) : status;
+        }
+    }
+    return finish(lookup, result, error);
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The transport over libcurl's multi interface. See transport.h. */
+#include "registry/transport.h"
+
+#include "leat/version.h"
+
+#include <curl/curl.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { BODY_LIMIT = 7 * SCHEMA_SIZE_LIMIT }; /* An escape takes up to six bytes. */
+
+struct curl_transport {
+    struct transport transport;
+    const struct config_registry *settings;
+    CURLM *multi;
+    struct curl_slist *headers;
+};
+
+struct transport_request {
+    CURL *easy;
+    bool done, too_large;
+    CURLcode result;
+    struct buffer body;
+    char problem[CURL_ERROR_SIZE];
+};
+
+static size_t take_body(char *data, size_t size, size_t count, void *opaque)
+{
+    struct transport_request *request = opaque;
+    request->too_large = request->body.size + size * count > BODY_LIMIT;
+    if (request->too_large) {
+        return 0;
+    }
+    buffer_append(&request->body, data, size * count);
+    return size * count;
+}
+
+static void set_security(CURL *easy, const struct config_registry *settings)
+{
+    (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    if (settings->loopback) {
+        /* A proxy of the environment would see the secret. */
+        (void)curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
+    }
+    if (settings->user != NULL) {
+        (void)curl_easy_setopt(easy, CURLOPT_USERNAME, settings->user);
+        (void)curl_easy_setopt(easy, CURLOPT_PASSWORD, settings->password);
+    }
+    if (settings->token != NULL) {
+        (void)curl_easy_setopt(easy, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+        (void)curl_easy_setopt(easy, CURLOPT_XOAUTH2_BEARER, settings->token);
+    }
+    if (settings->ca != NULL) {
+        (void)curl_easy_setopt(easy, CURLOPT_CAINFO, settings->ca);
+        (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    }
+    if (settings->certificate != NULL) {
+        (void)curl_easy_setopt(easy, CURLOPT_SSLCERT, settings->certificate);
+        (void)curl_easy_setopt(easy, CURLOPT_SSLKEY, settings->key);
+        /* OpenSSL would otherwise ask the terminal for the password of an encrypted key. */
+        (void)curl_easy_setopt(easy, CURLOPT_KEYPASSWD, "");
+    }
+}
+
+static struct transport_request *start(struct transport *transport, const char *path,
+                                       const char *body)
+{
+    const struct curl_transport *curl = (struct curl_transport *)transport;
+    struct transport_request *request = memory_allocate(sizeof *request);
+    CURL *easy = request->easy = curl_easy_init();
+    ensure(easy != NULL);
+    char *url = memory_format("%s%s", curl->settings->url, path);
+    (void)curl_easy_setopt(easy, CURLOPT_URL, url);
+    free(url);
+    (void)curl_easy_setopt(easy, CURLOPT_PRIVATE, request);
+    (void)curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
+    (void)curl_easy_setopt(easy, CURLOPT_WRITEDATA, request);
+    (void)curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, request->problem);
+    (void)curl_easy_setopt(easy, CURLOPT_HTTPHEADER, curl->headers);
+    (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, "leat/" LEAT_VERSION);
+    (void)curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)curl->settings->timeout_ms);
+    (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    /* Without this, a request that times out waits for the thread that resolves the name. */
+    (void)curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
+    if (body != NULL) {
+        (void)curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, body);
+    }
+    set_security(easy, curl->settings);
+    ensure(curl_multi_add_handle(curl->multi, easy) == CURLM_OK);
+    return request;
+}
+
+/* The server's refusal of the client's certificate has no code of its own. */
+static bool is_refusal(const struct transport_request *request)
+{
+    const char *alert = strstr(request->problem, "alert");
+    return request->result == CURLE_PEER_FAILED_VERIFICATION ||
+           request->result == CURLE_SSL_CERTPROBLEM ||
+           request->result == CURLE_SSL_CACERT_BADFILE || request->result == CURLE_URL_MALFORMAT ||
+           request->result == CURLE_BAD_FUNCTION_ARGUMENT ||
+           strstr(request->problem, "wrong version number") != NULL ||
+           (alert != NULL &&
+            (strstr(alert, "certificate") != NULL || strstr(alert, "unknown ca") != NULL));
+}
+
+static enum transport_outcome poll_request(struct transport *transport,
+                                           struct transport_request *request,
+                                           struct transport_response *response)
+{
+    const struct curl_transport *curl = (struct curl_transport *)transport;
+    int count = 0;
+    (void)curl_multi_perform(curl->multi, &count);
+    for (const CURLMsg *message; (message = curl_multi_info_read(curl->multi, &count)) != NULL;) {
+        void *opaque = NULL;
+        (void)curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &opaque);
+        struct transport_request *ended = opaque;
+        ended->done = true;
+        ended->result = message->data.result;
+    }
+    if (!request->done) {
+        return TRANSPORT_PENDING;
+    }
+    if (request->too_large) {
+        response->problem = "the answer is larger than the limit of 4 MiB for a schema";
+        return TRANSPORT_REFUSED;
+    }
+    if (request->result != CURLE_OK) {
+        response->problem =
+            *request->problem != 0 ? request->problem : curl_easy_strerror(request->result);
+        return is_refusal(request) ? TRANSPORT_REFUSED : TRANSPORT_SILENT;
+    }
+    long status = 0;
+    curl_off_t seconds = 0;
+    (void)curl_easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
+    (void)curl_easy_getinfo(request->easy, CURLINFO_RETRY_AFTER, &seconds);
+    response->status = (int)status;
+    response->retry_after_ms = 1000 * (seconds < 0 ? 0 : seconds > 3600 ? 3600 : seconds);
+    response->body = (struct bytes){buffer_text(&request->body), request->body.size};
+    return TRANSPORT_ANSWERED;
+}
+
+static void release(struct transport *transport, struct transport_request *request)
+{
+    (void)curl_multi_remove_handle(((struct curl_transport *)transport)->multi, request->easy);
+    curl_easy_cleanup(request->easy);
+    buffer_finish(&request->body);
+    free(request);
+}
+
+struct transport *transport_open_curl(const struct config_registry *settings)
+{
+    static const char *const headers[] = {
+        "Accept: application/vnd.schemaregistry.v1+json, application/json",
+        "Content-Type: application/vnd.schemaregistry.v1+json", "Expect:"};
+    ensure(curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK);
+    struct curl_transport *curl = memory_allocate(sizeof *curl);
+    *curl = (struct curl_transport){{start, poll_request, release}, settings, curl_multi_init()};
+    for (size_t i = 0; i < sizeof headers / sizeof *headers; i++) {
+        curl->headers = curl_slist_append(curl->headers, headers[i]);
+    }
+    ensure(curl->multi != NULL && curl->headers != NULL);
+    return &curl->transport;
+}
+
+void transport_close_curl(struct transport *transport)
+{
+    struct curl_transport *curl = (struct curl_transport *)transport;
+    (void)curl_multi_cleanup(curl->multi);
+    curl_slist_free_all(curl->headers);
+    free(curl);
+    curl_global_cleanup();
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The parts of struct config that say how records are written: formats and the schema registry. */
+#ifndef LEAT_TOPOLOGY_CONFIG_FORMATS_H
+#define LEAT_TOPOLOGY_CONFIG_FORMATS_H
+
+#include "codec/format.h"
+
+/** `format` or `key_format` of a source or sink. */
+struct config_format {
+    struct format_options options;
+    const char *separator;
+    const char *schema, *schema_text; /* the path of the file, and its content */
+    const char *subject;
+    const char *version; /* Digits, or "latest"; NULL is the latter too. */
+    bool may_register;
+    bool is_key;
+    /* It is NULL for raw bytes. One that writes a frame is bound to its schema before the first
+       record (registry/registry.h), which is the only change to a config after it was loaded. */
+    struct format *compiled;
+};
+
+struct config_formats {
+    struct config_format key, value;
+};
+
+static inline struct formats config_compiled(const struct config_formats *formats)
+{
+    return (struct formats){formats->key.compiled, formats->value.compiled};
+}
+
+/** Returns the type as a topology file names it. */
+const char *config_format_name(enum format_type type);
+
+struct config_registry {
+    const char *url; /* It has no slash at its end. NULL means that there is no registry. */
+    bool loopback;
+    const char *user, *password, *token;
+    const char *ca, *certificate, *key;
+    int64_t timeout_ms;
+};
+
+#endif
