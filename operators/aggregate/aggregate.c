@@ -73,10 +73,13 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
     if (aggregate == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
-    bool running =
-        !windowed && leat_param_count(ctx, "columns") == 0 && !leat_param_bool(ctx, "table");
+    bool table = leat_param_bool(ctx, "table");
+    bool running = !windowed && !table && leat_param_count(ctx, "columns") == 0;
     leat_status status =
         running ? running_open(ctx, aggregate) : windows_open(ctx, "windows", &aggregate->windows);
+    if (status == LEAT_OK && (running || table)) {
+        status = tables_check_state(ctx, table);
+    }
     if (status == LEAT_OK) {
         status = results_open(ctx, &aggregate->windows.results);
     }

@@ -5,6 +5,7 @@
 #include "equality.h"
 
 enum { CHANGE_REMOVES = 1, CHANGE_ADDS = 2 };
+enum { GROUP_TIME = -1 /* T of a group in the store, which no window has */ };
 
 /* ---- Rows ---- */
 
@@ -133,6 +134,30 @@ leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
 
 /* ---- Groups ---- */
 
+leat_status tables_check_state(leat_context *ctx, bool table)
+{
+    leat_store *other = NULL;
+    leat_cursor *cursor = NULL;
+    leat_bytes key, value;
+    leat_status status = leat_store_open(ctx, table ? "state" : "windows", &other);
+    if (status == LEAT_OK) {
+        status = leat_scan(other, (leat_bytes){0}, (leat_bytes){0}, 0, &cursor);
+    }
+    if (status != LEAT_OK) {
+        return status;
+    }
+    status = leat_next(cursor, &key, &value);
+    bool changed = status == LEAT_OK && (table || windows_time(key) == GROUP_TIME);
+    leat_cursor_close(cursor);
+    if (changed) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "`table` was %s while it has state; give the node a new name or restore "
+                         "its parameters",
+                         table ? "added" : "removed");
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
 static leat_status apply(const struct windows *windows, leat_context *ctx, leat_bytes change,
                          struct total *totals)
 {
@@ -161,7 +186,7 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
                                   const leat_record *change)
 {
     struct total *totals = totals_none(ctx, &windows->columns);
-    leat_bytes key = windows_key(ctx, change->key, 0), before;
+    leat_bytes key = windows_key(ctx, change->key, GROUP_TIME), before;
     leat_status status = leat_get(windows->store, key, &before);
     if (status == LEAT_OK) {
         status = windows_add(windows, ctx, before, totals);

@@ -15,6 +15,9 @@
 /** The first half. `windows` was opened on the store `rows`. */
 leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
                                const leat_record *record, bool grouped);
+/** In init of the second half, and of a running count or sum. These two keep their results in
+ *  different stores, so the hash cannot tell that `table` was added or removed. */
+leat_status tables_check_state(leat_context *ctx, bool table);
 /** The second half. */
 leat_status tables_process_change(const struct windows *windows, leat_context *ctx,
                                   const leat_record *change);

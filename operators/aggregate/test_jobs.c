@@ -505,3 +505,21 @@ Test(tables, may_be_grouped_by_their_key_or_by_an_empty_text)
     step(driver, "p", NULL, 1, ";");
     finish(driver);
 }
+
+Test(tables, cannot_be_turned_on_or_off_over_a_running_count)
+{
+    static const char group[] = "a\0\0\xff\xff\xff\xff\xff\xff\xff\xff";
+    const leat_bytes key = {group, sizeof group - 1};
+    leat_driver *table = open_node("'table':true,", ""), *stream = open_node("", "");
+    step(table, "a", "{}", 1, "a 1;");
+    leat_bytes value;
+    cr_assert_eq(leat_driver_get(table, "test/windows", key, &value), LEAT_OK);
+    leat_driver_put(stream, "test/windows", key, value);
+    cr_assert_eq(leat_driver_restart(stream), LEAT_ERR_FATAL);
+    cr_assert_not_null(strstr(leat_driver_error(stream), "`table` was removed"));
+    leat_driver_put(table, "test/state", (leat_bytes){"a", 1}, (leat_bytes){"1", 1});
+    cr_assert_eq(leat_driver_restart(table), LEAT_ERR_FATAL);
+    cr_assert_not_null(strstr(leat_driver_error(table), "`table` was added"));
+    leat_driver_destroy(table);
+    leat_driver_destroy(stream);
+}
