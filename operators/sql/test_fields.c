@@ -86,9 +86,10 @@ Test(sql_fields, fields_stand_in_every_clause)
         "{\"qty\":4,\"price\":2.50}");
     expect_value("SELECT qty + 1 AS qty FROM record WHERE value.qty = 4", "{\"qty\":5}");
     expect_value("SELECT id, count(*) AS n FROM record WHERE 0", "{\"id\":null,\"n\":0}");
-    expect_value("SELECT json_group_array(i.value->'sku') AS skus, (SELECT json_group_array(key) "
-                 "FROM json_each(shop)) AS names FROM record, json_each(items) i",
-                 "{\"skus\":[\"s1\",\"s2\"],\"names\":[\"name\",\"at\"]}");
+    expect_value(
+        "SELECT json_group_array(i.value->'sku') AS skus, json((SELECT json_group_array(key) "
+        "FROM json_each(shop))) AS names FROM record, json_each(items) i",
+        "{\"skus\":[\"s1\",\"s2\"],\"names\":[\"name\",\"at\"]}");
     expect_row("SELECT oid AS key FROM record", SALE, "11", SALE);
 }
 
