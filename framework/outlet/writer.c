@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "outlet/parts.h"
+#include "outlet/input.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,33 +11,58 @@
 #include <string.h>
 
 enum {
-    TURN_MS = 100,          /* a stop is seen after it at the latest */
-    BACKOFF_FIRST_MS = 100, /* doubled up to */
+    TURN_MS = 100, /* the longest poll, and so the delay of a stop */
+    BACKOFF_FIRST_MS = 100,
     BACKOFF_LAST_MS = 5000,
-    MOVED_US = 10000,     /* until it asks where the position is now */
-    TELL_US = 10000000,   /* between two lines about one trouble */
-    TEND_US = 10000,      /* between two looks at what is to be done now and then */
-    ASK_US = 10000000,    /* rule W3 */
-    PUBLISH_US = 1000000, /* rule W4 */
-    MARK_US = 60000000,   /* of the sink's own topic: how far it was then */
-    FENCED_US = 60000000, /* fenced for the sixth time in this, it gives up, as a worker does */
+    LONGEST_PAUSE_MS = 24 * 3600 * 1000, /* that a destination can ask for */
+    MOVED_US = 10000,                    /* the pause after another writer has moved a position */
+    LOG_US = 10000000,                   /* between two log lines about one outage */
+    MAINTAIN_US = 10000,
+    PUBLISH_US = 1000000,
+    PURGE_US = 60000000,
+    FENCED_US = 60000000, /* A writer that is fenced FENCED_LIMIT times within this gives up. */
     FENCED_LIMIT = 6,
     INSTANCE_ID_SIZE = 256
 };
 
+struct writer {
+    struct sink sink;
+    struct positions *positions;
+    struct failures *failures;
+    int64_t now_us; /* monotonic; read once in each turn, and after each write */
+
+    struct input **inputs; /* by slot of the consumer */
+    size_t input_count;
+    size_t buffered;  /* bytes, in all inputs */
+    bool assigned;    /* The group has assigned `inputs`, which may be none. */
+    bool reading;     /* Their positions are known, and the consumer fetches from there. */
+    bool uncommitted; /* The group does not know the last positions. */
+    int64_t scanned_us, maintained_us, published_us, purged_us, end_checked_us;
+
+    int64_t backoff_ms; /* 0 unless the last try has failed */
+    int64_t retry_us;   /* when the backoff ends */
+    int64_t paused_us;  /* when the pause ends that the destination has asked for */
+    bool write_failed;  /* The outage lasts until a write succeeds, even if positions are read. */
+    int64_t outage_logged_us, broker_logged_us;
+    int64_t fenced_us; /* when `fenced` began to count */
+    int fenced;
+
+    struct progress *ends; /* The log ends at the time the workers ended; NULL before that. */
+    size_t end_count;
+};
+
 void writer_create(const struct writer_options *options, struct writer **out)
 {
-    struct writer *writer = memory_allocate(sizeof *writer);
     const struct graph *graph = options->graph;
-    writer->options = *options;
-    writer->config = graph->config;
-    writer->sink = &graph->config->sinks[graph->nodes[options->outlet->node].config_index];
-    ensure(writer->sink->use != NULL && options->plugin != NULL && options->recorder != NULL);
-    writer->settled = memory_allocate(options->outlet->topic_count * sizeof *writer->settled);
+    struct writer *writer = memory_allocate(sizeof *writer);
+    struct sink *sink = &writer->sink;
+    sink->options = *options;
+    sink->config = &graph->config->sinks[graph->nodes[options->outlet->node].config_index];
+    ensure(sink->config->use != NULL && options->plugin != NULL && options->recorder != NULL);
     if (options->outlet->source != GRAPH_NONE) {
-        uint32_t index = graph->nodes[options->outlet->source].config_index;
-        writer->source = &graph->config->sources[index];
+        sink->source = &graph->config->sources[graph->nodes[options->outlet->source].config_index];
     }
+    writer->positions = positions_create(sink);
     *out = writer;
 }
 
@@ -46,72 +71,66 @@ void writer_destroy(struct writer *writer)
     if (writer == NULL) {
         return;
     }
-    ensure(writer->consumer == NULL && writer->outlet == NULL && writer->input_count == 0);
-    free(writer->settled);
+    ensure(writer->sink.consumer == NULL && writer->sink.outlet == NULL &&
+           writer->input_count == 0);
+    free(writer->positions);
     free(writer->ends);
-    free(writer->records);
-    free(writer->taken);
     free(writer);
+}
+
+static const char *topic_name(const struct writer *writer, uint32_t index)
+{
+    const struct writer_options *options = &writer->sink.options;
+    ensure(index < options->outlet->topic_count);
+    return options->graph->topics[options->outlet->topic + index].name;
 }
 
 /* ---- The group ---- */
 
 static enum status join(struct writer *writer, struct error *error)
 {
-    const struct graph *graph = writer->options.graph;
-    const struct graph_outlet *outlet = writer->options.outlet;
+    struct sink *sink = &writer->sink;
+    const struct config *config = sink->options.graph->config;
+    uint32_t count = sink->options.outlet->topic_count;
     char instance[INSTANCE_ID_SIZE];
-    (void)snprintf(instance, sizeof instance, "%s-%" PRIu32, writer->config->instance,
-                   writer->options.index);
-    const char **topics = memory_allocate(outlet->topic_count * sizeof *topics);
-    for (uint32_t i = 0; i < outlet->topic_count; i++) {
-        topics[i] = graph->topics[outlet->topic + i].name;
+    (void)snprintf(instance, sizeof instance, "%s-%" PRIu32, config->instance, sink->options.index);
+    const char **topics = memory_allocate(count * sizeof *topics);
+    for (uint32_t i = 0; i < count; i++) {
+        topics[i] = topic_name(writer, i);
     }
     const struct consumer_options options = {
-        .group = writer->sink->group,
-        .instance_id = writer->config->broker.static_membership ? instance : NULL,
+        .group = sink->config->group,
+        .instance_id = config->broker.static_membership ? instance : NULL,
         .topics = topics,
-        .topic_count = outlet->topic_count,
+        .topic_count = count,
     };
-    enum status status = consumer_open(writer->options.broker, &options, &writer->consumer, error);
+    enum status status = consumer_open(sink->options.broker, &options, &sink->consumer, error);
     free(topics);
     return status;
 }
 
-static void drop_all(struct writer *writer)
-{
-    for (size_t i = 0; i < writer->input_count; i++) {
-        input_drop(writer, &writer->inputs[i], writer->inputs[i].count);
-    }
-    ensure(writer->held_size == 0);
-}
-
 static void forget_inputs(struct writer *writer)
 {
-    drop_all(writer);
     for (size_t i = 0; i < writer->input_count; i++) {
-        gauge_set(&writer->inputs[i].place->assigned, 0);
-        free(writer->inputs[i].held);
+        input_destroy(writer->inputs[i]);
     }
     free(writer->inputs);
     writer->inputs = NULL;
-    writer->input_count = 0;
-    writer->owned = writer->reading = writer->uncommitted = writer->doubtful = false;
-    recorder_set_state(writer->options.recorder, THREAD_WAITING);
+    writer->input_count = writer->buffered = 0;
+    writer->assigned = writer->reading = writer->uncommitted = writer->write_failed = false;
+    recorder_set_state(writer->sink.options.recorder, THREAD_WAITING);
 }
 
 static void leave(struct writer *writer)
 {
-    if (writer->consumer != NULL) {
-        forget_inputs(writer);
-    }
-    consumer_close(writer->consumer);
-    writer->consumer = NULL;
-    writer->leaves = false;
+    forget_inputs(writer);
+    consumer_close(writer->sink.consumer);
+    writer->sink.consumer = NULL;
+    (void)positions_take_doubt(writer->positions);
 }
 
-/* Another member took the instance id: an older life of this process, whose request was late, or a
-   second process with this name. Whether to join again. */
+/* FENCED_INSTANCE_ID: another member has taken the instance id (KIP-345). That is a late request of
+   this process's predecessor, or a second process with this name. Returns whether to join again. */
 static bool is_fenced(struct writer *writer, const struct error *error)
 {
     if (error->status != STATUS_FATAL || error->code != ERROR_FENCED_INSTANCE) {
@@ -124,434 +143,536 @@ static bool is_fenced(struct writer *writer, const struct error *error)
     return ++writer->fenced < FENCED_LIMIT;
 }
 
-/* The topic as the graph has it, which outlives an assignment. */
-static const char *find_topic(const struct writer *writer, const char *name)
-{
-    const struct graph_topic *topic = &writer->options.graph->topics[writer->options.outlet->topic];
-    const struct graph_topic *end = topic + writer->options.outlet->topic_count;
-    while (topic < end && strcmp(topic->name, name) != 0) {
-        topic++;
-    }
-    ensure(topic < end);
-    return topic->name;
-}
-
-/* The answer comes at once, with nothing to read: positions may have to be committed first, and the
-   database may be away. */
+/* The rebalance is answered at once, with nothing to fetch: the database that has the positions may
+   be away. */
 static enum status take_assignment(struct writer *writer, const struct consumer_event *event,
                                    struct error *error)
 {
     forget_inputs(writer);
-    writer->inputs = memory_allocate((event->partition_count + 1) * sizeof *writer->inputs);
+    writer->inputs = memory_allocate((event->partition_count + 1) * sizeof(struct input *));
     writer->input_count = event->partition_count;
     for (size_t i = 0; i < writer->input_count; i++) {
-        struct input *input = &writer->inputs[i];
-        input->topic = find_topic(writer, event->partitions[i].topic);
-        input->partition = event->partitions[i].partition;
-        input->place = recorder_partition(writer->options.recorder, writer->options.outlet->node,
-                                          input->topic, input->partition, NULL);
-        input->before = input->limit = SIZE_MAX;
+        uint32_t topic = 0; /* The graph's name of the topic outlives the event. */
+        while (strcmp(topic_name(writer, topic), event->partitions[i].topic) != 0) {
+            topic++;
+        }
+        writer->inputs[i] = input_create(&writer->sink, writer->positions, writer->failures,
+                                         topic_name(writer, topic), event->partitions[i].partition);
     }
-    writer->owned = true;
-    return consumer_assign(writer->consumer, NULL, 0, error);
+    writer->assigned = true;
+    return consumer_assign(writer->sink.consumer, NULL, 0, error);
 }
 
-/* ---- Troubles ---- */
-
-void writer_stopped(struct writer *writer, enum recent_kind kind, const struct error *why)
+/* The progress of each input. Free it. */
+static struct progress *list_progress(const struct writer *writer)
 {
-    recorder_stall(writer->options.recorder, kind, clock_wall_ms(writer->options.clock), why->text);
-    if (writer->told_us == 0 || writer->now_us - writer->told_us >= TELL_US) {
-        writer->told_us = writer->now_us;
+    struct progress *items = memory_allocate((writer->input_count + 1) * sizeof *items);
+    for (size_t i = 0; i < writer->input_count; i++) {
+        items[i] = input_progress(writer->inputs[i]);
+    }
+    return items;
+}
+
+/* W8: commits the progress of all inputs to the group. */
+static enum status publish(struct writer *writer, struct error *error)
+{
+    if (writer->input_count == 0) {
+        return STATUS_OK;
+    }
+    struct progress *items = list_progress(writer);
+    enum status status = positions_commit(writer->positions, items, writer->input_count,
+                                          POSITIONS_TIMEOUT_MS, error);
+    free(items);
+    return status;
+}
+
+/* Commits before the buffered records are dropped, so that at_most_once reads them again. */
+static void give_back(struct writer *writer)
+{
+    struct error error;
+    for (size_t i = 0; i < writer->input_count; i++) {
+        input_give_back(writer->inputs[i]);
+    }
+    if (writer->reading && publish(writer, &error) != STATUS_OK) {
+        log_debug("outlet", "the group was not told: %s", error.text);
+    }
+}
+
+/* ---- Outages ---- */
+
+static bool may_log(const struct writer *writer, int64_t *logged_us)
+{
+    bool due = *logged_us == 0 || writer->now_us - *logged_us >= LOG_US;
+    *logged_us = due ? writer->now_us : *logged_us;
+    return due;
+}
+
+static void stall(struct writer *writer, enum recent_kind kind, const struct error *why)
+{
+    const struct writer_options *options = &writer->sink.options;
+    recorder_stall(options->recorder, kind, clock_wall_ms(options->clock), why->text);
+    if (may_log(writer, &writer->outage_logged_us)) {
         log_warn("outlet", "%s: %s sink=%s",
                  kind == RECENT_RETRIED ? "nothing is written for now, it is tried again"
                                         : "records are lost, for they are not tried again",
-                 why->text, writer->sink->name);
+                 why->text, writer->sink.config->name);
     }
 }
 
-void writer_recovered(struct writer *writer)
+static void recover(struct writer *writer)
 {
-    if (writer->told_us != 0) {
-        log_info("outlet", "it writes again sink=%s", writer->sink->name);
+    if (writer->outage_logged_us != 0) {
+        log_info("outlet", "it writes again sink=%s", writer->sink.config->name);
     }
-    writer->told_us = writer->backoff_ms = 0;
-    writer->doubtful = false;
-    recorder_set_state(writer->options.recorder, THREAD_RUNNING);
+    writer->outage_logged_us = writer->backoff_ms = 0;
+    writer->write_failed = false;
+    recorder_set_state(writer->sink.options.recorder, THREAD_RUNNING);
 }
 
-/* Whether nothing is left that could fail again. */
-static bool has_written_all(const struct writer *writer)
+/* W6: drops the buffered records after a temporary error or a moved position. Until start_reading
+   asks for the positions again, the writer polls only to stay in the group. */
+static void back_off(struct writer *writer, const struct error *error)
 {
-    size_t i = 0;
-    while (i < writer->input_count && writer->inputs[i].count == 0 &&
-           writer->inputs[i].ended >= 0) {
-        i++;
+    const struct sink *sink = &writer->sink;
+    bool moved = error->status == STATUS_ABORT;
+    writer->write_failed |= !moved && writer->reading;
+    if (!moved && sink->config->delivery == CONFIG_AT_MOST_ONCE) {
+        give_back(writer);
     }
-    return i == writer->input_count;
-}
-
-/* ---- Records ---- */
-
-/* The record before the position must be the one that the database knows. */
-static enum status prove(struct writer *writer, struct input *input,
-                         const struct broker_record *record, struct error *error)
-{
-    bool proved = record->offset != input->position.offset - 1 ||
-                  position_hash(record) == input->position.hash;
-    input->unproved = false;
-    return proved ? STATUS_OK
-                  : error_set(
-                        error, STATUS_FATAL, ERROR_MISMATCH,
-                        "topic \"%s\" was made anew: its partition %" PRId32
-                        " does not continue what \"%s\" holds. To write all of it again, "
-                        "empty the tables and say in the same transaction: UPDATE "
-                        "leat_position SET next_offset = 0, last_hash = 0 WHERE application = '%s' "
-                        "AND sink = '%s'",
-                        input->topic, input->partition, writer->sink->name,
-                        writer->config->application, writer->sink->name);
-}
-
-static enum status take_record(struct writer *writer, struct consumer_event *event,
-                               struct error *error)
-{
-    struct input *input = &writer->inputs[event->slot];
-    ensure(event->slot < writer->input_count);
-    input->ended = -1;
-    if (!writer->reading || event->record.offset < input->position.offset) {
-        enum status status = writer->reading && input->unproved
-                                 ? prove(writer, input, &event->record, error)
-                                 : STATUS_OK;
-        consumer_release(writer->consumer, &event->record);
-        return status;
-    }
-    input->unproved = false; /* the log does not have it any more */
-    input_keep(writer, input, &event->record);
-    return STATUS_OK;
-}
-
-static enum status take_event(struct writer *writer, struct consumer_event *event,
-                              struct error *error)
-{
-    enum status status = STATUS_OK;
-    switch (event->kind) {
-    case CONSUMER_NOTHING:
-        return STATUS_OK;
-    case CONSUMER_RECORD:
-        return take_record(writer, event, error);
-    case CONSUMER_END:
-        writer->inputs[event->slot].ended = event->offset;
-        writer->inputs[event->slot].unproved = false;
-        writer->uncommitted = true;
-        return STATUS_OK;
-    case CONSUMER_OFFSET_LOST:
-        return error_set(error, STATUS_ABORT, ERROR_OFFSET_LOST,
-                         "offset %" PRId64 " of topic %s partition %" PRId32 " is not in the log",
-                         event->offset, writer->inputs[event->slot].topic,
-                         writer->inputs[event->slot].partition);
-    case CONSUMER_ASSIGNED:
-        return take_assignment(writer, event, error);
-    case CONSUMER_REVOKED:
-        positions_leave(writer);
-        break;
-    case CONSUMER_LOST:
-        break;
-    }
-    forget_inputs(writer);
-    status = consumer_unassign(writer->consumer, error);
-    return status;
-}
-
-/* ---- Writing ---- */
-
-static bool is_due(const struct writer *writer, const struct input *input)
-{
-    const struct config_sink *sink = writer->sink;
-    return input->count > 0 &&
-           (input->count >= (size_t)sink->commit.records ||
-            input->size >= (size_t)sink->commit.size || input->before != SIZE_MAX ||
-            input->count >= input->limit || (writer->ends != NULL && input->ended >= 0) ||
-            writer->now_us - input->since_us >= sink->commit.interval_ms * 1000);
-}
-
-/* Together the partitions hold no more than one may. */
-static struct input *largest(struct writer *writer)
-{
-    struct input *found = &writer->inputs[0];
-    for (size_t i = 1; i < writer->input_count; i++) {
-        found = writer->inputs[i].size > found->size ? &writer->inputs[i] : found;
-    }
-    return found;
-}
-
-static enum status write_due(struct writer *writer, const struct consumer_event *event,
-                             struct error *error)
-{
-    enum status status = STATUS_OK;
-    bool all = event->kind == CONSUMER_NOTHING || writer->now_us - writer->looked_us >= 1000;
-    size_t first = event->kind == CONSUMER_RECORD ? event->slot : 0;
-    size_t end = all ? writer->input_count : event->kind == CONSUMER_RECORD ? first + 1 : 0;
-    writer->looked_us = all ? writer->now_us : writer->looked_us;
-    for (size_t i = all ? 0 : first; i < end && status == STATUS_OK; i++) {
-        if (is_due(writer, &writer->inputs[i])) { /* once: the group must be polled, too */
-            status = input_write(writer, &writer->inputs[i], error);
-        }
-    }
-    if (status == STATUS_OK && writer->held_size >= (size_t)writer->sink->commit.size) {
-        status = input_write(writer, largest(writer), error);
-    }
-    return status;
-}
-
-/* Records of the sink's own topic are deleted `keep` after they were written, or up to twice as
-   late, so that a database that is restored from a backup of that age gets them again. */
-static void delete_written(struct writer *writer)
-{
-    struct error error;
-    int64_t wall_ms = clock_wall_ms(writer->options.clock);
-    if (writer->source != NULL) {
-        return;
-    }
-    writer->marked_us = writer->now_us;
-    struct broker_position *ends = memory_allocate((writer->input_count + 1) * sizeof *ends);
-    size_t count = 0;
     for (size_t i = 0; i < writer->input_count; i++) {
-        struct input *input = &writer->inputs[i];
-        if (input->mark >= 0 && wall_ms - input->mark_ms < writer->sink->keep_ms) {
-            continue;
-        }
-        if (input->mark > 0) {
-            ends[count++] = (struct broker_position){input->topic, input->partition, input->mark};
-        }
-        input->mark = input->position.offset;
-        input->mark_ms = wall_ms;
-        writer->uncommitted = true;
+        input_clear(writer->inputs[i]);
     }
-    /* After a failure the records stay until the next mark is due. */
-    if (broker_purge(writer->options.broker, ends, count, &error) != STATUS_OK) {
-        log_warn("outlet", "written records are not deleted: %s sink=%s", error.text,
-                 writer->sink->name);
-    }
-    free(ends);
-}
-
-/* What is to be done now and then. */
-static enum status look_around(struct writer *writer, struct error *error)
-{
-    enum status status = STATUS_OK;
-    bool exact = writer->sink->delivery == CONFIG_EXACTLY_ONCE;
-    if (writer->now_us - writer->tended_us < TEND_US) {
-        return STATUS_OK;
-    }
-    writer->tended_us = writer->now_us;
-    for (size_t i = 0; i < writer->input_count && status == STATUS_OK; i++) {
-        struct input *input = &writer->inputs[i];
-        if (exact && writer->now_us - input->asked_us >= ASK_US) {
-            status = positions_check(writer, input, error);
-        }
-        atomic_store_explicit(&input->place->committed, position_shown(input),
-                              memory_order_relaxed);
-    }
-    if (status == STATUS_OK && writer->doubtful && has_written_all(writer)) {
-        writer_recovered(writer);
-    }
-    /* Others wait to hear of the end. Before it, telling them would only hold up the batches. */
-    bool ending = writer->ends != NULL && !positions_pending(writer);
-    int64_t pause_us = ending ? PUBLISH_US / 50 : PUBLISH_US;
-    if (status == STATUS_OK && writer->uncommitted &&
-        writer->now_us - writer->committed_us >= pause_us) {
-        writer->committed_us = writer->now_us;
-        struct error ignored;
-        writer->uncommitted = positions_publish(writer, &ignored) != STATUS_OK;
-    }
-    if (status == STATUS_OK && writer->now_us - writer->marked_us >= MARK_US) {
-        delete_written(writer);
-    }
-    return status;
-}
-
-/* ---- The loop ---- */
-
-/* A trouble that passes: nothing is read until the next try, but the group is polled. */
-static void rest(struct writer *writer, const struct error *error)
-{
-    bool again =
-        error->status != STATUS_ABORT; /* moved: somebody else got on, so no need to wait */
-    writer->doubtful = writer->doubtful || (again && writer->reading);
-    if (again && writer->sink->delivery == CONFIG_AT_MOST_ONCE) {
-        positions_leave(writer);
-    }
-    drop_all(writer);
+    writer->buffered = 0;
     if (writer->reading) {
         struct error ignored;
-        (void)consumer_assign(writer->consumer, NULL, 0, &ignored);
+        (void)consumer_assign(sink->consumer, NULL, 0, &ignored);
     }
     writer->reading = false;
-    writer->now_us = clock_monotonic_us(writer->options.clock);
-    recorder_count(writer->options.recorder, writer->options.outlet->node, METER_RETRIES, again);
-    recorder_add(writer->options.recorder, COUNTER_CONFLICTS, !again);
-    if (!again) {
-        log_debug("outlet", "%s sink=%s", error->text, writer->sink->name);
+    writer->now_us = clock_monotonic_us(sink->options.clock);
+    if (moved) {
+        recorder_add(sink->options.recorder, COUNTER_CONFLICTS, 1);
+        log_debug("outlet", "%s sink=%s", error->text, sink->config->name);
         writer->retry_us = writer->now_us + MOVED_US;
         return;
     }
-    writer_stopped(writer, RECENT_RETRIED, error);
-    int64_t next_ms = 2 * writer->backoff_ms;
-    writer->backoff_ms = next_ms == 0                ? BACKOFF_FIRST_MS
-                         : next_ms > BACKOFF_LAST_MS ? BACKOFF_LAST_MS
-                                                     : next_ms;
+    sink_count(sink, METER_RETRIES, 1);
+    stall(writer, RECENT_RETRIED, error);
+    int64_t next_ms = writer->backoff_ms == 0 ? BACKOFF_FIRST_MS : 2 * writer->backoff_ms;
+    writer->backoff_ms = next_ms < BACKOFF_LAST_MS ? next_ms : BACKOFF_LAST_MS;
     writer->retry_us = writer->now_us + writer->backoff_ms * 1000;
 }
 
-static void count(void *opaque, const char *name, int64_t delta)
+/* ---- Positions ---- */
+
+static bool has_partition_zero(const struct writer *writer, const char *topic)
 {
-    recorder_count_name(opaque, name, delta);
+    for (size_t i = 0; i < writer->input_count; i++) {
+        const struct partition_metrics *row = input_metrics(writer->inputs[i]);
+        if (row->partition == 0 && strcmp(row->topic, topic) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* W1: finds the position of each input, and has the consumer fetch from there. */
+static enum status resume_inputs(struct writer *writer, struct error *error)
+{
+    const struct sink *sink = &writer->sink;
+    struct progress *items = list_progress(writer);
+    struct consumer_assignment *all = memory_allocate((writer->input_count + 1) * sizeof *all);
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < writer->input_count && status == STATUS_OK; i++) {
+        all[i] = (struct consumer_assignment){
+            .topic = items[i].topic, .partition = items[i].partition, .slot = i};
+        status = input_resume(writer->inputs[i], has_partition_zero(writer, items[i].topic),
+                              &all[i].offset, error);
+        recorder_heartbeat(sink->options.recorder, clock_monotonic_us(sink->options.clock));
+    }
+    if (status == STATUS_OK && writer->input_count > 0) {
+        status = positions_fetch(sink, items, writer->input_count, error);
+    }
+    for (size_t i = 0; i < writer->input_count && status == STATUS_OK; i++) {
+        input_adopt(writer->inputs[i], &items[i]);
+    }
+    if (status == STATUS_OK) {
+        status = consumer_assign(sink->consumer, all, writer->input_count, error);
+    }
+    free(all);
+    free(items);
+    writer->reading = writer->uncommitted = status == STATUS_OK;
+    return status;
+}
+
+/* While the database does not tell the positions, the metrics show the group's offsets. */
+static void show_committed(const struct writer *writer)
+{
+    if (writer->input_count == 0 || gauge_get(&input_metrics(writer->inputs[0])->committed) >= 0) {
+        return;
+    }
+    struct error ignored;
+    struct progress *items = list_progress(writer);
+    enum status status = positions_fetch(&writer->sink, items, writer->input_count, &ignored);
+    for (size_t i = 0; i < writer->input_count && status == STATUS_OK; i++) {
+        gauge_set(&input_metrics(writer->inputs[i])->committed, items[i].offset);
+    }
+    free(items);
+}
+
+static void count(void *recorder, const char *name, int64_t delta)
+{
+    recorder_count_name(recorder, name, delta);
 }
 
 static enum status start_reading(struct writer *writer, struct error *error)
 {
-    enum status status = STATUS_OK;
-    if (writer->outlet == NULL) {
-        const struct outlet_options options = {
-            .plugin = writer->options.plugin,
-            .parameters = writer->options.parameters,
-            .application = writer->config->application,
-            .sink = writer->sink->name,
-            .directory = writer->config->directory,
-            .timeout_ms = writer->sink->timeout_ms,
-            .delivery = writer->sink->delivery,
-            .clock = writer->options.clock,
-            .count = count,
-            .opaque = writer->options.recorder,
-            .warnings = writer->options.warnings,
-        };
-        status = outlet_open(&options, &writer->outlet, error);
+    struct sink *sink = &writer->sink;
+    const struct outlet_options options = {
+        .plugin = sink->options.plugin,
+        .parameters = sink->options.parameters,
+        .application = sink->options.graph->config->application,
+        .sink = sink->config->name,
+        .directory = sink->options.graph->config->directory,
+        .timeout_ms = sink->config->timeout_ms,
+        .delivery = sink->config->delivery,
+        .clock = sink->options.clock,
+        .count = count,
+        .opaque = sink->options.recorder,
+        .warnings = sink->options.warnings,
+    };
+    enum status status =
+        sink->outlet == NULL ? outlet_open(&options, &sink->outlet, error) : STATUS_OK;
+    if (status == STATUS_OK) {
+        status = resume_inputs(writer, error);
     }
-    status = status == STATUS_OK ? positions_find(writer, error) : status;
-    if (status == STATUS_OK && !writer->doubtful) {
-        writer_recovered(writer);
-    } else if (status == STATUS_RETRY && writer->input_count > 0 &&
-               atomic_load(&writer->inputs[0].place->committed) < 0) {
-        positions_guess(writer);
+    if (status == STATUS_OK && !writer->write_failed) {
+        recover(writer);
+    } else if (status == STATUS_RETRY) {
+        show_committed(writer);
     }
     return status;
 }
 
-static int64_t wait_ms(const struct writer *writer)
-{
-    int64_t wait = writer->ends != NULL ? TURN_MS / 5 : TURN_MS;
-    if (writer->owned && !writer->reading) {
-        int64_t until_us =
-            writer->retry_us > writer->paused_us ? writer->retry_us : writer->paused_us;
-        int64_t rest_ms = (until_us - writer->now_us) / 1000 + 1;
-        return rest_ms < wait ? rest_ms : wait;
-    }
-    for (size_t i = 0; i < writer->input_count; i++) {
-        const struct input *input = &writer->inputs[i];
-        int64_t passed_ms = (writer->now_us - input->since_us) / 1000;
-        int64_t left_ms = writer->sink->commit.interval_ms - passed_ms;
-        wait = input->count > 0 && left_ms < wait ? left_ms : wait;
-    }
-    return wait > 0 ? wait : 0;
-}
+/* ---- Records ---- */
 
-static void wait_for_broker(struct writer *writer, const struct error *error)
+static enum status take_event(struct writer *writer, struct consumer_event *event,
+                              struct error *error)
 {
-    writer->now_us = clock_monotonic_us(writer->options.clock);
-    if (writer->away_us == 0 || writer->now_us - writer->away_us >= TELL_US) {
-        writer->away_us = writer->now_us;
-        log_warn("outlet", "%s sink=%s", error->text, writer->sink->name);
-    }
-    clock_sleep_ms(writer->options.clock, TURN_MS);
-}
-
-static enum status turn(struct writer *writer, struct error *error)
-{
-    if (writer->leaves) {
-        leave(writer);
-    }
-    if (writer->consumer == NULL) {
-        clock_sleep_ms(writer->options.clock,
-                       writer->backoff_ms < TURN_MS ? writer->backoff_ms : TURN_MS);
-        return join(writer, error);
-    }
-    struct consumer_event event;
-    enum status status = consumer_poll(writer->consumer, 0, &event, error);
-    if (status == STATUS_OK && event.kind == CONSUMER_NOTHING) {
-        status = consumer_poll(writer->consumer, wait_ms(writer), &event, error);
-    }
-    if (status == STATUS_RETRY) { /* of the broker: the outlet has nothing to do with it */
-        wait_for_broker(writer, error);
+    if (event->kind == CONSUMER_NOTHING) {
         return STATUS_OK;
     }
-    if (status != STATUS_OK) {
+    if (event->kind == CONSUMER_ASSIGNED) {
+        return take_assignment(writer, event, error);
+    }
+    if (event->kind == CONSUMER_REVOKED || event->kind == CONSUMER_LOST) {
+        if (event->kind == CONSUMER_REVOKED) {
+            give_back(writer);
+        }
+        forget_inputs(writer);
+        return consumer_unassign(writer->sink.consumer, error);
+    }
+    ensure(event->slot < writer->input_count);
+    struct input *input = writer->inputs[event->slot];
+    if (event->kind == CONSUMER_OFFSET_LOST) {
+        return error_set(error, STATUS_ABORT, ERROR_OFFSET_LOST,
+                         "offset %" PRId64 " of topic %s partition %" PRId32 " is not in the log",
+                         event->offset, input_metrics(input)->topic,
+                         input_metrics(input)->partition);
+    }
+    if (event->kind == CONSUMER_RECORD && !writer->reading) {
+        consumer_release(writer->sink.consumer, &event->record);
+        return STATUS_OK;
+    }
+    writer->uncommitted |= event->kind == CONSUMER_END;
+    writer->buffered -= input_size(input);
+    enum status status = input_take(input, event, writer->now_us, error);
+    writer->buffered += input_size(input);
+    return status;
+}
+
+/* Writes one batch. STATUS_RETRY leads to back_off. */
+static enum status write_input(struct writer *writer, struct input *input, struct error *error)
+{
+    const struct writer_options *options = &writer->sink.options;
+    struct write_result result = {.now_us = writer->now_us};
+    writer->buffered -= input_size(input);
+    enum status status = input_write(input, &result, error);
+    writer->buffered += input_size(input);
+    writer->now_us = result.now_us;
+    writer->uncommitted |= result.advanced;
+    if (result.accepted && recorder_state(options->recorder) == THREAD_STALLED) {
+        recover(writer);
+    }
+    int64_t pause_ms =
+        result.retry_after_ms < LONGEST_PAUSE_MS ? result.retry_after_ms : LONGEST_PAUSE_MS;
+    writer->paused_us = pause_ms > 0 ? writer->now_us + pause_ms * 1000 : 0;
+    if (status != STATUS_RETRY || (!result.lost && !result.advanced)) {
         return status;
     }
-    writer->now_us = clock_monotonic_us(writer->options.clock);
-    status = take_event(writer, &event, error);
-    /* Behind the poll, which alone tells that the partitions are another's now. */
-    if (status == STATUS_OK && writer->owned && !writer->reading &&
-        writer->now_us >= writer->retry_us && writer->now_us >= writer->paused_us) {
-        return start_reading(writer, error);
+    if (result.lost) {
+        stall(writer, RECENT_SKIPPED, error);
+        return pause_ms > 0 ? STATUS_RETRY : STATUS_OK;
     }
-    if (status == STATUS_OK && writer->reading) {
-        status = write_due(writer, &event, error);
+    /* A part of the batch is written. The group must know, because the rest may be read again. */
+    const struct error why = *error;
+    if ((status = publish(writer, error)) != STATUS_OK) {
+        return status;
     }
-    if (status == STATUS_OK && writer->reading) {
-        status = look_around(writer, error);
+    *error = why;
+    if (pause_ms > 0) {
+        return STATUS_RETRY;
     }
-    return status;
+    /* The destination has just accepted records, so one more try follows without a pause. */
+    sink_count(&writer->sink, METER_RETRIES, 1);
+    recorder_error(options->recorder, RECENT_RETRIED, options->outlet->node,
+                   clock_wall_ms(options->clock), why.text);
+    log_debug("outlet", "%s", why.text);
+    return STATUS_OK;
+}
+
+/* W3: writes at most one batch of each input, because the group must be polled too. After a record,
+   the other inputs are looked at once in a millisecond. */
+static enum status write_due(struct writer *writer, const struct consumer_event *event,
+                             struct error *error)
+{
+    bool all = event->kind == CONSUMER_NOTHING || writer->now_us - writer->scanned_us >= 1000;
+    size_t first = !all && event->kind == CONSUMER_RECORD ? event->slot : 0;
+    size_t end = all ? writer->input_count : event->kind == CONSUMER_RECORD ? first + 1 : 0;
+    writer->scanned_us = all ? writer->now_us : writer->scanned_us;
+    for (size_t i = first; i < end; i++) {
+        bool due = writer->now_us >= input_due_us(writer->inputs[i], writer->ends != NULL);
+        enum status status = due ? write_input(writer, writer->inputs[i], error) : STATUS_OK;
+        if (status != STATUS_OK) {
+            return status;
+        }
+    }
+    /* Together the inputs buffer no more than one of them may. */
+    if (writer->buffered < (size_t)writer->sink.config->commit.size) {
+        return STATUS_OK;
+    }
+    struct input *largest = writer->inputs[0];
+    for (size_t i = 1; i < writer->input_count; i++) {
+        largest = input_size(writer->inputs[i]) > input_size(largest) ? writer->inputs[i] : largest;
+    }
+    return write_input(writer, largest, error);
+}
+
+/* Records of the sink's own topic are deleted `keep` after they were written, or up to twice as
+   late, so that a database that is restored from a backup of that age gets them again. */
+static void purge(struct writer *writer)
+{
+    const struct sink *sink = &writer->sink;
+    if (sink->source != NULL) {
+        return;
+    }
+    writer->purged_us = writer->now_us;
+    struct broker_position *marks = memory_allocate((writer->input_count + 1) * sizeof *marks);
+    size_t count = 0;
+    for (size_t i = 0; i < writer->input_count; i++) {
+        const struct partition_metrics *row = input_metrics(writer->inputs[i]);
+        int64_t mark = input_renew_mark(writer->inputs[i], clock_wall_ms(sink->options.clock));
+        marks[count] = (struct broker_position){row->topic, row->partition, mark};
+        count += mark > 0;
+        writer->uncommitted |= mark >= 0;
+    }
+    struct error error; /* After a failure the records stay until the next mark is due. */
+    if (broker_purge(sink->options.broker, marks, count, &error) != STATUS_OK) {
+        log_warn("outlet", "written records are not deleted: %s sink=%s", error.text,
+                 sink->config->name);
+    }
+    free(marks);
+}
+
+/* Whether an input of this writer is not done with the records before `ends`. */
+static bool is_pending(const struct writer *writer)
+{
+    for (size_t i = 0; i < writer->input_count; i++) {
+        const struct partition_metrics *row = input_metrics(writer->inputs[i]);
+        const struct progress *end = writer->ends;
+        const struct progress *last = end + writer->end_count;
+        while (end < last &&
+               (end->partition != row->partition || strcmp(end->topic, row->topic) != 0)) {
+            end++;
+        }
+        if (input_is_pending(writer->inputs[i], end < last ? end->offset : 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The periodic work: W7, W8 and the purge. */
+static enum status maintain(struct writer *writer, struct error *error)
+{
+    writer->maintained_us = writer->now_us;
+    bool drained = true;
+    for (size_t i = 0; i < writer->input_count; i++) {
+        struct input *input = writer->inputs[i];
+        writer->buffered -= input_size(input);
+        enum status status = input_maintain(input, writer->now_us, error);
+        writer->buffered += input_size(input);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        drained = drained && input_is_drained(input);
+    }
+    if (writer->write_failed && drained) { /* The write that got no answer had succeeded. */
+        recover(writer);
+    }
+    /* At the end other writers wait for these offsets. Before it, commits only hold up batches. */
+    bool ending = writer->ends != NULL && !is_pending(writer);
+    if (writer->uncommitted &&
+        writer->now_us - writer->published_us >= (ending ? PUBLISH_US / 50 : PUBLISH_US)) {
+        struct error ignored;
+        writer->published_us = writer->now_us;
+        writer->uncommitted = publish(writer, &ignored) != STATUS_OK;
+    }
+    if (writer->now_us - writer->purged_us >= PURGE_US) {
+        purge(writer);
+    }
+    return STATUS_OK;
+}
+
+/* ---- The end ---- */
+
+static enum status read_ends(struct writer *writer, struct error *error)
+{
+    struct broker *broker = writer->sink.options.broker;
+    struct progress *ends = NULL;
+    size_t count = 0;
+    enum status status = STATUS_OK;
+    for (uint32_t t = 0; t < writer->sink.options.outlet->topic_count && status == STATUS_OK; t++) {
+        struct broker_topic facts = {0};
+        status = broker_topic_get(broker, topic_name(writer, t), &facts, error);
+        ends = memory_resize(ends, (count + (size_t)facts.partition_count + 1) * sizeof *ends);
+        for (int32_t p = 0; p < facts.partition_count && status == STATUS_OK; p++, count++) {
+            int64_t start = 0;
+            ends[count] = (struct progress){topic_name(writer, t), p};
+            status =
+                broker_log_range(broker, ends[count].topic, p, &start, &ends[count].offset, error);
+        }
+    }
+    if (status != STATUS_OK) {
+        free(ends);
+        return status;
+    }
+    writer->ends = ends;
+    writer->end_count = count;
+    return STATUS_OK;
 }
 
 /* Whether all is written that was there when the workers ended. Others may go on adding to it. */
 static enum status check_end(struct writer *writer, bool *ended, struct error *error)
 {
-    if (!writer->reading || writer->now_us - writer->end_checked_us < TEND_US) {
+    if (!writer->reading || writer->now_us - writer->end_checked_us < MAINTAIN_US) {
         return STATUS_OK;
     }
-    enum status status = positions_ended(writer, ended, error);
-    writer->end_checked_us = clock_monotonic_us(writer->options.clock);
+    enum status status = writer->ends == NULL ? read_ends(writer, error) : STATUS_OK;
+    if (status == STATUS_OK && writer->end_count > 0 && !is_pending(writer)) {
+        status =
+            positions_reached(writer->positions, writer->ends, writer->end_count, ended, error);
+    }
+    writer->end_checked_us = clock_monotonic_us(writer->sink.options.clock);
     if (*ended) {
-        delete_written(writer); /* perhaps no run lasts a minute */
+        purge(writer); /* Perhaps no run lasts PURGE_US. */
     }
     return status == STATUS_RETRY ? STATUS_OK : status;
 }
 
-static void finish(struct writer *writer)
+/* ---- The loop ---- */
+
+static int64_t resume_us(const struct writer *writer)
 {
-    positions_leave(writer);
-    leave(writer);
-    producer_close(writer->letters);
-    outlet_close(writer->outlet);
-    writer->letters = NULL;
-    writer->outlet = NULL;
+    return writer->retry_us > writer->paused_us ? writer->retry_us : writer->paused_us;
+}
+
+static int64_t wait_ms(const struct writer *writer)
+{
+    int64_t wait = writer->ends != NULL ? TURN_MS / 5 : TURN_MS;
+    if (writer->assigned && !writer->reading) {
+        int64_t left_ms = (resume_us(writer) - writer->now_us) / 1000 + 1;
+        return left_ms < wait ? left_ms : wait;
+    }
+    for (size_t i = 0; i < writer->input_count; i++) {
+        int64_t waited_ms = (writer->now_us - input_since_us(writer->inputs[i])) / 1000;
+        int64_t left_ms = writer->sink.config->commit.interval_ms - waited_ms;
+        wait = left_ms < wait ? left_ms : wait;
+    }
+    return wait > 0 ? wait : 0;
+}
+
+static enum status turn(struct writer *writer, struct error *error)
+{
+    const struct sink *sink = &writer->sink;
+    if (positions_take_doubt(writer->positions)) {
+        leave(writer);
+    }
+    if (sink->consumer == NULL) {
+        clock_sleep_ms(sink->options.clock,
+                       writer->backoff_ms < TURN_MS ? writer->backoff_ms : TURN_MS);
+        return join(writer, error);
+    }
+    struct consumer_event event;
+    enum status status = consumer_poll(sink->consumer, 0, &event, error);
+    if (status == STATUS_OK && event.kind == CONSUMER_NOTHING) {
+        status = consumer_poll(sink->consumer, wait_ms(writer), &event, error);
+    }
+    if (status != STATUS_OK && status != STATUS_RETRY) {
+        return status;
+    }
+    writer->now_us = clock_monotonic_us(sink->options.clock);
+    if (status == STATUS_RETRY) { /* The broker is away, which does not concern the positions. */
+        if (may_log(writer, &writer->broker_logged_us)) {
+            log_warn("outlet", "%s sink=%s", error->text, sink->config->name);
+        }
+        clock_sleep_ms(sink->options.clock, TURN_MS);
+        return STATUS_OK;
+    }
+    if ((status = take_event(writer, &event, error)) != STATUS_OK) {
+        return status;
+    }
+    /* This follows the poll, which alone tells that the partitions have gone to another member. */
+    if (!writer->reading) {
+        bool due = writer->assigned && writer->now_us >= resume_us(writer);
+        return due ? start_reading(writer, error) : STATUS_OK;
+    }
+    status = write_due(writer, &event, error);
+    if (status != STATUS_OK || writer->now_us - writer->maintained_us < MAINTAIN_US) {
+        return status;
+    }
+    return maintain(writer, error);
 }
 
 enum status writer_run(struct writer *writer, const atomic_int *stop, const atomic_bool *fed,
                        struct error *error)
 {
+    struct sink *sink = &writer->sink;
     bool ended = false;
     enum status status = STATUS_OK;
-    writer->now_us = clock_monotonic_us(writer->options.clock);
-    writer->marked_us = writer->now_us;
+    writer->failures = failures_create(sink);
+    writer->now_us = writer->purged_us = clock_monotonic_us(sink->options.clock);
     while (status == STATUS_OK && !ended && atomic_load(stop) == 0) {
-        recorder_heartbeat(writer->options.recorder, writer->now_us);
+        recorder_heartbeat(sink->options.recorder, writer->now_us);
         status = turn(writer, error);
         if (status == STATUS_OK && atomic_load(fed)) {
             status = check_end(writer, &ended, error);
         }
         if (status == STATUS_RETRY || status == STATUS_ABORT) {
-            rest(writer, error);
+            back_off(writer, error);
             status = STATUS_OK;
         } else if (status != STATUS_OK && is_fenced(writer, error)) {
             log_warn("outlet", "joining the group again: %s sink=%s", error->text,
-                     writer->sink->name);
+                     sink->config->name);
             leave(writer);
             status = STATUS_OK;
         }
     }
-    finish(writer);
-    recorder_set_state(writer->options.recorder, THREAD_ENDED);
-    recorder_heartbeat(writer->options.recorder, 0);
+    give_back(writer);
+    leave(writer);
+    failures_destroy(writer->failures);
+    outlet_close(sink->outlet);
+    sink->outlet = NULL;
+    recorder_set_state(sink->options.recorder, THREAD_ENDED);
+    recorder_heartbeat(sink->options.recorder, 0);
     return status;
 }

@@ -3,6 +3,12 @@
  * Writer: a thread of a sink that an outlet writes: a single-threaded deterministic machine with
  * one consumer of the sink's own group and one instance of its outlet.
  *
+ *   writer     the loop: group membership, when to write, retries, the end
+ *   input      one assigned partition: its buffered records, its batches and its position
+ *   positions  the stored positions, in the database or in the group's offsets
+ *   failures   `on_error` and dead letters
+ *   outlet     the calls of the plugin
+ *
  * Invariants
  *  W1. One transaction of the database moves the position of a partition from A to B, if it still
  *      is A, and writes the records of [A, B). So the tables hold the records below the position,
@@ -19,34 +25,9 @@
 #ifndef LEAT_OUTLET_WRITER_H
 #define LEAT_OUTLET_WRITER_H
 
-#include "base/clock.h"
-#include "broker/broker.h"
-#include "metrics/metrics.h"
-#include "plugin/plugin.h"
-#include "topology/graph.h"
+#include "outlet/sink.h"
 
 #include <stdatomic.h>
-
-/** What --continue-from says to a sink whose row is gone though its group has offsets. */
-enum writer_go_on {
-    WRITER_STOP,
-    WRITER_FROM_OFFSETS, /* the tables hold what they held */
-    WRITER_FROM_START    /* the tables are empty */
-};
-
-/** What a writer is given; all of it outlives the writer. */
-struct writer_options {
-    const struct graph *graph;
-    const struct graph_outlet *outlet;
-    const struct plugin *plugin;
-    const struct parameters *parameters;
-    struct broker *broker;
-    struct clock *clock;
-    uint32_t index; /* among the writers of this sink in this process */
-    enum writer_go_on go_on;
-    struct recorder *recorder;
-    struct warnings *warnings;
-};
 
 struct writer;
 

@@ -41,8 +41,8 @@ Test(outlet_delivery, skips_bad_records)
     case_expect_rows(20);
     cr_assert_eq(case_meter(writer_case.recorder, METER_SKIPPED), 4);
     cr_assert_eq(memory_position("in", 0).offset, 24);
-    case_expect_log("skipped topic in partition 0 offset 11: it is bad sink=out");
-    case_expect_log("skipped topic in partition 0 offset 12: it is bad sink=out");
+    case_expect_log("skipped topic in partition 0 offset 11: sink \"out\": it is bad");
+    case_expect_log("skipped topic in partition 0 offset 12: sink \"out\": it is bad");
 }
 
 /* Like Redis, it undoes nothing and moves the position up to the bad record. */

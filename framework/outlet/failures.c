@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "outlet/failures.h"
+
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "policy/errors.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+struct failures {
+    const struct sink *sink;
+    struct error_policy *policy;
+    struct producer *producer; /* of dead letters; opened with the first one */
+};
+
+struct failures *failures_create(const struct sink *sink)
+{
+    const struct failures failures = {sink, error_policy_create("outlet", sink->options.recorder)};
+    return memory_copy(&failures, sizeof failures);
+}
+
+void failures_destroy(struct failures *failures)
+{
+    producer_close(failures->producer);
+    free(failures->policy);
+    free(failures);
+}
+
+/* Sends the record to the dead letter topic, and waits for the acknowledgement. */
+static enum status produce(struct failures *failures, const leat_record *record,
+                           struct error *error)
+{
+    const struct sink *sink = failures->sink;
+    enum status status = STATUS_OK;
+    if (failures->producer == NULL &&
+        ((status = producer_open(sink->options.broker, NULL, &failures->producer, error)) !=
+             STATUS_OK ||
+         (status = producer_ready(failures->producer, sink->config->timeout_ms, error)) !=
+             STATUS_OK)) {
+        return status;
+    }
+    struct broker_output output = {.key = {record->key.data, record->key.size},
+                                   .value = {record->value.data, record->value.size},
+                                   .headers = (const struct header *)record->headers,
+                                   .header_count = record->header_count,
+                                   .timestamp_ms = record->timestamp_ms};
+    int32_t partitions = 0;
+    status = producer_topic(failures->producer, sink->options.graph->config->dead_letter,
+                            &output.topic, &partitions, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    output.partition = output.key.data == NULL
+                           ? (int32_t)(record->offset % partitions)
+                           : hash_partition(output.key.data, output.key.size, partitions);
+    status = producer_send(failures->producer, &output, error);
+    return status != STATUS_OK
+               ? status
+               : producer_flush(failures->producer, sink->config->timeout_ms, error);
+}
+
+static enum status send_dead_letter(struct failures *failures, const leat_record *record,
+                                    const char *why, const char *place, struct error *error)
+{
+    const struct sink *sink = failures->sink;
+    const struct config *config = sink->options.graph->config;
+    struct dead_letter letter = {.record = record,
+                                 .from_topic = true,
+                                 .why = why,
+                                 .application = config->application,
+                                 .node = sink->config->name,
+                                 .plugin = sink->options.plugin->descriptor.name,
+                                 .attempts = 1};
+    struct arena arena;
+    arena_init(&arena, 0);
+    enum status status = STATUS_OK;
+    do {
+        const leat_record built = dead_letter_build(&letter, &arena);
+        status = produce(failures, &built, error);
+        if (status != STATUS_OK) { /* What is still queued must not go out behind a later try. */
+            producer_close(failures->producer);
+            failures->producer = NULL;
+        }
+    } while (status == STATUS_BAD_RECORD && dead_letter_shrink(&letter.omit, error->code));
+    arena_finish(&arena);
+    if (status == STATUS_BAD_RECORD) {
+        error->status = STATUS_FATAL;
+        return error_prefix(error, "sink \"%s\": topic %s takes no letter for %s",
+                            sink->config->name, config->dead_letter, place);
+    }
+    if (status == STATUS_ABORT) { /* To the writer, STATUS_ABORT means that the position moved. */
+        error->status = status = STATUS_RETRY;
+    }
+    return status;
+}
+
+enum status failures_handle(struct failures *failures, const leat_record *record,
+                            const struct error *why, int64_t now_us, struct error *error)
+{
+    const struct writer_options *options = &failures->sink->options;
+    const struct config_sink *config = failures->sink->config;
+    if (why->status == STATUS_FATAL) {
+        *error = *why;
+        return STATUS_FATAL;
+    }
+    char place[320];
+    (void)snprintf(place, sizeof place, "topic %s partition %" PRId32 " offset %" PRId64,
+                   record->topic, record->partition, record->offset);
+    if (config->on_error == CONFIG_ON_ERROR_FAIL) {
+        return error_set(
+            error, STATUS_FATAL, ERROR_OTHER,
+            "sink \"%s\": %s: %s (\"on_error\" of the sink can leave such records out)",
+            config->name, place, why->text);
+    }
+    enum status status = STATUS_OK;
+    if (config->on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
+        status = send_dead_letter(failures, record, why->text, place, error);
+    }
+    if (status == STATUS_OK) {
+        struct error named = *why;
+        (void)error_prefix(&named, "sink \"%s\"", config->name);
+        error_policy_report(failures->policy, config->on_error, options->outlet->node, place,
+                            named.text, now_us, clock_wall_ms(options->clock));
+    }
+    return status;
+}

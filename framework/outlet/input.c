@@ -1,0 +1,583 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "outlet/input.h"
+
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "base/log.h"
+#include "topology/source_time.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+_Static_assert(sizeof(struct header) == sizeof(leat_header) &&
+                   offsetof(struct header, value) == offsetof(leat_header, value),
+               "headers pass through");
+
+enum { ASK_US = 10000000, LATENCY_SAMPLES = 64 /* of one batch */ };
+
+struct buffered {
+    struct broker_record record;
+    bool handled; /* The record has failed, and `on_error` lets the position pass it. */
+};
+
+struct input {
+    const struct sink *sink;
+    struct positions *positions;
+    struct failures *failures;
+    struct partition_metrics *metrics;
+
+    leat_position position;
+    int64_t asked_us; /* when the destination last confirmed the position */
+    bool unproved;    /* The record before the position is yet to be compared with the hash. */
+    int64_t claimed;  /* With at_most_once, the offset that was committed ahead of the writes. */
+    int64_t mark, mark_ms; /* as in struct progress */
+    bool has_time;         /* as in struct source_reading */
+
+    struct buffered *buffer; /* in order, from `first` on */
+    size_t first, count, capacity, size;
+    int64_t since_us;
+    int64_t end; /* The offset at which the consumer reached the log's end; -1: it has not. */
+
+    size_t limit;  /* Lowered while a failed record is sought by halving, and after a timeout. */
+    size_t failed; /* The index of a buffered record that has failed, or SIZE_MAX. */
+    struct error failure;
+    /* While the position is `handled_from`, `on_error` has dealt with the records below
+       `handled_to`. A retry that reads them again does not skip or dead-letter them again. */
+    int64_t handled_from, handled_to;
+    /* The last batch, if it got no answer. The next position tells how much of it was written. */
+    int64_t unanswered_first, unanswered_to, unanswered_count;
+};
+
+struct input *input_create(const struct sink *sink, struct positions *positions,
+                           struct failures *failures, const char *topic, int32_t partition)
+{
+    const struct input input = {sink,
+                                positions,
+                                failures,
+                                recorder_partition(sink->options.recorder,
+                                                   sink->options.outlet->node, topic, partition,
+                                                   NULL),
+                                .position = {topic, partition},
+                                .limit = SIZE_MAX,
+                                .failed = SIZE_MAX};
+    return memory_copy(&input, sizeof input);
+}
+
+void input_destroy(struct input *input)
+{
+    input_clear(input);
+    gauge_set(&input->metrics->assigned, 0);
+    free(input->buffer);
+    free(input);
+}
+
+/* ---- The buffer ---- */
+
+static struct buffered *at(const struct input *input, size_t index)
+{
+    return &input->buffer[input->first + index];
+}
+
+/* The number of buffered records below the offset. */
+static size_t count_below(const struct input *input, int64_t offset)
+{
+    size_t count = 0;
+    while (count < input->count && at(input, count)->record.offset < offset) {
+        count++;
+    }
+    return count;
+}
+
+static void keep(struct input *input, const struct broker_record *record, int64_t now_us)
+{
+    if (input->first + input->count == input->capacity) {
+        if (input->first <= input->count) { /* Too little is free at the front. */
+            input->capacity = input->capacity == 0 ? 256 : 2 * input->capacity;
+            input->buffer = memory_resize(input->buffer, input->capacity * sizeof *input->buffer);
+        }
+        memmove(input->buffer, at(input, 0), input->count * sizeof *input->buffer);
+        input->first = 0;
+    }
+    input->since_us = input->count == 0 ? now_us : input->since_us;
+    *at(input, input->count++) = (struct buffered){*record, record->offset < input->handled_to};
+    input->size += record->key.size + record->value.size;
+}
+
+static void drop(struct input *input, size_t count)
+{
+    ensure(count <= input->count);
+    for (size_t i = 0; i < count; i++) {
+        struct broker_record *record = &at(input, i)->record;
+        input->size -= record->key.size + record->value.size;
+        consumer_release(input->sink->consumer, record);
+    }
+    input->first += count;
+    input->count -= count;
+    bool ahead = input->failed != SIZE_MAX && input->failed >= count;
+    input->failed = ahead ? input->failed - count : SIZE_MAX;
+}
+
+void input_clear(struct input *input)
+{
+    drop(input, input->count);
+}
+
+size_t input_size(const struct input *input)
+{
+    return input->size;
+}
+
+int64_t input_due_us(const struct input *input, bool ending)
+{
+    const struct config_sink *config = input->sink->config;
+    if (input->count == 0) {
+        return INT64_MAX;
+    }
+    bool full = input->count >= (size_t)config->commit.records ||
+                input->size >= (size_t)config->commit.size || input->failed != SIZE_MAX ||
+                input->count >= input->limit || (ending && input->end >= 0);
+    return full ? INT64_MIN : input->since_us + config->commit.interval_ms * 1000;
+}
+
+int64_t input_since_us(const struct input *input)
+{
+    return input->count == 0 ? INT64_MAX : input->since_us;
+}
+
+bool input_is_drained(const struct input *input)
+{
+    return input->count == 0 && input->end >= 0;
+}
+
+bool input_is_pending(const struct input *input, int64_t end)
+{
+    return input->unproved || (input->count > 0 && at(input, 0)->record.offset < end);
+}
+
+/* ---- The position ---- */
+
+static uint32_t hash_number(uint32_t crc, int64_t number)
+{
+    uint8_t bytes[8]; /* little-endian */
+    for (int i = 0; i < 8; i++) {
+        bytes[i] = (uint8_t)((uint64_t)number >> (8 * i));
+    }
+    return hash_crc32c(crc, bytes, sizeof bytes);
+}
+
+/* Databases have stored this hash, so it never changes. */
+static int64_t position_hash(const struct broker_record *record)
+{
+    uint32_t crc = 0;
+    const struct bytes *const parts[] = {&record->key, &record->value};
+    for (int i = 0; i < 2; i++) {
+        bool null = parts[i]->data == NULL;
+        crc = hash_number(crc, null ? -1 : (int64_t)parts[i]->size);
+        crc = null ? crc : hash_crc32c(crc, parts[i]->data, parts[i]->size);
+    }
+    crc = hash_number(crc, record->timestamp_ms);
+    return crc == 0 ? 1 : crc;
+}
+
+enum status input_resume(struct input *input, bool leads, int64_t *offset, struct error *error)
+{
+    int64_t start = 0;
+    enum status status = positions_resume(input->positions, &input->position, leads, &start, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    bool begun = input->position.offset > start;
+    input->unproved = begun && input->position.hash != 0;
+    /* Unless the group knows better, any earlier record counts as having had a time. */
+    input->has_time = input->unproved || (begun && !sink_is_exact(input->sink));
+    input->claimed = input->position.offset;
+    input->failed = SIZE_MAX;
+    input->end = -1;
+    input->asked_us = clock_monotonic_us(input->sink->options.clock);
+    *offset = input->position.offset - (input->unproved ? 1 : 0);
+    return STATUS_OK;
+}
+
+void input_adopt(struct input *input, const struct progress *committed)
+{
+    int64_t offset = input->position.offset;
+    if (committed->offset != BROKER_NO_OFFSET && committed->position > offset) {
+        log_warn("outlet",
+                 "the database went back: %" PRId64 " records of topic %s partition %" PRId32
+                 " are written again sink=%s",
+                 committed->position - offset, committed->topic, committed->partition,
+                 input->sink->config->name);
+    }
+    if (committed->has_time >= 0 && committed->position == offset) {
+        input->has_time = committed->has_time != 0;
+    }
+    /* A database that went back behind the mark needs the records below it again. */
+    input->mark = committed->mark > offset ? -1 : committed->mark;
+    input->mark_ms = committed->offset == BROKER_NO_OFFSET ? input->mark_ms : committed->mark_ms;
+    int64_t written = offset - input->unanswered_first;
+    if (offset >= input->unanswered_to || written > input->unanswered_count) {
+        written = input->unanswered_count;
+    }
+    sink_count(input->sink, METER_OUT, written > 0 ? written : 0);
+    input->unanswered_count = 0;
+    input->handled_to = offset == input->handled_from ? input->handled_to : 0;
+}
+
+/* W2: the record before the position must be the one that the database knows. */
+static enum status prove(const struct input *input, const struct broker_record *record,
+                         struct error *error)
+{
+    if (record->offset != input->position.offset - 1 ||
+        position_hash(record) == input->position.hash) {
+        return STATUS_OK;
+    }
+    const char *sink = input->sink->config->name;
+    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                     "topic \"%s\" was made anew: its partition %" PRId32
+                     " does not continue what \"%s\" holds. To write all of it again, "
+                     "empty the tables and say in the same transaction: UPDATE "
+                     "leat_position SET next_offset = 0, last_hash = 0 WHERE application = '%s' "
+                     "AND sink = '%s'",
+                     input->position.topic, input->position.partition, sink,
+                     input->sink->options.graph->config->application, sink);
+}
+
+enum status input_take(struct input *input, struct consumer_event *event, int64_t now_us,
+                       struct error *error)
+{
+    bool unproved = input->unproved;
+    input->unproved = false; /* If a later record comes first, compaction has removed that one. */
+    input->end = event->kind == CONSUMER_END ? event->offset : -1;
+    if (event->kind == CONSUMER_END) {
+        return STATUS_OK;
+    }
+    if (event->record.offset >= input->position.offset) {
+        keep(input, &event->record, now_us);
+        return STATUS_OK;
+    }
+    enum status status = unproved ? prove(input, &event->record, error) : STATUS_OK;
+    consumer_release(input->sink->consumer, &event->record);
+    return status;
+}
+
+/* Asks the database for the position. It may have moved within the buffered records. */
+static enum status check_position(struct input *input, struct error *error)
+{
+    leat_position found = input->position;
+    enum status status = positions_get(input->positions, &found, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    input->asked_us = clock_monotonic_us(input->sink->options.clock);
+    size_t passed = count_below(input, found.offset);
+    if (passed > 0 && passed < input->count && found.offset > input->position.offset) {
+        drop(input, passed);
+        input->position = found;
+    } else if (found.offset != input->position.offset || found.hash != input->position.hash) {
+        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
+                         "the position of topic %s partition %" PRId32 " was moved", found.topic,
+                         found.partition);
+    }
+    return STATUS_OK;
+}
+
+struct progress input_progress(const struct input *input)
+{
+    const leat_position *own = &input->position;
+    int64_t position = input->claimed > own->offset ? input->claimed : own->offset;
+    int64_t next = input->count == 0 ? input->end : at(input, 0)->record.offset;
+    return (struct progress){own->topic,     own->partition, next > position ? next : position,
+                             position,       input->mark,    input->mark_ms,
+                             input->has_time};
+}
+
+enum status input_maintain(struct input *input, int64_t now_us, struct error *error)
+{
+    bool stale = sink_is_exact(input->sink) && now_us - input->asked_us >= ASK_US;
+    enum status status = stale ? check_position(input, error) : STATUS_OK;
+    gauge_set(&input->metrics->committed, input_progress(input).offset);
+    return status;
+}
+
+void input_give_back(struct input *input)
+{
+    input->claimed = input->position.offset;
+}
+
+struct partition_metrics *input_metrics(const struct input *input)
+{
+    return input->metrics;
+}
+
+int64_t input_renew_mark(struct input *input, int64_t wall_ms)
+{
+    int64_t old = input->mark;
+    if (old >= 0 && wall_ms - input->mark_ms < input->sink->config->keep_ms) {
+        return -1;
+    }
+    input->mark = input->position.offset;
+    input->mark_ms = wall_ms;
+    return old > 0 ? old : 0;
+}
+
+/* ---- A batch ---- */
+
+static size_t smaller(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
+
+static leat_record view(const struct input *input, size_t index)
+{
+    const struct broker_record *from = &at(input, index)->record;
+    return (leat_record){.key = {from->key.data, from->key.size},
+                         .value = {from->value.data, from->value.size},
+                         .headers = (const leat_header *)from->headers,
+                         .header_count = from->header_count,
+                         .timestamp_ms = from->timestamp_ms,
+                         .topic = input->position.topic,
+                         .partition = input->position.partition,
+                         .offset = from->offset};
+}
+
+/* Fills `records` with those of the first `covered` buffered ones that are to be written, and
+   returns their number. It ends before a record whose timestamp fails. */
+static size_t collect(struct input *input, size_t covered, leat_record *records)
+{
+    const struct sink *sink = input->sink;
+    bool dated = sink->source != NULL && source_time_used(sink->source);
+    size_t count = 0;
+    for (size_t i = 0; i < covered; i++) {
+        if (at(input, i)->handled) {
+            continue;
+        }
+        records[count] = view(input, i);
+        if (dated) {
+            const struct source_reading reading = {clock_wall_ms(sink->options.clock),
+                                                   input->has_time, sink->options.warnings};
+            if (source_time(sink->source, reading, &records[count], &input->failure) != STATUS_OK) {
+                input->failed = i;
+                break;
+            }
+            input->has_time |= records[count].value.data != NULL;
+        }
+        count++;
+    }
+    return count;
+}
+
+/* With at_most_once a batch gets one try, so the connection is tested first. One call finds a
+   connection that the server has closed, and the next one connects. Other errors are left to the
+   write, which needs no position. */
+static enum status probe(const struct input *input, struct error *error)
+{
+    const struct sink *sink = input->sink;
+    if (sink->config->delivery != CONFIG_AT_MOST_ONCE ||
+        sink->options.plugin->outlet.position == NULL) {
+        return STATUS_OK;
+    }
+    leat_position unused = input->position;
+    for (int tries = 0; tries < 2; tries++) {
+        if (outlet_position(sink->outlet, &unused, error) != STATUS_RETRY) {
+            return STATUS_OK;
+        }
+    }
+    return STATUS_RETRY;
+}
+
+/* W5: writes the batch and moves the position. That is one transaction with exactly_once. Otherwise
+   the group's offset is committed before the write (at_most_once) or after it (at_least_once). */
+static enum status deliver(struct input *input, leat_batch *batch, struct error *error)
+{
+    const struct sink *sink = input->sink;
+    if (sink_is_exact(sink)) {
+        return outlet_write(sink->outlet, batch, error);
+    }
+    const leat_position to = batch->to;
+    bool ahead = sink->config->delivery == CONFIG_AT_MOST_ONCE;
+    if (ahead && to.offset > input->claimed) {
+        enum status status = positions_commit_one(input->positions, &to, input->has_time, error);
+        if (status != STATUS_OK) {
+            return status == STATUS_RETRY ? STATUS_ABORT : status;
+        }
+        input->claimed = to.offset;
+    }
+    batch->from.offset = batch->to.offset = LEAT_NOT_KEPT;
+    enum status status = batch->count > 0 ? outlet_write(sink->outlet, batch, error) : STATUS_OK;
+    batch->to = to;
+    if (ahead && status == STATUS_FATAL && batch->bad >= batch->count) {
+        input->position.offset = to.offset; /* Any record may be written, so none is given back. */
+    }
+    /* The writer commits a partial batch later. */
+    bool whole = batch->written == 0 || batch->written >= batch->count;
+    if (status != STATUS_OK || ahead || !whole) {
+        return status;
+    }
+    return positions_commit_one(input->positions, &to, input->has_time, error);
+}
+
+/* Notes that the first `count` records of the batch are written. */
+static void note_written(struct input *input, const leat_batch *batch, size_t count,
+                         struct write_result *result)
+{
+    const struct writer_options *options = &input->sink->options;
+    int64_t wall_ms = clock_wall_ms(options->clock);
+    size_t every = count / LATENCY_SAMPLES + 1;
+    for (size_t i = 0; i < count; i += every) {
+        recorder_latency(options->recorder, options->outlet->node, batch->records[i].timestamp_ms,
+                         wall_ms, (int64_t)smaller(count - i, every));
+    }
+    sink_count(input->sink, METER_OUT, (int64_t)count);
+    recorder_add(options->recorder, COUNTER_BATCHES, 1);
+    if (count > 0) {
+        gauge_set(&input->metrics->time_ms, batch->records[count - 1].timestamp_ms);
+    }
+    input->handled_to = 0;
+    result->accepted = true;
+}
+
+/* A plugin that keeps no position may have written a part of the batch before it failed or ran out
+   of time. Moves the position behind that part, and returns how many records it passes. */
+static size_t pass_written(struct input *input, const leat_batch *batch,
+                           struct write_result *result)
+{
+    if (sink_is_exact(input->sink) || batch->written == 0 || batch->written >= batch->count) {
+        return 0;
+    }
+    input->position.offset = batch->records[batch->written].offset;
+    size_t passed = count_below(input, input->position.offset);
+    note_written(input, batch, batch->written, result);
+    drop(input, passed);
+    result->advanced = true;
+    return passed;
+}
+
+/* A record of the batch has failed with `error`. The records before it are written first, also if
+   the error then stops the run. */
+static enum status locate_failure(struct input *input, const leat_batch *batch, size_t covered,
+                                  struct write_result *result, struct error *error)
+{
+    const struct error why = *error;
+    if (sink_is_exact(input->sink)) {
+        /* A plugin that cannot roll back has moved the position up to the failed record. */
+        enum status status = check_position(input, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        size_t kept = 0;
+        while (kept < batch->count && batch->records[kept].offset < input->position.offset) {
+            kept++;
+        }
+        if (kept > 0) {
+            note_written(input, batch, kept, result);
+        }
+    }
+    (void)pass_written(input, batch, result);
+    bool known = batch->bad < batch->count;
+    if (!known && batch->count > 1) {
+        input->limit = covered / 2;
+        return STATUS_OK;
+    }
+    int64_t offset = batch->records[known ? batch->bad : 0].offset;
+    if (offset >= input->position.offset) { /* Otherwise another writer has dealt with it. */
+        input->failed = count_below(input, offset);
+        input->failure = why;
+    }
+    return STATUS_OK;
+}
+
+/* The destination has failed for now, or has not answered. */
+static void note_unanswered(struct input *input, const leat_batch *batch, size_t covered, bool late,
+                            struct write_result *result)
+{
+    size_t passed = pass_written(input, batch, result);
+    result->retry_after_ms = batch->retry_after_ms;
+    if (late && covered > 1) {
+        input->limit = passed > 0 ? passed : covered / 2;
+    }
+    if (input->sink->config->delivery == CONFIG_AT_MOST_ONCE) {
+        bool one = batch->bad < batch->count; /* The records behind that one were not tried. */
+        input->position.offset = one ? batch->records[batch->bad].offset + 1 : batch->to.offset;
+        drop(input, count_below(input, input->position.offset));
+        sink_count(input->sink, METER_SKIPPED, one ? 1 : (int64_t)(batch->count - batch->written));
+        result->lost = true;
+    } else if (sink_is_exact(input->sink) && batch->count > 0) {
+        input->unanswered_first = batch->records[0].offset;
+        input->unanswered_to = batch->to.offset;
+        input->unanswered_count = (int64_t)batch->count;
+    }
+}
+
+/* Writes a batch that moves the position over the first `covered` buffered records. */
+static enum status write_batch(struct input *input, leat_batch *batch, size_t covered,
+                               struct write_result *result, struct error *error)
+{
+    const struct sink *sink = input->sink;
+    enum status status = probe(input, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    const struct broker_record *last = &at(input, covered - 1)->record;
+    batch->to.offset = last->offset + 1;
+    batch->to.hash = position_hash(last);
+    batch->bad = batch->count;
+    int64_t began_us = clock_monotonic_us(sink->options.clock);
+    status = deliver(input, batch, error);
+    result->now_us = clock_monotonic_us(sink->options.clock);
+    recorder_add(sink->options.recorder, COUNTER_WRITE_US, result->now_us - began_us);
+    if (status == STATUS_BAD_RECORD || (status == STATUS_FATAL && batch->bad < batch->count)) {
+        return locate_failure(input, batch, covered, result, error);
+    }
+    if (status == STATUS_RETRY) {
+        bool late = result->now_us - began_us >= sink->config->timeout_ms * 1000;
+        note_unanswered(input, batch, covered, late, result);
+    }
+    if (status != STATUS_OK || pass_written(input, batch, result) > 0) {
+        return status;
+    }
+    note_written(input, batch, batch->count, result);
+    input->position = batch->to;
+    input->asked_us = result->now_us;
+    /* The limit grows back slowly, or every second batch would time out. */
+    size_t most = (size_t)sink->config->commit.records;
+    size_t grown = input->limit < most ? input->limit + input->limit / 8 + 1 : most;
+    input->limit = grown < most ? grown : SIZE_MAX;
+    drop(input, covered);
+    result->advanced = true;
+    return STATUS_OK;
+}
+
+/* W4: applies `on_error` to the failed record. Nothing is left to write before it. */
+static enum status handle_failure(struct input *input, int64_t now_us, struct error *error)
+{
+    const leat_record record = view(input, input->failed);
+    enum status status = failures_handle(input->failures, &record, &input->failure, now_us, error);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    at(input, input->failed)->handled = true;
+    input->handled_from = input->position.offset;
+    input->handled_to = record.offset + 1;
+    input->failed = input->limit = SIZE_MAX;
+    return STATUS_OK;
+}
+
+enum status input_write(struct input *input, struct write_result *result, struct error *error)
+{
+    const struct config_sink *config = input->sink->config;
+    ensure(input->count > 0 && input->limit > 0);
+    /* What this batch leaves over does not wait for another interval. */
+    input->since_us = result->now_us - config->commit.interval_ms * 1000;
+    size_t covered = smaller(smaller(input->count, (size_t)config->commit.records),
+                             smaller(input->limit, input->failed));
+    leat_record *records = memory_resize(NULL, (covered + 1) * sizeof *records);
+    leat_batch batch = {input->position, input->position, records,
+                        collect(input, covered, records)};
+    covered = smaller(covered, input->failed);
+    enum status status = batch.count == 0 && covered == input->failed
+                             ? handle_failure(input, result->now_us, error)
+                             : write_batch(input, &batch, covered, result, error);
+    free(records);
+    return status;
+}

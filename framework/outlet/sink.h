@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Sink: what the modules of one writer thread work with. */
+#ifndef LEAT_OUTLET_SINK_H
+#define LEAT_OUTLET_SINK_H
+
+#include "broker/broker.h"
+#include "metrics/metrics.h"
+#include "outlet/outlet.h"
+#include "topology/graph.h"
+
+/** What --continue-from says to a sink whose row is gone though its group has offsets. */
+enum writer_go_on {
+    WRITER_STOP,
+    WRITER_FROM_OFFSETS, /* the tables hold what they held */
+    WRITER_FROM_START    /* the tables are empty */
+};
+
+/** What a writer is given; all of it outlives the writer. */
+struct writer_options {
+    const struct graph *graph;
+    const struct graph_outlet *outlet;
+    const struct plugin *plugin;
+    const struct parameters *parameters;
+    struct broker *broker;
+    struct clock *clock;
+    uint32_t index; /* among the writers of this sink in this process */
+    enum writer_go_on go_on;
+    struct recorder *recorder;
+    struct warnings *warnings;
+};
+
+/** Only writer.c writes this struct; the other modules get it as const. */
+struct sink {
+    struct writer_options options;
+    const struct config_sink *config;
+    const struct config_source *source; /* whose topics it reads; NULL for the sink's own topic */
+    struct consumer *consumer;          /* NULL while the writer is not in the group */
+    struct outlet *outlet;              /* NULL until the plugin has connected */
+};
+
+static inline bool sink_is_exact(const struct sink *sink)
+{
+    return sink->config->delivery == CONFIG_EXACTLY_ONCE;
+}
+
+static inline void sink_count(const struct sink *sink, enum meter meter, int64_t records)
+{
+    recorder_count(sink->options.recorder, sink->options.outlet->node, meter, records);
+}
+
+#endif
