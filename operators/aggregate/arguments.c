@@ -62,27 +62,14 @@ static bool has_call(const char *text)
 
 /* What SQLite refuses is a field, since names need no quotes. But what looks computed is taken as
  * an expression all the same, so that its mistake is reported. */
-enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool released)
+enum argument_kind arguments_kind_of(leat_context *ctx, const char *text)
 {
     if (syntax_is_name(text) && !reads_column(text)) {
         return ARGUMENT_FIELD;
     }
-    if (strchr(text, '*') != NULL || strstr(text, "->") != NULL || compiles(ctx, text)) {
-        return ARGUMENT_EXPRESSION;
-    }
-    if (!has_call(text) || !expressions_is_sql(text)) {
-        return ARGUMENT_FIELD;
-    }
-    if (!released) {
-        return ARGUMENT_EXPRESSION;
-    }
-    char id[256];
-    (void)snprintf(id, sizeof id, "call:%s", text);
-    leat_warn_once(ctx, id,
-                   "columns: SQLite does not accept %.500s, so it is read as the name of a field; "
-                   "correct the function, or put the name in double quotes",
-                   text);
-    return ARGUMENT_FIELD;
+    bool computed = strchr(text, '*') != NULL || strstr(text, "->") != NULL ||
+                    (has_call(text) && expressions_is_sql(text));
+    return computed || compiles(ctx, text) ? ARGUMENT_EXPRESSION : ARGUMENT_FIELD;
 }
 
 struct arguments *arguments_create(size_t most)

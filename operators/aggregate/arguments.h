@@ -16,15 +16,14 @@ enum argument_kind {
 
 struct arguments;
 
-/** Whether the text in the brackets of a column is a field or an expression. `released` says that
- *  a release has accepted such a column with any text as its field. */
-enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool released);
+/** Whether the text in the brackets of a column is a field or an expression. */
+enum argument_kind arguments_kind_of(leat_context *ctx, const char *text);
 
 /** Has room for `most` arguments. NULL if memory is short. */
 struct arguments *arguments_create(size_t most);
 /** Takes NULL. */
 void arguments_free(struct arguments *arguments);
-/** Returns the index of the argument. The text must outlive `arguments`. Messages quote `column`. */
+/** Returns the argument's index. The text must outlive `arguments`. Messages quote `column`. */
 size_t arguments_add(struct arguments *arguments, enum argument_kind kind, const char *text,
                      const char *column);
 /** After the last arguments_add. LEAT_ERR_FATAL: an expression has a mistake. */

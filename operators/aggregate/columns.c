@@ -127,13 +127,13 @@ static leat_status name_field(leat_context *ctx, const char *text, char *room,
 {
     const char *path = column->argument.text, *at = path;
     struct leat_path_step step;
+    column->name = room;
     do {
         at = leat_path_step(path, at, &step);
     } while (at != NULL && *at != 0);
     if (at == NULL || step.name.size == 0) {
         return refuse(ctx, text, "does not end in a name; add AS and a name");
     }
-    column->name = room;
     room[leat_json_unescape(step.name, room)] = 0;
     return LEAT_OK;
 }
@@ -247,10 +247,9 @@ static leat_status read_column(leat_context *ctx, const struct columns *columns,
 }
 
 static enum argument_kind add_argument(leat_context *ctx, const struct columns *columns,
-                                       const char *text, bool released,
-                                       struct column_argument *argument)
+                                       const char *text, struct column_argument *argument)
 {
-    enum argument_kind kind = arguments_kind_of(ctx, argument->text, released);
+    enum argument_kind kind = arguments_kind_of(ctx, argument->text);
     argument->index = arguments_add(columns->arguments, kind, argument->text, text);
     return kind;
 }
@@ -258,17 +257,15 @@ static enum argument_kind add_argument(leat_context *ctx, const struct columns *
 static leat_status add_arguments(leat_context *ctx, const struct columns *columns, const char *text,
                                  struct column *column)
 {
-    bool released =
-        column->function <= COLUMN_LIST && column->filter.text == NULL && !columns->table;
     const char *subject = column->source == COLUMN_OF_VALUE ? NULL : column->argument.text;
     leat_status status =
         numbers_open(&column->numbers, ctx, functions[column->function].name, subject);
     if (column->source == COLUMN_OF_ARGUMENT) {
         column->numbers.computed =
-            add_argument(ctx, columns, text, released, &column->argument) == ARGUMENT_EXPRESSION;
+            add_argument(ctx, columns, text, &column->argument) == ARGUMENT_EXPRESSION;
     }
     if (column->shown.text != NULL) {
-        (void)add_argument(ctx, columns, text, false, &column->shown);
+        (void)add_argument(ctx, columns, text, &column->shown);
     }
     if (column->filter.text != NULL) {
         column->filter.index =

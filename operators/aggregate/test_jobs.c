@@ -140,15 +140,6 @@ Test(arguments, warn_only_of_the_fields_that_they_read)
     leat_driver_destroy(driver);
 }
 
-Test(arguments, that_sqlite_refuses_stay_fields_and_warn_if_they_look_like_a_call)
-{
-    leat_driver *driver = open_node("", "'columns':['sum(mass(kg)) AS a','sum(price (EUR)) AS b']");
-    step(driver, "a", "{'mass(kg)':1,'price (EUR)':2}", 1, "a {'a':1,'b':2};");
-    expect_warning(driver, "call:mass(kg)", "read as the name of a field");
-    expect_warning(driver, "call:price (EUR)", NULL);
-    leat_driver_destroy(driver);
-}
-
 Test(arguments, count_only_where_the_filter_holds)
 {
     leat_driver *driver = open_node(
@@ -172,7 +163,7 @@ Test(columns, with_a_mistake_are_refused)
     static const char *const cases[][3] = {
         {"", "'columns':['sum(a *) AS x']", "columns: 'sum(a *) AS x': "},
         {"", "'columns':['sum(*) AS x']", "syntax error"},
-        {"", "'columns':['stddev(rond(a)) AS x']", "the most similar name is round"},
+        {"", "'columns':['sum(rond(a)) AS x']", "the most similar name is round"},
         {"", "'columns':['sum(a * count(b)) AS x']", "aggregate"},
         {"", "'columns':['sum(a) FILTER (WHERE b =) AS x']", "in its FILTER"},
         {"", "'columns':['sum(a) FILTER (b) AS x']", "is no column"},
