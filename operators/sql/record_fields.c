@@ -224,10 +224,21 @@ static const struct leat_json_pick *find(const struct source *source, const stru
     return field->path->scan == source->root.scan ? field->path : NULL;
 }
 
+__attribute__((cold, noinline)) static const char *
+describe_error(struct record_fields *fields, enum field_source of, leat_bytes text)
+{
+    static const char *const names[] = {"the value", "the key", "state", "before"};
+    const struct source *source = &fields->sources[of];
+    (void)snprintf(fields->message, sizeof fields->message,
+                   "%s is not JSON: %s at byte %zu; it %s%s", names[of], source->wrong,
+                   source->wrong_at, text.size == 0 ? "is empty" : "begins with ",
+                   leat_utf8_excerpt(text.data, text.size).text);
+    return fields->message;
+}
+
 const char *record_fields_read(struct record_fields *fields, int field, leat_bytes text,
                                const struct leat_json_pick **found)
 {
-    static const char *const names[] = {"the value", "the key", "state", "before"};
     const struct field *wanted = &fields->fields[field];
     struct source *source = &fields->sources[wanted->source];
     *found = NULL;
@@ -235,12 +246,7 @@ const char *record_fields_read(struct record_fields *fields, int field, leat_byt
         return NULL;
     }
     if (!scan(source, text)) {
-        (void)snprintf(fields->message, sizeof fields->message,
-                       "%s is not JSON: %s at byte %zu; it %s%s", names[wanted->source],
-                       source->wrong, source->wrong_at,
-                       text.size == 0 ? "is empty" : "begins with ",
-                       leat_utf8_excerpt(text.data, text.size).text);
-        return fields->message;
+        return describe_error(fields, wanted->source, text);
     }
     *found = find(source, wanted);
     return NULL;
