@@ -201,8 +201,14 @@ static enum wish wish_of(Oid inferred, const struct query_value *value)
     if (value->kind != QUERY_NUMBER) {
         return WISH_NONE;
     }
-    if (strpbrk(value->bytes.data, ".eE") != NULL ||
-        !leat_json_integer(value->bytes, 0, &whole, &exact)) {
+    if (!type_is_digits(value->bytes)) {
+        return WISH_FRACTION;
+    }
+    /* Most numbers are too short to overflow, and need not be read. */
+    if (value->bytes.size < (inferred == TYPE_SMALLINT ? 5U : 10U)) {
+        return WISH_NONE;
+    }
+    if (!leat_json_integer(value->bytes, 0, &whole, &exact)) {
         return WISH_FRACTION;
     }
     int64_t most = inferred == TYPE_SMALLINT  ? INT16_MAX
@@ -347,7 +353,7 @@ leat_status inference_choose(struct inference *inference, struct session *sessio
     }
     if (variant == NULL) {
         leat_status status = add_variant(inference, session, ctx);
-        if (status != LEAT_OK) {
+        if (status != LEAT_OK || inference->variants == NULL) {
             forget_variants(inference);
             return status;
         }

@@ -89,6 +89,9 @@ Test(postgresql, a_number_is_one_beside_numbers_and_a_text_beside_texts)
                       "5");
     cases_expect(&db, PARAMS("write", "UPDATE t SET n = n + :value.a"), "k {\"a\":2.5}",
                  "failed at 0: :value.a: invalid input syntax for type integer");
+    cases_expect(&db,
+                 PARAMS("write", "INSERT INTO t (n) SELECT DISTINCT ON (s) n + :value.a FROM t"),
+                 "k {\"a\":2.5}", "failed at 0: invalid input syntax for type integer");
     cases_expect(&db, PARAMS("write", "INSERT INTO t (n) VALUES (COALESCE(:value.a, 0))"),
                  "k {\"a\":2.5}", "failed at 0: invalid input syntax for type integer");
 }

@@ -51,6 +51,16 @@ bool type_is_integer(Oid oid)
     return oid == TYPE_SMALLINT || oid == TYPE_INTEGER || oid == TYPE_BIGINT;
 }
 
+bool type_is_digits(leat_bytes number)
+{
+    const char *text = number.data;
+    size_t size = 1; /* The first byte is a digit or the sign. */
+    while (size < number.size && text[size] >= '0' && text[size] <= '9') {
+        size++;
+    }
+    return size == number.size;
+}
+
 static char *copy(leat_context *ctx, leat_bytes bytes)
 {
     char *text = leat_scratch(ctx, bytes.size + 1);
@@ -123,8 +133,7 @@ static leat_bytes scalar(Oid base, struct encoding encoding, leat_context *ctx,
         leat_bytes json = query_as_json(value);
         return encoding.strips_nul ? without_nul_escapes(ctx, json) : json;
     }
-    if (value->kind == QUERY_NUMBER && type_is_integer(base) &&
-        strpbrk(value->bytes.data, ".eE") != NULL &&
+    if (value->kind == QUERY_NUMBER && type_is_integer(base) && !type_is_digits(value->bytes) &&
         leat_json_integer(value->bytes, 0, &whole, &exact) && exact) {
         char *text = leat_scratch(ctx, NUMBER_SIZE);
         return (leat_bytes){text, (size_t)snprintf(text, NUMBER_SIZE, "%" PRId64, whole)};
@@ -240,8 +249,10 @@ leat_status type_encode(const struct type *type, struct encoding encoding, leat_
             ctx, LEAT_ERR_RECORD,
             "%s holds a NUL, which fits into bytea alone; \"nul\": \"strip\" removes it", name);
     }
-    if (nul || value->kind == QUERY_BYTES || text.data != value->bytes.data) {
+    if (nul) {
         text = without_nuls(ctx, text);
+    } else if (value->kind == QUERY_BYTES || text.data != value->bytes.data) {
+        text.data = copy(ctx, text); /* libpq needs a NUL at the end. */
     }
     *encoded = (struct encoded){text.data, (int)text.size, 0};
     return LEAT_OK;

@@ -43,6 +43,8 @@ leat_status types_resolve(struct session *session, leat_context *ctx, struct typ
 leat_status types_read_table(struct session *session, leat_context *ctx, struct upsert_table *table,
                              struct type **types);
 bool type_is_integer(Oid oid);
+/** Whether a JSON number has neither fraction nor exponent. */
+bool type_is_digits(leat_bytes number);
 /** The value for a place of this type, in scratch memory. LEAT_ERR_RECORD begins with `name`. */
 leat_status type_encode(const struct type *type, struct encoding encoding, leat_context *ctx,
                         const char *name, const struct query_value *value, struct encoded *encoded);

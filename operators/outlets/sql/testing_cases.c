@@ -313,8 +313,7 @@ void cases_check_batches(const struct database *database, const char *const *sta
                "INSERT INTO log (k, n) VALUES (:key, :value.n), (:key, :value.v)",
                "INSERT INTO log (k, v) VALUES (:key, (SELECT n FROM d WHERE k = :key))",
                "INSERT INTO log (k, v) VALUES (:key, (SELECT count(*) FROM t))",
-               "INSERT INTO log (k, v) VALUES (:key, CASE WHEN EXISTS (SELECT 1 FROM d WHERE k = "
-               ":key) THEN :value.v ELSE 0 END)",
+               "INSERT INTO log (v) VALUES (CAST(:key IN (SELECT k FROM d) AS integer))",
                "INSERT INTO log (k, n) VALUES (:key, 1.5 * :value.n + :value.v)",
                "INSERT INTO log (k, v) SELECT k, :value.v FROM d WHERE k <= :key",
                "UPDATE t SET n = n + :value.v, s = :value.s WHERE k = :key",

@@ -396,7 +396,7 @@ static bool is_in_condition(const struct syntax *s, size_t i)
                !is(s, i, "WHERE HAVING WHEN ON SELECT SET UPDATE THEN ELSE VALUES RETURNING")) {
             i = previous(s, i);
         }
-        if (is(s, i, "WHERE HAVING WHEN ON")) {
+        if (is(s, i, "WHERE HAVING WHEN ON") && !is(s, i - 1, "DISTINCT")) {
             return true;
         }
         i = level;
