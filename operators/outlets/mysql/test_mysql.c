@@ -494,6 +494,28 @@ Test(mysql, who_may_not_make_the_table_is_told_how)
     (void)ask(text);
 }
 
+Test(mysql, the_right_to_insert_is_enough_and_a_missing_right_stops)
+{
+    char text[300];
+    char other[100];
+    (void)ask("CREATE TABLE t (k varchar(9), n int)");
+    (void)snprintf(text, sizeof text, "CREATE USER %s_i@'127.0.0.1' IDENTIFIED BY '%s'", name,
+                   PASSWORD);
+    (void)ask(text);
+    (void)snprintf(text, sizeof text, "GRANT INSERT ON t TO %s_i@'127.0.0.1'", name);
+    (void)ask(text);
+    (void)snprintf(other, sizeof other, "host=127.0.0.1 port=%d user=%s_i dbname=%s", PORT, name,
+                   name);
+    cases_expect(&db,
+                 PARAMS("write", "INSERT INTO t VALUES (:value.k, :value.n)", "connection", other),
+                 "a {\"k\":7.10,\"n\":1}\nb {\"k\":1e3,\"n\":2}", "written");
+    cases_expect_answer(&db, "SELECT k FROM t ORDER BY n", "7.10 1e3");
+    cases_expect(&db, PARAMS("write", "DELETE FROM t", "connection", other), "a 1",
+                 "refused: denied");
+    (void)snprintf(text, sizeof text, "DROP USER %s_i@'127.0.0.1'", name);
+    (void)ask(text);
+}
+
 Test(mysql, a_table_that_cannot_undo_is_refused)
 {
     struct trial trial = {.usual = usual};

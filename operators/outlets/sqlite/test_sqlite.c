@@ -231,6 +231,18 @@ Test(sqlite, a_fault_of_the_data_is_a_bad_record_and_any_other_names_its_record)
     cases_expect(&db, PARAMS("write", "DELETE FROM :value.t"), "", "refused: :value.t: near");
 }
 
+/* Permissions do not bind root, so the file's header says that only a later SQLite may write it. */
+Test(sqlite, a_file_that_may_not_be_written_stops_the_run)
+{
+    enum { WRITE_VERSION = 18 };
+    FILE *stream = fopen(file, "r+");
+    cr_assert_not_null(stream);
+    cr_assert_eq(fseek(stream, WRITE_VERSION, SEEK_SET), 0);
+    cr_assert_eq(fputc(3, stream), 3);
+    cr_assert_eq(fclose(stream), 0);
+    cases_expect(&db, PARAMS("write", "DELETE FROM latest"), "a 1", "refused: must be writable");
+}
+
 Test(sqlite, enforces_foreign_keys_if_asked_and_warns_if_not_told)
 {
     static const char write[] = "INSERT INTO child VALUES (:key)";
