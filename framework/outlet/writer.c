@@ -17,6 +17,7 @@ enum {
     LONGEST_PAUSE_MS = 24 * 3600 * 1000, /* that a destination can ask for */
     MOVED_US = 10000,                    /* the pause after another writer has moved a position */
     LOG_US = 10000000,                   /* between two log lines about one outage */
+    FLAKY_US = 2000000,
     MAINTAIN_US = 10000,
     PUBLISH_US = 1000000,
     PURGE_US = 60000000,
@@ -43,7 +44,8 @@ struct writer {
     int64_t retry_us;   /* when the backoff ends */
     int64_t paused_us;  /* when the pause ends that the destination has asked for */
     bool write_failed;  /* The outage lasts until a write succeeds, even if positions are read. */
-    int64_t outage_logged_us, broker_logged_us;
+    int64_t partial_us; /* when the destination last failed after accepting a part of a batch */
+    int64_t outage_logged_us, partial_logged_us, broker_logged_us;
     int64_t fenced_us; /* when `fenced` began to count */
     int fenced;
 
@@ -211,7 +213,9 @@ static void stall(struct writer *writer, enum recent_kind kind, const struct err
 {
     const struct writer_options *options = &writer->sink.options;
     recorder_stall(options->recorder, kind, clock_wall_ms(options->clock), why->text);
-    if (may_log(writer, &writer->outage_logged_us)) {
+    /* A service that fails now and then also fails twice in a row, and that is no outage yet. */
+    bool flaky = writer->partial_us != 0 && writer->now_us - writer->partial_us < FLAKY_US;
+    if (!flaky && may_log(writer, &writer->outage_logged_us)) {
         log_warn("outlet", "%s: %s sink=%s",
                  kind == RECENT_RETRIED ? "nothing is written for now, it is tried again"
                                         : "records are lost, for they are not tried again",
@@ -426,7 +430,11 @@ static enum status write_input(struct writer *writer, struct input *input, struc
     sink_count(&writer->sink, METER_RETRIES, 1);
     recorder_error(options->recorder, RECENT_RETRIED, options->outlet->node,
                    clock_wall_ms(options->clock), why.text);
-    log_debug("outlet", "%s", why.text);
+    writer->partial_us = writer->now_us;
+    if (may_log(writer, &writer->partial_logged_us)) {
+        log_warn("outlet", "some writes fail and are tried again: %s sink=%s", why.text,
+                 writer->sink.config->name);
+    }
     return STATUS_OK;
 }
 

@@ -369,6 +369,8 @@ Test(outlet_delivery, does_not_pause_while_the_service_accepts_records_between_i
     case_expect_all();
     cr_assert_eq(case_meter(writer_case.recorder, METER_RETRIES), 44);
     cr_assert_eq(service.troubled, 0);
+    case_expect_log(
+        "some writes fail and are tried again: sink \"out\": topic in partition 0 offset 9");
 }
 
 Test(outlet_delivery, waits_as_long_as_the_service_asks_with_at_least_once)
