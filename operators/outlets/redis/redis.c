@@ -178,7 +178,7 @@ static leat_status check_server(struct outlet *outlet, leat_context *ctx)
     const struct wire_part info[] = {part("INFO")};
     redisReply *reply = NULL;
     leat_status status = ask(outlet, ctx, info, 1, &reply);
-    if (status != LEAT_OK) {
+    if (reply == NULL) {
         return status;
     }
     outlet->cluster = strstr(reply->str, "cluster_enabled:1") != NULL;
@@ -385,7 +385,26 @@ struct run {
     leat_bytes elsewhere;
 };
 
-static leat_status read_answer(leat_context *ctx, const redisReply *reply, struct run *run)
+/* The record has failed with `text` after the write `command`. Only a record that is at fault is
+   kept from running again: after any other error it must still be completed. */
+static leat_status failed_after_write(struct outlet *outlet, leat_context *ctx,
+                                      const struct run *run, const char *text, const char *command)
+{
+    struct wire_part place = place_of(outlet, ctx, &run->to);
+    if (failed(ctx, text, LEAT_ERR_RECORD) == LEAT_ERR_RECORD) {
+        return leat_fail(
+            ctx, LEAT_ERR_RECORD,
+            "%.160s; the script had run %s for this record, which stays. The record is "
+            "not run again until \"write\" changes, or after HDEL %s failed",
+            text, command, (const char *)place.data);
+    }
+    const struct wire_part forget[] = {part("HSET"), place, part("failed"), part("")};
+    (void)tell(outlet, ctx, forget, 4);
+    return failed(ctx, text, LEAT_ERR_RECORD);
+}
+
+static leat_status read_answer(struct outlet *outlet, leat_context *ctx, const redisReply *reply,
+                               struct run *run)
 {
     if (reply->type == REDIS_REPLY_ERROR) {
         return failed(ctx, reply->str, LEAT_ERR_FATAL);
@@ -400,9 +419,13 @@ static leat_status read_answer(leat_context *ctx, const redisReply *reply, struc
         return number == 0 ? LEAT_OK : LEAT_MOVED;
     }
     run->bad = (size_t)number - 1;
+    const char *text =
+        reply->elements > 1 && reply->element[1]->str != NULL ? reply->element[1]->str : "refused";
+    if (reply->elements > 3 && reply->element[3]->str != NULL) {
+        return failed_after_write(outlet, ctx, run, text, reply->element[3]->str);
+    }
     if (reply->elements < 3 || reply->element[2]->str == NULL) {
-        bool said = reply->elements > 1 && reply->element[1]->str != NULL;
-        return failed(ctx, said ? reply->element[1]->str : "refused", LEAT_ERR_RECORD);
+        return failed(ctx, text, LEAT_ERR_RECORD);
     }
     const redisReply *key = reply->element[2];
     if (run->bad == 0 && run->key.data != NULL) {
@@ -423,7 +446,7 @@ static bool is_error(const redisReply *reply, const char *code)
 static leat_status write_run(struct outlet *outlet, leat_context *ctx, struct run *run,
                              leat_bytes packed)
 {
-    struct wire_part parts[11] = {part("EVALSHA"), part(outlet->sha), part("1")};
+    struct wire_part parts[12] = {part("EVALSHA"), part(outlet->sha), part("1")};
     size_t count = 3;
     if (!outlet->cluster) {
         parts[count++] = place_of(outlet, ctx, &run->to);
@@ -439,6 +462,7 @@ static leat_status write_run(struct outlet *outlet, leat_context *ctx, struct ru
     parts[count++] = number(ctx, (int64_t)run->count);
     parts[count++] = (struct wire_part){packed.data, packed.size};
     parts[count++] = part(outlet->cluster ? "1" : "0");
+    parts[count++] = part(outlet->sha);
     /* After NOSCRIPT and MOVED nothing has run. */
     for (int tries = 0; tries < REDIRECTS; tries++) {
         redisReply *reply = NULL;
@@ -450,7 +474,7 @@ static leat_status write_run(struct outlet *outlet, leat_context *ctx, struct ru
         bool moved = is_error(reply, "MOVED ");
         status = forgotten ? load_script(outlet, ctx)
                  : moved   ? follow(outlet, ctx, reply->str)
-                           : read_answer(ctx, reply, run);
+                           : read_answer(outlet, ctx, reply, run);
         freeReplyObject(reply);
         if (status != LEAT_OK || (!forgotten && !moved)) {
             return status;

@@ -18,9 +18,10 @@ struct script {
 
 /* This stands in one line before the user's Lua, so that its lines are counted right. Locals are
    faster than globals. In a cluster `redis` notes the key of a command that went to the wrong node,
-   even if the user's Lua catches the error. A replica is the wrong node for every write. */
+   even if the user's Lua catches the error. A replica is the wrong node for every write. With a
+   position, `redis` lists the commands of the record that have run. */
 static const char prologue[] =
-    "local redis, cjson, pcall, leat_elsewhere = redis, cjson, pcall "
+    "local redis, cjson, pcall, leat_ran, leat_count, leat_elsewhere = redis, cjson, pcall, {}, 0 "
     "if ARGV[7] == '1' then "
     "local real = redis "
     "local function try(command, key, ...) "
@@ -33,27 +34,55 @@ static const char prologue[] =
     "return reply end "
     "local function call(...) local reply = try(...) "
     "if type(reply) == 'table' and reply.err then error(reply) end return reply end "
-    "redis = setmetatable({call = call, pcall = try}, {__index = real}) end "
+    "redis = setmetatable({call = call, pcall = try}, {__index = real}) "
+    "elseif ARGV[1] ~= '-2' then "
+    "local function listed(run) return function(...) local reply = run(...) "
+    "leat_count = leat_count + 1 leat_ran[leat_count] = ... return reply end end "
+    "redis = setmetatable({call = listed(redis.call), pcall = listed(redis.pcall)}, "
+    "{__index = redis}) end "
     "local function write(key, value, timestamp";
 
+/* Redis undoes nothing. If a record fails after a write, the position's hash notes the script and
+   the offset in `failed`. That script then repeats the error instead of running the record. */
 static const char loop_begin[] =
     "\nend\n"
     "local place, from = KEYS[1], ARGV[1]\n"
-    "if from ~= '-2' then\n"
-    "  local found = redis.call('HMGET', place, 'next_offset', 'last_hash')\n"
-    "  if (found[1] or '-1') ~= from or (found[1] and found[2] ~= ARGV[2]) then return {-1} end\n"
-    "end\n"
     "local parts, at = cmsgpack.unpack(ARGV[6]), 0\n"
+    "local function this() return string.format('%s %.0f', ARGV[8], parts[at + leat_width]) end\n"
+    "local function first_write()\n"
+    "  local reads = ' GET MGET EXISTS TYPE TTL PTTL TIME STRLEN GETBIT GETRANGE HGET HMGET'\n"
+    "    .. ' HGETALL HEXISTS HKEYS HVALS HLEN SISMEMBER SMISMEMBER SMEMBERS SCARD LINDEX LLEN'\n"
+    "    .. ' LRANGE ZSCORE ZCARD ZCOUNT ZRANK ZRANGE ZRANGEBYSCORE ZREVRANGE XLEN XRANGE '\n"
+    "  for i = 1, leat_count do\n"
+    "    local command = tostring(leat_ran[i]):upper()\n"
+    "    if not reads:find(' ' .. command .. ' ', 1, true) then return command end\n"
+    "  end\n"
+    "end\n"
+    "if from ~= '-2' then\n"
+    "  local found = redis.call('HMGET', place, 'next_offset', 'last_hash', 'failed',\n"
+    "                           'failed_text', 'failed_write')\n"
+    "  if (found[1] or '-1') ~= from or (found[1] and found[2] ~= ARGV[2]) then return {-1} end\n"
+    "  if found[3] and found[3] ~= '' then\n"
+    "    if ARGV[5] ~= '0' and found[3] == this() then return {1, found[4], false, found[5]} end\n"
+    "    redis.call('HSET', place, 'failed', '')\n"
+    "  end\n"
+    "end\n"
     "for i = 1, tonumber(ARGV[5]) do\n"
+    "  leat_count = 0\n"
     "  local good, why = pcall(write";
 
 static const char loop_end[] =
     "  if not good or leat_elsewhere then\n"
+    "    local text, wrote = type(why) == 'table' and why.err or tostring(why), first_write()\n"
     "    if i > 1 and from ~= '-2' then\n"
     "      redis.call('HSET', place, 'next_offset', string.format('%.0f', parts[at] + 1),\n"
     "                 'last_hash', 0)\n"
     "    end\n"
-    "    return {i, type(why) == 'table' and why.err or tostring(why), leat_elsewhere}\n"
+    "    if wrote then\n"
+    "      redis.call('HSET', place, 'failed', this(), 'failed_text', text, 'failed_write', "
+    "wrote)\n"
+    "    end\n"
+    "    return {i, text, leat_elsewhere or false, wrote}\n"
     "  end\n"
     "  at = at + leat_width\n"
     "end\n"

@@ -4,9 +4,10 @@
  * the move of the position.
  *
  * KEYS[1] is the hash that holds the position. ARGV is: the old offset (or -1 or -2) and hash, the
- * new offset and hash, the number of records, their packed form, and "1" in a cluster.
- * The answer is {0}, {-1} if the position was another, or {N, TEXT} if record N (from 1) failed. In
- * a cluster it is {N, TEXT, KEY} if that key belongs to another node.
+ * new offset and hash, the number of records, their packed form, "1" in a cluster, and the script's
+ * SHA. The answer is {0}, {-1} if the position was another, or {N, TEXT, KEY, COMMAND} if record N
+ * (from 1) failed. KEY, or nil, belongs to another node of the cluster. COMMAND, if present, is a
+ * write that the record had made.
  */
 #ifndef LEAT_REDIS_SCRIPT_H
 #define LEAT_REDIS_SCRIPT_H

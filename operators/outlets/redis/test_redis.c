@@ -569,6 +569,40 @@ Test(own_server, tells_faults_of_the_set_up_from_those_of_a_record_and_from_pass
     }
 }
 
+static void expect_failure(const char *write, enum status status, const char *part)
+{
+    struct trial trial = {.usual = open_to_all};
+    cr_assert_eq(trial_open(&trial, PARAMS("write", write)), STATUS_OK);
+    trial_add(&trial, "a", "{\"n\":2.5}");
+    cr_assert_eq(trial_write(&trial), status, "%s", trial.error.text);
+    trial_expect_text(&trial, part);
+    trial_close(&trial);
+}
+
+Test(own_server, a_record_that_failed_after_a_write_is_not_run_again_by_a_restart)
+{
+    static const char twice[] = "redis.call('INCR', 'count') redis.call('INCRBY', key, :value.n)";
+    static const char checked[] = "if redis.call('exists', 'ready') == 0 then error('early') end "
+                                  "redis.call('INCR', 'count') redis.call('NIX')";
+    start_server("--appendonly", "no");
+    (void)ask("HSET leat:test:accounts:orders:3 next_offset 0 last_hash 0");
+    for (int run = 0; run < 3; run++) {
+        expect_failure(twice, STATUS_BAD_RECORD, "not an integer");
+        expect_failure(twice, STATUS_BAD_RECORD, "had run INCR");
+        cr_assert_str_eq(ask("GET count"), "1");
+    }
+    (void)ask("HDEL leat:test:accounts:orders:3 failed");
+    expect_failure(twice, STATUS_BAD_RECORD, "HDEL leat:test:accounts:orders:3 failed");
+    cr_assert_str_eq(ask("GET count"), "2");
+
+    /* Another script runs, and so does one that has only read, or has met a fault of the set-up. */
+    expect_failure(checked, STATUS_BAD_RECORD, "early");
+    (void)ask("SET ready 1");
+    expect_failure(checked, STATUS_FATAL, "command");
+    expect_failure(checked, STATUS_FATAL, "command");
+    cr_assert_str_eq(ask("GET count"), "4");
+}
+
 Test(own_server, one_that_could_drop_positions_is_refused_for_exactly_once_alone)
 {
     static const char write[] = "redis.call('INCRBY', key, value)";
