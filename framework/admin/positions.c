@@ -3,7 +3,7 @@
 
 #include "admin/topics.h"
 #include "base/clock.h"
-#include "engine/owner.h"
+#include "engine/offset_metadata.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,17 +83,17 @@ static const char *instance_of(struct positions *positions, const char *metadata
 {
     static const char mark[] = " instance=";
     const char *name = strstr(metadata, mark);
-    struct owner owner;
+    struct offset_metadata owner;
     if (name != NULL) {
         name += sizeof mark - 1;
         return arena_copy(&positions->arena, name, strlen(name) + 1);
     }
-    owner_read(&owner, metadata, positions->config->application);
+    metadata_read(&owner, metadata, positions->config->application);
     if (!owner.known) {
         return NULL;
     }
     char instance[BROKER_METADATA_SIZE];
-    owner_instance(&owner, instance);
+    metadata_instance(&owner, instance);
     return arena_copy(&positions->arena, instance, strlen(instance) + 1);
 }
 

@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "engine/owner.h"
+#include "engine/offset_metadata.h"
 
 #include <fts.h>
 #include <inttypes.h>
@@ -87,7 +87,7 @@ static enum status commit_offsets(struct reset *reset, struct buffer *members, s
         if (reset->offsets[i] >= 0) {
             offsets[count++] = (struct broker_offset){positions->items[i].topic->name,
                                                       positions->items[i].partition,
-                                                      reset->offsets[i], OWNER_RESET};
+                                                      reset->offsets[i], METADATA_RESET};
         }
     }
     status = broker_set_offsets(positions->broker, positions->config->application, offsets, count,

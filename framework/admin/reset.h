@@ -2,8 +2,8 @@
 /*
  * Reset: lets an application start again with empty state. One OffsetCommit request sets the
  * offsets of the sources to the target, and those of the repartitions to their ends, with the
- * offset metadata OWNER_RESET. The next start empties the state of each task that finds this mark.
- * So a reset is never half done, and nothing is left to do on other machines.
+ * offset metadata METADATA_RESET. The next start empties the state of each task that finds this
+ * mark. So a reset is never half done, and nothing is left to do on other machines.
  */
 #ifndef LEAT_ADMIN_RESET_H
 #define LEAT_ADMIN_RESET_H

@@ -117,10 +117,10 @@ static enum status verify_store_look(struct verify_task *task, struct error *err
         value.data = arena_copy(&task->arena, value.data, value.size);
         status = position_decode(value, &store->position, error);
     }
-    if (status != STATUS_OK || store->position.stamp.data == NULL) {
+    if (status != STATUS_OK || store->position.marker.data == NULL) {
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     }
-    status = stamp_decode(store->position.stamp, &task->arena, &store->stamp, error);
+    status = marker_decode(store->position.marker, &task->arena, &store->stamp, error);
     if (status == STATUS_OK) {
         status = store_meta_get(store->store, "sequence", &value, error);
     }
@@ -135,8 +135,8 @@ static enum status verify_store_look(struct verify_task *task, struct error *err
 static bool belongs(struct verify_task *task)
 {
     const struct verify_store *store = &task->store;
-    const struct stamp *own = &store->stamp;
-    const struct verify_stamp *same = &task->stamps[own->sequence % CHANGELOG_STAMPS];
+    const struct commit_marker *own = &store->stamp;
+    const struct verify_stamp *same = &task->stamps[own->sequence % CHANGELOG_MARKERS];
     struct bytes value = {same->value.data, same->value.size};
     if (strcmp(own->application, task->verify->program->config->application) != 0) {
         verify_differ(task, "the store in %s belongs to application \"%s\"", store->path,
@@ -145,7 +145,7 @@ static bool belongs(struct verify_task *task)
     }
     if (memcmp(own->incarnation, task->last.incarnation, sizeof own->incarnation) != 0 ||
         (same->sequence == own->sequence && (same->offset != store->position.next - 1 ||
-                                             !bytes_equal(value, store->position.stamp)))) {
+                                             !bytes_equal(value, store->position.marker)))) {
         verify_differ(task,
                       "the store in %s does not belong to this changelog (was that made anew?)",
                       store->path);
@@ -160,7 +160,7 @@ static bool belongs(struct verify_task *task)
     return true;
 }
 
-/* See tombstones_may_be_gone in engine/restore.c. */
+/* See tombstones_may_be_gone in engine/recovery/restore.c. */
 static bool is_old(const struct verify_task *task, struct error *error)
 {
     struct broker_topic facts;
@@ -266,7 +266,7 @@ static bool is_incomplete(struct store *store)
 {
     struct bytes value;
     struct error ignored;
-    return store_meta_get(store, GRANT_INCOMPLETE, &value, &ignored) == STATUS_OK;
+    return store_meta_get(store, STORE_INCOMPLETE, &value, &ignored) == STATUS_OK;
 }
 
 static enum status verify_store_compare(struct verify_task *task, struct error *error)
@@ -314,15 +314,15 @@ static bool has_header(const struct broker_record *record, const char *name)
 static void take_stamp(struct verify_task *task, const struct broker_record *record)
 {
     struct error error;
-    struct stamp stamp;
+    struct commit_marker stamp;
     struct audit *audit = &task->audit;
-    if (stamp_decode(record->value, &task->task->arena, &stamp, &error) != STATUS_OK) {
+    if (marker_decode(record->value, &task->task->arena, &stamp, &error) != STATUS_OK) {
         verify_differ(task, "changelog %s partition %" PRId32 " offset %" PRId64 ": %s",
                       audit->changelog, audit->partition, record->offset, error.text);
         return;
     }
     bool next = audit->sequence + 1 == stamp.sequence;
-    audit_stamp(audit, record->offset, &stamp);
+    audit_marker(audit, record->offset, &stamp);
     if (!audit->torn && next && task->since > stamp.record_count) {
         audit->torn =
             audit_note(audit->why, sizeof audit->why,
@@ -332,7 +332,7 @@ static void take_stamp(struct verify_task *task, const struct broker_record *rec
                        audit->changelog, audit->partition, stamp.sequence, stamp.record_count,
                        task->since, record->offset);
     }
-    struct verify_stamp *kept = &task->stamps[stamp.sequence % CHANGELOG_STAMPS];
+    struct verify_stamp *kept = &task->stamps[stamp.sequence % CHANGELOG_MARKERS];
     kept->sequence = stamp.sequence;
     kept->offset = record->offset;
     kept->timestamp_ms = record->timestamp_ms;
@@ -351,7 +351,7 @@ static enum status take_record(struct verify_task *task, const struct broker_rec
     struct bytes key;
     struct error foreign;
     task->ended = false;
-    if (stamp_is_key(record->key)) {
+    if (marker_is_key(record->key)) {
         take_stamp(task, record);
         return STATUS_OK;
     }
@@ -477,9 +477,9 @@ static enum status fetch_offsets(struct verify_task *task, uint64_t wanted, stru
                                            MISSING_MS, error);
         again = status == STATUS_RETRY;
         for (size_t i = 0; i < task->input_count && status == STATUS_OK; i++) {
-            struct owner *owner = &task->inputs[i].owner;
+            struct offset_metadata *owner = &task->inputs[i].metadata;
             task->inputs[i].committed = offsets[i].offset;
-            owner_read(owner, offsets[i].metadata, application);
+            metadata_read(owner, offsets[i].metadata, application);
             task->reset = task->reset || owner->reset;
             again = again || (owner->sequence > 0 && (uint64_t)owner->sequence < wanted);
         }
@@ -495,48 +495,48 @@ static enum status fetch_offsets(struct verify_task *task, uint64_t wanted, stru
 /* Opens the store of the instance that committed last. */
 static enum status open_store(struct verify_task *task, struct error *error)
 {
-    const struct owner *owner = &task->inputs[0].owner;
+    const struct offset_metadata *owner = &task->inputs[0].metadata;
     if (!owner->known) {
         return verify_store_open(task, task->verify->program->config->instance, error);
     }
     char instance[BROKER_METADATA_SIZE];
-    owner_instance(owner, instance);
+    metadata_instance(owner, instance);
     return verify_store_open(task, instance, error);
 }
 
 /* ---- The verdict ---- */
 
 static enum status decode(struct verify_task *task, const struct verify_stamp *kept,
-                          struct stamp *stamp, struct error *error)
+                          struct commit_marker *stamp, struct error *error)
 {
-    return stamp_decode((struct bytes){kept->value.data, kept->value.size}, &task->arena, stamp,
-                        error);
+    return marker_decode((struct bytes){kept->value.data, kept->value.size}, &task->arena, stamp,
+                         error);
 }
 
 /* The stamp whose transaction committed the offsets. If that is older than what was read before
    they were fetched, or is not there, the last one: they must be its own. */
 static const struct verify_stamp *committed_stamp(const struct verify_task *task)
 {
-    int64_t sequence = task->inputs[0].owner.sequence;
+    int64_t sequence = task->inputs[0].metadata.sequence;
     if (sequence > 0 && (uint64_t)sequence >= task->looked) {
-        const struct verify_stamp *kept = &task->stamps[sequence % CHANGELOG_STAMPS];
+        const struct verify_stamp *kept = &task->stamps[sequence % CHANGELOG_MARKERS];
         if (kept->sequence == (uint64_t)sequence) {
             return kept;
         }
     }
-    return &task->stamps[task->newest % CHANGELOG_STAMPS];
+    return &task->stamps[task->newest % CHANGELOG_MARKERS];
 }
 
 static enum status judge_offsets(struct verify_task *task, struct error *error)
 {
     char why[320];
-    struct stamp stamp;
+    struct commit_marker stamp;
     bool any = task->newest > 0;
     enum status status = any ? decode(task, committed_stamp(task), &stamp, error) : STATUS_OK;
     const struct audit_state state = {
         .application = task->verify->program->config->application,
         .changelog = task->audit.changelog,
-        .stamp = any ? &stamp : NULL,
+        .marker = any ? &stamp : NULL,
         .inputs = task->inputs,
         .input_count = task->input_count,
     };
@@ -546,12 +546,12 @@ static enum status judge_offsets(struct verify_task *task, struct error *error)
     return status;
 }
 
-static void judge_step(struct verify_task *task, const struct stamp *older,
-                       const struct stamp *newer)
+static void judge_step(struct verify_task *task, const struct commit_marker *older,
+                       const struct commit_marker *newer)
 {
     for (uint32_t i = 0; i < older->offset_count; i++) {
-        const struct stamp_offset *from = &older->offsets[i];
-        const struct stamp_offset *to = stamp_find(newer, from->topic, from->partition);
+        const struct marker_offset *from = &older->offsets[i];
+        const struct marker_offset *to = marker_find(newer, from->topic, from->partition);
         if (to != NULL && to->offset < from->offset) {
             verify_differ(task,
                           "transaction %" PRIu64 " went back in topic %s partition %" PRId32
@@ -565,17 +565,17 @@ static void judge_step(struct verify_task *task, const struct stamp *older,
 static enum status judge_stamps(struct verify_task *task, struct error *error)
 {
     uint64_t sequence = task->newest;
-    const struct verify_stamp *kept = &task->stamps[sequence % CHANGELOG_STAMPS];
+    const struct verify_stamp *kept = &task->stamps[sequence % CHANGELOG_MARKERS];
     enum status status = decode(task, kept, &task->last, error);
     task->first = task->last;
     while (status == STATUS_OK) {
         task->transactions += 1;
         task->since_ms = kept->timestamp_ms;
-        const struct verify_stamp *before = &task->stamps[--sequence % CHANGELOG_STAMPS];
+        const struct verify_stamp *before = &task->stamps[--sequence % CHANGELOG_MARKERS];
         if (kept->begins || sequence == 0 || before->sequence != sequence) {
             break;
         }
-        struct stamp older;
+        struct commit_marker older;
         status = decode(task, before, &older, error);
         if (status == STATUS_OK) {
             judge_step(task, &older, &task->first);
@@ -601,8 +601,8 @@ static enum status judge(struct verify_task *task, struct error *error)
     if (audit->torn) {
         verify_differ(task, "%s", audit->why);
     }
-    enum status status = audit->stamps > 0 ? judge_stamps(task, error) : STATUS_OK;
-    if (status == STATUS_OK && stamp_is_half(&task->last) && audit->stamps > 0) {
+    enum status status = audit->markers > 0 ? judge_stamps(task, error) : STATUS_OK;
+    if (status == STATUS_OK && marker_is_partial(&task->last) && audit->markers > 0) {
         return error_set(error, STATUS_FATAL, ERROR_OTHER,
                          "its state is being replaced; verify it again when it runs");
     }
@@ -611,21 +611,21 @@ static enum status judge(struct verify_task *task, struct error *error)
         return STATUS_OK;
     }
     status = status == STATUS_OK ? judge_offsets(task, error) : status;
-    task->fresh = audit->stamps == 0 && task->difference_count == 0;
-    return status == STATUS_OK && audit->stamps > 0 ? verify_store_compare(task, error) : status;
+    task->fresh = audit->markers == 0 && task->difference_count == 0;
+    return status == STATUS_OK && audit->markers > 0 ? verify_store_compare(task, error) : status;
 }
 
 enum status verify_task_run(struct verify_task *task, struct error *error)
 {
-    ensure(task->audit.stamps == 0 && task->input_count > 0);
+    ensure(task->audit.markers == 0 && task->input_count > 0);
     enum status status = fetch_offsets(task, 0, error);
     status = status == STATUS_OK ? open_store(task, error) : status;
     status = status == STATUS_OK ? read_changelog(task, error) : status;
     status = status == STATUS_OK ? verify_store_look(task, error) : status;
     task->looked = task->newest;
     status = status == STATUS_OK ? fetch_offsets(task, task->looked, error) : status;
-    if (status == STATUS_OK && task->audit.stamps > 0) {
-        int64_t committed = task->inputs[0].owner.sequence;
+    if (status == STATUS_OK && task->audit.markers > 0) {
+        int64_t committed = task->inputs[0].metadata.sequence;
         uint64_t wanted = committed > 0 ? (uint64_t)committed : 0;
         wanted = task->store.stamp.sequence > wanted ? task->store.stamp.sequence : wanted;
         status = read_on(task, wanted, 0, error);
@@ -656,7 +656,7 @@ struct verify_task *verify_task_create(struct verify *verify, uint32_t sub_topol
 
 void verify_task_destroy(struct verify_task *task)
 {
-    for (size_t i = 0; i < CHANGELOG_STAMPS; i++) {
+    for (size_t i = 0; i < CHANGELOG_MARKERS; i++) {
         buffer_finish(&task->stamps[i].value);
     }
     for (size_t i = 0; i < VERIFY_TOLD; i++) {

@@ -51,7 +51,7 @@ struct verify_store {
     struct sorted_load *load; /* the newest change of each key, with its offset */
     struct buffer change;     /* on its way there */
     struct position position;
-    struct stamp stamp;           /* that it holds last */
+    struct commit_marker stamp;   /* that it holds last */
     uint64_t keys, timers, newer; /* as written; written after its position */
 };
 
@@ -68,7 +68,7 @@ struct verify_task {
     uint64_t since;  /* records since the last stamp */
     bool ended;      /* all that is there was read */
     int64_t end;     /* where that was */
-    struct verify_stamp stamps[CHANGELOG_STAMPS];
+    struct verify_stamp stamps[CHANGELOG_MARKERS];
     struct verify_store store;
 
     /* What was found. */
@@ -76,7 +76,7 @@ struct verify_task {
     bool reset;            /* `topology reset` has set its offsets, and it has not run since */
     uint64_t transactions; /* in a row, up to the newest one */
     int64_t since_ms;      /* when the first of them was */
-    struct stamp first, last;
+    struct commit_marker first, last;
     uint64_t difference_count;
     char *differences[VERIFY_TOLD];
 };

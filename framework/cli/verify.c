@@ -94,8 +94,8 @@ static void tell_proved(const struct verify_task *task)
     append_number(&out, task->transactions);
     buffer_append_text(&out, task->transactions == 1 ? " transaction" : " transactions in a row");
     for (uint32_t i = 0; i < task->last.offset_count; i++) {
-        const struct stamp_offset *to = &task->last.offsets[i];
-        const struct stamp_offset *from = stamp_find(&task->first, to->topic, to->partition);
+        const struct marker_offset *to = &task->last.offsets[i];
+        const struct marker_offset *from = marker_find(&task->first, to->topic, to->partition);
         buffer_format(&out, ", %s-%" PRId32 " %" PRId64 " to %" PRId64, to->topic, to->partition,
                       from == NULL ? to->offset : from->offset, to->offset);
     }
@@ -130,8 +130,8 @@ static json_t *inputs_of(const struct verify_task *task)
 {
     json_t *inputs = json_array();
     for (uint32_t i = 0; i < task->last.offset_count; i++) {
-        const struct stamp_offset *to = &task->last.offsets[i];
-        const struct stamp_offset *from = stamp_find(&task->first, to->topic, to->partition);
+        const struct marker_offset *to = &task->last.offsets[i];
+        const struct marker_offset *from = marker_find(&task->first, to->topic, to->partition);
         (void)json_array_append_new(
             inputs,
             json_pack("{s:s, s:i, s:I, s:I}", "topic", to->topic, "partition", (int)to->partition,

@@ -41,44 +41,52 @@ enum status audit_change(struct audit *audit, const struct broker_record *record
     return STATUS_OK;
 }
 
-/* Compares the records right before a stamp with what the stamp says. If their offsets have no gap,
-   they are all of its transaction, unless compaction took some. A stamp that was compacted away
-   leaves a gap, so records of two transactions are never counted as one. */
-static bool records_differ(const struct audit *audit, int64_t offset, const struct stamp *stamp)
+/* Compares the records right before a marker with what the marker says. If their offsets have no
+   gap, they are all of its transaction, unless compaction took some. A marker that was compacted
+   away leaves a gap, so records of two transactions are never counted as one. */
+static bool records_differ(const struct audit *audit, int64_t offset,
+                           const struct commit_marker *marker)
 {
     if (audit->count == 0 || offset != audit->last_offset + 1) {
         return false;
     }
-    bool whole = audit->count == stamp->record_count;
-    return (whole && audit->checksum != stamp->checksum) || audit->count > stamp->record_count;
+    bool whole = audit->count == marker->record_count;
+    return (whole && audit->checksum != marker->checksum) || audit->count > marker->record_count;
 }
 
-void audit_stamp(struct audit *audit, int64_t offset, const struct stamp *stamp)
+void audit_marker(struct audit *audit, int64_t offset, const struct commit_marker *marker)
 {
-    if (!audit->torn && audit->sequence != 0 && stamp->sequence <= audit->sequence) {
+    if (!audit->torn && audit->sequence != 0 && marker->sequence <= audit->sequence) {
         audit->torn = audit_note(audit->why, sizeof audit->why,
                                  "changelog %s partition %" PRId32 ": stamp %" PRIu64
                                  " at offset %" PRId64 " follows stamp %" PRIu64,
-                                 audit->changelog, audit->partition, stamp->sequence, offset,
+                                 audit->changelog, audit->partition, marker->sequence, offset,
                                  audit->sequence);
     }
-    if (!audit->torn && records_differ(audit, offset, stamp)) {
+    if (!audit->torn && records_differ(audit, offset, marker)) {
         audit->torn =
             audit_note(audit->why, sizeof audit->why,
                        "changelog %s partition %" PRId32 ": the records before offset %" PRId64
                        " are not those its stamp names",
                        audit->changelog, audit->partition, offset);
     }
-    audit->run = audit->sequence + 1 == stamp->sequence ? audit->run + 1 : 1;
-    audit->sequence = stamp->sequence;
-    audit->stamps += 1;
+    audit->run = audit->sequence + 1 == marker->sequence ? audit->run + 1 : 1;
+    audit->sequence = marker->sequence;
+    audit->markers += 1;
     audit->count = 0;
     audit->checksum = 0;
 }
 
+void audit_unreadable(struct audit *audit, int64_t offset, const char *why)
+{
+    audit->torn = audit_note(audit->why, sizeof audit->why,
+                             "changelog %s partition %" PRId32 " offset %" PRId64 ": %s",
+                             audit->changelog, audit->partition, offset, why);
+}
+
 void audit_end(struct audit *audit)
 {
-    if (!audit->torn && audit->run < CHANGELOG_STAMPS && audit->run < audit->stamps) {
+    if (!audit->torn && audit->run < CHANGELOG_MARKERS && audit->run < audit->markers) {
         audit->torn =
             audit_note(audit->why, sizeof audit->why,
                        "the newest stamps of changelog %s partition %" PRId32
@@ -90,7 +98,7 @@ void audit_end(struct audit *audit)
 /* ---- A state and the committed offsets ---- */
 
 static const struct input *find_input(const struct audit_state *state,
-                                      const struct stamp_offset *at)
+                                      const struct marker_offset *at)
 {
     for (size_t i = 0; i < state->input_count; i++) {
         if (state->inputs[i].partition == at->partition &&
@@ -101,34 +109,35 @@ static const struct input *find_input(const struct audit_state *state,
     return NULL;
 }
 
-/* What an input's committed offset says against a state; the stamp is NULL if there is no state. */
+/* What an input's committed offset says against a state; the marker is NULL if there is no
+   state. */
 static bool input_differs(const struct audit_state *state, const struct input *input, char *why,
                           size_t size)
 {
-    const struct stamp *stamp = state->stamp;
+    const struct commit_marker *marker = state->marker;
     if (input->committed == BROKER_NO_OFFSET) {
         return false;
     }
-    if (!input->owner.known && (stamp != NULL || state->begun)) {
+    if (!input->metadata.known && (marker != NULL || state->begun)) {
         return audit_note(why, size,
                           "offset %" PRId64 " of topic %s partition %" PRId32
                           " was not committed by Leat (by a tool?)",
                           input->committed, input->topic, input->partition);
     }
-    if (input->owner.known &&
-        (stamp == NULL || stamp_find(stamp, input->topic, input->partition) == NULL)) {
+    if (input->metadata.known &&
+        (marker == NULL || marker_find(marker, input->topic, input->partition) == NULL)) {
         return audit_note(why, size,
                           "the group has committed offset %" PRId64
                           " of topic %s partition %" PRId32
                           ", but the changelog %s holds no state for it",
                           input->committed, input->topic, input->partition, state->changelog);
     }
-    if (stamp != NULL && input->owner.sequence != OWNER_NO_SEQUENCE &&
-        (uint64_t)input->owner.sequence != stamp->sequence) {
+    if (marker != NULL && input->metadata.sequence != METADATA_NO_SEQUENCE &&
+        (uint64_t)input->metadata.sequence != marker->sequence) {
         return audit_note(why, size,
                           "the group's committed offsets belong to transaction %" PRId64
                           " of the state, which is at %" PRIu64,
-                          input->owner.sequence, stamp->sequence);
+                          input->metadata.sequence, marker->sequence);
     }
     return false;
 }
@@ -136,19 +145,19 @@ static bool input_differs(const struct audit_state *state, const struct input *i
 bool audit_differs(const struct audit_state *state, char *why, size_t size)
 {
     ensure(state->input_count > 0);
-    const struct stamp *stamp = state->stamp;
-    if (stamp != NULL && strcmp(stamp->application, state->application) != 0) {
+    const struct commit_marker *marker = state->marker;
+    if (marker != NULL && strcmp(marker->application, state->application) != 0) {
         return audit_note(why, size, "the changelog belongs to application \"%s\"",
-                          stamp->application);
+                          marker->application);
     }
-    if (stamp_is_half(stamp)) {
+    if (marker_is_partial(marker)) {
         return audit_note(why, size,
                           "the changelog %s holds no whole state: a run that replaced the "
                           "state was ended before it was done",
                           state->changelog);
     }
-    for (uint32_t i = 0; stamp != NULL && i < stamp->offset_count; i++) {
-        const struct stamp_offset *at = &stamp->offsets[i];
+    for (uint32_t i = 0; marker != NULL && i < marker->offset_count; i++) {
+        const struct marker_offset *at = &marker->offsets[i];
         const struct input *input = find_input(state, at);
         if (input == NULL) {
             return audit_note(why, size,

@@ -8,9 +8,9 @@
 
 enum { STAMP_FORMAT = 1, STAMP_FORMAT_WATERMARKS = 2, POSITION_FORMAT = 1 };
 
-_Static_assert(CHANGELOG_STAMPS <= UINT16_MAX + 1, "a stamp's key holds its number");
+_Static_assert(CHANGELOG_MARKERS <= UINT16_MAX + 1, "a stamp's key holds its number");
 
-static const char stamp_prefix[] = ".stamp"; /* its NUL belongs to the key */
+static const char marker_prefix[] = ".stamp"; /* its NUL belongs to the key */
 
 /* ---- Records ---- */
 
@@ -45,20 +45,20 @@ uint32_t changelog_checksum(uint32_t checksum, struct bytes key, struct bytes va
     return value.size == 0 ? checksum : hash_crc32c(checksum, value.data, value.size);
 }
 
-/* ---- Stamp ---- */
+/* ---- Commit marker ---- */
 
-void stamp_key(struct buffer *buffer, uint64_t sequence)
+void marker_key(struct buffer *buffer, uint64_t sequence)
 {
     ensure(sequence > 0);
-    buffer_append(buffer, stamp_prefix, sizeof stamp_prefix);
-    put_u16(buffer_extend(buffer, 2), (uint16_t)(sequence % CHANGELOG_STAMPS));
+    buffer_append(buffer, marker_prefix, sizeof marker_prefix);
+    put_u16(buffer_extend(buffer, 2), (uint16_t)(sequence % CHANGELOG_MARKERS));
 }
 
-bool stamp_is_key(struct bytes record_key)
+bool marker_is_key(struct bytes record_key)
 {
     ensure(record_key.size == 0 || record_key.data != NULL);
-    return record_key.size == sizeof stamp_prefix + 2 &&
-           memcmp(record_key.data, stamp_prefix, sizeof stamp_prefix) == 0;
+    return record_key.size == sizeof marker_prefix + 2 &&
+           memcmp(record_key.data, marker_prefix, sizeof marker_prefix) == 0;
 }
 
 static void encode_text(struct buffer *buffer, const char *text)
@@ -69,30 +69,31 @@ static void encode_text(struct buffer *buffer, const char *text)
     buffer_append(buffer, text, size);
 }
 
-void stamp_encode(struct buffer *buffer, const struct stamp *stamp)
+void marker_encode(struct buffer *buffer, const struct commit_marker *marker)
 {
-    ensure(stamp->offset_count == 0 || stamp->offsets != NULL);
-    ensure(stamp->sequence > 0);
-    *buffer_extend(buffer, 1) = stamp->watermark_count > 0 ? STAMP_FORMAT_WATERMARKS : STAMP_FORMAT;
-    buffer_append(buffer, stamp->incarnation, sizeof stamp->incarnation);
-    put_u64(buffer_extend(buffer, 8), stamp->sequence);
-    put_u64(buffer_extend(buffer, 8), (uint64_t)stamp->stream_time);
-    put_u32(buffer_extend(buffer, 4), stamp->record_count);
-    put_u32(buffer_extend(buffer, 4), stamp->checksum);
-    encode_text(buffer, stamp->application);
-    encode_text(buffer, stamp->transactional_id);
-    put_u32(buffer_extend(buffer, 4), stamp->offset_count);
-    for (uint32_t i = 0; i < stamp->offset_count; i++) {
-        encode_text(buffer, stamp->offsets[i].topic);
-        put_u32(buffer_extend(buffer, 4), (uint32_t)stamp->offsets[i].partition);
-        put_u64(buffer_extend(buffer, 8), (uint64_t)stamp->offsets[i].offset);
+    ensure(marker->offset_count == 0 || marker->offsets != NULL);
+    ensure(marker->sequence > 0);
+    *buffer_extend(buffer, 1) =
+        marker->watermark_count > 0 ? STAMP_FORMAT_WATERMARKS : STAMP_FORMAT;
+    buffer_append(buffer, marker->incarnation, sizeof marker->incarnation);
+    put_u64(buffer_extend(buffer, 8), marker->sequence);
+    put_u64(buffer_extend(buffer, 8), (uint64_t)marker->stream_time);
+    put_u32(buffer_extend(buffer, 4), marker->record_count);
+    put_u32(buffer_extend(buffer, 4), marker->checksum);
+    encode_text(buffer, marker->application);
+    encode_text(buffer, marker->transactional_id);
+    put_u32(buffer_extend(buffer, 4), marker->offset_count);
+    for (uint32_t i = 0; i < marker->offset_count; i++) {
+        encode_text(buffer, marker->offsets[i].topic);
+        put_u32(buffer_extend(buffer, 4), (uint32_t)marker->offsets[i].partition);
+        put_u64(buffer_extend(buffer, 8), (uint64_t)marker->offsets[i].offset);
     }
-    if (stamp->watermark_count > 0) {
-        put_u32(buffer_extend(buffer, 4), stamp->watermark_count);
+    if (marker->watermark_count > 0) {
+        put_u32(buffer_extend(buffer, 4), marker->watermark_count);
     }
-    for (uint32_t i = 0; i < stamp->watermark_count; i++) {
-        put_u32(buffer_extend(buffer, 4), stamp->watermarks[i].name_hash);
-        put_u64(buffer_extend(buffer, 8), (uint64_t)stamp->watermarks[i].time);
+    for (uint32_t i = 0; i < marker->watermark_count; i++) {
+        put_u32(buffer_extend(buffer, 4), marker->watermarks[i].name_hash);
+        put_u64(buffer_extend(buffer, 8), (uint64_t)marker->watermarks[i].time);
     }
 }
 
@@ -110,26 +111,27 @@ static const char *read_text(struct bytes_reader *reader, struct arena *arena)
     return text;
 }
 
-static void read_watermarks(struct bytes_reader *reader, struct arena *arena, struct stamp *stamp)
+static void read_watermarks(struct bytes_reader *reader, struct arena *arena,
+                            struct commit_marker *marker)
 {
     uint32_t count = bytes_read_u32(reader);
     if (count == 0 || count > reader->left / 12) {
         reader->bad = true;
         return;
     }
-    struct stamp_watermark *watermarks = arena_take(arena, count * sizeof *watermarks);
+    struct marker_watermark *watermarks = arena_take(arena, count * sizeof *watermarks);
     for (uint32_t i = 0; i < count; i++) {
         watermarks[i].name_hash = bytes_read_u32(reader);
         watermarks[i].time = (int64_t)bytes_read_u64(reader);
     }
-    stamp->watermarks = watermarks;
-    stamp->watermark_count = count;
+    marker->watermarks = watermarks;
+    marker->watermark_count = count;
 }
 
-enum status stamp_decode(struct bytes value, struct arena *arena, struct stamp *stamp,
-                         struct error *error)
+enum status marker_decode(struct bytes value, struct arena *arena, struct commit_marker *marker,
+                          struct error *error)
 {
-    ensure(arena != NULL && stamp != NULL);
+    ensure(arena != NULL && marker != NULL);
     struct bytes_reader reader = {value.data, value.data == NULL ? 0 : value.size, false};
     uint8_t format = *bytes_read(&reader, 1);
     if (!reader.bad && format != STAMP_FORMAT && format != STAMP_FORMAT_WATERMARKS) {
@@ -137,68 +139,68 @@ enum status stamp_decode(struct bytes value, struct arena *arena, struct stamp *
                          "a stamp of format %u: this version reads formats up to %d", format,
                          STAMP_FORMAT_WATERMARKS);
     }
-    *stamp = (struct stamp){0};
-    memcpy(stamp->incarnation, bytes_read(&reader, 16), 16);
-    stamp->sequence = bytes_read_u64(&reader);
-    stamp->stream_time = (int64_t)bytes_read_u64(&reader);
-    stamp->record_count = bytes_read_u32(&reader);
-    stamp->checksum = bytes_read_u32(&reader);
-    stamp->application = read_text(&reader, arena);
-    stamp->transactional_id = read_text(&reader, arena);
-    stamp->offset_count = bytes_read_u32(&reader);
-    if (reader.bad || stamp->offset_count > reader.left / 14) {
+    *marker = (struct commit_marker){0};
+    memcpy(marker->incarnation, bytes_read(&reader, 16), 16);
+    marker->sequence = bytes_read_u64(&reader);
+    marker->stream_time = (int64_t)bytes_read_u64(&reader);
+    marker->record_count = bytes_read_u32(&reader);
+    marker->checksum = bytes_read_u32(&reader);
+    marker->application = read_text(&reader, arena);
+    marker->transactional_id = read_text(&reader, arena);
+    marker->offset_count = bytes_read_u32(&reader);
+    if (reader.bad || marker->offset_count > reader.left / 14) {
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT, "a malformed stamp of %zu bytes",
                          value.size);
     }
-    struct stamp_offset *offsets = arena_take(arena, stamp->offset_count * sizeof *offsets);
-    for (uint32_t i = 0; i < stamp->offset_count; i++) {
+    struct marker_offset *offsets = arena_take(arena, marker->offset_count * sizeof *offsets);
+    for (uint32_t i = 0; i < marker->offset_count; i++) {
         offsets[i].topic = read_text(&reader, arena);
         offsets[i].partition = (int32_t)bytes_read_u32(&reader);
         offsets[i].offset = (int64_t)bytes_read_u64(&reader);
     }
-    stamp->offsets = offsets;
+    marker->offsets = offsets;
     if (format == STAMP_FORMAT_WATERMARKS) {
-        read_watermarks(&reader, arena, stamp);
+        read_watermarks(&reader, arena, marker);
     }
-    if (reader.bad || reader.left != 0 || stamp->sequence == 0) {
+    if (reader.bad || reader.left != 0 || marker->sequence == 0) {
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT, "a malformed stamp of %zu bytes",
                          value.size);
     }
     return STATUS_OK;
 }
 
-const struct stamp_offset *stamp_find(const struct stamp *stamp, const char *topic,
-                                      int32_t partition)
+const struct marker_offset *marker_find(const struct commit_marker *marker, const char *topic,
+                                        int32_t partition)
 {
-    for (uint32_t i = 0; i < stamp->offset_count; i++) {
-        if (stamp->offsets[i].partition == partition &&
-            strcmp(stamp->offsets[i].topic, topic) == 0) {
-            return &stamp->offsets[i];
+    for (uint32_t i = 0; i < marker->offset_count; i++) {
+        if (marker->offsets[i].partition == partition &&
+            strcmp(marker->offsets[i].topic, topic) == 0) {
+            return &marker->offsets[i];
         }
     }
     return NULL;
 }
 
-int64_t stamp_watermark(const struct stamp *stamp, uint32_t name_hash)
+int64_t marker_watermark(const struct commit_marker *marker, uint32_t name_hash)
 {
-    for (uint32_t i = 0; stamp != NULL && i < stamp->watermark_count; i++) {
-        if (stamp->watermarks[i].name_hash == name_hash) {
-            return stamp->watermarks[i].time;
+    for (uint32_t i = 0; marker != NULL && i < marker->watermark_count; i++) {
+        if (marker->watermarks[i].name_hash == name_hash) {
+            return marker->watermarks[i].time;
         }
     }
-    return stamp == NULL ? INT64_MIN : stamp->stream_time;
+    return marker == NULL ? INT64_MIN : marker->stream_time;
 }
 
 /* ---- Position ---- */
 
 void position_encode(struct buffer *buffer, const struct position *position)
 {
-    ensure((position->stamp.data == NULL) == (position->stamp.size == 0));
+    ensure((position->marker.data == NULL) == (position->marker.size == 0));
     ensure(position->next >= 0);
     *buffer_extend(buffer, 1) = POSITION_FORMAT;
     put_u64(buffer_extend(buffer, 8), (uint64_t)position->next);
     put_u64(buffer_extend(buffer, 8), (uint64_t)position->head_ms);
-    buffer_append(buffer, position->stamp.data, position->stamp.size);
+    buffer_append(buffer, position->marker.data, position->marker.size);
 }
 
 enum status position_decode(struct bytes value, struct position *position, struct error *error)
@@ -208,7 +210,7 @@ enum status position_decode(struct bytes value, struct position *position, struc
     uint8_t format = *bytes_read(&reader, 1);
     position->next = (int64_t)bytes_read_u64(&reader);
     position->head_ms = (int64_t)bytes_read_u64(&reader);
-    position->stamp = (struct bytes){reader.left == 0 ? NULL : reader.at, reader.left};
+    position->marker = (struct bytes){reader.left == 0 ? NULL : reader.at, reader.left};
     if (reader.bad || format != POSITION_FORMAT || position->next < 0) {
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
                          "the store's position is malformed or of an unknown format (%u)", format);

@@ -1,292 +1,539 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/inputs.h"
 
-#include "engine/parts.h"
+#include "base/log.h"
+#include "policy/start.h"
+#include "topology/source_time.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum {
     BUFFER_RECORDS = 10000,
     BUFFER_SIZE = 1 << 20,
-    RESTORES = 2 /* changelogs read at a time */
+    RESTORES = 2 /* changelogs that are read at a time; each needs memory for sorting */
 };
 
-/* Row: from; column: to. A consumer that is replaced begins with nothing, whatever was. */
-static const bool legal[MEMBERSHIP_COUNT][MEMBERSHIP_COUNT] = {
-    [MEMBERSHIP_NONE] = {[MEMBERSHIP_NONE] = true, [MEMBERSHIP_OFFERED] = true},
-    [MEMBERSHIP_OFFERED] = {[MEMBERSHIP_NONE] = true,
-                            [MEMBERSHIP_OWNED] = true,
-                            [MEMBERSHIP_REVOKED] = true,
-                            [MEMBERSHIP_LOST] = true},
-    [MEMBERSHIP_OWNED] = {[MEMBERSHIP_NONE] = true,
-                          [MEMBERSHIP_OWNED] = true,
-                          [MEMBERSHIP_REVOKED] = true,
-                          [MEMBERSHIP_LOST] = true},
-    [MEMBERSHIP_REVOKED] = {[MEMBERSHIP_NONE] = true, [MEMBERSHIP_LOST] = true},
-    [MEMBERSHIP_LOST] = {[MEMBERSHIP_NONE] = true},
+struct input_private {
+    struct buffered_record *ring;
+    size_t first, capacity;
+    int64_t size; /* of the buffered keys and values */
+    bool paused;
+    uint32_t processed, failed; /* records in the open transaction */
+    int64_t time_ms;            /* timestamp of the record before `next`; < 0: unknown */
+    struct partition_metrics *metrics;
 };
 
-void inputs_set_membership(struct inputs *inputs, enum membership membership)
+struct slot {
+    bool used;
+    struct input *input; /* NULL for a changelog */
+};
+
+struct inputs {
+    struct environment *env;
+    struct assignment *assignment;
+    struct slot *slots;
+    uint32_t slot_count;
+};
+
+#define EACH_INPUT(input, assigned)                                                                \
+    for (struct input *input = writable((assigned)->inputs);                                       \
+         input < (assigned)->inputs + (assigned)->input_count; input++)
+
+/* Every input is allocated in this file, so none is really const. */
+static struct input *writable(const struct input *input)
 {
-    ensure(legal[inputs->membership][membership]);
-    inputs->membership = membership;
-    if (membership == MEMBERSHIP_OFFERED) {
-        inputs->met = inputs->stale = true;
-    } else if (!inputs_leaving(inputs)) {
-        inputs->stale = false;
+    return (struct input *)input;
+}
+
+struct inputs *inputs_create(struct environment *env, struct assignment *assignment)
+{
+    struct inputs *inputs = memory_allocate(sizeof *inputs);
+    *inputs = (struct inputs){.env = env, .assignment = assignment};
+    return inputs;
+}
+
+void inputs_destroy(struct inputs *inputs)
+{
+    free(inputs->slots);
+    free(inputs);
+}
+
+/* ---- Slots and buffers ---- */
+
+static uint32_t take_slot(struct inputs *inputs, struct input *input)
+{
+    uint32_t slot = 0;
+    while (slot < inputs->slot_count && inputs->slots[slot].used) {
+        slot++;
+    }
+    ensure(slot < SLOT_LIMIT);
+    if (slot == inputs->slot_count) {
+        inputs->slots = memory_resize(inputs->slots, ++inputs->slot_count * sizeof *inputs->slots);
+    }
+    inputs->slots[slot] = (struct slot){true, input};
+    return slot;
+}
+
+static void free_slot(struct inputs *inputs, uint32_t *slot)
+{
+    if (*slot != NO_SLOT) {
+        inputs->slots[*slot] = (struct slot){false, NULL};
+        *slot = NO_SLOT;
     }
 }
 
-enum status inputs_open(struct worker *worker, struct error *error)
+static struct buffered_record *buffered(const struct input *input, size_t index)
 {
-    ensure(worker->inputs.consumer == NULL);
-    const struct graph *graph = worker->graph;
-    const char **topics = NULL;
-    size_t count = 0;
-    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
-        for (uint32_t i = 0; i < graph->sub_topologies[s].input_count; i++) {
-            topics = memory_resize(topics, (count + 1) * sizeof *topics);
-            topics[count++] = graph->topics[graph->sub_topologies[s].inputs[i]].name;
-        }
+    return &input->private->ring[(input->private->first + index) % input->private->capacity];
+}
+
+static void drop_buffer(struct inputs *inputs, struct input *input)
+{
+    for (size_t i = 0; i < input->buffered; i++) {
+        consumer_release(assignment_consumer(inputs->assignment), &buffered(input, i)->record);
     }
-    struct consumer_options options = {
-        .group = worker->config->application,
-        .instance_id = worker->config->broker.static_membership ? worker->instance_id : NULL,
-        .topics = topics,
-        .topic_count = count,
+    input->buffered = 0;
+    input->private->size = 0;
+    input->private->paused = false;
+    input->end = -1;
+}
+
+/* ---- The inputs of a task ---- */
+
+void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t topic)
+{
+    const struct environment *env = inputs->env;
+    const struct task *task = assigned->task;
+    const struct graph_topic *read = &env->graph->topics[topic];
+    const struct graph_node *node = &env->graph->nodes[read->node];
+    const struct config_source *source =
+        node->kind == GRAPH_SOURCE ? &env->config->sources[node->config_index] : NULL;
+    if (assigned->inputs == NULL) {
+        assigned->inputs = memory_allocate(task->sub->input_count * sizeof *assigned->inputs);
+    }
+    ensure(assigned->input_count < task->sub->input_count);
+    struct input *input = writable(&assigned->inputs[assigned->input_count++]);
+    *input = (struct input){
+        .assigned = assigned,
+        .topic = read->name,
+        .partition = task->partition,
+        .index = topic,
+        .position = read->position,
+        .node = read->node,
+        .slot = NO_SLOT,
+        .source = source,
+        .extracts_time = source != NULL && source_time_used(source),
+        .idle_us = 1000 * (source != NULL ? source->idle_ms
+                                          : env->config->repartitions[node->config_index].idle_ms),
+        .committed = BROKER_NO_OFFSET,
+        .next = BROKER_NO_OFFSET,
+        .fetched = BROKER_NO_OFFSET,
+        .end = -1,
+        .private = memory_allocate(sizeof *input->private),
     };
-    enum status status =
-        consumer_open(worker->options.broker, &options, &worker->inputs.consumer, error);
-    free(topics);
-    return status;
+    input->private->metrics = recorder_partition(env->recorder, read->node, read->name,
+                                                 task->partition, assigned->metrics);
 }
 
-struct broker_offset *inputs_offsets(struct broker_offset *offsets, size_t *count,
-                                     const struct grant *grant)
+void inputs_release(struct inputs *inputs, struct assigned_task *assigned)
 {
-    ensure(grant->input_count > 0);
-    offsets = memory_resize(offsets, (*count + grant->input_count) * sizeof *offsets);
-    for (size_t i = 0; i < grant->input_count; i++) {
-        offsets[(*count)++] = (struct broker_offset){
-            grant->inputs[i].topic, grant->inputs[i].partition, BROKER_NO_OFFSET, ""};
+    EACH_INPUT (input, assigned) {
+        drop_buffer(inputs, input);
+        free_slot(inputs, &input->slot);
+        input->next = input->committed;
+        input->private->processed = input->private->failed = 0;
+    }
+}
+
+void inputs_remove(struct assigned_task *assigned)
+{
+    EACH_INPUT (input, assigned) {
+        gauge_set(&input->private->metrics->assigned, 0);
+        free(input->private->ring);
+        free(input->private);
+    }
+    free(writable(assigned->inputs));
+}
+
+struct broker_offset *inputs_list(const struct assigned_task *assigned,
+                                  struct broker_offset *offsets, size_t *count)
+{
+    offsets = memory_resize(offsets, (*count + assigned->input_count) * sizeof *offsets);
+    EACH_INPUT (input, assigned) {
+        offsets[(*count)++] =
+            (struct broker_offset){input->topic, input->partition, BROKER_NO_OFFSET, ""};
     }
     return offsets;
 }
 
-/* ---- Slots ---- */
-
-static uint32_t take_slot(struct inputs *inputs, struct grant *grant, int32_t input)
+static void set_committed(struct input *input, int64_t offset)
 {
-    ensure(input >= -1 && input < (int32_t)grant->input_count);
-    uint32_t slot = 0;
-    while (slot < inputs->slot_count && inputs->slots[slot].grant != NULL) {
-        slot++;
-    }
-    ensure(slot < ORIGIN_TIMER_SLOT);
-    if (slot == inputs->slot_count) {
-        inputs->slot_count += 1;
-        inputs->slots = memory_resize(inputs->slots, inputs->slot_count * sizeof *inputs->slots);
-    }
-    inputs->slots[slot] = (struct slot){grant, input};
-    return slot;
+    input->committed = offset;
+    gauge_set(&input->private->metrics->time_ms, input->private->time_ms);
+    gauge_set(&input->private->metrics->committed, offset);
 }
 
-void inputs_free_slot(struct inputs *inputs, uint32_t slot)
+void inputs_rewind(struct inputs *inputs, struct assigned_task *assigned,
+                   const struct broker_offset *offsets)
 {
-    ensure(slot < inputs->slot_count && inputs->slots[slot].grant != NULL);
-    inputs->slots[slot] = (struct slot){NULL, 0};
-}
-
-struct input *inputs_of_slot(const struct inputs *inputs, uint32_t slot, struct grant **grant)
-{
-    if (slot >= inputs->slot_count || inputs->slots[slot].grant == NULL ||
-        inputs->slots[slot].input < 0) {
-        return NULL;
+    EACH_INPUT (input, assigned) {
+        const struct broker_offset *fetched = &offsets[input - assigned->inputs];
+        metadata_read(&input->metadata, fetched->metadata, inputs->env->config->application);
+        /* A timestamp from a payload field can be years old, so it is not used for the lag. */
+        input->private->time_ms = input->extracts_time ? -1 : input->metadata.record_time;
+        set_committed(input, fetched->offset);
+        input->next = input->fetched = input->committed;
+        input->end = -1;
     }
-    *grant = inputs->slots[slot].grant;
-    return (*grant)->state == GRANT_RUNNING ? &(*grant)->inputs[inputs->slots[slot].input] : NULL;
 }
 
-void inputs_release(struct inputs *inputs, struct grant *grant)
+void inputs_seek(const struct input *input, int64_t offset)
 {
-    ensure(grant->input_count > 0);
-    for (size_t i = 0; i < grant->input_count; i++) {
-        inputs_release_records(inputs, &grant->inputs[i]);
-        if (grant->inputs[i].slot != UINT32_MAX) {
-            inputs_free_slot(inputs, grant->inputs[i].slot);
-            grant->inputs[i].slot = UINT32_MAX;
+    ensure(input->assigned->state != TASK_RUNNING);
+    writable(input)->next = offset;
+}
+
+static enum status resolve_start(const struct environment *env, struct input *input, bool started,
+                                 struct error *error)
+{
+    if (input->next == BROKER_NO_OFFSET) {
+        /* `start` is for the first run. A partition that is added later is read from its start. */
+        const struct topic_facts *facts = &env->options.topics[input->index];
+        bool added = started || facts->committed || input->partition >= facts->partition_count;
+        const struct partition_reader reader = {input->topic, input->partition,
+                                                added ? NULL : input->source, NULL};
+        return start_offset(&reader, env->broker, &input->next, error);
+    }
+    if (!input->metadata.reset) {
+        return STATUS_OK;
+    }
+    /* Since the reset, retention may have passed its offset, or the topic was recreated. */
+    int64_t start = 0;
+    int64_t end = 0;
+    TRY(broker_log_range(env->broker, input->topic, input->partition, &start, &end, error));
+    input->next = input->next < start || input->next > end ? start : input->next;
+    return STATUS_OK;
+}
+
+enum status inputs_begin(struct inputs *inputs, struct assigned_task *assigned, bool started,
+                         struct error *error)
+{
+    EACH_INPUT (input, assigned) {
+        TRY(resolve_start(inputs->env, input, started, error));
+        input->fetched = input->next;
+    }
+    return STATUS_OK;
+}
+
+void inputs_set_first_end(const struct input *input, int64_t end)
+{
+    writable(input)->first_end = end;
+}
+
+/* If there is room for another restore, the shortest one gets it, because its task runs soonest. */
+static bool admit_restore(struct inputs *inputs)
+{
+    int active = 0;
+    struct changelog_reader *shortest = NULL;
+    FOR_EACH_TASK (assigned, inputs->assignment) {
+        struct changelog_reader *reader = (struct changelog_reader *)assigned->changelog;
+        if (reader != NULL && reader->slot != NO_SLOT) {
+            active += 1;
+        } else if (reader != NULL && (shortest == NULL || reader->target - reader->next <
+                                                              shortest->target - shortest->next)) {
+            shortest = reader;
         }
     }
-}
-
-/* ---- The assignment ---- */
-
-static bool is_assigned(const struct grant *grant, const struct input *input)
-{
-    return (grant->state == GRANT_RUNNING || grant->state == GRANT_READY) && input->fetched >= 0 &&
-           grant->replacement == NULL;
-}
-
-/* If there is room for one more restore, the shortest gets it: that task runs soonest. */
-static void admit_restore(struct worker *worker)
-{
-    int under_way = 0;
-    struct grant *shortest = NULL;
-    int64_t least = INT64_MAX;
-    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        const struct replay *replay = &grant->replay;
-        if (grant->state == GRANT_RESTORING && replay->slot != UINT32_MAX) {
-            under_way += 1;
-        } else if (grant->state == GRANT_RESTORING && replay->target - replay->next < least) {
-            shortest = grant;
-            least = replay->target - replay->next;
-        }
+    if (shortest == NULL || active >= RESTORES) {
+        return false;
     }
-    if (shortest != NULL && under_way < RESTORES) {
-        shortest->replay.slot = take_slot(&worker->inputs, shortest, -1);
-        shortest->replay.progress_us = worker->now.us;
-    }
+    shortest->slot = take_slot(inputs, NULL);
+    shortest->progress_us = inputs->env->now_us;
+    return true;
 }
 
-enum status inputs_assign(struct worker *worker, struct error *error)
+/* Every partition is assigned with an explicit offset. The consumer never looks one up itself,
+   because an offset is only right together with the state that recovery has checked against it. */
+enum status inputs_assign(struct inputs *inputs, struct error *error)
 {
-    struct inputs *inputs = &worker->inputs;
-    ensure(inputs->membership != MEMBERSHIP_LOST && inputs->consumer != NULL);
     struct consumer_assignment *list = NULL;
     size_t count = 0;
-    for (int i = 0; i < RESTORES; i++) {
-        admit_restore(worker);
+    while (admit_restore(inputs)) {
     }
-    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        list = memory_resize(list, (count + grant->input_count + 1) * sizeof *list);
-        const struct task *task = grant->task;
-        struct replay *replay = &grant->replay;
-        if (grant->state == GRANT_RESTORING && replay->slot != UINT32_MAX) {
+    FOR_EACH_TASK (assigned, inputs->assignment) {
+        const struct task *task = assigned->task;
+        const struct changelog_reader *reader = assigned->changelog;
+        list = memory_resize(list, (count + assigned->input_count + 1) * sizeof *list);
+        if (reader != NULL && reader->slot != NO_SLOT) {
             list[count++] = (struct consumer_assignment){
-                task->sub->changelog, task->partition, replay->slot, replay->next, true, false};
+                task->sub->changelog, task->partition, reader->slot, reader->next, true, false};
         }
-        for (size_t i = 0; i < grant->input_count; i++) {
-            struct input *input = &grant->inputs[i];
-            if (!is_assigned(grant, input)) {
-                continue; /* not yet; the next assignment has it */
+        bool reads = (assigned->state == TASK_RUNNING || assigned->state == TASK_READY) &&
+                     !assigned->override.replacing;
+        EACH_INPUT (input, assigned) {
+            if (reads && input->fetched >= 0) {
+                input->slot = input->slot == NO_SLOT ? take_slot(inputs, input) : input->slot;
+                input->end = -1;
+                list[count++] = (struct consumer_assignment){input->topic, input->partition,
+                                                             input->slot,  input->fetched,
+                                                             false,        input->private->paused};
             }
-            if (input->slot == UINT32_MAX) {
-                input->slot = take_slot(inputs, grant, (int32_t)i);
-            }
-            input->end = -1;
-            list[count++] = (struct consumer_assignment){
-                input->topic, input->partition, input->slot, input->fetched, false, input->paused};
         }
     }
-    enum status status = consumer_assign(inputs->consumer, list, count, error);
+    enum status status = assignment_accept(inputs->assignment, list, count, error);
     free(list);
-    if (status == STATUS_OK) {
-        inputs_set_membership(inputs, MEMBERSHIP_OWNED);
-    }
-    now_tick(&worker->now);
+    env_tick(inputs->env);
     return status;
 }
 
-/* ---- Records that wait ---- */
-
-void inputs_release_records(struct inputs *inputs, struct input *input)
+bool inputs_were_reset(const struct assigned_task *assigned)
 {
-    ensure(inputs->consumer != NULL || input->buffer_count == 0);
-    while (input->buffer_count > 0) {
-        consumer_release(inputs->consumer, &input->buffer[input->buffer_first].record);
-        input->buffer_first = (input->buffer_first + 1) % input->buffer_capacity;
-        input->buffer_count -= 1;
-    }
-    input->buffer_size = 0;
-    input->paused = false;
-    input->end = -1;
-}
-
-static void grow(struct input *input)
-{
-    ensure(input->buffer_count == input->buffer_capacity);
-    size_t capacity = input->buffer_capacity == 0 ? 64 : input->buffer_capacity * 2;
-    struct waiting *grown = memory_allocate(capacity * sizeof *grown);
-    for (size_t i = 0; i < input->buffer_count; i++) {
-        grown[i] = input->buffer[(input->buffer_first + i) % input->buffer_capacity];
-    }
-    free(input->buffer);
-    input->buffer = grown;
-    input->buffer_capacity = capacity;
-    input->buffer_first = 0;
-}
-
-enum status inputs_push(struct inputs *inputs, struct input *input,
-                        const struct broker_record *record, int64_t time_ms, struct error *error)
-{
-    if (input->buffer_count == input->buffer_capacity) {
-        grow(input);
-    }
-    input->buffer[(input->buffer_first + input->buffer_count) % input->buffer_capacity] =
-        (struct waiting){*record, time_ms};
-    input->buffer_count += 1;
-    input->buffer_size += (int64_t)(record->key.size + record->value.size);
-    if (input->paused ||
-        (input->buffer_count < BUFFER_RECORDS && input->buffer_size < BUFFER_SIZE)) {
-        return STATUS_OK;
-    }
-    input->paused = true;
-    return consumer_pause(inputs->consumer, input->slot, true, error);
-}
-
-enum status inputs_resume(struct inputs *inputs, struct input *input, struct error *error)
-{
-    if (!input->paused || input->buffer_count > BUFFER_RECORDS / 2 ||
-        input->buffer_size > BUFFER_SIZE / 2) {
-        return STATUS_OK;
-    }
-    input->paused = false;
-    return consumer_pause(inputs->consumer, input->slot, false, error);
-}
-
-static struct input *earliest(const struct worker *worker, struct grant *grant)
-{
-    ensure(grant->input_count > 1);
-    struct input *best = NULL;
-    bool first = watermark_reads_first(grant, NULL);
-    for (size_t i = 0; i < grant->input_count; i++) {
-        struct input *input = &grant->inputs[i];
-        if (first && !watermark_reads_first(grant, input)) {
-            continue; /* its turn comes later */
+    EACH_INPUT (input, assigned) {
+        if (input->metadata.reset) {
+            return true;
         }
-        if (input->buffer_count == 0) {
-            bool at_end = input->end >= 0 && worker->now.us - input->end_us >= input->idle_us;
-            if (!at_end) {
-                return NULL;
-            }
+    }
+    return false;
+}
+
+bool inputs_read_first(const struct assigned_task *assigned)
+{
+    EACH_INPUT (input, assigned) {
+        if (input->next < input->first_end) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool inputs_caught_up(const struct assigned_task *assigned)
+{
+    bool has_tables = false;
+    bool tables = true;
+    bool all = true;
+    EACH_INPUT (input, assigned) {
+        bool table = assigned->task->program->graph->topics[input->index].first;
+        bool at_end = input->end >= 0 && input->buffered == 0;
+        has_tables = has_tables || table;
+        tables = tables && (at_end || !table);
+        all = all && at_end;
+    }
+    return has_tables ? tables : all;
+}
+
+/* ---- Records ---- */
+
+const struct input *inputs_of_slot(const struct inputs *inputs, uint32_t slot)
+{
+    const struct input *input = slot < inputs->slot_count ? inputs->slots[slot].input : NULL;
+    return input != NULL && input->assigned->state == TASK_RUNNING ? input : NULL;
+}
+
+const struct input *inputs_receive(struct inputs *inputs, const struct broker_record *record)
+{
+    struct input *input = writable(inputs_of_slot(inputs, record->slot));
+    if (input == NULL || record->offset < input->fetched) {
+        return NULL;
+    }
+    input->fetched = record->offset + 1;
+    input->end = -1;
+    return input;
+}
+
+/* Control records and aborted records have offsets too, but a read_committed consumer delivers
+   neither. Unless `next` passes them, the group's lag never reaches 0. */
+static void skip_to_end(struct input *input)
+{
+    ensure(input->next <= input->fetched);
+    if (input->buffered == 0 && input->end > input->next) {
+        input->next = input->end;
+        input->fetched = larger(input->fetched, input->end);
+    }
+}
+
+void inputs_reach_end(struct inputs *inputs, const struct input *input, int64_t offset)
+{
+    writable(input)->end = offset;
+    writable(input)->end_us = inputs->env->now_us;
+    skip_to_end(writable(input));
+}
+
+/* The consumer got OFFSET_OUT_OF_RANGE. That need not mean a loss: this member may have been
+   replaced without knowing it, and its successor has processed the records and purged them. */
+enum status inputs_handle_lost_offset(struct inputs *inputs, const struct input *input, bool *moved,
+                                      struct error *error)
+{
+    struct broker_offset group = {input->topic, input->partition, BROKER_NO_OFFSET, ""};
+    TRY(consumer_committed(assignment_consumer(inputs->assignment), &group, 1, 1000, error));
+    if (group.offset != input->committed) {
+        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
+                         "another member has committed offset %" PRId64
+                         " of topic %s partition %" PRId32,
+                         group.offset, input->topic, input->partition);
+    }
+    int64_t start = 0;
+    int64_t end = 0;
+    int64_t offset = input->fetched;
+    TRY(broker_log_range(inputs->env->broker, input->topic, input->partition, &start, &end, error));
+    *moved = offset < start || offset > end;
+    if (*moved) {
+        const struct partition_reader reader = {input->topic, input->partition, input->source,
+                                                NULL};
+        TRY(start_after_loss(&reader, start, end,
+                             "Nothing but its readers may delete records of this topic", &offset,
+                             error));
+        drop_buffer(inputs, writable(input));
+        writable(input)->next = writable(input)->fetched = offset;
+        writable(input)->first_end = smaller(input->first_end, end);
+    }
+    assignment_mark_stale(inputs->assignment); /* the consumer has stopped reading the partition */
+    return STATUS_OK;
+}
+
+static enum status set_paused(struct inputs *inputs, const struct input *input, bool paused,
+                              struct error *error)
+{
+    input->private->paused = paused;
+    return consumer_pause(assignment_consumer(inputs->assignment), input->slot, paused, error);
+}
+
+enum status inputs_push(struct inputs *inputs, const struct input *input,
+                        const struct buffered_record *record, struct error *error)
+{
+    struct input_private *buffer = input->private;
+    if (input->buffered == buffer->capacity) {
+        size_t capacity = buffer->capacity == 0 ? 64 : buffer->capacity * 2;
+        struct buffered_record *ring = memory_allocate(capacity * sizeof *ring);
+        for (size_t i = 0; i < input->buffered; i++) {
+            ring[i] = *buffered(input, i);
+        }
+        free(buffer->ring);
+        buffer->ring = ring;
+        buffer->capacity = capacity;
+        buffer->first = 0;
+    }
+    *buffered(input, writable(input)->buffered++) = *record;
+    buffer->size += (int64_t)(record->record.key.size + record->record.value.size);
+    bool full = input->buffered >= BUFFER_RECORDS || buffer->size >= BUFFER_SIZE;
+    return full && !buffer->paused ? set_paused(inputs, input, true, error) : STATUS_OK;
+}
+
+static struct input *earliest(const struct assigned_task *assigned, int64_t now_us)
+{
+    struct input *best = NULL;
+    bool read_first = inputs_read_first(assigned);
+    EACH_INPUT (input, assigned) {
+        if (read_first && input->next >= input->first_end) {
             continue;
         }
-        if (best == NULL ||
-            input->buffer[input->buffer_first].time_ms < best->buffer[best->buffer_first].time_ms) {
+        if (input->buffered == 0 && (input->end < 0 || now_us - input->end_us < input->idle_us)) {
+            return NULL;
+        }
+        if (input->buffered > 0 &&
+            (best == NULL || buffered(input, 0)->time_ms < buffered(best, 0)->time_ms)) {
             best = input;
         }
     }
     return best;
 }
 
-struct input *inputs_next(struct worker *worker, struct grant *grant, struct waiting *next)
+const struct input *inputs_pop(struct inputs *inputs, const struct assigned_task *assigned,
+                               struct buffered_record *record)
 {
-    struct input *input = earliest(worker, grant);
+    struct input *input = earliest(assigned, inputs->env->now_us);
     if (input != NULL) {
-        *next = input->buffer[input->buffer_first];
-        input->buffer_first = (input->buffer_first + 1) % input->buffer_capacity;
-        input->buffer_count -= 1;
-        input->buffer_size -= (int64_t)(next->record.key.size + next->record.value.size);
+        struct input_private *buffer = input->private;
+        *record = buffer->ring[buffer->first];
+        buffer->first = (buffer->first + 1) % buffer->capacity;
+        buffer->size -= (int64_t)(record->record.key.size + record->record.value.size);
+        input->buffered -= 1;
     }
     return input;
 }
 
-void inputs_pass_end(struct input *input)
+enum status inputs_refill(struct inputs *inputs, const struct input *input, struct error *error)
 {
-    ensure(input->next <= input->fetched);
-    if (input->buffer_count == 0 && input->end > input->next) {
-        input->next = input->end;
-        input->fetched = input->end > input->fetched ? input->end : input->fetched;
+    if (input->private->paused && input->buffered <= BUFFER_RECORDS / 2 &&
+        input->private->size <= BUFFER_SIZE / 2) {
+        TRY(set_paused(inputs, input, false, error));
     }
+    skip_to_end(writable(input));
+    return STATUS_OK;
+}
+
+void inputs_advance(const struct input *input, const struct broker_record *record, bool failed)
+{
+    writable(input)->next = record->offset + 1;
+    input->private->time_ms = record->timestamp_ms;
+    input->private->processed += 1;
+    input->private->failed += failed;
+}
+
+void inputs_commit(struct assigned_task *assigned)
+{
+    struct meters *meters = assigned->task->meters;
+    atomic_llong *records = &assigned->metrics->records;
+    EACH_INPUT (input, assigned) {
+        struct input_private *counts = input->private;
+        bool source = input->source != NULL; /* the writer of a repartition counts its METER_IN */
+        set_committed(input, input->next);
+        meters_count(meters, meter_slot(input->node, METER_IN), source ? counts->processed : 0);
+        meters_count(meters, meter_slot(input->node, METER_OUT),
+                     counts->processed - (source ? counts->failed : 0));
+        gauge_set(records, gauge_get(records) + counts->processed);
+        counts->processed = counts->failed = 0;
+    }
+}
+
+/* DeleteRecords (KIP-107). Retention by time would delete records that nobody has processed. */
+void inputs_purge(struct inputs *inputs)
+{
+    FOR_EACH_TASK (assigned, inputs->assignment) {
+        EACH_INPUT (input, assigned) {
+            struct error error;
+            if (input->source == NULL && assigned->state == TASK_RUNNING && input->committed > 0 &&
+                broker_delete_records(inputs->env->broker, input->topic, input->partition,
+                                      input->committed, &error) != STATUS_OK) {
+                log_warn("task", "records of %s are not deleted: %s", input->topic, error.text);
+                return;
+            }
+        }
+    }
+    env_tick(inputs->env);
+}
+
+/* ---- Changelogs ---- */
+
+void inputs_open_changelog(struct assigned_task *assigned, int64_t from, int64_t target)
+{
+    ensure(assigned->changelog == NULL);
+    const struct changelog_reader reader = {NO_SLOT, from, target, 0};
+    assigned->changelog = memory_copy(&reader, sizeof reader);
+}
+
+void inputs_close_changelog(struct inputs *inputs, struct assigned_task *assigned)
+{
+    struct changelog_reader *reader = (struct changelog_reader *)assigned->changelog;
+    if (reader != NULL) {
+        free_slot(inputs, &reader->slot);
+        free(reader);
+        assigned->changelog = NULL;
+    }
+}
+
+bool inputs_advance_changelog(struct inputs *inputs, struct assigned_task *assigned,
+                              const struct consumer_event *event)
+{
+    struct changelog_reader *reader = (struct changelog_reader *)assigned->changelog;
+    if (event->kind == CONSUMER_END) {
+        reader->next = larger(reader->next, event->offset);
+        return true;
+    }
+    if (event->record.offset < reader->next) {
+        return false;
+    }
+    reader->next = event->record.offset + 1;
+    reader->progress_us = inputs->env->now_us;
+    return true;
 }

@@ -1,82 +1,133 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Inputs: what a worker reads: its consumer, the partitions that the group gave it, and the records
- * that wait because a task reads several partitions in the order of their timestamps.
+ * Inputs: where each task stands in its partitions, and which record it processes next. This is
+ * the only module that changes an offset. Others get `const` pointers.
  *
- * Invariants
- *  N1. The inputs of a task with several partitions are run in order of timestamp across them; one
- *      partition is never reordered. What is to be read first comes before all others.
- *  N2. next <= fetched for every input; what lies between is buffered here.
- *  N3. Records of a task that does not run are dropped: its next assignment brings them again.
- *  N4. A slot names one partition of one task from one assignment to the next. A restore under way
- *      keeps its slot until it ends.
+ *   input       one partition that a task reads. It has three offsets:
+ *               committed <= next <= fetched. The open transaction holds the records from
+ *               `committed` to `next`, and those from `next` to `fetched` are buffered.
+ *   slot        the small number by which the consumer names a partition in its events
+ *   read first  an input, usually a lookup table, that a new task reads up to `first_end` before it
+ *               takes a record of another input
+ *
+ * A task with several inputs takes the record with the earliest timestamp, and waits for an empty
+ * input until that is known to be at its end (as in KIP-353 and KIP-695). A partition is never
+ * reordered. Records of a task that does not run are dropped; its next assignment fetches them
+ * again.
  */
 #ifndef LEAT_ENGINE_INPUTS_H
 #define LEAT_ENGINE_INPUTS_H
 
-#include "engine/grant.h"
+#include "engine/assignment.h"
+#include "engine/offset_metadata.h"
 
-struct worker;
+#define NO_SLOT UINT32_MAX
+enum { SLOT_LIMIT = 0xffff };
 
-/** Who reads a slot of the consumer. */
-struct slot {
-    struct grant *grant; /* NULL = free */
-    int32_t input;       /* -1 = its changelog */
+struct input {
+    struct assigned_task *assigned;
+    const char *topic;
+    int32_t partition;
+    uint32_t index;    /* of the topic in the graph */
+    uint32_t position; /* among the inputs of the sub-topology */
+    uint32_t node, slot;
+    const struct config_source *source; /* NULL for a repartition */
+    bool extracts_time;                 /* the source sets or checks the timestamps */
+    int64_t idle_us;                    /* how long the task waits for it at its end */
+
+    int64_t committed, next, fetched; /* or BROKER_NO_OFFSET */
+    struct offset_metadata metadata;  /* of `committed`, when that was fetched from the group */
+    int64_t first_end;
+    int64_t end;    /* the last stable offset if the consumer has reached it, else -1 */
+    int64_t end_us; /* when it reported that */
+    size_t buffered;
+
+    struct input_private *private;
 };
 
-/** Whether this member owns its partitions. */
-enum membership {
-    MEMBERSHIP_NONE,    /* nothing is assigned */
-    MEMBERSHIP_OFFERED, /* ASSIGNED came and is not answered */
-    MEMBERSHIP_OWNED,
-    MEMBERSHIP_REVOKED, /* came and is not answered: what is open may still be committed */
-    MEMBERSHIP_LOST,    /* the same, and nothing may be committed */
-    MEMBERSHIP_COUNT
+/** A record in the buffer of an input, and the time by which it is ordered. */
+struct buffered_record {
+    struct broker_record record;
+    int64_t time_ms;
 };
 
-struct inputs {
-    struct consumer *consumer;
-    struct slot *slots;
-    uint32_t slot_count;
-    enum membership membership;
-    bool met;   /* the group has given something at least once */
-    bool stale; /* the assignment must be set (again) */
-    int64_t offered_us, revoked_us;
-    int64_t trouble_us; /* when the consumer's trouble was last logged */
+struct changelog_reader {
+    uint32_t slot; /* NO_SLOT while other restores go first */
+    int64_t next, target;
+    int64_t progress_us; /* when it got its slot or its last record */
 };
 
-/** Notes the group's news, or that it was answered; asserts that the change is legal. */
-void inputs_set_membership(struct inputs *inputs, enum membership membership);
-/** Whether news that takes partitions away wait for their answer. */
-static inline bool inputs_leaving(const struct inputs *inputs)
-{
-    return inputs->membership == MEMBERSHIP_REVOKED || inputs->membership == MEMBERSHIP_LOST;
-}
-/** Opens the consumer with all topics that the application reads. */
-enum status inputs_open(struct worker *worker, struct error *error);
-/** Answers ASSIGNED or sets the assignment again: all tasks that run or are ready, and two that
- * restore. */
-enum status inputs_assign(struct worker *worker, struct error *error);
-/** Appends the task's inputs, offsets unknown; the list is the caller's to free. */
-struct broker_offset *inputs_offsets(struct broker_offset *offsets, size_t *count,
-                                     const struct grant *grant);
+struct inputs;
 
-/** The input a slot belongs to, NULL if its task does not run. */
-struct input *inputs_of_slot(const struct inputs *inputs, uint32_t slot, struct grant **grant);
-void inputs_free_slot(struct inputs *inputs, uint32_t slot);
-/** Gives back the slots of a task and the records that wait for it. */
-void inputs_release(struct inputs *inputs, struct grant *grant);
-void inputs_release_records(struct inputs *inputs, struct input *input);
+struct inputs *inputs_create(struct environment *env, struct assignment *assignment);
+void inputs_destroy(struct inputs *inputs);
 
-/** Lets a record wait, ordered by `time_ms`; a partition with too many of them is paused. */
-enum status inputs_push(struct inputs *inputs, struct input *input,
-                        const struct broker_record *record, int64_t time_ms, struct error *error);
-/** Takes the next record of a task with several inputs, and says of which. NULL while an input that
- * lags may still bring an earlier one. */
-struct input *inputs_next(struct worker *worker, struct grant *grant, struct waiting *next);
-/** After a record was run: a paused partition with room again goes on. */
-enum status inputs_resume(struct inputs *inputs, struct input *input, struct error *error);
-/** Moves an input past what its END event saw beyond the last record (markers, aborted records). */
-void inputs_pass_end(struct input *input);
+/* ---- The inputs of a task ---- */
+
+void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t topic);
+/** Stops reading: drops the buffered records, and goes back to the committed offsets. */
+void inputs_release(struct inputs *inputs, struct assigned_task *assigned);
+/** Frees the inputs, after inputs_release. */
+void inputs_remove(struct assigned_task *assigned);
+/** Appends the task's partitions to a list for an offset request. The caller frees the list. */
+struct broker_offset *inputs_list(const struct assigned_task *assigned,
+                                  struct broker_offset *offsets, size_t *count);
+
+/** Takes the answer to OffsetFetch, one offset per input, and goes back there (R4). */
+void inputs_rewind(struct inputs *inputs, struct assigned_task *assigned,
+                   const struct broker_offset *offsets);
+/** Sets `next` of a task that does not run yet. */
+void inputs_seek(const struct input *input, int64_t offset);
+/** Decides where a task begins to read (R9). `started` is as in recovery/reconcile.h. */
+enum status inputs_begin(struct inputs *inputs, struct assigned_task *assigned, bool started,
+                         struct error *error);
+void inputs_set_first_end(const struct input *input, int64_t end);
+/** Gives the consumer the partitions of all tasks that are ready, and some changelogs. */
+enum status inputs_assign(struct inputs *inputs, struct error *error);
+
+/** Whether `topology reset` has set the offsets, and no claim has replaced them since. */
+bool inputs_were_reset(const struct assigned_task *assigned);
+/** Whether some input is still below its `first_end`. */
+bool inputs_read_first(const struct assigned_task *assigned);
+/** Whether the task has processed all of its lookup tables, or without any, all of its inputs. */
+bool inputs_caught_up(const struct assigned_task *assigned);
+
+/* ---- Records ---- */
+
+/** The input in a slot, or NULL unless its task runs. */
+const struct input *inputs_of_slot(const struct inputs *inputs, uint32_t slot);
+/** Takes a record from the consumer. NULL: the record is to be dropped. */
+const struct input *inputs_receive(struct inputs *inputs, const struct broker_record *record);
+/** Takes CONSUMER_END. */
+void inputs_reach_end(struct inputs *inputs, const struct input *input, int64_t offset);
+/** Takes CONSUMER_OFFSET_LOST. If `on_offset_lost` skips records, `next` has moved and `moved` is
+ * set. */
+enum status inputs_handle_lost_offset(struct inputs *inputs, const struct input *input, bool *moved,
+                                      struct error *error);
+
+/** Buffers a record of a task with several inputs. A full buffer pauses the partition. */
+enum status inputs_push(struct inputs *inputs, const struct input *input,
+                        const struct buffered_record *record, struct error *error);
+/** Takes the task's next record from its buffer. NULL while an earlier one may still come. */
+const struct input *inputs_pop(struct inputs *inputs, const struct assigned_task *assigned,
+                               struct buffered_record *record);
+/** After a record from inputs_pop was processed: resumes the partition if there is room. */
+enum status inputs_refill(struct inputs *inputs, const struct input *input, struct error *error);
+
+/** Moves `next` past a record whose results are in the open transaction. */
+void inputs_advance(const struct input *input, const struct broker_record *record, bool failed);
+/** The broker has committed `next` of each input. */
+void inputs_commit(struct assigned_task *assigned);
+/** Deletes the repartition records that are committed. Nobody reads those again. */
+void inputs_purge(struct inputs *inputs);
+
+/* ---- Changelogs ---- */
+
+void inputs_open_changelog(struct assigned_task *assigned, int64_t from, int64_t target);
+/** Does nothing if none is open. */
+void inputs_close_changelog(struct inputs *inputs, struct assigned_task *assigned);
+/** Moves the reader past a CONSUMER_RECORD or CONSUMER_END. False: it had that record before. */
+bool inputs_advance_changelog(struct inputs *inputs, struct assigned_task *assigned,
+                              const struct consumer_event *event);
 
 #endif

@@ -2,7 +2,7 @@
 #include "engine/prepare.h"
 
 #include "base/log.h"
-#include "engine/owner.h"
+#include "engine/offset_metadata.h"
 #include "engine/partitioners.h"
 
 #include <inttypes.h>
@@ -513,9 +513,9 @@ static enum status read_offsets(const struct look *look, bool *foreign, struct e
     }
     *foreign = false;
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
-        struct owner owner;
+        struct offset_metadata owner;
         if (offsets[i].offset != BROKER_NO_OFFSET) {
-            owner_read(&owner, offsets[i].metadata, application);
+            metadata_read(&owner, offsets[i].metadata, application);
             of[i]->committed = true;
             topics->begun = topics->begun || owner.known || owner.reset;
             *foreign = *foreign || !(owner.known || owner.reset);

@@ -18,12 +18,11 @@
 enum { RUNTIME_WAIT_MS = 100, RUNTIME_LOCK_WAIT_MS = 1000 };
 
 /* A thread. */
-struct member {
-    struct worker *worker; /* NULL: a companion */
-    const struct companion *companion;
+struct thread {
+    struct worker_options worker;
+    const struct companion *companion; /* NULL: a worker */
     const atomic_bool *fed;
-    pthread_t thread;
-    bool started;
+    pthread_t id;
     atomic_bool ended;
     enum status status;
     struct error error;
@@ -32,21 +31,21 @@ struct member {
     char crash_stack[CRASH_STACK_SIZE];
 };
 
-static void *member_main(void *argument)
+static void *thread_main(void *argument)
 {
     ensure(argument != NULL);
-    struct member *member = argument;
-    crash_watch(member->crash_stack);
-    member->status = member->worker != NULL
-                         ? worker_run(member->worker, &member->error)
-                         : member->companion->run(member->companion->self, member->stop,
-                                                  member->fed, &member->error);
-    if (member->status != STATUS_OK) {
-        metrics_fail(member->metrics, member->error.text);
+    struct thread *thread = argument;
+    crash_watch(thread->crash_stack);
+    thread->status = thread->companion == NULL
+                         ? worker_run(&thread->worker, &thread->error)
+                         : thread->companion->run(thread->companion->self, thread->stop,
+                                                  thread->fed, &thread->error);
+    if (thread->status != STATUS_OK) {
+        metrics_fail(thread->metrics, thread->error.text);
         int running = 0;
-        (void)atomic_compare_exchange_strong(member->stop, &running, 1); /* one fails, all stop */
+        (void)atomic_compare_exchange_strong(thread->stop, &running, 1); /* one fails, all stop */
     }
-    atomic_store(&member->ended, true);
+    atomic_store(&thread->ended, true);
     return NULL;
 }
 
@@ -166,19 +165,19 @@ static void warn_open_windows(const struct graph *graph, const struct metrics *m
     }
 }
 
-static bool all_ended(struct member *members, size_t count)
+static bool all_ended(struct thread *threads, size_t count)
 {
-    ensure(members != NULL);
+    ensure(threads != NULL);
     for (size_t i = 0; i < count; i++) {
-        if (!atomic_load(&members[i].ended)) {
+        if (!atomic_load(&threads[i].ended)) {
             return false;
         }
     }
     return true;
 }
 
-/* The main thread: signals, the statistics line, the end. The workers are the first members. */
-static void supervise(struct member *members, size_t count, size_t workers,
+/* The main thread: signals, the statistics line, the end. The workers are the first threads. */
+static void supervise(struct thread *threads, size_t count, size_t workers,
                       const struct runtime_options *options, const struct worker_options *worker,
                       atomic_bool *fed, const sigset_t *signals)
 {
@@ -187,13 +186,13 @@ static void supervise(struct member *members, size_t count, size_t workers,
     struct clock *clock = clock_system();
     int64_t printed_ms = clock_monotonic_ms(clock);
     int64_t wait_ms = 5; /* short runs end at once */
-    while (!all_ended(members, count)) {
+    while (!all_ended(threads, count)) {
         struct timespec wait = {.tv_nsec = wait_ms * 1000000};
         wait_ms = wait_ms * 2 < RUNTIME_WAIT_MS ? wait_ms * 2 : RUNTIME_WAIT_MS;
         if (options->until_end) {
             wait_ms = wait_ms < 20 ? wait_ms : 20;
         }
-        atomic_store(fed, options->until_end && all_ended(members, workers));
+        atomic_store(fed, options->until_end && all_ended(threads, workers));
         int signal = sigtimedwait(signals, NULL, &wait);
         if (signal > 0) {
             int before = atomic_fetch_add(stop, 1);
@@ -210,14 +209,14 @@ static void supervise(struct member *members, size_t count, size_t workers,
     }
 }
 
-static enum status run_members(const struct program *program, struct broker *broker,
+static enum status run_threads(const struct program *program, struct broker *broker,
                                const struct runtime_options *options, const sigset_t *signals,
                                const struct prepared_topics *topics, struct error *error)
 {
     size_t workers = metrics_worker_count(options->metrics);
     size_t count = workers + options->companion_count;
     ensure(count > 0);
-    struct member *members = memory_allocate(count * sizeof *members);
+    struct thread *threads = memory_allocate(count * sizeof *threads);
     atomic_int stop = 0;
     atomic_bool fed = false;
     struct worker_options worker = {
@@ -235,28 +234,26 @@ static enum status run_members(const struct program *program, struct broker *bro
         .store_open = store_lmdb_open,
     };
     for (size_t i = 0; i < count; i++) {
-        members[i].stop = &stop;
-        members[i].fed = &fed;
-        members[i].metrics = options->metrics;
+        threads[i].stop = &stop;
+        threads[i].fed = &fed;
+        threads[i].metrics = options->metrics;
         if (i < workers) {
             worker.seed = random_system_seed();
             worker.index = (uint32_t)i;
             worker.recorder = metrics_recorder(options->metrics, (uint32_t)i);
-            worker_create(&worker, &members[i].worker);
+            threads[i].worker = worker;
         } else {
-            members[i].companion = &options->companions[i - workers];
+            threads[i].companion = &options->companions[i - workers];
         }
-        members[i].started =
-            pthread_create(&members[i].thread, NULL, member_main, &members[i]) == 0;
-        ensure(members[i].started);
+        ensure(pthread_create(&threads[i].id, NULL, thread_main, &threads[i]) == 0);
     }
-    supervise(members, count, workers, options, &worker, &fed, signals);
+    supervise(threads, count, workers, options, &worker, &fed, signals);
     enum status status = STATUS_OK;
     for (size_t i = 0; i < count; i++) {
-        pthread_join(members[i].thread, NULL);
-        if (members[i].status != STATUS_OK && status == STATUS_OK) {
-            status = members[i].status;
-            *error = members[i].error;
+        pthread_join(threads[i].id, NULL);
+        if (threads[i].status != STATUS_OK && status == STATUS_OK) {
+            status = threads[i].status;
+            *error = threads[i].error;
         }
     }
     warn_late(program, options->metrics, true);
@@ -269,11 +266,8 @@ static enum status run_members(const struct program *program, struct broker *bro
         warnings_end(program->warnings);
     }
     print_statistics(options->metrics, -1);
-    for (size_t i = 0; i < count; i++) {
-        worker_destroy(members[i].worker);
-    }
     key_guard_destroy(worker.key_guard);
-    free(members);
+    free(threads);
     return status;
 }
 
@@ -326,16 +320,15 @@ enum status runtime_run(const struct program *program, struct broker *broker,
     (void)signal(SIGTERM, SIG_DFL); /* a thread of a plugin may have them open: it dies, not done */
     (void)signal(SIGINT, SIG_DFL);
     raise_file_limit();
-    enum status status = lock_instance(program->config, &lock, error);
-    if (status == STATUS_OK) {
-        status = prepare_in_time(program, broker, options->until_end, &signals, &topics, error);
-    }
+    TRY(lock_instance(program->config, &lock, error));
+    enum status status =
+        prepare_in_time(program, broker, options->until_end, &signals, &topics, error);
     if (status == STATUS_OK) {
         log_info("runtime", "starting application=%s instance=%s workers=%" PRIu32,
                  program->config->application, program->config->instance, program->config->workers);
         metrics_set_task_total(options->metrics, count_tasks(program->graph, topics.items));
         metrics_set_phase(options->metrics, PROCESS_RUNNING);
-        status = run_members(program, broker, options, &signals, &topics, error);
+        status = run_threads(program, broker, options, &signals, &topics, error);
     }
     prepare_finish(&topics);
     directory_unlock(lock);

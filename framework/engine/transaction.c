@@ -1,570 +1,867 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Transaction: the commit of a worker, all steps of docs/protocol.md but step 2 (unit.c).
+ * A transaction, in the steps of docs/protocol.md:
  *
- * Invariants
- *  T1. Outputs, changelog records, stamps and offsets of a unit are in one broker transaction or in
- *      none.
- *  T2. Offsets are sent after every record has been acknowledged, never before.
- *  T3. The offsets of every input of every touched task are sent, changed or not; a transaction
- *      without offsets is never committed.
- *  T4. A store learns of a transaction only after a definite OK. A time-out is neither yes nor no:
- *      the same call is resumed until an answer or until the broker must have decided, then
- *      recovery reads what is.
- *  T5. No epoch begins a transaction after one of its requests was answered by a time-out or a
- *      broken connection: the producer is retired first.
- *  T6. A commit happens under the assignment under which its transaction began: any assignment,
- *      revocation (other than the one being answered) or loss since then aborts it.
+ *   step 1  transaction_join  Begin. The broker learns of it with the first record or offset.
+ *   step 2  transaction_add   Produce the outputs. State changes wait in each task's store, in an
+ *                             open LMDB transaction.
+ *   step 3  send_changes      Produce each task's changes and its commit marker (checkpoint.h) to
+ *           flush             its changelog. Wait until every record is acknowledged.
+ *   step 4  send_offsets      AddOffsetsToTxn and TxnOffsetCommit.
+ *   step 5  check_ownership   Abort if the assignment was lost meanwhile.
+ *   step 6  end_transaction   EndTxn. Its answer is the commit point.
+ *   step 7  commit_tasks      Commit the stores.
+ *   step 8  retire_producer   Replace the producer if one of its requests went unanswered.
  *
- *          touch          flush            send_offsets         commit OK           stores
- *   IDLE --------> OPEN --------> FLUSHED --------------> OFFERED --------> DECIDED --------> IDLE
- *     ^             |                |                       |
- *     +-------------+----------------+-----------------------+
- *                    transaction_abort
+ *          join         flush           send_offsets          EndTxn           commit_tasks
+ *   IDLE -------> OPEN -------> FLUSHED ------------> OFFERED ------> COMMITTED ----------> IDLE
+ *     ^            |               |                     |
+ *     +------------+---------------+---------------------+  transaction_abort
  *
- * From DECIDED it always goes on: a store that fails there is behind the log, and recovery replays
- * it.
- *
- * What a task changed goes to its changelog partition as one record a key, with absolute values.
- * The first record of the transaction there names the transactional id in a header. The stamp is
- * the last, and is sent also when no store changed.
+ * The broker commits before the stores do. After a crash in between, a store is behind its
+ * changelog, and recovery replays the rest. In the other order a store could be ahead, and nothing
+ * could take that back.
  */
+#include "engine/transaction.h"
+
 #include "base/log.h"
+#include "engine/checkpoint.h"
+#include "engine/key_watch.h"
 #include "engine/partitioners.h"
-#include "engine/parts.h"
+#include "engine/watermark.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static const bool legal[TRANSACTION_STATE_COUNT][TRANSACTION_STATE_COUNT] = {
-    [TRANSACTION_IDLE] = {[TRANSACTION_OPEN] = true},
-    [TRANSACTION_OPEN] = {[TRANSACTION_FLUSHED] = true, [TRANSACTION_IDLE] = true},
-    [TRANSACTION_FLUSHED] = {[TRANSACTION_OFFERED] = true, [TRANSACTION_IDLE] = true},
-    [TRANSACTION_OFFERED] = {[TRANSACTION_DECIDED] = true, [TRANSACTION_IDLE] = true},
-    [TRANSACTION_DECIDED] = {[TRANSACTION_IDLE] = true},
+enum {
+    IDLE_COMMIT_US = 5000,
+    IDLE_POSITIONS_US = 1000000,
+    CONTROL_RECORDS_US = 100000, /* the coordinator has written them so long after EndTxn */
+    STORE_TURNS = 4
 };
 
-static void set_state(struct transaction *transaction, enum transaction_state state)
+/* Each record carries a tag, which the producer gives back if the broker refuses the record: 16
+   bits for the slot of its input, one for a dead letter, and 47 for the input's offset. A timer has
+   the slot SLOT_LIMIT, and its index in `timers` as the offset. */
+#define TAG_CHANGELOG UINT64_MAX
+#define TAG_DEAD_LETTER (UINT64_C(1) << 47)
+#define TAG_OFFSET (TAG_DEAD_LETTER - 1)
+
+enum state { IDLE, OPEN, FLUSHED, OFFERED, COMMITTED };
+
+/* An output that waits for the gap after the last transaction. */
+struct held_output {
+    struct task_output output;
+    uint64_t tag;
+    struct held_output *next;
+};
+
+struct transaction {
+    struct environment *env;
+    struct assignment *assignment;
+    struct inputs *inputs;
+    struct failures *failures;
+
+    struct producer *producer;
+    bool ready;          /* InitProducerId is answered, and the topics are known */
+    uint32_t *topics;    /* by index of graph->topics: the producer's number for it */
+    int32_t *partitions; /* likewise: the partition count */
+
+    /* The open transaction. */
+    enum state state;
+    int64_t opened_us;
+    int64_t sent_us; /* when its first record went out and its timeout began; 0: not yet */
+    uint64_t work;   /* records and timers */
+    int64_t size;    /* bytes of inputs, outputs and changes */
+    bool end_soon;
+    struct held_output *held, **held_tail;
+    struct origin *timers; /* that ran in it */
+    size_t timer_count, timer_capacity;
+    struct arena arena;
+
+    /* Across transactions. */
+    uint64_t work_limit; /* set to 1 after a transaction timeout, then doubled with each commit */
+    int64_t growth;      /* the factor on the limits of `commit` */
+    int64_t committed_us, gap_until_us;
+    uint64_t commits, progress;
+};
+
+struct transaction *transaction_create(struct environment *env, struct assignment *assignment,
+                                       struct inputs *inputs, struct failures *failures)
 {
-    static const char *const names[] = {"idle", "open", "flushed", "offered", "decided"};
-    ensure(legal[transaction->state][state]);
+    struct transaction *transaction = memory_allocate(sizeof *transaction);
+    *transaction = (struct transaction){
+        .env = env,
+        .assignment = assignment,
+        .inputs = inputs,
+        .failures = failures,
+        .topics = memory_allocate(env->graph->topic_count * sizeof *transaction->topics),
+        .partitions = memory_allocate(env->graph->topic_count * sizeof *transaction->partitions),
+        .held_tail = &transaction->held,
+        .work_limit = (uint64_t)env->config->commit.records,
+        .growth = 1,
+    };
+    arena_init(&transaction->arena, 4 << 20);
+    return transaction;
+}
+
+void transaction_destroy(struct transaction *transaction)
+{
+    ensure(transaction->state == IDLE);
+    producer_close(transaction->producer);
+    arena_finish(&transaction->arena);
+    free(transaction->timers);
+    free(transaction->topics);
+    free(transaction->partitions);
+    free(transaction);
+}
+
+/* A state leads to the next one, or back to IDLE. */
+static void set_state(struct transaction *transaction, enum state state)
+{
+    static const char *const names[] = {"idle", "open", "flushed", "offered", "committed"};
+    ensure(state == IDLE || state == transaction->state + 1);
     log_debug("transaction", "%s -> %s", names[transaction->state], names[state]);
     transaction->state = state;
 }
-enum status transaction_touch(struct worker *worker, struct grant *grant, struct error *error)
+
+static int64_t timeout_us(const struct transaction *transaction)
 {
-    struct transaction *transaction = &worker->outputs.transaction;
-    if (transaction->state == TRANSACTION_IDLE) {
-        ensure(worker->outputs.ready);
-        enum status status = producer_begin(worker->outputs.producer, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
-        set_state(transaction, TRANSACTION_OPEN);
-        transaction->opened_us = worker->now.us;
-        transaction->pending_tail = &transaction->pending;
+    return transaction->env->config->broker.transaction_timeout_ms * 1000;
+}
+
+/* ---- The producer ---- */
+
+enum status transaction_open_producer(struct transaction *transaction, struct error *error)
+{
+    const struct environment *env = transaction->env;
+    ensure(transaction->state == IDLE);
+    producer_close(transaction->producer);
+    transaction->producer = NULL;
+    transaction->ready = false;
+    return producer_open(env->broker, env->transactional_id, &transaction->producer, error);
+}
+
+/* The metadata of all written topics are fetched now. Otherwise the first transaction would wait a
+   second for them. */
+enum status transaction_await_producer(struct transaction *transaction, int64_t timeout_ms,
+                                       struct error *error)
+{
+    const struct graph *graph = transaction->env->graph;
+    if (transaction->ready) {
+        return STATUS_OK;
     }
-    ensure(transaction->state == TRANSACTION_OPEN);
-    grant->touched = true;
+    TRY(producer_ready(transaction->producer, timeout_ms, error));
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        if (graph->topics[t].role != TOPIC_SOURCE && graph->topics[t].role != TOPIC_OUTSIDE) {
+            TRY(producer_topic(transaction->producer, graph->topics[t].name,
+                               &transaction->topics[t], &transaction->partitions[t], error));
+        }
+    }
+    transaction->ready = true;
     return STATUS_OK;
 }
-/* ---- The changelog ---- */
 
-static enum status send_changelog(struct worker *worker, struct task *task, struct bytes key,
-                                  struct bytes value, bool first, bool begins, struct error *error)
+bool transaction_has_sound_producer(const struct transaction *transaction)
 {
-    ensure(task->stateful && key.size > 0);
-    const struct header headers[] = {{CHANGELOG_HEADER, bytes_of(worker->transactional_id)},
-                                     {CHANGELOG_BEGINS, bytes_of("1")}};
-    struct broker_output output = {
-        .topic = worker->outputs.numbers[task->sub->changelog_topic],
+    return transaction->producer != NULL && !producer_suspect(transaction->producer);
+}
+
+const int32_t *transaction_partitions(const struct transaction *transaction)
+{
+    return transaction->partitions;
+}
+
+/* ---- How long a transaction lasts ----
+ *
+ * All rules are here. A transaction ends at the first of these:
+ *
+ *   limits   commit.records, commit.interval or commit.size is reached. Under a backlog the first
+ *            two grow with each commit, up to commit.growth times: a commit is a pause, many
+ *            changes of a key cost one changelog record, and nobody waits for the newest result
+ *            then.
+ *   idle     No input is waiting, and the transaction is 5 ms old. This gives the low latency at
+ *            low rates, and resets the growth.
+ *   timeout  Half of transaction.timeout.ms has passed. If the coordinator has aborted a
+ *            transaction nevertheless, the next ones hold 1, 2, 4, ... records (rule 10).
+ *   request  A slow or refused record is committed at once (failures.h), and process.c commits
+ *            when an operator or a full store asks for it.
+ *
+ * One rule delays its start. The coordinator answers EndTxn before it has written the control
+ * records, and until then refuses the next transaction with CONCURRENT_TRANSACTIONS, which costs a
+ * retry after 20 ms. So outputs are held for the producer's *gap*, while processing goes on.
+ */
+
+bool transaction_is_due(const struct transaction *transaction)
+{
+    const struct config *config = transaction->env->config;
+    uint64_t work_limit = transaction->work_limit;
+    if (work_limit == (uint64_t)config->commit.records) {
+        work_limit *= (uint64_t)transaction->growth;
+    }
+    return transaction->state == OPEN &&
+           (transaction->end_soon || transaction->work >= work_limit ||
+            transaction->size >= config->commit.size ||
+            transaction->env->now_us - transaction->opened_us >=
+                config->commit.interval_ms * transaction->growth * 1000);
+}
+
+bool transaction_is_old(const struct transaction *transaction)
+{
+    return transaction->sent_us != 0 &&
+           2 * (transaction->env->now_us - transaction->sent_us) > timeout_us(transaction);
+}
+
+void transaction_end_soon(struct transaction *transaction)
+{
+    transaction->end_soon = true;
+}
+
+int64_t transaction_idle_deadline(const struct transaction *transaction)
+{
+    return transaction->state != OPEN
+               ? INT64_MAX
+               : larger(transaction->opened_us + IDLE_COMMIT_US, transaction->gap_until_us);
+}
+
+bool transaction_may_be_too_long(const struct transaction *transaction)
+{
+    return transaction->state != IDLE && !transaction->end_soon;
+}
+
+void transaction_shorten(struct transaction *transaction)
+{
+    transaction->work_limit = 1;
+}
+
+/* A transaction without work, such as a claim, says nothing about what the next can hold. */
+static void lengthen(struct transaction *transaction)
+{
+    const struct config *config = transaction->env->config;
+    uint64_t most = (uint64_t)config->commit.records;
+    if (transaction->work > 0) {
+        transaction->progress += 1;
+        transaction->work_limit =
+            transaction->work_limit >= most / 2 ? most : transaction->work_limit * 2;
+        transaction->growth += transaction->growth < config->commit.growth;
+    }
+}
+
+/* ---- Step 1 and step 2: begin and produce ---- */
+
+bool transaction_is_open(const struct transaction *transaction)
+{
+    return transaction->state != IDLE;
+}
+
+bool transaction_has_work(const struct transaction *transaction)
+{
+    return transaction->work > 0;
+}
+
+uint64_t transaction_progress(const struct transaction *transaction)
+{
+    return transaction->progress;
+}
+
+enum status transaction_join(struct transaction *transaction, struct assigned_task *assigned,
+                             struct error *error)
+{
+    if (transaction->state != OPEN) {
+        ensure(transaction->ready);
+        TRY(producer_begin(transaction->producer, error));
+        set_state(transaction, OPEN);
+        transaction->opened_us = transaction->env->now_us;
+    }
+    assigned->in_transaction = true;
+    return STATUS_OK;
+}
+
+/* The broker refuses whole batches. Unless the client has refused this very record (`exact`), the
+   next transactions are halved until one holds only the record that is to blame. */
+static enum status handle_refusal(struct transaction *transaction, uint64_t tag, bool exact,
+                                  struct error *error)
+{
+    if (tag == TAG_CHANGELOG) {
+        error->status = STATUS_FATAL;
+        return error_prefix(error, "a changelog refused a record (internal topics need "
+                                   "max.message.bytes=17825792)");
+    }
+    if (!exact && transaction->work > 1) {
+        transaction->work_limit = transaction->work / 2;
+        return error->status = STATUS_ABORT;
+    }
+    struct origin origin = {.offset = (int64_t)(tag & TAG_OFFSET)};
+    if (tag >> 48 == SLOT_LIMIT) {
+        origin = transaction->timers[tag & TAG_OFFSET];
+    } else {
+        origin.input = inputs_of_slot(transaction->inputs, (uint32_t)(tag >> 48));
+        origin.assigned = origin.input->assigned;
+    }
+    return failures_note_refusal(transaction->failures, &origin, (tag & TAG_DEAD_LETTER) != 0,
+                                 error);
+}
+
+static enum status produce(struct transaction *transaction, const struct broker_output *output,
+                           struct error *error)
+{
+    if (transaction->sent_us == 0) {
+        transaction->sent_us = transaction->env->now_us;
+    }
+    enum status status = producer_send(transaction->producer, output, error);
+    return status == STATUS_BAD_RECORD ? handle_refusal(transaction, output->origin, true, error)
+                                       : status;
+}
+
+/* Headers pass from the broker to the operators and back without a copy. */
+_Static_assert(sizeof(struct header) == sizeof(leat_header) &&
+                   offsetof(struct header, value) == offsetof(leat_header, value) &&
+                   offsetof(struct bytes, size) == offsetof(leat_bytes, size),
+               "a header is a leat_header");
+
+static enum status send_output(struct transaction *transaction, const struct task_output *output,
+                               uint64_t tag, struct error *error)
+{
+    const leat_record *record = &output->record;
+    const struct broker_output sent = {
+        .topic = transaction->topics[output->topic],
+        .partition = output->partition,
+        .key = {record->key.data, record->key.size},
+        .value = {record->value.data, record->value.size},
+        .headers = (const struct header *)(const void *)record->headers,
+        .header_count = record->header_count,
+        .timestamp_ms = record->timestamp_ms,
+        .origin = tag,
+    };
+    return produce(transaction, &sent, error);
+}
+
+static void hold_output(struct transaction *transaction, const struct task_output *output,
+                        uint64_t tag)
+{
+    struct held_output *held = arena_take(&transaction->arena, sizeof *held);
+    *held = (struct held_output){*output, tag, NULL};
+    held->output.record = task_copy_record(&transaction->arena, &output->record);
+    *transaction->held_tail = held;
+    transaction->held_tail = &held->next;
+}
+
+static enum status send_held(struct transaction *transaction, struct error *error)
+{
+    for (; transaction->held != NULL; transaction->held = transaction->held->next) {
+        TRY(send_output(transaction, &transaction->held->output, transaction->held->tag, error));
+    }
+    transaction->held_tail = &transaction->held;
+    return STATUS_OK;
+}
+
+static uint64_t tag_timer(struct transaction *transaction, const struct origin *origin)
+{
+    if (transaction->timer_count == transaction->timer_capacity) {
+        transaction->timer_capacity = 2 * transaction->timer_capacity + 16;
+        transaction->timers =
+            memory_resize(transaction->timers, transaction->timer_capacity * sizeof *origin);
+    }
+    struct origin *kept = &transaction->timers[transaction->timer_count];
+    *kept = *origin;
+    kept->timer.data = arena_copy(&transaction->arena, origin->timer.data, origin->timer.size);
+    return (uint64_t)SLOT_LIMIT << 48 | transaction->timer_count++;
+}
+
+enum status transaction_add(struct transaction *transaction, const struct origin *origin,
+                            size_t size, bool failed, struct error *error)
+{
+    struct assigned_task *assigned = origin->assigned;
+    struct task *task = assigned->task;
+    ensure(transaction->state == OPEN && assigned->in_transaction);
+    uint64_t tag = origin->input == NULL ? tag_timer(transaction, origin)
+                                         : (uint64_t)origin->input->slot << 48 |
+                                               ((uint64_t)origin->offset & TAG_OFFSET);
+    tag |= failed ? TAG_DEAD_LETTER : 0;
+    bool hold = transaction->env->now_us < transaction->gap_until_us;
+    if (!hold && transaction->held != NULL) {
+        TRY(send_held(transaction, error));
+    }
+    size += task->changes.arena.total - assigned->changes_counted;
+    assigned->changes_counted = task->changes.arena.total;
+    for (struct task_output *output = task->outputs; output != NULL; output = output->next) {
+        if (transaction->env->graph->topics[output->topic].timed) {
+            watermark_add_header(task, output);
+        }
+        size += output->record.key.size + output->record.value.size;
+        if (hold) {
+            hold_output(transaction, output, tag);
+        } else {
+            TRY(send_output(transaction, output, tag, error));
+        }
+    }
+    task_end_unit(task);
+    transaction->work += 1;
+    transaction->size += (int64_t)size;
+    return STATUS_OK;
+}
+
+static bool has_skipped(const struct assigned_task *assigned)
+{
+    for (size_t i = 0; assigned->state == TASK_RUNNING && i < assigned->input_count; i++) {
+        if (!assigned->in_transaction && assigned->inputs[i].next > assigned->inputs[i].committed) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A busy worker never gets to transaction_commit_positions. Yet the watermark of other tasks stands
+   until this one has committed the end of its input. */
+enum status transaction_add_position(struct transaction *transaction,
+                                     struct assigned_task *assigned, struct error *error)
+{
+    bool wanted = transaction->state == OPEN || assigned->task->sub->publishes;
+    return wanted && has_skipped(assigned) ? transaction_join(transaction, assigned, error)
+                                           : STATUS_OK;
+}
+
+/* ---- Step 3: the changelogs ---- */
+
+/* The first record of a transaction names the transactional id. If the transaction stays open, the
+   task's next owner reads there whom to fence (rule 14). */
+static enum status send_changelog(struct transaction *transaction, const struct task *task,
+                                  const struct buffer *key, struct bytes value, bool first,
+                                  bool begins, struct error *error)
+{
+    const struct header headers[] = {
+        {CHANGELOG_HEADER, bytes_of(transaction->env->transactional_id)},
+        {CHANGELOG_BEGINS, bytes_of("1")}};
+    const struct broker_output output = {
+        .topic = transaction->topics[task->sub->changelog_topic],
         .partition = task->partition,
-        .key = key,
+        .key = {key->data, key->size},
         .value = value,
         .headers = first ? headers : headers + 1,
         .header_count = (first ? 1U : 0U) + (begins ? 1U : 0U),
-        .timestamp_ms = now_wall_ms(&worker->now),
-        .origin = ORIGIN_NONE,
+        .timestamp_ms = env_wall_ms(transaction->env),
+        .origin = TAG_CHANGELOG,
     };
-    return outputs_send(worker, &output, error);
+    return produce(transaction, &output, error);
 }
 
-static enum status send_stamp(struct worker *worker, struct grant *grant, uint32_t count,
-                              uint32_t checksum, struct error *error)
+/* Sends the last value of each changed key, and then the commit marker. The marker is sent even if
+   no key has changed, because it ties the state to the new offsets. `key` is scratch space. */
+static enum status send_changes(struct transaction *transaction, struct assigned_task *assigned,
+                                struct buffer *key, struct error *error)
 {
-    struct task *task = grant->task;
-    ensure(grant->input_count > 0);
-    struct stamp stamp = {
-        .application = worker->config->application,
-        .transactional_id = worker->transactional_id,
-        .sequence = grant->sequence + 1,
-        .record_count = count,
-        .checksum = checksum,
-        .offset_count = replacement_done(grant->replacement) ? (uint32_t)grant->input_count : 0,
+    struct task *task = assigned->task;
+    ensure(task->doom == STATUS_OK);
+    if (assigned->state == TASK_RUNNING) {
+        TRY(key_watch_mark(assigned->keys, error));
+    }
+    struct marker_offset *offsets =
+        arena_take(&task->arena, assigned->input_count * sizeof *offsets);
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        const struct input *input = &assigned->inputs[i];
+        offsets[i] = (struct marker_offset){input->topic, input->partition, input->next};
+    }
+    struct commit_marker marker = {
+        .application = transaction->env->config->application,
+        .transactional_id = transaction->env->transactional_id,
+        .offsets = offsets,
+        .offset_count = assigned->override.partial ? 0 : (uint32_t)assigned->input_count,
     };
-    if (grant->sequence == 0) {
-        random_uuid(&worker->random, stamp.incarnation);
-    } else {
-        struct stamp last;
-        enum status status = stamp_decode(grant->position.stamp, &task->arena, &last, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
-        memcpy(stamp.incarnation, last.incarnation, sizeof stamp.incarnation);
-    }
-    struct stamp_offset *offsets = arena_take(&task->arena, grant->input_count * sizeof *offsets);
-    for (size_t i = 0; i < grant->input_count; i++) {
-        const struct input *input = &grant->inputs[i];
-        offsets[i] = (struct stamp_offset){input->topic, input->partition, input->next};
-    }
-    stamp.offsets = offsets;
-    watermark_save(grant, &stamp);
-    grant->sent_records = count;
-    grant->sent_stamp.size = 0;
-    stamp_encode(&grant->sent_stamp, &stamp);
-    struct buffer key = {0};
-    stamp_key(&key, stamp.sequence);
-    enum status status =
-        send_changelog(worker, task, (struct bytes){key.data, key.size},
-                       (struct bytes){grant->sent_stamp.data, grant->sent_stamp.size}, count == 0,
-                       grant->chosen || grant->replacement != NULL, error);
-    buffer_finish(&key);
-    return status;
-}
-
-/* All that the task changed, then its stamp: the last changelog record of the transaction. */
-static enum status publish_changes(struct worker *worker, struct grant *grant, struct error *error)
-{
-    struct task *task = grant->task;
-    ensure(task->stateful && grant->touched && task->doom == STATUS_OK);
-    uint32_t count = 0;
-    uint32_t checksum = 0;
-    struct buffer key = {0};
-    enum status status =
-        grant->state == GRANT_RUNNING ? key_watch_mark(grant->keys, error) : STATUS_OK;
-    for (size_t i = 0; i < task->changes.count && status == STATUS_OK; i++) {
+    for (size_t i = 0; i < task->changes.count; i++) {
         const struct change *change = &task->changes.items[i];
         if (!change->dirty) {
             continue;
         }
-        key.size = 0;
-        changelog_key(&key, task->tables[change->table].name, change->key);
-        struct bytes record_key = {key.data, key.size};
-        status = send_changelog(worker, task, record_key, change->value, count == 0, false, error);
-        checksum = changelog_checksum(checksum, record_key, change->value);
-        count += 1;
+        key->size = 0;
+        changelog_key(key, task->tables[change->table].name, change->key);
+        TRY(send_changelog(transaction, task, key, change->value, marker.record_count == 0, false,
+                           error));
+        marker.checksum = changelog_checksum(marker.checksum, (struct bytes){key->data, key->size},
+                                             change->value);
+        marker.record_count += 1;
     }
-    buffer_finish(&key);
-    return status == STATUS_OK ? send_stamp(worker, grant, count, checksum, error) : status;
+    struct bytes encoded = checkpoint_stage(assigned->checkpoint, &marker);
+    key->size = 0;
+    marker_key(key, marker.sequence);
+    return send_changelog(transaction, task, key, encoded, marker.record_count == 0,
+                          assigned->override.chosen || assigned->override.replacing, error);
 }
 
-/* ---- Commit ---- */
-
-static enum status flush(struct worker *worker, struct error *error)
+/* All records must be in the logs before the offsets are sent. The next owner of a task waits for
+   stable offsets and then reads its changelog to the end, so no record may arrive after that. */
+static enum status flush(struct transaction *transaction, struct error *error)
 {
-    ensure(worker->outputs.transaction.state == TRANSACTION_OPEN);
-    int64_t deadline_us =
-        worker->now.us + worker->config->broker.transaction_timeout_ms * INT64_C(1000);
-    for (;;) {
-        enum status status = producer_flush(worker->outputs.producer, 100, error);
+    struct environment *env = transaction->env;
+    int64_t deadline_us = env->now_us + timeout_us(transaction);
+    do {
+        enum status status = producer_flush(transaction->producer, 100, error);
         if (status == STATUS_BAD_RECORD) {
-            uint64_t origin = ORIGIN_NONE;
-            ensure(producer_refused(worker->outputs.producer, &origin, error));
-            return outputs_refused(worker, origin, false, error);
+            uint64_t tag = TAG_CHANGELOG;
+            ensure(producer_refused(transaction->producer, &tag, error));
+            return handle_refusal(transaction, tag, false, error);
         }
-        now_tick(&worker->now);
-        if (status != STATUS_RETRY || worker->now.us > deadline_us) {
-            if (status == STATUS_RETRY) {
-                error->status = STATUS_ABORT;
-            }
-            return status == STATUS_RETRY ? STATUS_ABORT : status;
+        env_tick(env);
+        if (status != STATUS_RETRY) {
+            return status;
         }
+    } while (env->now_us <= deadline_us);
+    return error->status = STATUS_ABORT;
+}
+
+static int64_t marker_offset(const struct transaction *transaction, const struct task *task)
+{
+    return producer_last_offset(transaction->producer,
+                                transaction->topics[task->sub->changelog_topic], task->partition);
+}
+
+/* ---- Step 4 to step 6: offsets and the decision ---- */
+
+static enum status describe_offset(const struct input *input, struct broker_offset *offset,
+                                   struct error *error)
+{
+    const struct assigned_task *assigned = input->assigned;
+    ensure(input->next >= 0);
+    offset->offset = input->next;
+    if (assigned->override.replacing && inputs_were_reset(assigned)) {
+        /* The mark of a reset stays until the state is empty, so a crash does not lose it. */
+        memcpy(offset->metadata, METADATA_RESET, sizeof METADATA_RESET);
+        return STATUS_OK;
     }
+    int64_t sequence = !assigned->task->stateful ? METADATA_NO_SEQUENCE
+                       : assigned->override.partial
+                           ? assigned->override.sequence
+                           : (int64_t)checkpoint_sequence(assigned->checkpoint) + 1;
+    TRY(watermark_publish(input, sequence, offset->metadata, error));
+    partitioners_note(&assigned->task->program->graph->topics[input->index], offset->metadata);
+    return STATUS_OK;
 }
 
-/* The number of the state that belongs to the offsets of this transaction. */
-static int64_t next_sequence(const struct grant *grant)
+/* TxnOffsetCommit carries the member id and generation of the assignment that the worker accepted.
+   If the group has moved on, the coordinator answers ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID
+   (KIP-447). Nothing else stops a zombie, since the new owner has another transactional id. So
+   every input of every task in the transaction is sent, even if only a timer has fired. */
+static enum status send_offsets(struct transaction *transaction, struct error *error)
 {
-    ensure(grant->touched);
-    return !grant->task->stateful                 ? OWNER_NO_SEQUENCE
-           : replacement_done(grant->replacement) ? (int64_t)grant->sequence + 1
-                                                  : replacement_sequence(grant->replacement);
-}
-
-static enum status send_offsets(struct worker *worker, struct error *error)
-{
-    ensure(worker->outputs.transaction.state == TRANSACTION_FLUSHED);
+    struct environment *env = transaction->env;
+    struct consumer *consumer = assignment_consumer(transaction->assignment);
     struct broker_offset *offsets = NULL;
     size_t count = 0;
-    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        for (size_t i = 0; grant->touched && i < grant->input_count; i++) {
-            const struct input *input = &grant->inputs[i];
-            ensure(input->next >= 0);
-            offsets = memory_resize(offsets, (count + 1) * sizeof *offsets);
-            offsets[count] =
-                (struct broker_offset){input->topic, input->partition, input->next, ""};
-            if (grant->replacement != NULL && grant_was_reset(grant)) {
-                memcpy(offsets[count].metadata, OWNER_RESET, sizeof OWNER_RESET);
-            } else if (watermark_publish(grant, input, worker->transactional_id,
-                                         next_sequence(grant), offsets[count].metadata,
-                                         error) != STATUS_OK) {
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        size_t first = count;
+        offsets = assigned->in_transaction ? inputs_list(assigned, offsets, &count) : offsets;
+        for (size_t i = first; i < count; i++) {
+            if (describe_offset(&assigned->inputs[i - first], &offsets[i], error) != STATUS_OK) {
                 free(offsets);
                 return error->status;
-            } else {
-                partitioners_note(&worker->graph->topics[input->index], offsets[count].metadata);
             }
-            count += 1;
         }
     }
-    ensure(count > 0); /* T3 */
-    enum status status = producer_send_offsets(worker->outputs.producer, worker->inputs.consumer,
-                                               offsets, count, error);
-    int64_t deadline_us =
-        worker->now.us + worker->config->broker.transaction_timeout_ms * INT64_C(1000);
-    while (status == STATUS_RETRY && worker->now.us < deadline_us) {
-        now_sleep(&worker->now, 5);
-        if (atomic_load(worker->now.stop) >= 2) {
+    ensure(count > 0);
+    int64_t deadline_us = env->now_us + timeout_us(transaction);
+    enum status status = STATUS_OK;
+    do {
+        status = producer_send_offsets(transaction->producer, consumer, offsets, count, error);
+        if (status != STATUS_RETRY || env->now_us >= deadline_us) {
             break;
         }
-        status = producer_send_offsets(worker->outputs.producer, worker->inputs.consumer, offsets,
-                                       count, error);
-    }
+        env_sleep(env, 5);
+    } while (env_stop(env) < 2);
     free(offsets);
     return status;
 }
 
-/* Where the stamp of a task lies that this transaction has sent. */
-static int64_t stamp_offset_of(const struct worker *worker, const struct task *task)
+/* The coordinator checks the generation at TxnOffsetCommit, but not at EndTxn. And a worker that
+   has rejoined has a valid generation for work that it began under an older one. A revocation that
+   is not answered yet is no loss: the group waits for this commit (rule 11). */
+static enum status check_ownership(const struct transaction *transaction, struct error *error)
 {
-    return producer_last_offset(worker->outputs.producer,
-                                worker->outputs.numbers[task->sub->changelog_topic],
-                                task->partition);
-}
-
-/* A changelog that was made anew while the application runs would hold the changes of this
-   transaction alone and yet look whole. It is noticed before the commit, because the kept state can
-   still be proved right then. */
-static enum status check_changelogs(struct worker *worker, struct error *error)
-{
-    ensure(worker->outputs.transaction.state == TRANSACTION_FLUSHED);
-    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        if (!grant->touched || !grant->task->stateful) {
-            continue;
-        }
-        int64_t first = stamp_offset_of(worker, grant->task) - grant->sent_records;
-        if (first < grant->position.next) {
-            return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                             "changelog %s was made anew while the application runs: its next "
-                             "offset is %" PRId64 ", not %" PRId64
-                             " or later. Nothing was committed to it; start the application again",
-                             grant->task->sub->changelog, first, grant->position.next);
-        }
+    enum membership membership = assignment_membership(transaction->assignment);
+    if (membership == MEMBERSHIP_LOST || membership == MEMBERSHIP_OFFERED ||
+        !consumer_owns(assignment_consumer(transaction->assignment))) {
+        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
+                         "the assignment was lost while a transaction was open");
     }
     return STATUS_OK;
 }
 
-/* T4. Repeats the call until there is a definite answer. At the latest the broker decides after the
-   time-out of the transaction and its own scan; then recovery reads what became of it. */
-static enum status decide(struct worker *worker, struct error *error)
+/* A timeout of EndTxn is neither yes nor no, so the request is repeated. After the transaction
+   timeout and the coordinator's scan every 10 s, the broker has decided one way or the other. The
+   next producer's InitProducerId waits for that, and recovery reads the outcome from the
+   offsets. */
+static enum status end_transaction(struct transaction *transaction, struct error *error)
 {
-    ensure(worker->outputs.transaction.state == TRANSACTION_OFFERED);
-    int64_t deadline_us =
-        worker->now.us + (worker->config->broker.transaction_timeout_ms + 10000) * INT64_C(1000);
-    for (;;) {
-        enum status status = producer_commit(worker->outputs.producer, 1000, error);
+    struct environment *env = transaction->env;
+    int64_t deadline_us = env->now_us + timeout_us(transaction) + 10000000;
+    do {
+        enum status status = producer_commit(transaction->producer, 1000, error);
         if (status != STATUS_RETRY) {
             return status;
         }
-        now_tick(&worker->now);
-        if (worker->now.us > deadline_us) {
-            error->status = STATUS_FATAL; /* the outcome is open: the producer is not used again */
-            return STATUS_FATAL;
+        env_tick(env);
+    } while (env->now_us <= deadline_us);
+    return error->status = STATUS_REOPEN;
+}
+
+static enum status commit_at_broker(struct transaction *transaction, struct error *error)
+{
+    TRY(send_held(transaction, error));
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        if (assigned->in_transaction) {
+            watermark_prepare_commit(assigned);
+        }
+        if (assigned->in_transaction && assigned->task->stateful) {
+            struct buffer key = {0};
+            enum status status = send_changes(transaction, assigned, &key, error);
+            buffer_finish(&key);
+            TRY(status);
         }
     }
-}
+    TRY(flush(transaction, error));
+    set_state(transaction, FLUSHED);
 
-static enum status apply(struct worker *worker, struct grant *grant, struct error *error)
-{
-    ensure(worker->outputs.transaction.state == TRANSACTION_DECIDED && grant->sent_stamp.size > 0);
-    int64_t stamp_offset = stamp_offset_of(worker, grant->task);
-    ensure(stamp_offset >= grant->position.next); /* check_changelogs */
-    struct buffer swap = grant->position_stamp;
-    grant->position_stamp = grant->sent_stamp;
-    grant->sent_stamp = swap;
-    grant->position = (struct position){
-        .next = stamp_offset + 1,
-        .head_ms = now_wall_ms(&worker->now),
-        .stamp = {grant->position_stamp.data, grant->position_stamp.size},
-    };
-    grant->sequence += 1;
-    grant->chosen = false;
-    enum status status = task_begin_writing(grant->task, error);
-    return status == STATUS_OK ? grant_put_position(grant, true, error) : status;
-}
-
-/* Commits the store of a task, or leaves it open while flush_interval lasts and it is not full. */
-static enum status flush_store(struct worker *worker, struct grant *grant, bool now,
-                               struct error *error)
-{
-    struct task *task = grant->task;
-    ensure(task->stateful && task->store != NULL);
-    int64_t interval_us = worker->config->state.flush_interval_ms * INT64_C(1000);
-    now = now || task_is_full(task) || worker->now.us - grant->flushed_us >= interval_us;
-    if (!task->writing || !now) {
-        return STATUS_OK;
+    TRY(check_ownership(transaction, error));
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        if (assigned->in_transaction && assigned->task->stateful) {
+            TRY(checkpoint_verify(assigned->checkpoint, marker_offset(transaction, assigned->task),
+                                  error));
+        }
     }
-    enum status status = store_commit(task->store, error);
-    task->writing = false;
-    grant->flushed_us = worker->now.us;
-    if (status == STATUS_OK && store_nearly_full(task->store)) {
-        status = store_grow(task->store, error);
-    }
-    return status;
+    TRY(send_offsets(transaction, error));
+    set_state(transaction, OFFERED);
+
+    TRY(check_ownership(transaction, error));
+    TRY(end_transaction(transaction, error));
+    set_state(transaction, COMMITTED);
+    return STATUS_OK;
 }
 
-enum status transaction_flush_stores(struct worker *worker, bool all, struct error *error)
+/* ---- Step 7 and step 8: after the commit ---- */
+
+enum status transaction_flush_stores(struct transaction *transaction, bool force,
+                                     struct error *error)
 {
-    ensure(worker->outputs.transaction.state != TRANSACTION_DECIDED);
-    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        if (grant->task->writing && !grant->touched && grant->state == GRANT_RUNNING) {
-            enum status status = flush_store(worker, grant, all, error);
-            if (status != STATUS_OK) {
-                (void)task_store_failed(grant->task, error);
-                return status;
-            }
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        if (assigned->state == TASK_RUNNING && !assigned->in_transaction &&
+            checkpoint_flush(assigned->checkpoint, force, error) != STATUS_OK) {
+            (void)task_store_failed(assigned->task, error);
+            return error->status;
         }
     }
     return STATUS_OK;
 }
 
-/* With a backlog each transaction may change most pages of every store. Then the stores take turns:
-   each commits after every fourth transaction. So a kill finds some with little to replay. */
-static bool waits_for_turn(const struct worker *worker, const struct grant *grant, uint64_t turn)
+/* Under a backlog, each transaction may change most pages of every store. Such stores then commit
+   after every fourth transaction only. They take turns, so a crash finds some with little to
+   replay. */
+static enum status commit_store(struct transaction *transaction, struct assigned_task *assigned,
+                                uint64_t turn, struct error *error)
 {
-    enum { TURNS = 4 };
-    const struct task *task = grant->task;
-    return grant->state == GRANT_RUNNING && !worker->config->state.flush_interval_given &&
-           turn % TURNS != 0 && !task_is_full(task) &&
-           store_rewrites(task->store, TURNS * (task->unflushed + task->changes.count));
+    const struct task *task = assigned->task;
+    TRY(checkpoint_apply(assigned->checkpoint, marker_offset(transaction, task), error));
+    bool waits = assigned->state == TASK_RUNNING &&
+                 !transaction->env->config->state.flush_interval_given && turn % STORE_TURNS != 0 &&
+                 !task_is_full(task) &&
+                 store_rewrites(task->store, STORE_TURNS * (task->unflushed + task->changes.count));
+    return waits ? STATUS_OK : checkpoint_flush(assigned->checkpoint, false, error);
 }
 
-/* After the definite OK. A store that fails here is behind the log, which is what recovery
-   repairs; the others go on to their end first. */
-static enum status apply_all(struct worker *worker, struct error *error)
+/* The transaction is committed whatever happens here. A store that fails is merely behind its
+   changelog, so the other tasks are finished before the first error is returned. */
+static enum status commit_tasks(struct transaction *transaction, struct error *error)
 {
-    ensure(worker->outputs.transaction.state == TRANSACTION_DECIDED);
-    enum status result = STATUS_OK;
-    uint64_t turn = worker->outputs.commits++;
-    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        turn += grant->task->stateful;
-        if (!grant->touched) {
+    enum status first = STATUS_OK;
+    uint64_t turn = transaction->commits++;
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        struct task *task = assigned->task;
+        struct error failure;
+        turn += task->stateful;
+        if (!assigned->in_transaction) {
             continue;
         }
-        struct error failure;
-        enum status status = STATUS_OK;
-        if (grant->task->stateful) {
-            status = apply(worker, grant, &failure);
-            if (status == STATUS_OK && !waits_for_turn(worker, grant, turn)) {
-                status = flush_store(worker, grant, false, &failure);
+        if (task->stateful && commit_store(transaction, assigned, turn, &failure) != STATUS_OK) {
+            (void)task_store_failed(task, &failure);
+            if (first == STATUS_OK) {
+                *error = failure;
+                first = failure.status;
             }
         }
-        for (size_t i = 0; i < grant->input_count; i++) {
-            grant->inputs[i].committed = grant->inputs[i].next;
-        }
-        grant_count(grant);
-        grant_tell(grant);
-        watermark_report(grant);
-        task_committed(grant->task);
-        grant->changes_counted = 0;
-        grant->touched = false;
-        if (status != STATUS_OK) {
-            (void)task_store_failed(grant->task, &failure);
-        }
-        if (status != STATUS_OK && result == STATUS_OK) {
-            result = status;
-            *error = failure;
-        }
+        inputs_commit(assigned);
+        watermark_report(assigned);
+        task_committed(task);
     }
-    return result;
+    return first;
 }
 
-static void reset(struct worker *worker)
+static void reset(struct transaction *transaction, bool committed)
 {
-    ensure(worker->outputs.transaction.state == TRANSACTION_IDLE);
-    struct transaction *transaction = &worker->outputs.transaction;
-    transaction->units = 0;
-    transaction->size = 0;
-    transaction->sent_us = 0;
-    transaction->pending = NULL;
-    transaction->pending_tail = &transaction->pending;
-    transaction->timer_count = 0;
-    transaction->judged = NULL;
+    if (transaction->state != IDLE) {
+        set_state(transaction, IDLE);
+        transaction->gap_until_us = transaction->env->now_us + transaction->producer->gap_us;
+    }
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        assigned->in_transaction = false;
+        assigned->changes_counted = 0;
+    }
+    failures_end_transaction(transaction->failures, committed);
+    transaction->work = transaction->timer_count = 0;
+    transaction->size = transaction->sent_us = 0;
+    transaction->end_soon = false;
+    transaction->held = NULL;
+    transaction->held_tail = &transaction->held;
     arena_reset(&transaction->arena);
 }
 
-/* T5: a late request of the old epoch could end a later transaction of it (KAFKA-17754). */
-static enum status retire_if_suspect(struct worker *worker, struct error *error)
+/* A request that timed out may still arrive. Before KIP-890 all transactions of a producer share
+   one epoch, so a late EndTxn would end the next transaction (KAFKA-17754). A new producer has a
+   new epoch, under which the broker refuses the old request (I10). */
+static enum status retire_producer(struct transaction *transaction, struct error *error)
 {
-    ensure(worker->outputs.transaction.state == TRANSACTION_IDLE);
-    if (!producer_suspect(worker->outputs.producer)) {
+    struct environment *env = transaction->env;
+    if (!producer_suspect(transaction->producer)) {
         return STATUS_OK;
     }
     log_warn("transaction", "a request was answered late or not at all: new producer id=%s",
-             worker->transactional_id);
-    enum status status = outputs_open(worker, error);
-    int64_t deadline_us = worker->now.us + 30 * INT64_C(1000000);
-    while (status == STATUS_OK && !worker->outputs.ready) {
-        status = outputs_ready(worker, 100, error);
-        now_tick(&worker->now);
-        if (status == STATUS_RETRY && worker->now.us < deadline_us && !now_stopping(&worker->now)) {
-            status = STATUS_OK;
-        }
-    }
+             env->transactional_id);
+    TRY(transaction_open_producer(transaction, error));
+    int64_t deadline_us = env->now_us + 30000000;
+    enum status status = STATUS_OK;
+    do {
+        status = transaction_await_producer(transaction, 100, error);
+        env_tick(env);
+    } while (status == STATUS_RETRY && env->now_us < deadline_us && !env_stop(env));
     return status;
 }
 
-/* From step 3 to step 6: the definite OK. */
-static enum status commit_at_broker(struct worker *worker, struct error *error)
+/* ---- Commit and abort ---- */
+
+/* A key that lives in two tasks stops the run before more wrong results are committed. */
+static enum status guard_keys(struct transaction *transaction, struct error *error)
 {
-    ensure(worker->outputs.transaction.state == TRANSACTION_OPEN);
-    struct transaction *transaction = &worker->outputs.transaction;
-    enum status status = outputs_send_pending(worker, error);
-    for (struct grant *grant = worker->grants; grant != NULL && status == STATUS_OK;
-         grant = grant->next) {
-        if (grant->touched) {
-            watermark_prepare_commit(grant);
-        }
-        if (grant->touched && grant->task->stateful) {
-            ensure(grant->task->doom == STATUS_OK);
-            status = publish_changes(worker, grant, error);
+    const struct environment *env = transaction->env;
+    bool watched = false;
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        if (assigned->keys != NULL && assigned->state == TASK_RUNNING) {
+            key_watch_step(assigned->keys, checkpoint_sequence(assigned->checkpoint),
+                           inputs_caught_up(assigned), env->now_us);
+            watched = true;
         }
     }
-    status = status == STATUS_OK ? flush(worker, error) : status;
-    if (status != STATUS_OK) {
-        return status;
-    }
-    set_state(transaction, TRANSACTION_FLUSHED);
-    if (worker->inputs.membership == MEMBERSHIP_LOST ||
-        worker->inputs.membership == MEMBERSHIP_OFFERED ||
-        !consumer_owns(worker->inputs.consumer)) {
-        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
-                         "the assignment was lost while a transaction was open");
-    }
-    status = check_changelogs(worker, error);
-    status = status == STATUS_OK ? send_offsets(worker, error) : status;
-    if (status != STATUS_OK) {
-        return status;
-    }
-    set_state(transaction, TRANSACTION_OFFERED);
-    if (worker->inputs.membership == MEMBERSHIP_LOST || !consumer_owns(worker->inputs.consumer)) {
-        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
-                         "the assignment was lost while a transaction was open");
-    }
-    status = decide(worker, error);
-    if (status == STATUS_OK) {
-        set_state(transaction, TRANSACTION_DECIDED);
-    }
-    return status;
+    return watched ? key_guard_compare(env->options.key_guard, env->now_us, error) : STATUS_OK;
 }
 
-/* Ends a back-off and loosens rule 10. A claim is no progress: what failed comes after it. */
-static void note_progress(struct worker *worker)
+enum status transaction_commit(struct transaction *transaction, struct error *error)
 {
-    ensure(worker->outputs.unit_limit > 0);
-    if (worker->outputs.transaction.units > 0) {
-        uint64_t limit = (uint64_t)worker->config->commit.records;
-        worker->outputs.unit_limit =
-            worker->outputs.unit_limit >= limit / 2 ? limit : worker->outputs.unit_limit * 2;
-        if (worker->outputs.growth < worker->config->commit.growth) {
-            worker->outputs.growth += 1;
+    struct environment *env = transaction->env;
+    if (transaction->state == IDLE) {
+        return STATUS_OK;
+    }
+    int busy = meters_turn_to(env->meters, BUSY_COMMIT);
+    env_tick(env);
+    int64_t began_us = env->now_us;
+    TRY(guard_keys(transaction, error));
+    TRY(transaction_flush_stores(transaction, false, error));
+    TRY(commit_at_broker(transaction, error));
+    env_tick(env);
+    log_debug("transaction", "committed units=%" PRIu64 " ms=%.1f", transaction->work,
+              (double)(env->now_us - transaction->opened_us) / 1000);
+
+    enum status stores = commit_tasks(transaction, error);
+    lengthen(transaction);
+    reset(transaction, true);
+    transaction->committed_us = env->now_us;
+    recorder_commit(env->recorder, env_wall_ms(env), env->now_us - began_us);
+    (void)meters_turn_to(env->meters, busy);
+    TRY(stores);
+    return retire_producer(transaction, error);
+}
+
+enum status transaction_commit_idle(struct transaction *transaction, struct error *error)
+{
+    if (transaction->state == IDLE) {
+        TRY(guard_keys(transaction, error));
+    } else if (transaction->env->now_us >= transaction_idle_deadline(transaction) ||
+               transaction_is_due(transaction) || transaction_is_old(transaction)) {
+        enum status status = transaction_commit(transaction, error);
+        transaction->growth = 1;
+        TRY(status);
+    }
+    return transaction_flush_stores(transaction, false, error);
+}
+
+enum status transaction_commit_positions(struct transaction *transaction, bool now,
+                                         struct error *error)
+{
+    ensure(transaction->state == IDLE);
+    if (!now && transaction->env->now_us - transaction->committed_us <= IDLE_POSITIONS_US) {
+        return STATUS_OK;
+    }
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        if (has_skipped(assigned)) {
+            TRY(transaction_join(transaction, assigned, error));
         }
-        worker->recovery.backoff_ms = 0;
-        worker->recovery.fenced.count = 0;
+    }
+    return transaction_commit(transaction, error);
+}
+
+void transaction_await_visibility(struct transaction *transaction)
+{
+    if (transaction->producer != NULL && transaction->producer->gap_us > 0) {
+        int64_t left_us = transaction->committed_us + CONTROL_RECORDS_US - transaction->env->now_us;
+        env_sleep(transaction->env, larger(left_us + 999, 0) / 1000);
     }
 }
 
-enum status transaction_commit(struct worker *worker, struct error *error)
+enum status transaction_abort(struct transaction *transaction)
 {
-    struct transaction *transaction = &worker->outputs.transaction;
-    ensure(transaction->state == TRANSACTION_OPEN);
-    int before = meters_turn_to(recorder_meters(worker->report), BUSY_COMMIT);
-    now_tick(&worker->now);
-    int64_t began_us = worker->now.us;
-    enum status status = worker_guard_keys(worker, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = transaction_flush_stores(worker, false, error);
-    status = status == STATUS_OK ? commit_at_broker(worker, error) : status;
-    if (status != STATUS_OK) {
-        return status;
-    }
-    now_tick(&worker->now);
-    log_debug("transaction", "committed units=%" PRIu64 " ms=%.1f", transaction->units,
-              (double)(worker->now.us - transaction->opened_us) / 1000);
-    status = apply_all(worker, error);
-    set_state(transaction, TRANSACTION_IDLE);
-    if (transaction->judged != NULL && !transaction->judged->stays) {
-        judged_forget(&worker->judged, transaction->judged);
-    }
-    note_progress(worker);
-    reset(worker);
-    transaction->committed_us = worker->now.us;
-    transaction->gap_until_us = worker->now.us + worker->outputs.producer->gap_us;
-    recorder_commit(worker->report, now_wall_ms(&worker->now), worker->now.us - began_us);
-    (void)meters_turn_to(recorder_meters(worker->report), before);
-    return status == STATUS_OK ? retire_if_suspect(worker, error) : status;
-}
-
-bool transaction_abort(struct worker *worker)
-{
-    struct transaction *transaction = &worker->outputs.transaction;
-    bool usable = true;
-    for (struct grant *grant = worker->grants; grant != NULL; grant = grant->next) {
-        if (grant->state == GRANT_RUNNING) {
-            task_keep_committed(grant->task);
+    struct environment *env = transaction->env;
+    ensure(transaction->state != COMMITTED);
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        if (assigned->state == TASK_RUNNING) {
+            task_keep_committed(assigned->task);
         }
-        grant_abort(grant);
+        task_abort(assigned->task);
     }
-    ensure(transaction->state != TRANSACTION_DECIDED); /* transaction_commit goes on to IDLE */
-    if (transaction->state != TRANSACTION_IDLE) {
-        struct error error;
+    bool sound = true;
+    if (transaction->state != IDLE) {
+        struct error ignored;
         enum status status = STATUS_RETRY;
-        int64_t deadline_us = worker->now.us + 5 * INT64_C(1000000);
-        while (status == STATUS_RETRY && worker->now.us < deadline_us) {
-            status = producer_abort(worker->outputs.producer, 1000, &error);
-            now_tick(&worker->now);
+        int64_t deadline_us = env->now_us + 5000000;
+        while (status == STATUS_RETRY && env->now_us < deadline_us) {
+            status = producer_abort(transaction->producer, 1000, &ignored);
+            env_tick(env);
         }
-        usable = status == STATUS_OK && !producer_suspect(worker->outputs.producer);
-        transaction->gap_until_us = worker->now.us + worker->outputs.producer->gap_us;
-        set_state(transaction, TRANSACTION_IDLE);
-        recorder_add(worker->report, COUNTER_ABORTS, 1);
+        sound = status == STATUS_OK && !producer_suspect(transaction->producer);
+        recorder_add(env->recorder, COUNTER_ABORTS, 1);
     }
-    recorder_abort(worker->report);
-    reset(worker);
-    return usable;
+    recorder_abort(env->recorder);
+    reset(transaction, false);
+    return sound ? STATUS_OK : STATUS_REOPEN;
 }
 
-bool transaction_old(const struct worker *worker)
+enum status transaction_probe(struct transaction *transaction, const struct broker_offset *offsets,
+                              size_t count, struct error *error)
 {
-    const struct transaction *transaction = &worker->outputs.transaction;
-    return transaction->sent_us != 0 &&
-           worker->now.us - transaction->sent_us >
-               worker->config->broker.transaction_timeout_ms * INT64_C(500);
-}
-
-/* A commit is a pause, and many changes of a key cost no more than one. So transactions grow while
-   there is always a next record: then nobody waits for the newest results. */
-bool transaction_due(const struct worker *worker)
-{
-    const struct transaction *transaction = &worker->outputs.transaction;
-    const struct outputs *outputs = &worker->outputs;
-    bool whole = outputs->unit_limit == (uint64_t)worker->config->commit.records;
-    return transaction->state == TRANSACTION_OPEN &&
-           (transaction->units >= outputs->unit_limit * (whole ? (uint64_t)outputs->growth : 1) ||
-            transaction->size >= worker->config->commit.size ||
-            worker->now.us - transaction->opened_us >=
-                worker->config->commit.interval_ms * outputs->growth * INT64_C(1000));
+    ensure(transaction->state == IDLE && transaction->ready);
+    TRY(producer_begin(transaction->producer, error));
+    enum status sent = producer_send_offsets(
+        transaction->producer, assignment_consumer(transaction->assignment), offsets, count, error);
+    struct error why;
+    enum status aborted = STATUS_RETRY;
+    for (int i = 0; i < 5 && aborted == STATUS_RETRY; i++) {
+        aborted = producer_abort(transaction->producer, 1000, &why);
+    }
+    env_tick(transaction->env);
+    if (sent != STATUS_OK) {
+        return error->status = aborted == STATUS_OK || sent == STATUS_FATAL ? sent : STATUS_REOPEN;
+    }
+    if (aborted != STATUS_OK) {
+        return error_set(error, STATUS_REOPEN, ERROR_TIMED_OUT,
+                         "the proof of ownership could not be ended: %s", why.text);
+    }
+    if (producer_suspect(transaction->producer)) {
+        return error_set(error, STATUS_REOPEN, ERROR_TIMED_OUT,
+                         "a request of the proof of ownership was answered late or not at all");
+    }
+    return STATUS_OK;
 }

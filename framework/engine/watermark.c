@@ -2,6 +2,7 @@
 #include "engine/watermark.h"
 
 #include "base/log.h"
+#include "engine/checkpoint.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -41,9 +42,10 @@ struct topic_watch {
 };
 
 struct watermarks {
+    struct environment *env;
     const struct worker_options *options;
     const struct graph *graph;
-    struct now *now;
+    const struct assignment *assignment;
     int64_t next_us, counted_us;
     struct topic_watch *topics; /* by index of graph->topics */
 };
@@ -62,7 +64,6 @@ struct input_watch {
     bool idle;           /* of a timed repartition */
     int64_t record_time; /* of a timed repartition: that of its last record */
     int64_t idle_end;    /* of another input: the end at which the broker found it idle, or -1 */
-    int64_t first_end;   /* below this offset nothing of the other inputs is taken */
     struct pending pending[PENDING_LIMIT];
     size_t pending_count;
 };
@@ -73,29 +74,19 @@ struct watermark {
     struct input_watch inputs[]; /* by position in the sub-topology */
 };
 
-static int64_t larger(int64_t a, int64_t b)
+static struct input_watch *watch_of(const struct input *input)
 {
-    return a > b ? a : b;
+    return &input->assigned->watermark->inputs[input->position];
 }
 
-static int64_t smaller(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static struct input_watch *watch_of(const struct grant *grant, const struct input *input)
-{
-    return &grant->watermark->inputs[input->position];
-}
-
-struct watermarks *watermarks_create(const struct worker_options *options, struct now *now)
+struct watermarks *watermarks_create(struct environment *env, const struct assignment *assignment)
 {
     struct watermarks *all = memory_allocate(sizeof *all);
-    *all = (struct watermarks){.options = options, .graph = options->program->graph, .now = now};
+    *all = (struct watermarks){env, &env->options, env->graph, assignment};
     all->topics = memory_allocate(all->graph->topic_count * sizeof *all->topics);
     for (uint32_t t = 0; t < all->graph->topic_count; t++) {
         struct topic_watch *topic = &all->topics[t];
-        topic->partitions = options->topics[t].partition_count;
+        topic->partitions = env->options.topics[t].partition_count;
         topic->silences =
             memory_allocate((size_t)(topic->partitions + 1) * sizeof *topic->silences);
     }
@@ -136,10 +127,10 @@ void watermark_destroy(struct watermark *watermark)
 /* ---- The time of a task's inputs ---- */
 
 /* A record that is about to run is still to be read. */
-static bool is_idle(const struct grant *grant, const struct input *input)
+static bool is_idle(const struct input *input)
 {
-    const struct worker_options *options = grant->watermark->all->options;
-    const struct input_watch *watch = watch_of(grant, input);
+    const struct worker_options *options = input->assigned->watermark->all->options;
+    const struct input_watch *watch = watch_of(input);
     const struct topic_facts *facts = &options->topics[input->index];
     if (watch->timed) {
         return watch->idle;
@@ -154,11 +145,11 @@ static bool is_idle(const struct grant *grant, const struct input *input)
     return options->until_end || input->end == watch->idle_end;
 }
 
-static void note_idle(const struct grant *grant)
+static void note_idle(const struct assigned_task *assigned)
 {
-    for (size_t i = 0; i < grant->input_count; i++) {
-        const struct input *input = &grant->inputs[i];
-        node_times_set_idle(grant->task->times, input->position, is_idle(grant, input));
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        const struct input *input = &assigned->inputs[i];
+        node_times_set_idle(assigned->task->times, input->position, is_idle(input));
     }
 }
 
@@ -172,14 +163,33 @@ static void wake(struct input_watch *watch)
 }
 
 /* The record of a source may be on its way to another input of the same task. */
-static void wake_below(const struct grant *grant, const struct input *source)
+static void wake_below(const struct input *source)
 {
-    const struct graph *graph = grant->watermark->all->graph;
-    for (size_t i = 0; i < grant->input_count; i++) {
-        if (graph_reaches(graph, source->node, grant->inputs[i].node, GRAPH_IN_TIME)) {
-            wake(watch_of(grant, &grant->inputs[i]));
+    struct assigned_task *assigned = source->assigned;
+    const struct graph *graph = assigned->watermark->all->graph;
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        if (graph_reaches(graph, source->node, assigned->inputs[i].node, GRAPH_IN_TIME)) {
+            wake(watch_of(&assigned->inputs[i]));
         }
     }
+}
+
+/* The readers of a timed repartition decide by the record time whether a record is late. A record
+   without a timestamp gets one from the broker, which is no record time either. */
+void watermark_add_header(struct task *task, struct task_output *output)
+{
+    leat_record *record = &output->record;
+    if (record->timestamp_ms == output->time_ms && output->time_ms != NO_TIME) {
+        return;
+    }
+    leat_header *headers = arena_take(&task->arena, (record->header_count + 1) * sizeof *headers);
+    uint8_t *time = arena_take(&task->arena, 8);
+    put_u64(time, (uint64_t)output->time_ms);
+    if (record->header_count > 0) {
+        memcpy(headers, record->headers, record->header_count * sizeof *headers);
+    }
+    headers[record->header_count++] = (leat_header){TIME_HEADER, {time, 8}};
+    record->headers = headers;
 }
 
 static int64_t take_header(leat_record *record)
@@ -193,39 +203,41 @@ static int64_t take_header(leat_record *record)
     return larger((int64_t)get_u64(last->value.data), NO_TIME);
 }
 
-void watermark_take_record(struct grant *grant, const struct input *input, leat_record *record)
+void watermark_take_record(const struct input *input, leat_record *record)
 {
-    struct input_watch *watch = watch_of(grant, input);
+    struct assigned_task *assigned = input->assigned;
+    struct input_watch *watch = watch_of(input);
     struct record_time time = {record->timestamp_ms,
-                               input->dated == NULL || source_time_counts(input->dated, record)};
+                               !input->extracts_time || source_time_counts(input->source, record)};
     if (watch->repartition) {
         time.ms = take_header(record);
         watch->record_time = time.ms == NO_TIME ? watch->record_time : time.ms;
         watch->idle = false;
     }
-    if (grant->input_count > 1) {
-        if (grant->task->sub->looped && !watch->repartition) {
-            wake_below(grant, input);
+    if (assigned->input_count > 1) {
+        if (assigned->task->sub->looped && !watch->repartition) {
+            wake_below(input);
         }
-        note_idle(grant);
+        note_idle(assigned);
     }
-    task_take_time(grant->task, input->position, time);
+    task_take_time(assigned->task, input->position, time);
 }
 
-int64_t watermark_record_time(const struct grant *grant, const struct input *input)
+int64_t watermark_record_time(const struct input *input)
 {
-    const struct input_watch *watch = watch_of(grant, input);
+    const struct input_watch *watch = watch_of(input);
     return watch->timed ? watch->record_time
-                        : node_times_clock(grant->task->times, input->position);
+                        : node_times_clock(input->assigned->task->times, input->position);
 }
 
 /* W1: takes the watermarks whose records have all been read. */
-static void take_pending(const struct grant *grant, const struct input *input)
+static void take_pending(const struct input *input)
 {
-    struct input_watch *watch = watch_of(grant, input);
+    struct input_watch *watch = watch_of(input);
     size_t taken = 0;
     while (taken < watch->pending_count && input->next >= watch->pending[taken].end) {
-        node_times_raise_input(grant->task->times, input->position, watch->pending[taken].time);
+        node_times_raise_input(input->assigned->task->times, input->position,
+                               watch->pending[taken].time);
         watch->idle = watch->pending[taken].idle;
         taken += 1;
     }
@@ -237,19 +249,19 @@ static void take_pending(const struct grant *grant, const struct input *input)
 }
 
 /* `idle_advance`. A repartition does not go on by the clock: its readers do. */
-static void advance_quiet(const struct grant *grant, int64_t wait_ms)
+static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
 {
-    struct watermark *watermark = grant->watermark;
-    const struct task *task = grant->task;
-    int64_t now_us = watermark->all->now->us;
+    struct watermark *watermark = assigned->watermark;
+    const struct task *task = assigned->task;
+    int64_t now_us = watermark->all->env->now_us;
     if (now_us - watermark->turned_us > SLEPT_US) {
         watermark->awake_us = now_us; /* records may have come, and are on their way */
     }
     watermark->turned_us = now_us;
-    for (size_t i = 0; i < grant->input_count; i++) {
-        const struct input *input = &grant->inputs[i];
-        const struct input_watch *watch = watch_of(grant, input);
-        bool quiet = input->end >= 0 && input->buffer_count == 0 && (!watch->timed || watch->idle);
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        const struct input *input = &assigned->inputs[i];
+        const struct input_watch *watch = watch_of(input);
+        bool quiet = input->end >= 0 && input->buffered == 0 && (!watch->timed || watch->idle);
         node_times_set_quiet(task->times, input->position,
                              quiet ? larger(input->end_us, watermark->awake_us) / 1000 : INT64_MAX);
     }
@@ -258,73 +270,52 @@ static void advance_quiet(const struct grant *grant, int64_t wait_ms)
     }
 }
 
-bool watermark_advance(struct grant *grant)
+bool watermark_advance(struct assigned_task *assigned)
 {
-    const struct worker_options *options = grant->watermark->all->options;
-    ensure(grant->state == GRANT_RUNNING);
-    for (size_t i = 0; i < grant->input_count; i++) {
-        take_pending(grant, &grant->inputs[i]);
+    const struct worker_options *options = assigned->watermark->all->options;
+    ensure(assigned->state == TASK_RUNNING);
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        take_pending(&assigned->inputs[i]);
     }
-    note_idle(grant);
+    note_idle(assigned);
     if (options->program->config->idle_advance_ms > 0) {
-        advance_quiet(grant, options->program->config->idle_advance_ms);
+        advance_quiet(assigned, options->program->config->idle_advance_ms);
     }
-    task_update_time(grant->task);
-    watermark_report(grant);
-    return node_times_moved(grant->task->times) >=
+    task_update_time(assigned->task);
+    watermark_report(assigned);
+    return node_times_moved(assigned->task->times) >=
            (options->until_end ? MOVED_NODE : MOVED_REPARTITION);
 }
 
-void watermark_report(const struct grant *grant)
+void watermark_report(const struct assigned_task *assigned)
 {
-    const struct task *task = grant->task;
+    const struct task *task = assigned->task;
     int64_t least = INT64_MAX;
     int64_t newest = NO_TIME;
     for (uint32_t i = 0; i < task->sub->node_count; i++) {
         uint32_t node = task->sub->nodes[i];
         if (task->program->graph->nodes[node].timed) {
             int64_t watermark = node_times_watermark(task->times, node);
-            gauge_set(&grant->row->watermarks_ms[node], watermark);
+            gauge_set(&assigned->metrics->watermarks_ms[node], watermark);
             least = smaller(least, watermark);
         }
     }
-    for (size_t i = 0; least != INT64_MAX && i < grant->input_count; i++) {
-        newest = larger(newest, watermark_record_time(grant, &grant->inputs[i]));
+    for (size_t i = 0; least != INT64_MAX && i < assigned->input_count; i++) {
+        newest = larger(newest, watermark_record_time(&assigned->inputs[i]));
     }
-    gauge_set(&grant->row->time_lag_ms, least != NO_TIME && newest > least ? newest - least : 0);
+    gauge_set(&assigned->metrics->time_lag_ms,
+              least != NO_TIME && newest > least ? newest - least : 0);
 }
 
 /* ---- Commit and recovery ---- */
 
-void watermark_prepare_commit(struct grant *grant)
+void watermark_prepare_commit(struct assigned_task *assigned)
 {
-    if (grant->state == GRANT_RUNNING) {
-        task_update_time(grant->task);
+    if (assigned->state == TASK_RUNNING) {
+        task_update_time(assigned->task);
     }
-    task_note_fired(grant->task); /* W2 */
-    node_times_committing(grant->task->times);
-}
-
-void watermark_save(struct grant *grant, struct stamp *stamp)
-{
-    struct task *task = grant->task;
-    int64_t least = INT64_MAX;
-    for (size_t i = 0; i < task->instance_count; i++) {
-        if (node_times_is_saved(task->instances[i].graph_node)) {
-            least = smaller(least, node_times_watermark(task->times, task->instances[i].node));
-        }
-    }
-    least = least == INT64_MAX ? node_times_least_input(task->times) : least;
-    struct stamp_watermark *list = arena_take(&task->arena, task->instance_count * sizeof *list);
-    stamp->stream_time = least == NO_TIME ? INT64_MIN : least;
-    stamp->watermarks = list;
-    for (size_t i = 0; i < task->instance_count; i++) {
-        const struct graph_node *node = task->instances[i].graph_node;
-        int64_t watermark = node_times_watermark(task->times, task->instances[i].node);
-        if (node_times_is_saved(node) && watermark != least) {
-            list[stamp->watermark_count++] = (struct stamp_watermark){node->name_hash, watermark};
-        }
-    }
+    task_note_fired(assigned->task); /* W2 */
+    node_times_committing(assigned->task->times);
 }
 
 /* What stands for every published time that has no entry of its own. */
@@ -350,37 +341,40 @@ static bool needs_mark(const struct graph *graph, uint32_t node)
     return needs;
 }
 
-static bool publish_node(struct grant *grant, uint32_t node, int64_t least, char *metadata)
+static bool publish_node(struct assigned_task *assigned, uint32_t node, int64_t least,
+                         char *metadata)
 {
-    const struct watermarks *all = grant->watermark->all;
+    const struct watermarks *all = assigned->watermark->all;
     uint32_t hash = all->graph->nodes[node].name_hash;
-    int64_t fired = node_times_fired(grant->task->times, node);
+    int64_t fired = node_times_fired(assigned->task->times, node);
     bool closed = all->options->close_windows && needs_mark(all->graph, node) &&
-                  grant->replacement == NULL &&
-                  task_is_closed(grant->task, node, now_wall_ms(all->now));
-    return (fired == least || owner_add(metadata, OWNER_PUBLISHED, hash, fired)) &&
-           (!closed || owner_add(metadata, OWNER_CLOSED, hash, 1));
+                  !assigned->override.replacing &&
+                  task_is_closed(assigned->task, node, env_wall_ms(all->env));
+    return (fired == least || metadata_add(metadata, METADATA_PUBLISHED, hash, fired)) &&
+           (!closed || metadata_add(metadata, METADATA_CLOSED, hash, 1));
 }
 
-enum status watermark_publish(struct grant *grant, const struct input *input, const char *id,
-                              int64_t sequence, char metadata[BROKER_METADATA_SIZE],
-                              struct error *error)
+enum status watermark_publish(const struct input *input, int64_t sequence,
+                              char metadata[BROKER_METADATA_SIZE], struct error *error)
 {
-    const struct task *task = grant->task;
+    struct assigned_task *assigned = input->assigned;
+    const struct task *task = input->assigned->task;
     const struct graph *graph = task->program->graph;
     int64_t least = least_fired(task);
-    int64_t record_time = watermark_record_time(grant, input);
+    int64_t record_time = watermark_record_time(input);
     bool fits = true;
-    owner_write(metadata, id, sequence, least, record_time);
+    metadata_write(metadata, assigned->watermark->all->env->transactional_id, sequence, least,
+                   record_time);
     for (uint32_t i = 0; i < task->sub->node_count && fits; i++) {
         uint32_t node = task->sub->nodes[i];
-        fits = !graph->nodes[node].timed || publish_node(grant, node, least, metadata);
+        fits = !graph->nodes[node].timed || publish_node(input->assigned, node, least, metadata);
     }
     for (uint32_t i = task->sub->input_count; i < task->sub->clock_count && fits; i++) {
         const struct graph_clock *clock = &task->sub->clocks[i];
         int64_t time = node_times_clock(task->times, i);
         fits = clock->input != input->position || time == smaller(least, record_time) ||
-               owner_add(metadata, OWNER_ASSIGNED, graph->nodes[clock->assigner].name_hash, time);
+               metadata_add(metadata, METADATA_ASSIGNED, graph->nodes[clock->assigner].name_hash,
+                            time);
     }
     if (!fits) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
@@ -392,38 +386,39 @@ enum status watermark_publish(struct grant *grant, const struct input *input, co
 }
 
 /* What a task has committed of a node's fired time. */
-static int64_t published_in(const struct owner *owner, const char *metadata,
+static int64_t published_in(const struct offset_metadata *parsed, const char *metadata,
                             const struct graph_node *node)
 {
-    return owner->known ? owner_find(metadata, OWNER_PUBLISHED, node->name_hash, owner->published)
-                        : NO_TIME;
+    return parsed->known
+               ? metadata_find(metadata, METADATA_PUBLISHED, node->name_hash, parsed->published)
+               : NO_TIME;
 }
 
 /* The same of the largest timestamp of a clock that is not a timed repartition. A renamed node
    has no entry, and the record time alone may be years ahead of what it assigns. */
-static int64_t clock_in(const struct graph *graph, const struct owner *owner, const char *metadata,
-                        const struct graph_clock *clock)
+static int64_t clock_in(const struct graph *graph, const struct offset_metadata *parsed,
+                        const char *metadata, const struct graph_clock *clock)
 {
-    return clock->assigner == GRAPH_NONE || !owner->known
-               ? owner->record_time
-               : owner_find(metadata, OWNER_ASSIGNED, graph->nodes[clock->assigner].name_hash,
-                            smaller(owner->published, owner->record_time));
+    return clock->assigner == GRAPH_NONE || !parsed->known
+               ? parsed->record_time
+               : metadata_find(metadata, METADATA_ASSIGNED, graph->nodes[clock->assigner].name_hash,
+                               smaller(parsed->published, parsed->record_time));
 }
 
-void watermark_restore(struct grant *grant, const struct broker_offset *offsets)
+void watermark_restore(struct assigned_task *assigned, const struct broker_offset *offsets)
 {
-    struct task *task = grant->task;
+    struct task *task = assigned->task;
     const struct graph *graph = task->program->graph;
-    for (size_t i = 0; i < grant->input_count; i++) {
-        const struct input *input = &grant->inputs[i];
-        struct input_watch *watch = watch_of(grant, input);
-        watch->record_time = input->owner.record_time;
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        const struct input *input = &assigned->inputs[i];
+        struct input_watch *watch = watch_of(input);
+        watch->record_time = input->metadata.record_time;
         watch->idle = false;
         watch->pending_count = 0;
         for (uint32_t c = 0; c < task->sub->clock_count; c++) {
             const struct graph_clock *clock = &task->sub->clocks[c];
             if (clock->input == input->position) {
-                int64_t time = clock_in(graph, &input->owner, offsets[i].metadata, clock);
+                int64_t time = clock_in(graph, &input->metadata, offsets[i].metadata, clock);
                 node_times_restore_clock(task->times, c, watch->timed ? NO_TIME : time);
             }
         }
@@ -431,8 +426,9 @@ void watermark_restore(struct grant *grant, const struct broker_offset *offsets)
     for (uint32_t n = 0; n < task->sub->node_count; n++) {
         const struct graph_node *node = &graph->nodes[task->sub->nodes[n]];
         int64_t fired = NO_TIME;
-        for (size_t i = 0; i < grant->input_count; i++) {
-            fired = larger(fired, published_in(&grant->inputs[i].owner, offsets[i].metadata, node));
+        for (size_t i = 0; i < assigned->input_count; i++) {
+            fired = larger(fired,
+                           published_in(&assigned->inputs[i].metadata, offsets[i].metadata, node));
         }
         node_times_restore_fired(task->times, task->sub->nodes[n], fired);
     }
@@ -448,7 +444,7 @@ struct seen_topic {
 struct seen_partition {
     int64_t end;
     bool silent; /* all of it is committed, and has been for a while */
-    struct owner owner;
+    struct offset_metadata parsed;
 };
 
 /* How far all tasks of a timed node are, or all that write to a timed repartition. */
@@ -543,7 +539,7 @@ static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partiti
     struct silence *silence = &all->topics[topic].silences[partition];
     if (silence->since_us == 0 || silence->committed != committed ||
         silence->end != fetch->partitions[at].end) {
-        *silence = (struct silence){committed, fetch->partitions[at].end, all->now->us};
+        *silence = (struct silence){committed, fetch->partitions[at].end, all->env->now_us};
     }
     const struct graph_node *node = &all->graph->nodes[all->graph->topics[topic].node];
     int64_t idle_us = node->kind != GRAPH_SOURCE
@@ -560,25 +556,22 @@ static enum status ask(struct fetch *fetch, struct error *error)
     ensure(fetch->count > 0 && fetch->partitions == NULL);
     struct broker *broker = fetch->all->options->broker;
     const char *application = fetch->graph->config->application;
-    fetch->asked_us = fetch->all->now->us;
-    enum status status = broker_committed_unstable(broker, application, fetch->offsets,
-                                                   fetch->count, FETCH_WAIT_MS, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    fetch->asked_us = fetch->all->env->now_us;
+    TRY(broker_committed_unstable(broker, application, fetch->offsets, fetch->count, FETCH_WAIT_MS,
+                                  error));
     struct broker_partition *partitions = memory_allocate(fetch->count * sizeof *partitions);
     int64_t *ends = memory_allocate(fetch->count * sizeof *ends);
     for (size_t i = 0; i < fetch->count; i++) {
         partitions[i] =
             (struct broker_partition){fetch->offsets[i].topic, fetch->offsets[i].partition};
     }
-    status = broker_log_ends(broker, partitions, fetch->count, ends, error);
-    now_tick(fetch->all->now);
+    enum status status = broker_log_ends(broker, partitions, fetch->count, ends, error);
+    env_tick(fetch->all->env);
     fetch->partitions = memory_allocate(fetch->count * sizeof *fetch->partitions);
     for (uint32_t t = 0; t < fetch->graph->topic_count && status == STATUS_OK; t++) {
         for (int32_t p = 0; fetch->topics[t].asked && p < partitions_of(fetch, t); p++) {
             size_t at = place_of(fetch, t, p);
-            owner_read(&fetch->partitions[at].owner, fetch->offsets[at].metadata, application);
+            metadata_read(&fetch->partitions[at].parsed, fetch->offsets[at].metadata, application);
             fetch->partitions[at].end = ends[at];
             fetch->partitions[at].silent = is_silent(fetch, t, p);
         }
@@ -622,8 +615,8 @@ static struct progress find_progress(struct fetch *fetch, const struct graph_nod
         const struct seen_partition *seen = &fetch->partitions[place_of(fetch, topic, partition)];
         const struct graph_clock *clock =
             &graph->sub_topologies[node->sub_topology].clocks[node->follows[i].clock];
-        int64_t time = smaller(clock_in(graph, &seen->owner, offset->metadata, clock),
-                               seen->owner.record_time);
+        int64_t time = smaller(clock_in(graph, &seen->parsed, offset->metadata, clock),
+                               seen->parsed.record_time);
         if (graph->topics[topic].timed) {
             const struct found *above = find_time(fetch, graph->topics[topic].node);
             time = above->time;
@@ -631,10 +624,11 @@ static struct progress find_progress(struct fetch *fetch, const struct graph_nod
         }
         progress.present = true;
         progress.silent &= seen->silent;
-        progress.closed |= owner_find(offset->metadata, OWNER_CLOSED, node->name_hash, 0) == 1;
+        progress.closed |=
+            metadata_find(offset->metadata, METADATA_CLOSED, node->name_hash, 0) == 1;
         progress.overrun |= offset->offset > end_of(fetch, topic, partition);
         progress.published =
-            larger(progress.published, published_in(&seen->owner, offset->metadata, node));
+            larger(progress.published, published_in(&seen->parsed, offset->metadata, node));
         progress.reachable = larger(progress.reachable, node->follows[i].holds ? NO_TIME : time);
     }
     return progress;
@@ -746,11 +740,11 @@ static size_t find_laggard(struct fetch *fetch, uint32_t node)
 }
 
 /* One line a minute while a watermark stands and other writers are ahead. */
-static void warn_stalled(struct fetch *fetch, const struct grant *grant, const struct input *input)
+static void warn_stalled(struct fetch *fetch, const struct input *input)
 {
     struct topic_watch *topic = &fetch->all->topics[input->index];
     const struct found *found = find_time(fetch, input->node);
-    int64_t now_us = fetch->all->now->us;
+    int64_t now_us = fetch->all->env->now_us;
     if (found->most - STALLED_MS <= found->time || topic->stalled_time != found->time) {
         topic->stalled_time = found->time;
         topic->stalled_us = now_us;
@@ -766,8 +760,8 @@ static void warn_stalled(struct fetch *fetch, const struct grant *grant, const s
     }
     log_warn("task",
              "time stands at=%s task=%s waits for topic=%s partition=%" PRId32 " unread=%" PRId64,
-             time, grant->task->name, fetch->offsets[at].topic, fetch->offsets[at].partition,
-             unread(fetch, at));
+             time, input->assigned->task->name, fetch->offsets[at].topic,
+             fetch->offsets[at].partition, unread(fetch, at));
 }
 
 /* ---- A table that is read first ---- */
@@ -801,150 +795,124 @@ static bool note_filled(const struct fetch *fetch, uint32_t topic)
 }
 
 /* Whether nothing of the task was ever committed, or not since a reset. */
-static bool is_new(const struct grant *grant)
+static bool is_new(const struct assigned_task *assigned)
 {
-    bool new = grant->sequence == 0;
-    for (size_t i = 0; i < grant->input_count; i++) {
-        new = new && grant->inputs[i].committed == BROKER_NO_OFFSET;
+    bool fresh = checkpoint_sequence(assigned->checkpoint) == 0;
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        fresh = fresh && assigned->inputs[i].committed == BROKER_NO_OFFSET;
     }
-    return new || grant_was_reset(grant);
+    return fresh || inputs_were_reset(assigned);
 }
 
 /* Whether the task has inputs that are not read first, and has taken no record of them. */
-static bool is_before_first(const struct grant *grant)
+static bool is_before_first(const struct assigned_task *assigned)
 {
     bool others = false;
     bool taken = false;
-    for (size_t i = 0; i < grant->input_count; i++) {
-        if (!grant->watermark->all->graph->topics[grant->inputs[i].index].first) {
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        if (!assigned->watermark->all->graph->topics[assigned->inputs[i].index].first) {
             others = true;
-            taken = taken || watermark_record_time(grant, &grant->inputs[i]) != NO_TIME;
+            taken = taken || watermark_record_time(&assigned->inputs[i]) != NO_TIME;
         }
     }
     return others && !taken;
 }
 
-static enum status read_end(const struct grant *grant, const struct input *input, int64_t *end,
-                            struct error *error)
+static enum status read_end(const struct input *input, int64_t *end, struct error *error)
 {
     int64_t start = 0;
-    return broker_log_range(grant->watermark->all->options->broker, input->topic, input->partition,
-                            &start, end, error);
+    return broker_log_range(input->assigned->watermark->all->options->broker, input->topic,
+                            input->partition, &start, end, error);
 }
 
-static enum status note_first_end(struct grant *grant, const struct input *input, struct bytes key,
-                                  struct error *error)
+static enum status note_first_end(const struct input *input, struct bytes key, struct error *error)
 {
-    int64_t *end = &watch_of(grant, input)->first_end;
+    int64_t end = 0;
     uint8_t value[8];
-    enum status status = read_end(grant, input, end, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    put_u64(value, (uint64_t)*end);
-    status = task_write(grant->task, FORMAT_TABLE, key, (struct bytes){value, sizeof value});
-    if (status != STATUS_OK) {
-        *error = grant->task->failure;
-    }
-    return status;
+    TRY(read_end(input, &end, error));
+    inputs_set_first_end(input, end);
+    put_u64(value, (uint64_t)end);
+    return task_put(input->assigned->task, FORMAT_TABLE, key, (struct bytes){value, sizeof value},
+                    error);
 }
 
 /* The topic may have been recreated since: then nothing may ever lie where the old one ended. */
-static enum status load_first_end(struct grant *grant, const struct input *input, struct bytes key,
-                                  struct error *error)
+static enum status load_first_end(const struct input *input, struct bytes key, struct error *error)
 {
     struct bytes value;
-    enum status status = store_get(grant->task->tables[FORMAT_TABLE].table, key, &value, error);
+    enum status status =
+        store_get(input->assigned->task->tables[FORMAT_TABLE].table, key, &value, error);
     if (status != STATUS_OK || value.size != 8) {
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     }
     int64_t noted = (int64_t)get_u64(value.data);
     int64_t end = noted;
-    status = input->next < noted ? read_end(grant, input, &end, error) : STATUS_OK;
-    watch_of(grant, input)->first_end = smaller(end, noted);
+    status = input->next < noted ? read_end(input, &end, error) : STATUS_OK;
+    inputs_set_first_end(input, smaller(end, noted));
     return status;
 }
 
 /* W6. */
-enum status watermark_claim_first(struct grant *grant, struct error *error)
+enum status watermark_claim_first(struct assigned_task *assigned, struct error *error)
 {
-    const struct watermarks *all = grant->watermark->all;
-    ensure(grant->state == GRANT_READY && grant->touched);
-    enum status status = STATUS_OK;
-    task_begin_unit(grant->task, now_wall_ms(all->now));
-    for (size_t i = 0; i < grant->input_count && status == STATUS_OK; i++) {
-        const struct input *input = &grant->inputs[i];
+    const struct watermarks *all = assigned->watermark->all;
+    ensure(assigned->state == TASK_READY && assigned->in_transaction);
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        const struct input *input = &assigned->inputs[i];
         const struct graph_topic *topic = &all->graph->topics[input->index];
-        if (!grant->task->stateful || !topic->first) {
+        if (!assigned->task->stateful || !topic->first) {
             continue;
         }
         if (graph_fills_first(topic)) {
-            watch_of(grant, input)->first_end = is_before_first(grant) ? FIRST_END_UNKNOWN : 0;
+            inputs_set_first_end(input, is_before_first(assigned) ? FIRST_END_UNKNOWN : 0);
             continue;
         }
         char *key = memory_format("=first/%s", input->topic);
-        status = is_new(grant) ? note_first_end(grant, input, bytes_of(key), error)
-                               : load_first_end(grant, input, bytes_of(key), error);
+        enum status status = is_new(assigned) ? note_first_end(input, bytes_of(key), error)
+                                              : load_first_end(input, bytes_of(key), error);
         free(key);
+        TRY(status);
     }
-    task_end_unit(grant->task);
-    return status;
-}
-
-bool watermark_reads_first(const struct grant *grant, const struct input *input)
-{
-    if (input != NULL) {
-        return input->next < watch_of(grant, input)->first_end;
-    }
-    bool any = false;
-    for (size_t i = 0; i < grant->input_count && !any; i++) {
-        any = grant->inputs[i].next < watch_of(grant, &grant->inputs[i])->first_end;
-    }
-    return any;
-}
-
-void watermark_limit_first(struct grant *grant, const struct input *input, int64_t end)
-{
-    struct input_watch *watch = watch_of(grant, input);
-    watch->first_end = smaller(watch->first_end, end);
+    return STATUS_OK;
 }
 
 /* ---- When a worker fetches ---- */
 
 /* Whether the time of what it reads matters to a task at present. */
-static bool needs_time(const struct grant *grant)
+static bool needs_time(const struct assigned_task *assigned)
 {
-    return grant->state == GRANT_RUNNING &&
-           (grant->watermark->all->options->until_end || grant->task->sub->publishes ||
-            watermark_reads_first(grant, NULL) || task_waits_for_time(grant->task));
+    return assigned->state == TASK_RUNNING &&
+           (assigned->watermark->all->options->until_end || assigned->task->sub->publishes ||
+            inputs_read_first(assigned) || task_waits_for_time(assigned->task));
 }
 
-static bool needs_fetch(const struct grant *grant, const struct input *input)
+static bool needs_fetch(const struct input *input)
 {
-    const struct input_watch *watch = watch_of(grant, input);
-    return (watch->timed || watch->first_end == FIRST_END_UNKNOWN) && needs_time(grant);
+    const struct input_watch *watch = watch_of(input);
+    return (watch->timed || input->first_end == FIRST_END_UNKNOWN) && needs_time(input->assigned);
 }
 
 /* Only a task with several inputs waits for one of them. */
-static bool seems_silent(const struct grant *grant, const struct input *input)
+static bool seems_silent(const struct input *input)
 {
-    const struct input_watch *watch = watch_of(grant, input);
-    return grant->input_count > 1 && !watch->timed && input->end >= 0 &&
+    struct assigned_task *assigned = input->assigned;
+    const struct input_watch *watch = watch_of(input);
+    return assigned->input_count > 1 && !watch->timed && input->end >= 0 &&
            input->end != watch->idle_end &&
-           grant->watermark->all->now->us - input->end_us >= larger(input->idle_us, IDLE_US) &&
-           needs_time(grant);
+           assigned->watermark->all->env->now_us - input->end_us >=
+               larger(input->idle_us, IDLE_US) &&
+           needs_time(assigned);
 }
 
 /* W3 for the inputs that have the time of their records. */
-static enum status find_idle_sources(struct watermarks *all, struct grant *grants,
-                                     struct error *error)
+static enum status find_idle_sources(struct watermarks *all, struct error *error)
 {
     struct broker_partition *partitions = NULL;
     size_t count = 0;
-    for (struct grant *grant = grants; grant != NULL; grant = grant->next) {
-        for (const struct input *in = grant->inputs; in < grant->inputs + grant->input_count;
-             in++) {
-            if (seems_silent(grant, in)) {
+    FOR_EACH_TASK (assigned, all->assignment) {
+        for (const struct input *in = assigned->inputs;
+             in < assigned->inputs + assigned->input_count; in++) {
+            if (seems_silent(in)) {
                 partitions = memory_resize(partitions, (count + 1) * sizeof *partitions);
                 partitions[count++] = (struct broker_partition){in->topic, in->partition};
             }
@@ -956,11 +924,11 @@ static enum status find_idle_sources(struct watermarks *all, struct grant *grant
     int64_t *ends = memory_allocate(count * sizeof *ends);
     enum status status = broker_log_ends(all->options->broker, partitions, count, ends, error);
     size_t at = 0; /* no time has passed for the worker, so the same inputs are found again */
-    for (struct grant *grant = grants; grant != NULL && status == STATUS_OK; grant = grant->next) {
-        for (const struct input *in = grant->inputs; in < grant->inputs + grant->input_count;
-             in++) {
-            if (seems_silent(grant, in)) {
-                watch_of(grant, in)->idle_end = ends[at++] == in->end ? in->end : -1;
+    FOR_EACH_TASK (assigned, all->assignment) {
+        for (const struct input *in = assigned->inputs;
+             in < assigned->inputs + assigned->input_count; in++) {
+            if (status == STATUS_OK && seems_silent(in)) {
+                watch_of(in)->idle_end = ends[at++] == in->end ? in->end : -1;
             }
         }
     }
@@ -969,41 +937,43 @@ static enum status find_idle_sources(struct watermarks *all, struct grant *grant
     return status;
 }
 
-static void note_pending(const struct grant *grant, const struct input *input, struct pending new)
+static void note_pending(const struct input *input, struct pending fresh)
 {
-    struct input_watch *watch = watch_of(grant, input);
-    if (!new.idle) {
+    struct input_watch *watch = watch_of(input);
+    if (!fresh.idle) {
         wake(watch);
     }
-    struct pending last = watch->pending_count > 0
-                              ? watch->pending[watch->pending_count - 1]
-                              : (struct pending){
-                                    .time = node_times_clock(grant->task->times, input->position),
-                                    .idle = watch->idle,
-                                };
-    if (new.time <= last.time &&new.idle == last.idle) {
+    struct pending last =
+        watch->pending_count > 0
+            ? watch->pending[watch->pending_count - 1]
+            : (struct pending){
+                  .time = node_times_clock(input->assigned->task->times, input->position),
+                  .idle = watch->idle,
+              };
+    if (fresh.time <= last.time && fresh.idle == last.idle) {
         return;
     }
     if (watch->pending_count == PENDING_LIMIT) {
         watch->pending_count -= 1;
     }
-    watch->pending[watch->pending_count++] = new;
+    watch->pending[watch->pending_count++] = fresh;
 }
 
-static void take_found(struct fetch *fetch, const struct grant *grant, const struct input *input)
+static void take_found(struct fetch *fetch, const struct input *input)
 {
-    struct input_watch *watch = watch_of(grant, input);
+    struct input_watch *watch = watch_of(input);
     const struct topic_watch *topic = &fetch->all->topics[input->index];
     if (watch->timed) {
         const struct found *found = find_time(fetch, input->node);
         int64_t end = fetch->partitions[place_of(fetch, input->index, input->partition)].end;
-        note_pending(grant, input, (struct pending){end, found->time, found->idle});
-        warn_stalled(fetch, grant, input);
+        note_pending(input, (struct pending){end, found->time, found->idle});
+        warn_stalled(fetch, input);
     }
-    if (watch->first_end == FIRST_END_UNKNOWN) {
+    if (input->first_end == FIRST_END_UNKNOWN) {
         (void)note_filled(fetch, input->index);
-        watch->first_end =
-            topic->filled_ends != NULL ? topic->filled_ends[input->partition] : FIRST_END_UNKNOWN;
+        inputs_set_first_end(input, topic->filled_ends != NULL
+                                        ? topic->filled_ends[input->partition]
+                                        : FIRST_END_UNKNOWN);
     }
 }
 
@@ -1011,7 +981,7 @@ static void take_found(struct fetch *fetch, const struct grant *grant, const str
 static void count_partitions(const struct fetch *fetch)
 {
     struct watermarks *all = fetch->all;
-    if (all->options->until_end || all->now->us - all->counted_us < COUNT_US) {
+    if (all->options->until_end || all->env->now_us - all->counted_us < COUNT_US) {
         return;
     }
     for (uint32_t t = 0; t < all->graph->topic_count; t++) {
@@ -1029,19 +999,18 @@ static void count_partitions(const struct fetch *fetch)
             watch->partitions = found.partition_count;
         }
     }
-    all->counted_us = all->now->us;
+    all->counted_us = all->env->now_us;
 }
 
 /* Every worker asks for all partitions above its own, so many workers each ask more seldom. */
-static enum status fetch_for(struct fetch *fetch, struct grant *grants, int64_t *wait_ms,
-                             struct error *error)
+static enum status fetch_for(struct fetch *fetch, int64_t *wait_ms, struct error *error)
 {
     int64_t own = 0;
     int64_t partitions = 0;
-    for (struct grant *grant = grants; grant != NULL; grant = grant->next) {
-        for (size_t i = 0; i < grant->input_count; i++) {
-            const struct input *input = &grant->inputs[i];
-            if (needs_fetch(grant, input)) {
+    FOR_EACH_TASK (assigned, fetch->all->assignment) {
+        for (size_t i = 0; i < assigned->input_count; i++) {
+            const struct input *input = &assigned->inputs[i];
+            if (needs_fetch(input)) {
                 add_topic(fetch, input->index);
                 add_above(fetch, input->node);
                 partitions = larger(partitions, partitions_of(fetch, input->index));
@@ -1053,14 +1022,11 @@ static enum status fetch_for(struct fetch *fetch, struct grant *grants, int64_t 
         return STATUS_OK;
     }
     *wait_ms = larger(*wait_ms, (int64_t)fetch->count * partitions / own / 10);
-    enum status status = ask(fetch, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    for (struct grant *grant = grants; grant != NULL; grant = grant->next) {
-        for (size_t i = 0; grant->state == GRANT_RUNNING && i < grant->input_count; i++) {
-            if (fetch->topics[grant->inputs[i].index].asked) {
-                take_found(fetch, grant, &grant->inputs[i]);
+    TRY(ask(fetch, error));
+    FOR_EACH_TASK (assigned, fetch->all->assignment) {
+        for (size_t i = 0; assigned->state == TASK_RUNNING && i < assigned->input_count; i++) {
+            if (fetch->topics[assigned->inputs[i].index].asked) {
+                take_found(fetch, &assigned->inputs[i]);
             }
         }
     }
@@ -1068,22 +1034,23 @@ static enum status fetch_for(struct fetch *fetch, struct grant *grants, int64_t 
     return STATUS_OK;
 }
 
-void watermarks_fetch(struct watermarks *all, struct grant *grants)
+void watermarks_fetch(struct watermarks *all)
 {
     struct error error;
     bool until_end = all->options->until_end;
-    int64_t began_us = all->now->us;
+    int64_t began_us = all->env->now_us;
     int64_t wait_ms = until_end ? FETCH_TO_END_MS : FETCH_MS;
     if (began_us < all->next_us) {
         return;
     }
-    bool answered = until_end || find_idle_sources(all, grants, &error) == STATUS_OK;
+    bool answered = until_end || find_idle_sources(all, &error) == STATUS_OK;
     struct fetch fetch = fetch_begin(all);
-    answered = fetch_for(&fetch, grants, &wait_ms, &error) == STATUS_OK && answered;
+    answered = fetch_for(&fetch, &wait_ms, &error) == STATUS_OK && answered;
     fetch_end(&fetch);
-    now_tick(all->now);
+    env_tick(all->env);
     if (!answered) { /* the watermarks stand */
-        wait_ms = larger(wait_ms * FAILED_FACTOR, (all->now->us - began_us) / 1000 * FAILED_SHARE);
+        wait_ms =
+            larger(wait_ms * FAILED_FACTOR, (all->env->now_us - began_us) / 1000 * FAILED_SHARE);
     }
-    all->next_us = all->now->us + wait_ms * 1000;
+    all->next_us = all->env->now_us + wait_ms * 1000;
 }

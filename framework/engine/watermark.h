@@ -5,8 +5,9 @@
  *
  * A task that reads a source knows its time from the records. A task that reads a repartition must
  * know how far all tasks are that write to it. These *publish* their fired time in the metadata of
- * their offsets (owner.h), and the readers *fetch* it from the broker. The same answer tells which
- * inputs are idle, where a table ends that is read first, and when `--until-end` may stop.
+ * their offsets (offset_metadata.h), and the readers *fetch* it from the broker. The same answer
+ * tells which inputs are idle, where a table ends that is read first, and when `--until-end` may
+ * stop.
  *
  * Invariants
  *  W1. No committed record that a reader has still to read has a record time before the watermark
@@ -21,14 +22,12 @@
  *  W5. With `--close-windows` a writer is idle only when it has also marked itself closed.
  *  W6. Where a source ended that is read first is noted in the transaction that claims the new
  *      task, in the table of formats: "=first/TOPIC" -> 8 bytes. So a crash does not cut it short.
- *      The end of such a repartition is found anew until the task has taken another record.
+ *      The end of such a repartition is found again until the task has taken another record.
  */
 #ifndef LEAT_ENGINE_WATERMARK_H
 #define LEAT_ENGINE_WATERMARK_H
 
-#include "engine/grant.h"
-#include "engine/now.h"
-#include "engine/worker.h"
+#include "engine/inputs.h"
 
 /** The last header of a record in a timed repartition whose record time is not its timestamp: that
  * time, 8 bytes, big-endian; -1 = none. */
@@ -38,47 +37,40 @@
 
 struct watermarks;
 
-/** `options` and `now` outlive it. */
-struct watermarks *watermarks_create(const struct worker_options *options, struct now *now);
+struct watermarks *watermarks_create(struct environment *env, const struct assignment *assignment);
 void watermarks_destroy(struct watermarks *all);
-/** Fetches the watermarks of the repartitions that these tasks read, if it is time to. */
-void watermarks_fetch(struct watermarks *all, struct grant *grants);
+/** Fetches the watermarks of the repartitions that the tasks read, if it is time to. */
+void watermarks_fetch(struct watermarks *all);
 /** With until_end: clears `done` while some timed node, in any instance, has not committed the time
  * of its inputs, or is still to be closed. */
 enum status watermarks_done(struct watermarks *all, bool *done, struct error *error);
 
 /* ---- Of a task ---- */
 
-/** Is kept in grant->watermark. */
 struct watermark *watermark_create(const struct watermarks *all, const struct task *task);
 void watermark_destroy(struct watermark *watermark);
 
 /** Takes the time of the record that runs next. Operators do not see its header. */
-void watermark_take_record(struct grant *grant, const struct input *input, leat_record *record);
+void watermark_take_record(const struct input *input, leat_record *record);
+/** Adds TIME_HEADER to an output for a timed repartition, if that is needed. */
+void watermark_add_header(struct task *task, struct task_output *output);
 /** Takes what was fetched, as far as the task has read, and `idle_advance`. True: others wait for
  * the result, so the task is to be committed even if it has no record. */
-bool watermark_advance(struct grant *grant);
-/** Shows the watermarks in the task's report. */
-void watermark_report(const struct grant *grant);
+bool watermark_advance(struct assigned_task *assigned);
+/** Shows the watermarks in the task's metrics. */
+void watermark_report(const struct assigned_task *assigned);
 /** The time of the last record taken from an input, or NO_TIME. */
-int64_t watermark_record_time(const struct grant *grant, const struct input *input);
+int64_t watermark_record_time(const struct input *input);
 
 /** Before the commit marker and the metadata of a commit are made. */
-void watermark_prepare_commit(struct grant *grant);
-/** Fills in the times of a commit marker; the list is in the task's arena. */
-void watermark_save(struct grant *grant, struct stamp *stamp);
+void watermark_prepare_commit(struct assigned_task *assigned);
 /** The metadata of an input's offset. STATUS_BAD_CONFIG: the times do not fit. */
-enum status watermark_publish(struct grant *grant, const struct input *input, const char *id,
-                              int64_t sequence, char metadata[BROKER_METADATA_SIZE],
-                              struct error *error);
+enum status watermark_publish(const struct input *input, int64_t sequence,
+                              char metadata[BROKER_METADATA_SIZE], struct error *error);
 /** Goes back to the times of the committed offsets, one for each input (R4). */
-void watermark_restore(struct grant *grant, const struct broker_offset *offsets);
+void watermark_restore(struct assigned_task *assigned, const struct broker_offset *offsets);
 
 /** With the claim of a task: notes where the inputs end that are read first, or finds that. */
-enum status watermark_claim_first(struct grant *grant, struct error *error);
-/** Whether an input that is read first has not come to that end; NULL: any input. */
-bool watermark_reads_first(const struct grant *grant, const struct input *input);
-/** The log of an input has lost records, and ends there now. */
-void watermark_limit_first(struct grant *grant, const struct input *input, int64_t end);
+enum status watermark_claim_first(struct assigned_task *assigned, struct error *error);
 
 #endif

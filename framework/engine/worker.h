@@ -1,68 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Worker: a thread around one single-threaded deterministic machine: one consumer, one
- * transactional producer, and the tasks whose partitions the group gave it.
+ * Worker: one thread with one consumer, one transactional producer, and the tasks whose partitions
+ * the consumer group has assigned to it. It corresponds to a StreamThread of Kafka Streams under
+ * exactly_once_v2 (KIP-447): one transaction holds the work of all its tasks.
  *
- * Everything it learns from outside comes through broker.h, store.h, the clock and the random
- * source, and only calls of these may wait. It shares nothing mutable with other workers but
- * `stop`, the key guard and the warnings, and others see its report. worker_run is the only entry:
- * a simulator may give each instance its own stack and switch inside those calls.
+ * A worker is deterministic. All its input comes through broker.h, store.h, the clock and the
+ * random source, and only calls of these may block. It shares nothing mutable with other workers
+ * except the stop flag, the key guard and the warnings. So the simulator can run each worker on a
+ * stack of its own, and switch between them inside those calls.
  */
 #ifndef LEAT_ENGINE_WORKER_H
 #define LEAT_ENGINE_WORKER_H
 
-#include "base/clock.h"
-#include "base/random.h"
-#include "base/status.h"
-#include "broker/broker.h"
-#include "engine/key_guard.h"
-#include "metrics/metrics.h"
-#include "state/store.h"
-#include "task/program.h"
+#include "engine/environment.h"
 
-#include <stdatomic.h>
-
-/** What a run learns of a topic of the graph before it begins. */
-struct topic_facts {
-    int32_t partition_count;     /* 0: it is not there (check --online) */
-    int64_t retention_delete_ms; /* of changelogs: delete.retention.ms */
-    bool committed;              /* of inputs: the group had committed some of it before */
-    const int64_t *ends; /* until_end, sources: where each partition ended at start; else NULL */
-};
-
-enum continue_from { CONTINUE_NOTHING, CONTINUE_STATE, CONTINUE_OFFSETS, CONTINUE_EMPTY };
-
-/** What a worker is given; all of it outlives the worker. */
-struct worker_options {
-    const struct program *program;
-    struct broker *broker;
-    struct recorder *recorder;
-    struct key_guard *key_guard; /* of the process; NULL = keys are not compared */
-    struct clock *clock;
-    uint64_t seed;
-    uint32_t index; /* of this worker in its process */
-    bool until_end;
-    bool close_windows; /* with until_end: the input is complete */
-    enum continue_from continue_from;
-    atomic_int *stop;                 /* 0 = run, 1 = finish, 2 = now */
-    const struct topic_facts *topics; /* by index of graph->topics */
-    /* Before this process began: */
-    bool begun;        /* the application had committed offsets, or left state */
-    bool offsets_lost; /* the group had no offset of Leat's, but had written to a repartition */
-    int64_t
-        restore_batch; /* records of a changelog that a store commits at a time (0 = 20,000), and
-                              keys of a state that a transaction replaces (0 = 10,000) */
-    enum status (*store_open)(const char *directory, const struct store_options *options,
-                              struct store **store, struct error *error);
-};
-
-struct worker;
-
-void worker_create(const struct worker_options *options, struct worker **worker);
-void worker_destroy(struct worker *worker);
-/** Runs until stop, until the end (until_end) or a failure. STATUS_OK: done. STATUS_FATAL with
- *  ERROR_FENCED after the sixth fencing within a minute without a commit; any other failure stops
- *  the whole run with its text. */
-enum status worker_run(struct worker *worker, struct error *error);
+/** Runs until a stop is requested, until the end of the input (until_end), or until a failure that
+ * recovery cannot mend. The code is ERROR_FENCED or ERROR_FENCED_INSTANCE if the worker gave up
+ * because another process uses its name. */
+enum status worker_run(const struct worker_options *options, struct error *error);
 
 #endif

@@ -125,7 +125,7 @@ void task_detach_store(struct task *task)
     ensure(task->changes.count == 0);
     store_close(task->store);
     task->store = NULL;
-    task->writing = false;
+    task->writing = task->corrupt = false;
     for (uint32_t i = 0; i < task->table_count; i++) {
         task->tables[i].table = NULL;
     }

@@ -2,7 +2,7 @@
 /*
  * Task: one partition's share of a sub-topology: its instances, stores, timers and stream time. It
  * runs records and timers. It knows nothing of consumers, producers and committed offsets, nor of
- * who owns it (engine/grant.h), so a test can run it as the engine does.
+ * who owns it (engine/assignment.h), so a test can run it as the engine does.
  *
  * A *unit* is the handling of one record or of one due timer, in all nodes it reaches.
  *
@@ -141,7 +141,7 @@ struct task {
     struct store *store; /* NULL: not open, or there is no state */
     bool writing;        /* the store's transaction is open */
     bool grow;           /* the map was full: store_grow before the next transaction */
-    bool suspect;        /* the store cannot be trusted */
+    bool corrupt;        /* the store cannot be trusted */
     struct task_table *tables;
     uint32_t table_count;
     struct changes changes;
@@ -257,12 +257,21 @@ void task_begin_unit(struct task *task, int64_t wall_ms);
 void task_end_unit(struct task *task);
 /** Opens the store's transaction unless it is open. */
 enum status task_begin_writing(struct task *task, struct error *error);
+/** Commits the store's transaction, and grows the map if it is nearly full. */
+enum status task_commit_store(struct task *task, struct error *error);
+void task_abort_store(struct task *task);
+enum status task_grow_store(struct task *task, struct error *error);
+/** Sets `grow` or `corrupt` if an error of the store calls for that. */
+void task_note_store_error(struct task *task, enum error_code code);
 /** Whether the store must commit, since views of operators might not last: see store_get. */
 bool task_is_full(const struct task *task);
 /** The broker has committed the transaction. What it changed stays in the store. */
 void task_committed(struct task *task);
 /** The one way to write: see invariant 3. Null value removes. */
 enum status task_write(struct task *task, uint32_t table, struct bytes key, struct bytes value);
+/** The same, and gives the error. */
+enum status task_put(struct task *task, uint32_t table, struct bytes key, struct bytes value,
+                     struct error *error);
 /** Dooms the transaction with what the store said; returns the status it is doomed to. */
 enum status task_store_failed(struct task *task, const struct error *error);
 /** The caches of the earliest timer are to be read from the store again. */

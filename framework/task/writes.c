@@ -14,11 +14,16 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+void task_note_store_error(struct task *task, enum error_code code)
+{
+    task->grow = task->grow || code == ERROR_MAP_FULL;
+    task->corrupt = task->corrupt || code == ERROR_CORRUPT;
+}
+
 enum status task_store_failed(struct task *task, const struct error *error)
 {
     ensure(error->status != STATUS_OK && error->status != STATUS_NOT_FOUND);
-    task->grow = task->grow || error->code == ERROR_MAP_FULL;
-    task->suspect = task->suspect || error->code == ERROR_CORRUPT;
+    task_note_store_error(task, error->code);
     /* Whatever the store says, the transaction cannot go on. */
     enum status status = error->status == STATUS_FATAL ? STATUS_FATAL : STATUS_RETRY;
     if (task->doom == STATUS_OK) { /* also over a bad record: its undo could not be done */
@@ -72,6 +77,26 @@ enum status task_begin_writing(struct task *task, struct error *error)
     return status;
 }
 
+enum status task_commit_store(struct task *task, struct error *error)
+{
+    enum status status = store_commit(task->store, error);
+    task->writing = false;
+    return status == STATUS_OK && store_nearly_full(task->store) ? store_grow(task->store, error)
+                                                                 : status;
+}
+
+void task_abort_store(struct task *task)
+{
+    store_abort(task->store);
+    task->writing = false;
+}
+
+enum status task_grow_store(struct task *task, struct error *error)
+{
+    task->grow = false;
+    return store_grow(task->store, error);
+}
+
 /* Puts a value under the key of a change; a null value removes it. */
 static enum status write_store(struct task *task, const struct change *change, struct bytes value,
                                struct error *error)
@@ -110,6 +135,16 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
     /* Writes the copies: what the caller gave may be a view into the very pages that change. */
     enum status status = write_store(task, change, change->value, &error);
     return status == STATUS_OK ? STATUS_OK : task_store_failed(task, &error);
+}
+
+enum status task_put(struct task *task, uint32_t table, struct bytes key, struct bytes value,
+                     struct error *error)
+{
+    enum status status = task_write(task, table, key, value);
+    if (status != STATUS_OK) {
+        *error = task->failure;
+    }
+    return status;
 }
 
 void task_forget_timers(struct task *task)

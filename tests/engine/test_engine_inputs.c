@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a task reads: in which order, with which time, and how much of it. */
-#include "engine/owner.h"
+#include "engine/offset_metadata.h"
 #include "engine_run.h"
 
 #include <criterion/criterion.h>
@@ -268,7 +268,7 @@ static void reset(const char *const *topics, size_t count)
     struct error error = {0};
     enum status status = STATUS_ABORT;
     for (size_t i = 0; i < count; i++) {
-        offsets[i] = (struct broker_offset){topics[i], 0, 0, OWNER_RESET};
+        offsets[i] = (struct broker_offset){topics[i], 0, 0, METADATA_RESET};
     }
     while (status == STATUS_ABORT) { /* until the last run's session is over */
         status = broker_set_offsets(run.broker, "t", offsets, count, &error);

@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-static bool same_stamp(const struct stamp *a, const struct stamp *b)
+static bool same_stamp(const struct commit_marker *a, const struct commit_marker *b)
 {
     bool same = strcmp(a->application, b->application) == 0 &&
                 strcmp(a->transactional_id, b->transactional_id) == 0 &&
@@ -30,9 +30,9 @@ static bool same_stamp(const struct stamp *a, const struct stamp *b)
 
 static void any_stamp(struct bytes bytes, struct arena *arena)
 {
-    struct stamp stamp;
+    struct commit_marker stamp;
     struct error error = {0};
-    enum status status = stamp_decode(bytes, arena, &stamp, &error);
+    enum status status = marker_decode(bytes, arena, &stamp, &error);
     if (status != STATUS_OK) {
         fuzz_check_refusal(status, &error);
         ensure(status == STATUS_FATAL && error.code == ERROR_CORRUPT);
@@ -43,7 +43,7 @@ static void any_stamp(struct bytes bytes, struct arena *arena)
         return; /* read, never written */
     }
     struct buffer again = {0};
-    stamp_encode(&again, &stamp);
+    marker_encode(&again, &stamp);
     ensure(bytes_equal(bytes, (struct bytes){again.data, again.size}));
     buffer_finish(&again);
 }
@@ -59,13 +59,13 @@ static char *word(struct fuzz_input *input)
     return text;
 }
 
-static void check_flips(struct fuzz_input *input, const struct stamp *stamp,
+static void check_flips(struct fuzz_input *input, const struct commit_marker *stamp,
                         const struct buffer *whole, struct arena *arena)
 {
-    struct stamp other;
+    struct commit_marker other;
     struct error error = {0};
     struct bytes good = {whole->data, whole->size};
-    ensure(stamp_decode(good, arena, &other, &error) == STATUS_OK && same_stamp(stamp, &other));
+    ensure(marker_decode(good, arena, &other, &error) == STATUS_OK && same_stamp(stamp, &other));
     uint8_t *damaged = fuzz_exact(good);
     bool flipped = false;
     while (input->left > 2) {
@@ -76,7 +76,7 @@ static void check_flips(struct fuzz_input *input, const struct stamp *stamp,
     size_t size = fuzz_byte(input) % 4 == 3 ? good.size / 2 : good.size;
     flipped = (flipped && memcmp(damaged, good.data, good.size) != 0) || size != good.size;
     any_stamp((struct bytes){damaged, size}, arena);
-    if (stamp_decode((struct bytes){damaged, size}, arena, &other, &error) == STATUS_OK) {
+    if (marker_decode((struct bytes){damaged, size}, arena, &other, &error) == STATUS_OK) {
         ensure(same_stamp(stamp, &other) == !flipped);
     }
     free(damaged);
@@ -84,7 +84,7 @@ static void check_flips(struct fuzz_input *input, const struct stamp *stamp,
 
 static void made_stamp(struct fuzz_input *input, struct arena *arena)
 {
-    struct stamp stamp = {.application = word(input), .transactional_id = word(input)};
+    struct commit_marker stamp = {.application = word(input), .transactional_id = word(input)};
     struct bytes incarnation = fuzz_bytes(input, sizeof stamp.incarnation);
     memcpy(stamp.incarnation, incarnation.data, incarnation.size);
     stamp.sequence = fuzz_number(input, 8) | 1;
@@ -92,7 +92,7 @@ static void made_stamp(struct fuzz_input *input, struct arena *arena)
     stamp.record_count = (uint32_t)fuzz_number(input, 4);
     stamp.checksum = (uint32_t)fuzz_number(input, 4);
     stamp.offset_count = 1 + fuzz_byte(input) % 5;
-    struct stamp_offset *offsets = memory_allocate(stamp.offset_count * sizeof *offsets);
+    struct marker_offset *offsets = memory_allocate(stamp.offset_count * sizeof *offsets);
     for (uint32_t i = 0; i < stamp.offset_count; i++) {
         offsets[i].topic = word(input);
         offsets[i].partition = (int32_t)fuzz_number(input, 4);
@@ -100,7 +100,7 @@ static void made_stamp(struct fuzz_input *input, struct arena *arena)
     }
     stamp.offsets = offsets;
     struct buffer whole = {0};
-    stamp_encode(&whole, &stamp);
+    marker_encode(&whole, &stamp);
     check_flips(input, &stamp, &whole, arena);
     buffer_finish(&whole);
     for (uint32_t i = 0; i < stamp.offset_count; i++) {
@@ -131,7 +131,7 @@ static void any_key(struct bytes bytes)
 {
     const char *table = NULL;
     struct bytes key;
-    ensure(!stamp_is_key(bytes) || (changelog_split(bytes, &table, &key) && key.size == 2));
+    ensure(!marker_is_key(bytes) || (changelog_split(bytes, &table, &key) && key.size == 2));
     if (!changelog_split(bytes, &table, &key)) {
         ensure(bytes.size == 0 || memchr(bytes.data, 0, bytes.size) == NULL);
         return;

@@ -116,20 +116,21 @@ static void write_foreign_stamps(struct epilogue_state *self)
 {
     make_changelog_anew(self);
     for (int32_t p = 0; p < sim_partition_count(self->cluster, self->changelog); p++) {
-        struct stamp_offset offsets[] = {
+        struct marker_offset offsets[] = {
             {self->input, p, sim_group_offset(self->cluster, "app", self->input, p)},
             {"in2", p, sim_group_offset(self->cluster, "app", "in2", p)}};
-        struct stamp stamp = {.application = "other",
-                              .transactional_id = "other/a/0",
-                              .incarnation = {1},
-                              .sequence = 1,
-                              .stream_time = INT64_MIN,
-                              .offsets = offsets,
-                              .offset_count = self->scenario->topology == TOPOLOGY_JOIN ? 2 : 1};
+        struct commit_marker stamp = {.application = "other",
+                                      .transactional_id = "other/a/0",
+                                      .incarnation = {1},
+                                      .sequence = 1,
+                                      .stream_time = INT64_MIN,
+                                      .offsets = offsets,
+                                      .offset_count =
+                                          self->scenario->topology == TOPOLOGY_JOIN ? 2 : 1};
         struct buffer key = {0};
         struct buffer value = {0};
-        stamp_key(&key, 1);
-        stamp_encode(&value, &stamp);
+        marker_key(&key, 1);
+        marker_encode(&value, &stamp);
         (void)sim_append(self->cluster, self->changelog, p, (struct bytes){key.data, key.size},
                          (struct bytes){value.data, value.size},
                          sim_wall_ms(self->scenario->world->sim));

@@ -8,7 +8,7 @@
  */
 #include "judge.h"
 
-#include "engine/owner.h"
+#include "engine/offset_metadata.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -76,7 +76,7 @@ static struct broker_offset *choose_offsets(struct scenario *scenario, size_t *c
             sim_forget_history(cluster, topic->name, p, begin);
             if (graph_is_input(topic)) {
                 offsets = memory_resize(offsets, (*count + 1) * sizeof *offsets);
-                offsets[*count] = (struct broker_offset){topic->name, p, begin, OWNER_RESET};
+                offsets[*count] = (struct broker_offset){topic->name, p, begin, METADATA_RESET};
                 *count += 1;
             }
         }
@@ -149,7 +149,7 @@ static bool is_done(struct world *world)
         for (int32_t p = 0; p < scenario->facts[t].partition_count; p++) {
             claimed = claimed && strcmp(sim_group_metadata(world->cluster, "app",
                                                            scenario->graph->topics[t].name, p),
-                                        OWNER_RESET) != 0;
+                                        METADATA_RESET) != 0;
         }
     }
     return never(world) || (claimed && scenario_processed(world));

@@ -29,7 +29,7 @@ struct fold {
     int64_t before;
     struct sim_rows rows;
     struct arena arena;
-    struct stamp stamp; /* the newest; sequence 0 = none */
+    struct commit_marker stamp; /* the newest; sequence 0 = none */
 };
 
 static void rows_put(struct sim_rows *rows, struct bytes key, struct bytes value)
@@ -53,9 +53,9 @@ static bool fold_record(void *context, const struct broker_record *record)
     const char *table = NULL;
     struct bytes key;
     struct error error;
-    if (stamp_is_key(record->key)) {
-        struct stamp stamp;
-        if (stamp_decode(record->value, &fold->arena, &stamp, &error) != STATUS_OK) {
+    if (marker_is_key(record->key)) {
+        struct commit_marker stamp;
+        if (marker_decode(record->value, &fold->arena, &stamp, &error) != STATUS_OK) {
             judge_fail(fold->judge, "offset %" PRId64 ": %s", record->offset, error.text);
             return false;
         }
@@ -97,7 +97,7 @@ static void fold_free(struct fold *fold)
 static void check_stamp(struct judge *judge, const struct fold *fold)
 {
     for (uint32_t i = 0; i < fold->stamp.offset_count; i++) {
-        const struct stamp_offset *offset = &fold->stamp.offsets[i];
+        const struct marker_offset *offset = &fold->stamp.offsets[i];
         int64_t committed =
             sim_group_offset(judge->cluster, "app", offset->topic, offset->partition);
         if (committed != offset->offset) {
@@ -165,7 +165,7 @@ static bool note_newer(void *context, const struct broker_record *record)
     struct store_check *check = context;
     const char *table = NULL;
     struct bytes key;
-    if (record->offset >= check->position.next && !stamp_is_key(record->key) &&
+    if (record->offset >= check->position.next && !marker_is_key(record->key) &&
         changelog_split(record->key, &table, &key) && strcmp(table, table_of(check->judge)) == 0) {
         rows_put(&check->newer, key, (struct bytes){"", 0});
     }
@@ -269,13 +269,13 @@ static void read_copy(void *context, struct bytes key, struct bytes value)
     struct copy_reader *reader = context;
     struct error error;
     struct position position;
-    struct stamp stamp;
+    struct commit_marker stamp;
     if (bytes_equal(key, bytes_of("sequence")) && value.size == 8) {
         reader->sequence = get_u64(value.data);
     }
     if (!bytes_equal(key, bytes_of("position")) ||
-        position_decode(value, &position, &error) != STATUS_OK || position.stamp.data == NULL ||
-        stamp_decode(position.stamp, &reader->arena, &stamp, &error) != STATUS_OK) {
+        position_decode(value, &position, &error) != STATUS_OK || position.marker.data == NULL ||
+        marker_decode(position.marker, &reader->arena, &stamp, &error) != STATUS_OK) {
         return;
     }
     reader->copy.sequence = stamp.sequence;

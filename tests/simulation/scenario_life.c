@@ -31,8 +31,7 @@ void scenario_fail(struct scenario *scenario, const char *format, ...)
 /* One thread. */
 struct life {
     struct instance *instance;
-    struct worker *worker;
-    struct recorder *recorder;
+    struct worker_options worker;
     struct scenario_writer writer; /* or this */
     bool ended;
     enum status status;
@@ -49,9 +48,8 @@ static void run_life(void *argument)
         life->status = writer_run(life->writer.writer, &process->stop, &process->fed, &life->error);
         scenario_free_writer(&life->writer);
     } else {
-        life->status = worker_run(life->worker, &life->error);
-        worker_destroy(life->worker);
-        recorder_destroy(life->recorder);
+        life->status = worker_run(&life->worker, &life->error);
+        recorder_destroy(life->worker.recorder);
     }
     if (life->status != STATUS_OK) {
         int running = 0; /* one fails, all stop */
@@ -150,8 +148,7 @@ static void make_workers(struct instance *instance, struct life *lives)
             .restore_batch = scenario->restore_batch,
             .store_open = scenario->lmdb ? sim_lmdb_open : sim_store_open};
         lives[i].instance = instance;
-        lives[i].recorder = options.recorder;
-        worker_create(&options, &lives[i].worker);
+        lives[i].worker = options;
         if (i > 0) {
             world_spawn(instance, run_life, &lives[i]);
         }

@@ -23,7 +23,7 @@ struct fold {
     char *keys[ROWS], *values[ROWS];
     int count;
     struct arena arena;
-    struct stamp stamps[TALLY_PARTITIONS];
+    struct commit_marker stamps[TALLY_PARTITIONS];
 };
 
 struct tally_of_outputs {
@@ -85,9 +85,9 @@ static void take_change(struct finding *finding, int partition, const struct bro
     struct error error;
     char text[TEXT_SIZE];
     char line[TEXT_SIZE * 2];
-    if (stamp_is_key(record->key)) {
-        struct stamp stamp;
-        if (stamp_decode(record->value, &fold->arena, &stamp, &error) != STATUS_OK) {
+    if (marker_is_key(record->key)) {
+        struct commit_marker stamp;
+        if (marker_decode(record->value, &fold->arena, &stamp, &error) != STATUS_OK) {
             facts_add(finding->facts, "a stamp that cannot be read: %s", error.text);
         } else if (stamp.sequence != fold->stamps[partition].sequence + 1) {
             facts_add(finding->facts, "partition %d: stamp %" PRIu64 " after stamp %" PRIu64,
@@ -158,7 +158,7 @@ static void find_changelog(struct finding *finding)
     }
     for (int p = 0; p < TALLY_PARTITIONS; p++) {
         for (uint32_t i = 0; i < fold->stamps[p].offset_count; i++) {
-            const struct stamp_offset *offset = &fold->stamps[p].offsets[i];
+            const struct marker_offset *offset = &fold->stamps[p].offsets[i];
             if (!finding->regrouped) {
                 facts_add(finding->facts, "stamp %s %d: %" PRId64, offset->topic, offset->partition,
                           offset->offset);
@@ -216,12 +216,12 @@ static void compare_position(struct finding *finding, struct store *store, int p
 {
     struct bytes value;
     struct position position = {0};
-    struct stamp stamp = {0};
+    struct commit_marker stamp = {0};
     struct error error;
     uint64_t last = finding->fold.stamps[partition].sequence;
     if (store_meta_get(store, "position", &value, &error) == STATUS_OK &&
-        position_decode(value, &position, &error) == STATUS_OK && position.stamp.data != NULL) {
-        (void)stamp_decode(position.stamp, &finding->fold.arena, &stamp, &error);
+        position_decode(value, &position, &error) == STATUS_OK && position.marker.data != NULL) {
+        (void)marker_decode(position.marker, &finding->fold.arena, &stamp, &error);
     }
     if (stamp.sequence != last) {
         facts_add(finding->facts,

@@ -61,10 +61,7 @@ static enum status run_worker(struct life *life, const struct program *program,
             .restore_batch = 2, /* a store is restored in several commits */
             .store_open = seam_store_open,
         };
-        struct worker *worker = NULL;
-        worker_create(&options, &worker);
-        status = worker_run(worker, error);
-        worker_destroy(worker);
+        status = worker_run(&options, error);
         recorder_destroy(options.recorder);
         key_guard_destroy(options.key_guard);
     }

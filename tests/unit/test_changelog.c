@@ -5,21 +5,21 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-static const struct stamp_offset offsets[] = {{"lines", 0, 42}, {"lines", 1, 17}};
-static const struct stamp stamp = {.application = "app",
-                                   .transactional_id = "app/a/0",
-                                   .incarnation = "0123456789abcde",
-                                   .sequence = 7,
-                                   .stream_time = 1234,
-                                   .record_count = 3,
-                                   .checksum = 99,
-                                   .offsets = offsets,
-                                   .offset_count = 2};
+static const struct marker_offset offsets[] = {{"lines", 0, 42}, {"lines", 1, 17}};
+static const struct commit_marker stamp = {.application = "app",
+                                           .transactional_id = "app/a/0",
+                                           .incarnation = "0123456789abcde",
+                                           .sequence = 7,
+                                           .stream_time = 1234,
+                                           .record_count = 3,
+                                           .checksum = 99,
+                                           .offsets = offsets,
+                                           .offset_count = 2};
 
-static enum status decode(struct bytes bytes, struct stamp *found, struct arena *arena)
+static enum status decode(struct bytes bytes, struct commit_marker *found, struct arena *arena)
 {
     struct error error = {0};
-    enum status status = stamp_decode(bytes, arena, found, &error);
+    enum status status = marker_decode(bytes, arena, found, &error);
     cr_assert(status == STATUS_OK || error.code == ERROR_CORRUPT);
     return status;
 }
@@ -27,10 +27,10 @@ static enum status decode(struct bytes bytes, struct stamp *found, struct arena 
 Test(changelog, a_stamp_comes_back_as_it_was)
 {
     struct buffer buffer = {0};
-    struct stamp found;
+    struct commit_marker found;
     struct arena arena;
     arena_init(&arena, 0);
-    stamp_encode(&buffer, &stamp);
+    marker_encode(&buffer, &stamp);
     cr_assert_eq(decode((struct bytes){buffer.data, buffer.size}, &found, &arena), STATUS_OK);
     cr_assert_str_eq(found.application, "app");
     cr_assert_str_eq(found.transactional_id, "app/a/0");
@@ -44,10 +44,10 @@ Test(changelog, a_stamp_comes_back_as_it_was)
 Test(changelog, a_stamp_with_a_byte_less_or_more_or_a_nul_in_a_text_is_refused)
 {
     struct buffer buffer = {0};
-    struct stamp found;
+    struct commit_marker found;
     struct arena arena;
     arena_init(&arena, 0);
-    stamp_encode(&buffer, &stamp);
+    marker_encode(&buffer, &stamp);
     size_t size = buffer.size;
     *buffer_extend(&buffer, 1) = 0;
     cr_expect_eq(decode((struct bytes){buffer.data, size + 1}, &found, &arena), STATUS_FATAL);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a worker learns of event time when it looks, on a clock that the test moves. */
 #include "base/log.h"
-#include "engine/parts.h"
+#include "engine/watermark.h"
 
 #include <criterion/criterion.h>
 #include <inttypes.h>
@@ -43,9 +43,9 @@ static enum status get_committed(struct broker *broker, const char *group,
     (void)broker, (void)group, (void)timeout_ms, (void)error;
     for (size_t i = 0; i < count; i++) {
         bool source = strncmp(offsets[i].topic, "in", 2) == 0;
-        int64_t time = source ? parts[offsets[i].partition].published : OWNER_NO_TIME;
+        int64_t time = source ? parts[offsets[i].partition].published : METADATA_NO_TIME;
         offsets[i].offset = source ? parts[offsets[i].partition].committed : 0;
-        owner_write(offsets[i].metadata, "t/b/0", OWNER_NO_SEQUENCE, time, time);
+        metadata_write(offsets[i].metadata, "t/b/0", METADATA_NO_SEQUENCE, time, time);
     }
     return STATUS_OK;
 }
@@ -84,7 +84,11 @@ static void take_line(void *opaque, const char *line)
 
 static struct config *config;
 static struct program *program;
-static struct worker *worker;
+static struct environment *env;
+static struct assignment *assignment;
+static struct inputs *inputs;
+static struct watermarks *watermarks;
+static struct assigned_task *reader;
 static struct input *input;
 static struct topic_facts facts[16];
 static struct clock still_clock = {.monotonic_us = read_clock, .wall_ms = read_clock};
@@ -101,33 +105,36 @@ static leat_status on_timer(void *self, leat_context *context, const leat_timer 
     return LEAT_OK;
 }
 
-static struct grant *run_task(const char *topic)
+static struct assigned_task *run_task(const char *topic)
 {
     uint32_t sub = program->graph->topics[graph_find_input(program->graph, topic)].sub_topology;
     const struct graph_sub_topology *part = &program->graph->sub_topologies[sub];
-    struct grant *grant =
-        grant_create(task_create(program, sub, 0, worker->outputs.partitions, &worker->random,
-                                 recorder_meters(worker->report)),
-                     recorder_task(worker->report, sub, 0));
-    grant->watermark = watermark_create(worker->watermarks, grant->task);
+    static const int32_t partitions[16];
+    struct assigned_task *assigned = assignment_add(assignment, sub, 0, partitions);
+    assigned->watermark = watermark_create(watermarks, assigned->task);
     for (uint32_t i = 0; i < part->input_count; i++) {
-        grant_add_input(grant, part->inputs[i], worker->report);
+        inputs_add(inputs, assigned, part->inputs[i]);
     }
-    static const struct broker_offset none[2];
-    for (size_t i = 0; i < grant->input_count; i++) {
-        owner_read(&grant->inputs[i].owner, "", "t");
-    }
-    watermark_restore(grant, none);
-    grant_set_state(grant, GRANT_FETCHING);
-    grant_set_state(grant, GRANT_READY);
-    grant_set_state(grant, GRANT_RUNNING);
-    return grant;
+    static const struct broker_offset none[2] = {{.offset = BROKER_NO_OFFSET},
+                                                 {.offset = BROKER_NO_OFFSET}};
+    inputs_rewind(inputs, assigned, none);
+    watermark_restore(assigned, none);
+    assignment_set_state(assignment, assigned, TASK_FETCHING);
+    assignment_set_state(assignment, assigned, TASK_RUNNING);
+    return assigned;
 }
 
-static void end_task(struct grant *grant)
+static void end_task(struct assigned_task *assigned)
 {
-    watermark_destroy(grant->watermark);
-    grant_destroy(grant);
+    watermark_destroy(assigned->watermark);
+    inputs_remove(assigned);
+    assignment_remove(assignment, assigned);
+}
+
+/* The tests put an input where they need it, without a consumer. */
+static struct input *input_of(const struct assigned_task *assigned, int index)
+{
+    return (struct input *)&assigned->inputs[index];
 }
 
 static void set_up(void)
@@ -151,9 +158,12 @@ static void set_up(void)
                                            .clock = &still_clock,
                                            .stop = &stop,
                                            .topics = facts};
-    worker_create(&options, &worker);
-    worker->grants = run_task("t-by-repartition");
-    input = &worker->grants->inputs[0];
+    env = env_create(&options);
+    assignment = assignment_create(env);
+    inputs = inputs_create(env, assignment);
+    watermarks = watermarks_create(env, assignment);
+    reader = run_task("t-by-repartition");
+    input = input_of(reader, 0);
     now_us = 1000000;
     answer_us = 0;
     answer = STATUS_OK;
@@ -165,11 +175,12 @@ static void set_up(void)
 
 static void clean_up(void)
 {
-    end_task(worker->grants);
-    worker->grants = NULL;
-    struct recorder *report = worker->report;
-    worker_destroy(worker);
-    recorder_destroy(report);
+    end_task(reader);
+    watermarks_destroy(watermarks);
+    inputs_destroy(inputs);
+    assignment_destroy(assignment);
+    recorder_destroy(env->recorder);
+    env_destroy(env);
     program_destroy(program);
     config_destroy(config);
     log_set_sink(NULL, NULL);
@@ -180,22 +191,22 @@ static void look_for(int seconds)
 {
     for (int i = 0; i < seconds; i++) {
         now_us += 1000000;
-        now_tick(&worker->now);
-        watermarks_fetch(worker->watermarks, worker->grants);
+        env_tick(env);
+        watermarks_fetch(watermarks);
     }
 }
 
-static int64_t watermark_of(const struct grant *grant, const char *node)
+static int64_t watermark_of(const struct assigned_task *assigned, const char *node)
 {
-    return node_times_watermark(grant->task->times, graph_find(program->graph, node));
+    return node_times_watermark(assigned->task->times, graph_find(program->graph, node));
 }
 
 /* The watermark behind the repartition, once that is read to its end. */
 static int64_t found(void)
 {
     input->next = 0;
-    (void)watermark_advance(worker->grants);
-    return watermark_of(worker->grants, "one");
+    (void)watermark_advance(reader);
+    return watermark_of(reader, "one");
 }
 
 /* ---- The tests ---- */
@@ -257,45 +268,41 @@ Test(time, waits_for_partitions_that_are_added_to_a_source)
 
 Test(time, of_two_sources_waits_for_a_record_that_has_still_to_run_though_its_partition_is_silent)
 {
-    struct grant *grant = run_task("in");
-    worker->grants->next = grant;
+    struct assigned_task *assigned = run_task("in");
     parts[0].end = 6;
     for (int i = 0; i < 2; i++) {
         leat_record record = {.timestamp_ms = 1000 + 1000 * i};
-        watermark_take_record(grant, &grant->inputs[i], &record);
-        grant->inputs[i].next = grant->inputs[i].end = 6;
-        grant->inputs[i].end_us = now_us;
+        watermark_take_record(&assigned->inputs[i], &record);
+        input_of(assigned, i)->next = input_of(assigned, i)->end = 6;
+        input_of(assigned, i)->end_us = now_us;
     }
     look_for(3);
-    grant->inputs[0].next = 5; /* the last one is out of the buffer, and about to run */
-    (void)watermark_advance(grant);
-    cr_expect_eq(watermark_of(grant, "by"), 1000);
-    grant->inputs[0].next = 6;
-    cr_expect(watermark_advance(grant));
-    cr_expect_eq(watermark_of(grant, "by"), 2000);
-    worker->grants->next = NULL;
-    end_task(grant);
+    input_of(assigned, 0)->next = 5; /* the last one is out of the buffer, and about to run */
+    (void)watermark_advance(assigned);
+    cr_expect_eq(watermark_of(assigned, "by"), 1000);
+    input_of(assigned, 0)->next = 6;
+    cr_expect(watermark_advance(assigned));
+    cr_expect_eq(watermark_of(assigned, "by"), 2000);
+    end_task(assigned);
 }
 
 Test(time, is_asked_for_seldom_while_a_broker_does_not_say_where_a_silent_source_ends)
 {
-    struct grant *grant = run_task("in");
+    struct assigned_task *assigned = run_task("in");
     for (int i = 0; i < 2; i++) {
-        grant->inputs[i].end = 6;
-        grant->inputs[i].end_us = now_us;
+        input_of(assigned, i)->end = 6;
+        input_of(assigned, i)->end_us = now_us;
     }
-    worker->grants->next = grant;
     answer = STATUS_RETRY;
     answer_us = 5000000; /* meanwhile no record runs */
     for (int i = 0; i < 1000; i++) {
         now_us += 100000;
-        now_tick(&worker->now);
-        watermarks_fetch(worker->watermarks, worker->grants);
+        env_tick(env);
+        watermarks_fetch(watermarks);
     }
     cr_expect_leq(asked, 6);
     cr_expect_geq(asked, 4);
-    worker->grants->next = NULL;
-    end_task(grant);
+    end_task(assigned);
 }
 
 /* The worker goes round every 100 ms. */
@@ -303,8 +310,8 @@ static void idle_for(int seconds)
 {
     for (int i = 0; i < 10 * seconds; i++) {
         now_us += 100000;
-        now_tick(&worker->now);
-        (void)watermark_advance(worker->grants);
+        env_tick(env);
+        (void)watermark_advance(reader);
     }
 }
 
@@ -315,12 +322,12 @@ Test(time, goes_on_by_the_clock_when_nothing_comes_but_not_for_the_time_that_the
     input->next = input->end = 6;
     input->end_us = now_us;
     idle_for(10);
-    cr_expect_eq(watermark_of(worker->grants, "one"), 1000);
+    cr_expect_eq(watermark_of(reader, "one"), 1000);
     idle_for(5);
-    cr_expect_eq(watermark_of(worker->grants, "one"), 5900);
+    cr_expect_eq(watermark_of(reader, "one"), 5900);
     now_us += 3600000000; /* records may have come, and are on their way */
     idle_for(10);
-    cr_expect_eq(watermark_of(worker->grants, "one"), 5900);
+    cr_expect_eq(watermark_of(reader, "one"), 5900);
     idle_for(5);
-    cr_expect_eq(watermark_of(worker->grants, "one"), 10800);
+    cr_expect_eq(watermark_of(reader, "one"), 10800);
 }

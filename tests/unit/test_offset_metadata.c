@@ -1,36 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The metadata of committed offsets: what is written is read back, of versions before too. */
-#include "engine/owner.h"
+#include "engine/offset_metadata.h"
 
 #include <criterion/criterion.h>
 
-static struct owner owner;
+static struct offset_metadata owner;
 
 static bool read_of(const char *text)
 {
-    owner_read(&owner, text, "app");
+    metadata_read(&owner, text, "app");
     return owner.known;
 }
 
 Test(owner, is_written_as_other_versions_read_it)
 {
     char text[BROKER_METADATA_SIZE];
-    owner_write(text, "app/a/0", 12, OWNER_NO_TIME, OWNER_NO_TIME);
+    metadata_write(text, "app/a/0", 12, METADATA_NO_TIME, METADATA_NO_TIME);
     cr_assert_str_eq(text, "app/a/0 12 - -");
     cr_assert(read_of(text));
     cr_assert_str_eq(owner.id, "app/a/0");
     cr_assert_eq(owner.sequence, 12);
-    cr_assert_eq(owner.published, OWNER_NO_TIME);
-    owner_write(text, "app/a/0", OWNER_NO_SEQUENCE, OWNER_NO_TIME, OWNER_NO_TIME);
+    cr_assert_eq(owner.published, METADATA_NO_TIME);
+    metadata_write(text, "app/a/0", METADATA_NO_SEQUENCE, METADATA_NO_TIME, METADATA_NO_TIME);
     cr_assert_str_eq(text, "app/a/0 - - -");
     cr_assert(read_of(text));
-    cr_assert_eq(owner.sequence, OWNER_NO_SEQUENCE);
+    cr_assert_eq(owner.sequence, METADATA_NO_SEQUENCE);
 }
 
 Test(owner, says_how_far_event_time_is)
 {
     char text[BROKER_METADATA_SIZE];
-    owner_write(text, "app/a/0", 12, 1781250000000, 1781250000999);
+    metadata_write(text, "app/a/0", 12, 1781250000000, 1781250000999);
     cr_assert_str_eq(text, "app/a/0 12 1781250000000 1781250000999");
     cr_assert(read_of(text));
     cr_assert_eq(owner.published, 1781250000000);
@@ -41,16 +41,16 @@ Test(owner, knows_what_an_older_and_a_newer_version_wrote)
 {
     cr_assert(read_of("app/a/1"));
     cr_assert_str_eq(owner.id, "app/a/1");
-    cr_assert_eq(owner.sequence, OWNER_NO_SEQUENCE);
+    cr_assert_eq(owner.sequence, METADATA_NO_SEQUENCE);
     cr_assert(read_of("app/a/1 0 1781250000000 1781250000000"));
-    cr_assert_eq(owner.sequence, OWNER_EMPTY_STATE);
+    cr_assert_eq(owner.sequence, METADATA_EMPTY_STATE);
 }
 
 Test(owner, tells_a_reset_from_others)
 {
-    cr_assert_not(read_of(OWNER_RESET));
+    cr_assert_not(read_of(METADATA_RESET));
     cr_assert(owner.reset);
-    cr_assert_eq(owner.sequence, OWNER_NO_SEQUENCE);
+    cr_assert_eq(owner.sequence, METADATA_NO_SEQUENCE);
     cr_assert_not(read_of("=reset 1"));
     cr_assert_not(owner.reset);
     cr_assert(read_of("app/a/1"));
@@ -66,7 +66,7 @@ Test(owner, does_not_know_what_others_wrote)
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         cr_assert_not(read_of(others[i]), "%s", others[i]);
         cr_assert_str_eq(owner.id, "");
-        cr_assert_eq(owner.sequence, OWNER_NO_SEQUENCE, "%s", others[i]);
+        cr_assert_eq(owner.sequence, METADATA_NO_SEQUENCE, "%s", others[i]);
     }
 }
 
@@ -74,9 +74,9 @@ Test(owner, tells_instances_apart)
 {
     char name[BROKER_METADATA_SIZE];
     cr_assert(read_of("app/a-1/0 5 - -"));
-    owner_instance(&owner, name);
+    metadata_instance(&owner, name);
     cr_assert_str_eq(name, "a-1");
-    cr_assert(owner_same_instance("app/a/0", "app/a/1"));
-    cr_assert_not(owner_same_instance("app/a/0", "app/b/0"));
-    cr_assert_not(owner_same_instance("app/a/0", "app/a0/0"));
+    cr_assert(is_same_instance("app/a/0", "app/a/1"));
+    cr_assert_not(is_same_instance("app/a/0", "app/b/0"));
+    cr_assert_not(is_same_instance("app/a/0", "app/a0/0"));
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/owner.h"
+#include "engine/offset_metadata.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert(OWNER_NO_SEQUENCE == -1 && OWNER_NO_TIME == -1, "each is written as \"-\"");
+_Static_assert(METADATA_NO_SEQUENCE == -1 && METADATA_NO_TIME == -1, "each is written as \"-\"");
 
 static void write_number(char text[BROKER_METADATA_SIZE], int64_t number)
 {
@@ -18,11 +18,11 @@ static void write_number(char text[BROKER_METADATA_SIZE], int64_t number)
     ensure(added > 0 && size + (size_t)added < BROKER_METADATA_SIZE);
 }
 
-void owner_write(char text[BROKER_METADATA_SIZE], const char *id, int64_t sequence,
-                 int64_t published, int64_t record_time)
+void metadata_write(char text[BROKER_METADATA_SIZE], const char *id, int64_t sequence,
+                    int64_t published, int64_t record_time)
 {
-    ensure(sequence >= OWNER_NO_SEQUENCE && strchr(id, ' ') == NULL);
-    ensure(strlen(id) < OWNER_ID_SIZE);
+    ensure(sequence >= METADATA_NO_SEQUENCE && strchr(id, ' ') == NULL);
+    ensure(strlen(id) < TRANSACTIONAL_ID_SIZE);
     memcpy(text, id, strlen(id) + 1);
     write_number(text, sequence);
     write_number(text, published);
@@ -44,8 +44,8 @@ static bool read_number(const char **text, int64_t *number)
     return size > 0 && strspn(digits, "0123456789") == size && errno == 0;
 }
 
-bool owner_add(char text[BROKER_METADATA_SIZE], enum owner_entry entry, uint32_t hash,
-               int64_t number)
+bool metadata_add(char text[BROKER_METADATA_SIZE], enum metadata_entry entry, uint32_t hash,
+                  int64_t number)
 {
     size_t size = strlen(text);
     int added = snprintf(text + size, BROKER_METADATA_SIZE - size, " %c%08" PRIx32 "=%" PRId64,
@@ -53,7 +53,7 @@ bool owner_add(char text[BROKER_METADATA_SIZE], enum owner_entry entry, uint32_t
     return size + (size_t)added < BROKER_METADATA_SIZE - 32; /* partitioners.c appends a note */
 }
 
-int64_t owner_find(const char *text, enum owner_entry entry, uint32_t hash, int64_t otherwise)
+int64_t metadata_find(const char *text, enum metadata_entry entry, uint32_t hash, int64_t otherwise)
 {
     char name[16];
     int size = snprintf(name, sizeof name, " %c%08" PRIx32 "=", entry, hash);
@@ -62,42 +62,43 @@ int64_t owner_find(const char *text, enum owner_entry entry, uint32_t hash, int6
         return otherwise;
     }
     int64_t number = strtoll(found + size, NULL, 10);
-    return number < 0 ? OWNER_NO_TIME : number;
+    return number < 0 ? METADATA_NO_TIME : number;
 }
 
-void owner_read(struct owner *owner, const char *text, const char *application)
+void metadata_read(struct offset_metadata *metadata, const char *text, const char *application)
 {
     size_t prefix = strlen(application);
     size_t size = strcspn(text, " ");
     ensure(prefix > 0);
-    const struct owner nobody = {
-        .sequence = OWNER_NO_SEQUENCE, .published = OWNER_NO_TIME, .record_time = OWNER_NO_TIME};
-    *owner = nobody;
-    owner->known =
-        size < sizeof owner->id && strncmp(text, application, prefix) == 0 && text[prefix] == '/';
+    const struct offset_metadata unknown = {.sequence = METADATA_NO_SEQUENCE,
+                                            .published = METADATA_NO_TIME,
+                                            .record_time = METADATA_NO_TIME};
+    *metadata = unknown;
+    metadata->known = size < sizeof metadata->id && strncmp(text, application, prefix) == 0 &&
+                      text[prefix] == '/';
     const char *at = text + size;
-    int64_t *const numbers[] = {&owner->sequence, &owner->published, &owner->record_time};
-    for (size_t i = 0; i < 3 && owner->known && *at != '\0'; i++) {
-        owner->known = read_number(&at, numbers[i]);
+    int64_t *const numbers[] = {&metadata->sequence, &metadata->published, &metadata->record_time};
+    for (size_t i = 0; i < 3 && metadata->known && *at != '\0'; i++) {
+        metadata->known = read_number(&at, numbers[i]);
     }
-    if (owner->known) {
-        memcpy(owner->id, text, size);
+    if (metadata->known) {
+        memcpy(metadata->id, text, size);
     } else {
-        *owner = nobody;
-        owner->reset = strcmp(text, OWNER_RESET) == 0;
+        *metadata = unknown;
+        metadata->reset = strcmp(text, METADATA_RESET) == 0;
     }
 }
 
-void owner_instance(const struct owner *owner, char name[BROKER_METADATA_SIZE])
+void metadata_instance(const struct offset_metadata *metadata, char name[BROKER_METADATA_SIZE])
 {
-    ensure(owner->known);
-    const char *from = strchr(owner->id, '/') + 1;
+    ensure(metadata->known);
+    const char *from = strchr(metadata->id, '/') + 1;
     size_t size = strcspn(from, "/");
     memcpy(name, from, size);
     name[size] = '\0';
 }
 
-bool owner_same_instance(const char *id, const char *other)
+bool is_same_instance(const char *id, const char *other)
 {
     const char *worker = strrchr(id, '/');
     size_t size = worker == NULL ? 0 : (size_t)(worker - id) + 1;

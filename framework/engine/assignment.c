@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/assignment.h"
+
+#include "base/log.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+struct assignment {
+    struct environment *env;
+    struct consumer *consumer;
+    enum membership membership;
+    bool stale;
+    struct assigned_task *tasks;
+    int counts[TASK_STATE_COUNT];
+};
+
+#define TO(state) (1U << (state))
+
+struct assignment *assignment_create(struct environment *env)
+{
+    struct assignment *assignment = memory_allocate(sizeof *assignment);
+    assignment->env = env;
+    return assignment;
+}
+
+void assignment_destroy(struct assignment *assignment)
+{
+    ensure(assignment->tasks == NULL);
+    consumer_close(assignment->consumer);
+    free(assignment);
+}
+
+/* ---- Membership ---- */
+
+void assignment_set_membership(struct assignment *assignment, enum membership membership)
+{
+    /* MEMBERSHIP_NONE may follow anything, because a new consumer begins with nothing. */
+    static const unsigned legal[MEMBERSHIP_COUNT] = {
+        [MEMBERSHIP_NONE] = TO(MEMBERSHIP_OFFERED),
+        [MEMBERSHIP_OFFERED] = TO(MEMBERSHIP_OWNED) | TO(MEMBERSHIP_REVOKED) | TO(MEMBERSHIP_LOST),
+        [MEMBERSHIP_OWNED] = TO(MEMBERSHIP_OWNED) | TO(MEMBERSHIP_REVOKED) | TO(MEMBERSHIP_LOST),
+        [MEMBERSHIP_REVOKED] = TO(MEMBERSHIP_LOST),
+    };
+    ensure(membership == MEMBERSHIP_NONE || (legal[assignment->membership] & TO(membership)));
+    assignment->membership = membership;
+    if (membership != MEMBERSHIP_REVOKED && membership != MEMBERSHIP_LOST) {
+        assignment->stale = membership == MEMBERSHIP_OFFERED;
+    }
+    recorder_set_state(assignment->env->recorder,
+                       membership == MEMBERSHIP_OWNED ? THREAD_RUNNING : THREAD_WAITING);
+}
+
+/* A static member (KIP-345) that restarts gets its partitions back without a rebalance. */
+enum status assignment_join(struct assignment *assignment, struct error *error)
+{
+    const struct environment *env = assignment->env;
+    consumer_close(assignment->consumer);
+    assignment->consumer = NULL;
+    assignment_set_membership(assignment, MEMBERSHIP_NONE);
+
+    const char **topics = memory_allocate(env->graph->topic_count * sizeof *topics);
+    char *instance_id = memory_format("%s-%" PRIu32, env->config->instance, env->options.index);
+    struct consumer_options options = {
+        .group = env->config->application,
+        .instance_id = env->config->broker.static_membership ? instance_id : NULL,
+        .topics = topics,
+    };
+    for (uint32_t s = 0; s < env->graph->sub_topology_count; s++) {
+        const struct graph_sub_topology *sub = &env->graph->sub_topologies[s];
+        for (uint32_t i = 0; i < sub->input_count; i++) {
+            topics[options.topic_count++] = env->graph->topics[sub->inputs[i]].name;
+        }
+    }
+    enum status status = consumer_open(env->broker, &options, &assignment->consumer, error);
+    free(instance_id);
+    free((void *)topics);
+    return status;
+}
+
+struct consumer *assignment_consumer(const struct assignment *assignment)
+{
+    return assignment->consumer;
+}
+
+enum membership assignment_membership(const struct assignment *assignment)
+{
+    return assignment->membership;
+}
+
+bool assignment_is_owned(const struct assignment *assignment)
+{
+    return assignment->membership != MEMBERSHIP_REVOKED &&
+           assignment->membership != MEMBERSHIP_LOST && consumer_owns(assignment->consumer);
+}
+
+enum status assignment_accept(struct assignment *assignment,
+                              const struct consumer_assignment *partitions, size_t count,
+                              struct error *error)
+{
+    ensure(assignment->membership != MEMBERSHIP_LOST);
+    enum status status = consumer_assign(assignment->consumer, partitions, count, error);
+    if (status == STATUS_OK) {
+        assignment_set_membership(assignment, MEMBERSHIP_OWNED);
+    }
+    return status;
+}
+
+enum status assignment_release(struct assignment *assignment, struct error *error)
+{
+    enum status status = consumer_unassign(assignment->consumer, error);
+    if (status == STATUS_OK) {
+        assignment_set_membership(assignment, MEMBERSHIP_NONE);
+    }
+    return status;
+}
+
+void assignment_mark_stale(struct assignment *assignment)
+{
+    assignment->stale = assignment->membership != MEMBERSHIP_NONE;
+}
+
+bool assignment_is_stale(const struct assignment *assignment)
+{
+    return assignment->stale;
+}
+
+/* ---- Tasks ---- */
+
+struct assigned_task *assignment_add(struct assignment *assignment, uint32_t sub_topology,
+                                     int32_t partition, const int32_t *partitions)
+{
+    struct environment *env = assignment->env;
+    struct assigned_task *assigned = memory_allocate(sizeof *assigned);
+    assigned->task = task_create(env->options.program, sub_topology, partition, partitions,
+                                 &env->random, env->meters);
+    assigned->metrics = recorder_task(env->recorder, sub_topology, partition);
+    assigned->next = assignment->tasks;
+    assignment->tasks = assigned;
+    assignment->counts[TASK_OPENING] += 1;
+    return assigned;
+}
+
+void assignment_remove(struct assignment *assignment, struct assigned_task *assigned)
+{
+    ensure(!assigned->in_transaction);
+    struct assigned_task **link = &assignment->tasks;
+    while (*link != assigned) {
+        link = &(*link)->next;
+    }
+    *link = assigned->next;
+    assignment->counts[assigned->state] -= 1;
+    gauge_set(&assigned->metrics->phase, PHASE_UNASSIGNED);
+    task_destroy(assigned->task);
+    free(assigned);
+}
+
+const char *task_state_name(enum task_state state)
+{
+    static const char *const names[TASK_STATE_COUNT] = {"opening", "fetching", "restoring",
+                                                        "ready",   "running",  "suspended"};
+    return names[state];
+}
+
+void assignment_set_state(struct assignment *assignment, struct assigned_task *assigned,
+                          enum task_state state)
+{
+    /* After a failure, a task in any state goes back to TASK_OPENING or TASK_FETCHING. */
+    static const unsigned legal[TASK_STATE_COUNT] = {
+        [TASK_FETCHING] = TO(TASK_RESTORING) | TO(TASK_READY) | TO(TASK_RUNNING),
+        [TASK_RESTORING] = TO(TASK_READY),
+        [TASK_READY] = TO(TASK_RUNNING),
+        [TASK_RUNNING] = TO(TASK_SUSPENDED),
+    };
+    ensure(state <= TASK_FETCHING || (legal[assigned->state] & TO(state)));
+    log_debug("task", "%s -> %s task=%s", task_state_name(assigned->state), task_state_name(state),
+              assigned->task->name);
+    assignment->counts[assigned->state] -= 1;
+    assignment->counts[state] += 1;
+    assigned->state = state;
+    gauge_set(&assigned->metrics->phase, state == TASK_RUNNING     ? PHASE_RUNNING
+                                         : state == TASK_RESTORING ? PHASE_RESTORING
+                                                                   : PHASE_WAITING);
+}
+
+struct assigned_task *assignment_tasks(const struct assignment *assignment)
+{
+    return assignment->tasks;
+}
+
+bool assignment_has(const struct assignment *assignment, enum task_state state)
+{
+    return assignment->counts[state] > 0;
+}
+
+bool assignment_needs_recovery(const struct assignment *assignment)
+{
+    const int *counts = assignment->counts;
+    return (assignment->stale | counts[TASK_OPENING] | counts[TASK_FETCHING] |
+            counts[TASK_RESTORING] | counts[TASK_READY]) != 0;
+}

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Environment: what every module of a worker may read: the options, the transactional id and the
+ * time.
+ *
+ * The time moves only in the functions below. Between two calls, all that a worker does happens at
+ * one instant, so the same answers of broker and store always give the same run.
+ */
+#ifndef LEAT_ENGINE_ENVIRONMENT_H
+#define LEAT_ENGINE_ENVIRONMENT_H
+
+#include "base/clock.h"
+#include "base/random.h"
+#include "broker/broker.h"
+#include "engine/key_guard.h"
+#include "metrics/metrics.h"
+#include "state/store.h"
+#include "task/program.h"
+
+/** Evaluates a status, and returns it from the calling function unless it is STATUS_OK. */
+#define TRY(call)                                                                                  \
+    do {                                                                                           \
+        enum status tried = (call);                                                                \
+        if (tried != STATUS_OK) {                                                                  \
+            return tried;                                                                          \
+        }                                                                                          \
+    } while (0)
+
+/** What a run learns about a topic of the graph before it begins. */
+struct topic_facts {
+    int32_t partition_count;     /* 0: the topic does not exist (check --online) */
+    int64_t retention_delete_ms; /* delete.retention.ms of a changelog */
+    bool committed;              /* the group had committed an offset of this input */
+    const int64_t *ends; /* with until_end, where each partition of a source ended; else NULL */
+};
+
+enum continue_from { CONTINUE_NOTHING, CONTINUE_STATE, CONTINUE_OFFSETS, CONTINUE_EMPTY };
+
+/** What a worker is given. All of it outlives the worker. */
+struct worker_options {
+    const struct program *program;
+    struct broker *broker;
+    struct recorder *recorder;
+    struct key_guard *key_guard; /* of the process; NULL: keys are not compared */
+    struct clock *clock;
+    uint64_t seed;
+    uint32_t index; /* of this worker in its process */
+    bool until_end;
+    bool close_windows; /* with until_end: the input is complete */
+    enum continue_from continue_from;
+    atomic_int *stop;                 /* 0: run, 1: commit and stop, 2: stop at once */
+    const struct topic_facts *topics; /* by index of graph->topics */
+    bool begun;        /* the application had committed offsets or left state before this run */
+    bool offsets_lost; /* the group had no offset of Leat's, but had written to a repartition */
+    /* For tests: records per store commit of a restore, and keys per transaction of a replacement.
+       0 means 20,000 and 10,000. */
+    int64_t restore_batch;
+    enum status (*store_open)(const char *directory, const struct store_options *options,
+                              struct store **store, struct error *error);
+};
+
+struct environment {
+    struct worker_options options;
+    const struct config *config;
+    const struct graph *graph;
+    struct broker *broker;
+    struct recorder *recorder;
+    struct meters *meters;
+    struct random random;
+    char *transactional_id; /* APPLICATION/INSTANCE/WORKER: the same after a restart */
+    int64_t now_us;         /* monotonic */
+    int64_t wall_offset_ms, wall_read_us;
+};
+
+struct environment *env_create(const struct worker_options *options);
+void env_destroy(struct environment *env);
+
+/** Reads the monotonic clock, and every 10 ms the wall clock. */
+void env_tick(struct environment *env);
+/** Reads a clock that may be some ms behind. The exact one would cost more than a record does. */
+void env_tick_coarse(struct environment *env);
+/** Sleeps until `ms` have passed or a stop is requested. */
+void env_sleep(struct environment *env, int64_t ms);
+
+static inline int64_t env_wall_ms(const struct environment *env)
+{
+    return env->now_us / 1000 + env->wall_offset_ms;
+}
+
+static inline int env_stop(const struct environment *env)
+{
+    return atomic_load_explicit(env->options.stop, memory_order_relaxed);
+}
+
+static inline int64_t larger(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static inline int64_t smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+#endif

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/failures.h"
+
+#include "policy/errors.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* The entry outlives its task, which may be lost and assigned again. So it holds no pointer. */
+struct entry {
+    uint32_t sub_topology, topic; /* GRAPH_NONE as topic: a timer */
+    int32_t partition;
+    int64_t offset;
+    struct buffer timer;
+    bool recurs;
+    struct failure failure;
+};
+
+struct failures {
+    uint32_t count;
+    struct environment *env;
+    struct entry *attempted; /* in the open transaction */
+    struct entry entries[FAILURE_LIMIT];
+};
+
+struct failures *failures_create(struct environment *env)
+{
+    struct failures *failures = memory_allocate(sizeof *failures);
+    failures->env = env;
+    return failures;
+}
+
+void failures_destroy(struct failures *failures)
+{
+    for (uint32_t i = 0; i < failures->count; i++) {
+        buffer_finish(&failures->entries[i].timer);
+    }
+    free(failures);
+}
+
+static bool is_of(const struct entry *entry, const struct task *task, uint32_t topic)
+{
+    return entry->sub_topology == task->sub_index && entry->partition == task->partition &&
+           entry->topic == topic;
+}
+
+static uint32_t topic_of(const struct origin *origin)
+{
+    return origin->input == NULL ? GRAPH_NONE : origin->input->index;
+}
+
+/* Returns `count` if there is no entry. */
+static uint32_t index_of(const struct failures *failures, const struct origin *origin)
+{
+    for (uint32_t i = 0; i < failures->count; i++) {
+        const struct entry *entry = &failures->entries[i];
+        if (is_of(entry, origin->assigned->task, topic_of(origin)) &&
+            entry->offset == origin->offset &&
+            bytes_equal((struct bytes){entry->timer.data, entry->timer.size}, origin->timer)) {
+            return i;
+        }
+    }
+    return failures->count;
+}
+
+const struct failure *failures_find(const struct failures *failures, const struct origin *origin)
+{
+    uint32_t index = failures->count == 0 ? 0 : index_of(failures, origin);
+    return index == failures->count ? NULL : &failures->entries[index].failure;
+}
+
+const struct task_barred *failures_list_timers(const struct failures *failures,
+                                               const struct task *task, bool slow_too,
+                                               struct task_barred list[FAILURE_LIMIT])
+{
+    const struct task_barred *first = NULL;
+    for (uint32_t i = 0; i < failures->count; i++) {
+        const struct entry *entry = &failures->entries[i];
+        if (is_of(entry, task, GRAPH_NONE) && (entry->failure.refused || slow_too)) {
+            list[i] = (struct task_barred){
+                {entry->timer.data, entry->timer.size}, &entry->failure.error, first};
+            first = &list[i];
+        }
+    }
+    return first;
+}
+
+/* A full table gives up a random entry. A fixed order could evict each one just before its use. */
+static struct entry *find_or_add(struct failures *failures, const struct origin *origin)
+{
+    uint32_t index = index_of(failures, origin);
+    if (index < failures->count) {
+        return &failures->entries[index];
+    }
+    struct entry *entry =
+        &failures->entries[index < FAILURE_LIMIT ? failures->count++
+                                                 : random_below(&failures->env->random, index)];
+    const struct task *task = origin->assigned->task;
+    buffer_finish(&entry->timer);
+    *entry = (struct entry){task->sub_index, topic_of(origin), task->partition, origin->offset};
+    buffer_append(&entry->timer, origin->timer.data, origin->timer.size);
+    return entry;
+}
+
+void failures_note_attempt(struct failures *failures, const struct origin *origin, bool recurs)
+{
+    failures->attempted = find_or_add(failures, origin);
+    failures->attempted->recurs = recurs;
+}
+
+enum status failures_note_timeout(struct failures *failures, const struct task *task,
+                                  int64_t took_ms, struct error *error)
+{
+    struct failure *failure = &failures->attempted->failure;
+    failure->refused = ++failure->timeouts == 3;
+    error_set(error, STATUS_RETRY, ERROR_SLOW,
+              "a callback of task %s took %" PRId64 " ms, callback_timeout is %" PRId64
+              " ms (time %d of 3)",
+              task->name, took_ms, failures->env->config->callback_timeout_ms, failure->timeouts);
+    failure->error = *error;
+    return STATUS_RETRY;
+}
+
+enum status failures_note_refusal(struct failures *failures, const struct origin *origin,
+                                  bool dead_letter, struct error *error)
+{
+    struct failure *failure = &find_or_add(failures, origin)->failure;
+    if (!dead_letter) {
+        failure->refused = true;
+        failure->error = *error;
+    } else if (!dead_letter_shrink(&failure->omit, error->code)) {
+        error->status = STATUS_FATAL;
+        return error_prefix(error, "a dead letter was refused");
+    }
+    return error->status = STATUS_ABORT;
+}
+
+void failures_end_transaction(struct failures *failures, bool committed)
+{
+    struct entry *entry = failures->attempted;
+    failures->attempted = NULL;
+    if (committed && entry != NULL && !entry->recurs) {
+        struct entry *last = &failures->entries[--failures->count];
+        buffer_finish(&entry->timer);
+        *entry = *last;
+        last->timer = (struct buffer){0};
+    }
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Failures: the records and timers whose processing has aborted a transaction.
+ *
+ * After an abort the worker processes the same records again, and would abort again in the same
+ * way. So it remembers these, until each is committed:
+ *
+ *   slow     the callback took more than half of the transaction timeout or more than
+ *            callback_timeout, or it asked to be retried later. It gets a transaction of its own.
+ *   refused  the broker refused its output, or the callback timed out three times. It goes to the
+ *            error policy without another call.
+ */
+#ifndef LEAT_ENGINE_FAILURES_H
+#define LEAT_ENGINE_FAILURES_H
+
+#include "engine/inputs.h"
+
+enum { FAILURE_LIMIT = 64 }; /* several partitions may each have one at a time */
+
+/** The record or timer being processed. */
+struct origin {
+    struct assigned_task *assigned;
+    const struct input *input; /* NULL for a timer */
+    int64_t offset;            /* of a record */
+    struct bytes timer;        /* as task->timer */
+};
+
+struct failure {
+    bool refused;       /* otherwise it is slow */
+    struct error error; /* why it is refused */
+    int timeouts;       /* how often it has exceeded callback_timeout */
+    unsigned omit;      /* what the broker has refused of its dead letter (policy/errors.h) */
+};
+
+struct failures;
+
+struct failures *failures_create(struct environment *env);
+void failures_destroy(struct failures *failures);
+
+/** NULL if the record or timer has not failed. */
+const struct failure *failures_find(const struct failures *failures, const struct origin *origin);
+/** Lists the timers of a task that are refused, and with `slow_too` the slow ones. NULL: none. */
+const struct task_barred *failures_list_timers(const struct failures *failures,
+                                               const struct task *task, bool slow_too,
+                                               struct task_barred list[FAILURE_LIMIT]);
+
+/** Notes an attempt that ends the open transaction. If that commits, the entry is dropped, unless
+ * it `recurs`: the next tick of a slow schedule will be slow too. */
+void failures_note_attempt(struct failures *failures, const struct origin *origin, bool recurs);
+/** Notes that the last attempt has exceeded callback_timeout. Returns STATUS_RETRY. */
+enum status failures_note_timeout(struct failures *failures, const struct task *task,
+                                  int64_t took_ms, struct error *error);
+/** Notes that the broker has refused an output with `error`. Returns STATUS_ABORT, or STATUS_FATAL
+ * for a dead letter that cannot be made smaller. */
+enum status failures_note_refusal(struct failures *failures, const struct origin *origin,
+                                  bool dead_letter, struct error *error);
+void failures_end_transaction(struct failures *failures, bool committed);
+
+#endif

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Offset metadata: the text that is committed with each offset. It says who committed the offset,
+ * which state belongs to it, and how far event time has come.
+ *
+ *   <transactional.id> <sequence> <published> <record time> <entry>...
+ *
+ * One blank stands between the fields, and "-" means none. The sequence is that of the commit
+ * marker in the same transaction. Offsets alone identify no state, because a timer changes the
+ * state and no offset. The two times are in ms: the smallest watermark that the task has published,
+ * and the time that this partition has reached (watermark.h). An older version wrote only the id.
+ *
+ * An entry is a letter, the hash of a node's name in 8 hex digits, "=" and a number. It is left out
+ * where one of the two times stands for it, so older metadata need no migration.
+ *
+ * `topology reset` writes METADATA_RESET instead. The empty state belongs to such an offset,
+ * whatever the changelog holds.
+ */
+#ifndef LEAT_ENGINE_OFFSET_METADATA_H
+#define LEAT_ENGINE_OFFSET_METADATA_H
+
+#include "broker/broker.h"
+
+#define METADATA_RESET "=reset"
+
+enum {
+    METADATA_NO_SEQUENCE = -1, /* a task without state, or an older version */
+    METADATA_EMPTY_STATE = 0,  /* the state that belongs to the offset is the empty one */
+    METADATA_NO_TIME = -1,
+    TRANSACTIONAL_ID_SIZE = 273
+};
+
+enum metadata_entry {
+    METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
+    METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
+    METADATA_CLOSED = 'c'    /* 1: no timer at or above the node has a result left to release */
+};
+
+struct offset_metadata {
+    bool known;                     /* false: nothing is committed, or not by this application */
+    bool reset;                     /* METADATA_RESET; then it is not known */
+    int64_t sequence;               /* or METADATA_NO_SEQUENCE */
+    int64_t published, record_time; /* or METADATA_NO_TIME */
+    char id[TRANSACTIONAL_ID_SIZE];
+};
+
+void metadata_write(char text[BROKER_METADATA_SIZE], const char *id, int64_t sequence,
+                    int64_t published, int64_t record_time);
+/** Appends an entry. False: it does not fit. */
+bool metadata_add(char text[BROKER_METADATA_SIZE], enum metadata_entry entry, uint32_t hash,
+                  int64_t number);
+/** The number of an entry, or `otherwise`. */
+int64_t metadata_find(const char *text, enum metadata_entry entry, uint32_t hash,
+                      int64_t otherwise);
+void metadata_read(struct offset_metadata *metadata, const char *text, const char *application);
+/** The name of the instance that committed; the metadata is known. */
+void metadata_instance(const struct offset_metadata *metadata, char name[BROKER_METADATA_SIZE]);
+/** Whether two transactional ids are of workers of one instance. */
+bool is_same_instance(const char *id, const char *other);
+
+#endif

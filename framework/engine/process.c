@@ -1,0 +1,439 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/process.h"
+
+#include "base/log.h"
+#include "engine/watermark.h"
+#include "task/letter.h"
+#include "topology/source_time.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { PLACE_SIZE = 512, CLOSE_SLICE_US = 100000 };
+
+#define NOT_EXTRACTED INT64_MIN /* in place of a record's timestamp */
+
+struct process {
+    struct environment *env;
+    struct inputs *inputs;
+    struct transaction *transaction;
+    struct failures *failures;
+    struct error_policy *policy;
+    int retries; /* of the record or timer being processed */
+};
+
+struct process *process_create(struct environment *env, struct inputs *inputs,
+                               struct transaction *transaction, struct failures *failures)
+{
+    struct process *process = memory_allocate(sizeof *process);
+    *process = (struct process){
+        env, inputs, transaction, failures, error_policy_create("task", env->recorder), 0};
+    return process;
+}
+
+void process_destroy(struct process *process)
+{
+    free(process->policy);
+    free(process);
+}
+
+static const char *place_of(const struct origin *origin, char place[PLACE_SIZE])
+{
+    if (origin->input == NULL) {
+        (void)snprintf(place, PLACE_SIZE, "a timer of task %s", origin->assigned->task->name);
+    } else {
+        (void)snprintf(place, PLACE_SIZE, "topic %s partition %" PRId32 " offset %" PRId64,
+                       origin->input->topic, origin->input->partition, origin->offset);
+    }
+    return place;
+}
+
+/* ---- Failed records and timers ---- */
+
+/* Commits what was processed so far, so that it does not share the fate of what comes next. */
+static enum status commit_work(struct process *process, struct error *error)
+{
+    return transaction_has_work(process->transaction)
+               ? transaction_commit(process->transaction, error)
+               : STATUS_OK;
+}
+
+/* Decides whether a callback that has failed with `error` is called again, and waits for its
+   backoff. Returns STATUS_BAD_RECORD if no retry is left. */
+static enum status prepare_retry(struct process *process, const struct task *task,
+                                 struct error *error)
+{
+    struct environment *env = process->env;
+    const struct config_operator *failed = letter_operator(task);
+    if (failed == NULL || process->retries >= failed->retries) {
+        return STATUS_BAD_RECORD;
+    }
+    if (env_stop(env)) {
+        return error_set(error, STATUS_RETRY, ERROR_STOPPED,
+                         "stopped before a bad record was tried for the last time");
+    }
+    process->retries += 1;
+    recorder_count(env->recorder, task->failed_node, METER_RETRIES, 1);
+    recorder_error(env->recorder, RECENT_RETRIED, task->failed_node, env_wall_ms(env), error->text);
+    log_info("task", "retry %d of %" PRId64 ": %s", process->retries, failed->retries, error->text);
+    enum status status = commit_work(process, error);
+    int busy = meters_turn_to(env->meters, BUSY_IDLE);
+    env_sleep(env, failed->backoff_ms);
+    (void)meters_turn_to(env->meters, busy);
+    return status;
+}
+
+/* Applies `on_error` to a record, or to a timer if `record` is NULL. `refused` means that no
+   operator is to blame (failures.h). STATUS_OK: processing goes on, and a dead letter is staged. */
+static enum status apply_error_policy(struct process *process, const struct origin *origin,
+                                      const leat_record *record, bool refused, struct error *error)
+{
+    const struct environment *env = process->env;
+    struct task *task = origin->assigned->task;
+    const struct config_operator *failed = refused ? NULL : letter_operator(task);
+    enum config_on_error on_error = failed == NULL ? env->config->on_error : failed->on_error;
+    char place[PLACE_SIZE];
+    (void)place_of(origin, place);
+    if (on_error == CONFIG_ON_ERROR_FAIL) {
+        const struct error why = *error;
+        (void)commit_work(process, error); /* if this fails, the next run repeats that work */
+        return error_set(
+            error, STATUS_FATAL, ERROR_OPERATOR,
+            "%s: %.250s; to go on without such records set \"on_error\" to \"skip\" or "
+            "\"dead_letter\" %s%s%s",
+            place, why.text, failed == NULL ? "in the topology file" : "on operator \"",
+            failed == NULL ? "" : failed->name, failed == NULL ? "" : "\"");
+    }
+    const struct input *input = origin->input != NULL ? origin->input : origin->assigned->inputs;
+    error_policy_report(process->policy, on_error, refused ? input->node : task->failed_node, place,
+                        error->text, env->now_us, env_wall_ms(env));
+    if (on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
+        const struct failure *failure = failures_find(process->failures, origin);
+        const struct letter letter = {
+            .record = record,
+            .node = refused ? GRAPH_NONE : task->failed_node,
+            .why = error,
+            .attempts = refused ? (int)larger(failure->timeouts, 1) : process->retries + 1,
+            .omit = failure == NULL ? 0 : failure->omit,
+        };
+        letter_stage(task, &letter);
+    }
+    return STATUS_OK;
+}
+
+/* Follows every attempt, which began at `began_us` and returned `status`. A callback cannot be
+   interrupted, and nobody knows beforehand which one will outlast its transaction. So a slow one is
+   remembered, and runs in a transaction of its own if this one is lost (rule 10). */
+static enum status check_attempt(struct process *process, const struct origin *origin,
+                                 int64_t began_us, enum status status, struct error *error)
+{
+    const struct config *config = process->env->config;
+    const struct task *task = origin->assigned->task;
+    int64_t took_ms = (process->env->now_us - began_us) / 1000;
+    bool timed_out = took_ms > config->callback_timeout_ms;
+    bool slow = timed_out || took_ms > config->broker.transaction_timeout_ms / 2;
+    bool later = status == STATUS_RETRY && error->code == ERROR_OPERATOR;
+    bool known = failures_find(process->failures, origin) != NULL;
+    char place[PLACE_SIZE];
+    if (slow && !known && !timed_out) {
+        log_warn("task",
+                 "%s: a callback took %" PRId64 " ms, broker.transaction_timeout is %" PRId64
+                 " ms. If the transaction is lost, the callback runs once more. To avoid that, set "
+                 "broker.transaction_timeout to more than twice what the callback takes",
+                 place_of(origin, place), took_ms, config->broker.transaction_timeout_ms);
+    }
+    if (known || slow || later) {
+        failures_note_attempt(process->failures, origin, slow && task->tick != NULL);
+        transaction_end_soon(process->transaction);
+    }
+    if (status == STATUS_OK) {
+        return timed_out ? failures_note_timeout(process->failures, task, took_ms, error)
+                         : STATUS_OK;
+    }
+    if (status != STATUS_BAD_RECORD && error->code == ERROR_OPERATOR) {
+        return error_prefix(error, "%s", place_of(origin, place));
+    }
+    return status;
+}
+
+static enum status commit_if_old(struct process *process, struct error *error)
+{
+    return transaction_is_old(process->transaction)
+               ? transaction_commit(process->transaction, error)
+               : STATUS_OK;
+}
+
+static enum status commit_if_due(struct process *process, const struct task *task,
+                                 struct error *error)
+{
+    bool due = task->commit_requested || transaction_is_due(process->transaction);
+    return due ? transaction_commit(process->transaction, error) : STATUS_OK;
+}
+
+/* ---- Timers ---- */
+
+/* Runs the earliest timer that is due; STATUS_NOT_FOUND if there is none. A timer that is to be
+   retried, or that needs a transaction of its own, stays due. */
+static enum status run_timer(struct process *process, struct assigned_task *assigned,
+                             struct error *error)
+{
+    struct environment *env = process->env;
+    struct task *task = assigned->task;
+    TRY(commit_if_old(process, error));
+    TRY(transaction_join(process->transaction, assigned, error));
+    bool has_work = transaction_has_work(process->transaction);
+    struct task_barred list[FAILURE_LIMIT];
+    int64_t began_us = env->now_us;
+    enum status status =
+        task_run_timer(task, env_wall_ms(env),
+                       failures_list_timers(process->failures, task, has_work, list), error);
+    env_tick_coarse(env);
+    if (status == STATUS_NOT_FOUND) {
+        return status;
+    }
+    const struct origin origin = {assigned, NULL, 0, task->timer};
+    const struct failure *failure = failures_find(process->failures, &origin);
+    bool refused = failure != NULL && failure->refused;
+    if (failure != NULL && !refused && has_work) {
+        return transaction_commit(process->transaction, error); /* it was not called */
+    }
+    status = check_attempt(process, &origin, began_us, status, error);
+    bool failed = status == STATUS_BAD_RECORD;
+    if (failed && !refused) {
+        status = prepare_retry(process, task, error);
+        if (status != STATUS_BAD_RECORD) {
+            return status;
+        }
+    }
+    if (failed) {
+        TRY(apply_error_policy(process, &origin, NULL, refused, error));
+        status = task_drop_timer(task, error);
+    }
+    TRY(status);
+    process->retries = 0;
+    return transaction_add(process->transaction, &origin, 0, failed, error);
+}
+
+static bool timer_is_due(const struct process *process, const struct assigned_task *assigned)
+{
+    return task_timer_due(assigned->task, env_wall_ms(process->env));
+}
+
+/* Runs all timers that are due, unless a stop is requested. */
+static enum status run_timers(struct process *process, struct assigned_task *assigned,
+                              struct error *error)
+{
+    while (timer_is_due(process, assigned)) {
+        enum status status = run_timer(process, assigned, error);
+        if (status != STATUS_OK) {
+            return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        }
+        TRY(commit_if_due(process, assigned->task, error));
+        if (env_stop(process->env)) {
+            break;
+        }
+    }
+    return STATUS_OK;
+}
+
+/* ---- Records ---- */
+
+/* Applies `timestamp` of the source. `has_time` says whether the partition has a time yet. */
+static bool extract_time(const struct process *process, const struct input *input, bool has_time,
+                         leat_record *record, struct error *why)
+{
+    const struct source_reading reading = {env_wall_ms(process->env), has_time,
+                                           process->env->options.program->warnings};
+    return source_time(input->source, reading, record, why) == STATUS_OK;
+}
+
+/* Gives the record its timestamp, and the task its time. False: the timestamp is `invalid`. */
+static bool take_time(const struct process *process, const struct input *input, leat_record *record,
+                      int64_t time_ms, struct error *invalid)
+{
+    if (input->extracts_time) {
+        bool has_time = watermark_record_time(input) != NO_TIME;
+        if (has_time && time_ms != NOT_EXTRACTED) {
+            record->timestamp_ms = time_ms;
+        } else if (!extract_time(process, input, has_time, record, invalid)) {
+            return false;
+        }
+    }
+    watermark_take_record(input, record);
+    return true;
+}
+
+/* A stop may leave timers due. The record that made them due must not overtake them. */
+static enum status run_timers_before(struct process *process, struct assigned_task *assigned,
+                                     struct error *error)
+{
+    TRY(commit_if_old(process, error));
+    if (!timer_is_due(process, assigned)) {
+        return STATUS_OK;
+    }
+    TRY(run_timers(process, assigned, error));
+    if (env_stop(process->env) && timer_is_due(process, assigned)) {
+        return error_set(error, STATUS_RETRY, ERROR_STOPPED,
+                         "stopped before the timers ahead of a record had run");
+    }
+    return STATUS_OK;
+}
+
+/* Calls the operators until they succeed. STATUS_BAD_RECORD: no retry is left. */
+static enum status call_operators(struct process *process, const struct origin *origin,
+                                  const leat_record *record, struct error *error)
+{
+    struct environment *env = process->env;
+    struct task *task = origin->assigned->task;
+    for (;;) {
+        TRY(transaction_join(process->transaction, origin->assigned, error));
+        int64_t began_us = env->now_us;
+        enum status status =
+            task_run_record(task, origin->input->node, record, env_wall_ms(env), error);
+        env_tick_coarse(env);
+        status = check_attempt(process, origin, began_us, status, error);
+        if (status != STATUS_BAD_RECORD) {
+            return status;
+        }
+        TRY(prepare_retry(process, task, error));
+    }
+}
+
+/* `time_ms` is the timestamp that was extracted while the record was buffered, or NOT_EXTRACTED. */
+static enum status run_record(struct process *process, const struct input *input,
+                              const struct broker_record *read, int64_t time_ms,
+                              struct error *error)
+{
+    struct environment *env = process->env;
+    struct assigned_task *assigned = input->assigned;
+    const struct origin origin = {assigned, input, read->offset, {0}};
+    ensure(assigned->state == TASK_RUNNING && read->offset >= input->next);
+    (void)meters_turn_to(env->meters, (int)input->node);
+    leat_record record = {
+        .key = {read->key.data, read->key.size},
+        .value = {read->value.data, read->value.size},
+        .headers = (const leat_header *)(const void *)read->headers,
+        .header_count = read->header_count,
+        .timestamp_ms = read->timestamp_ms,
+        .topic = input->topic,
+        .partition = input->partition,
+        .offset = read->offset,
+    };
+    struct error invalid;
+    bool valid = take_time(process, input, &record, time_ms, &invalid);
+    TRY(run_timers_before(process, assigned, error));
+
+    const struct failure *failure = failures_find(process->failures, &origin);
+    bool refused = failure != NULL && failure->refused;
+    if (failure != NULL && !refused) {
+        TRY(commit_work(process, error));
+    }
+    enum status status = STATUS_BAD_RECORD;
+    if (valid && !refused) {
+        status = call_operators(process, &origin, &record, error);
+    } else {
+        if (refused) {
+            *error = failure->error;
+        } else {
+            status =
+                task_refuse_record(assigned->task, input->node, env_wall_ms(env), &invalid, error);
+        }
+        status = check_attempt(process, &origin, env->now_us, status, error);
+    }
+    bool failed = status == STATUS_BAD_RECORD;
+    if (failed) {
+        /* The offset moves on in a transaction, together with the dead letter if there is one. */
+        TRY(apply_error_policy(process, &origin, &record, refused, error));
+        status = transaction_join(process->transaction, assigned, error);
+    }
+    TRY(status);
+    TRY(transaction_add(process->transaction, &origin, read->key.size + read->value.size, failed,
+                        error));
+    inputs_advance(input, read, failed);
+    recorder_sample(env->recorder, input->node, read->timestamp_ms);
+    process->retries = 0;
+
+    /* The commit comes first: a record that needs a transaction of its own must not share it with
+       the timers that it has set. */
+    TRY(commit_if_due(process, assigned->task, error));
+    return timer_is_due(process, assigned) ? run_timers(process, assigned, error) : STATUS_OK;
+}
+
+/* Runs the buffered records of a task with several inputs, as far as their order is certain. */
+static enum status run_buffered(struct process *process, struct consumer *consumer,
+                                struct assigned_task *assigned, struct error *error)
+{
+    struct buffered_record next;
+    const struct input *input = NULL;
+    while (assigned->input_count > 1 && (input = inputs_pop(process->inputs, assigned, &next))) {
+        enum status status = run_record(process, input, &next.record, next.time_ms, error);
+        consumer_release(consumer, &next.record);
+        TRY(status);
+        TRY(inputs_refill(process->inputs, input, error));
+    }
+    return STATUS_OK;
+}
+
+/* A record without a valid timestamp will fail anyway, so it is ordered before all others. */
+static int64_t time_for_order(const struct process *process, const struct input *input,
+                              const struct broker_record *read)
+{
+    leat_record record = {.value = {read->value.data, read->value.size},
+                          .timestamp_ms = read->timestamp_ms};
+    struct error ignored;
+    /* A record that is buffered before this one may yet give the partition a time. */
+    bool has_time = watermark_record_time(input) != NO_TIME || input->buffered > 0;
+    return extract_time(process, input, has_time, &record, &ignored) ? record.timestamp_ms
+                                                                     : NOT_EXTRACTED;
+}
+
+enum status process_record(struct process *process, struct consumer *consumer,
+                           struct broker_record *record, struct error *error)
+{
+    const struct input *input = inputs_receive(process->inputs, record);
+    if (input != NULL && input->assigned->input_count > 1) {
+        const struct buffered_record buffered = {
+            *record,
+            input->extracts_time ? time_for_order(process, input, record) : record->timestamp_ms};
+        TRY(inputs_push(process->inputs, input, &buffered, error));
+        return run_buffered(process, consumer, input->assigned, error);
+    }
+    enum status status =
+        input == NULL ? STATUS_OK : run_record(process, input, record, NOT_EXTRACTED, error);
+    consumer_release(consumer, record);
+    return status;
+}
+
+enum status process_position(struct process *process, struct consumer *consumer,
+                             const struct consumer_event *event, struct error *error)
+{
+    const struct input *input = inputs_of_slot(process->inputs, event->slot);
+    if (input == NULL) {
+        return STATUS_OK;
+    }
+    if (event->kind == CONSUMER_END) {
+        inputs_reach_end(process->inputs, input, event->offset);
+        return run_buffered(process, consumer, input->assigned, error);
+    }
+    bool moved = false;
+    TRY(inputs_handle_lost_offset(process->inputs, input, &moved, error));
+    return moved ? transaction_join(process->transaction, input->assigned, error) : STATUS_OK;
+}
+
+enum status process_advance(struct process *process, struct consumer *consumer,
+                            struct assigned_task *assigned, struct error *error)
+{
+    const struct environment *env = process->env;
+    TRY(watermark_advance(assigned)
+            ? transaction_join(process->transaction, assigned, error)
+            : transaction_add_position(process->transaction, assigned, error));
+    TRY(run_timers(process, assigned, error));
+    /* Windows are closed in slices, so that the worker polls within max.poll.interval.ms. */
+    int64_t until_us = env->now_us + CLOSE_SLICE_US;
+    while (env->options.close_windows && env->now_us < until_us && !env_stop(env) &&
+           task_close_next(assigned->task)) {
+        TRY(run_timers(process, assigned, error));
+    }
+    return run_buffered(process, consumer, assigned, error);
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Process: takes one record or timer through the operators of its task, and hands the results to
+ * the transaction (step 2).
+ *
+ * A callback either succeeds, or all its effects are undone (task/task.h). A failed record is
+ * retried as `retries` says, and then goes to the error policy (policy/errors.h). Timers that a
+ * record makes due run before that record. A timer that is set in the past runs right after the
+ * callback that set it.
+ */
+#ifndef LEAT_ENGINE_PROCESS_H
+#define LEAT_ENGINE_PROCESS_H
+
+#include "engine/transaction.h"
+
+struct process;
+
+struct process *process_create(struct environment *env, struct inputs *inputs,
+                               struct transaction *transaction, struct failures *failures);
+void process_destroy(struct process *process);
+
+/** Takes CONSUMER_RECORD, and releases the record when it is done with it. */
+enum status process_record(struct process *process, struct consumer *consumer,
+                           struct broker_record *record, struct error *error);
+/** Takes CONSUMER_END or CONSUMER_OFFSET_LOST. */
+enum status process_position(struct process *process, struct consumer *consumer,
+                             const struct consumer_event *event, struct error *error);
+/** Does what is due in a running task without a new record: it advances the watermarks, fires
+ * timers, and takes buffered records that need not wait any longer. */
+enum status process_advance(struct process *process, struct consumer *consumer,
+                            struct assigned_task *assigned, struct error *error);
+
+#endif

@@ -1,0 +1,473 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/recovery/reconcile.h"
+
+#include "base/log.h"
+#include "engine/audit.h"
+#include "engine/key_watch.h"
+#include "engine/recovery/replacement.h"
+#include "engine/watermark.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { WHY_SIZE = 320 };
+
+struct reconciler {
+    struct environment *env;
+    struct fence *fence;
+    struct assigned_task *assigned;
+    struct local_store *store;
+    struct replacement *replacement; /* under way, or NULL */
+};
+
+/* What one self-check works with. */
+struct check {
+    struct reconciler *reconciler;
+    bool begun;                          /* the application has run before */
+    enum continue_from from;             /* as far as it still applies */
+    const struct commit_marker *present; /* of the restored state; NULL: that is empty */
+    struct replacement *kept;            /* NULL: no store was kept aside */
+    bool torn;                           /* the changelog contradicts itself */
+    char why[WHY_SIZE];
+};
+
+struct reconciler *reconciler_create(struct environment *env, struct fence *fence,
+                                     struct assigned_task *assigned, struct local_store *store)
+{
+    struct reconciler *reconciler = memory_allocate(sizeof *reconciler);
+    *reconciler = (struct reconciler){env, fence, assigned, store, NULL};
+    return reconciler;
+}
+
+void reconciler_destroy(struct reconciler *reconciler)
+{
+    ensure(reconciler->replacement == NULL);
+    free(reconciler);
+}
+
+static enum continue_from continue_from(const struct reconciler *reconciler, bool started)
+{
+    return started ? CONTINUE_NOTHING : reconciler->env->options.continue_from;
+}
+
+/* Begins to replace the state by that of `kept`, which it takes, or for NULL by the empty one. */
+static void replace_state(struct reconciler *reconciler, struct replacement **kept)
+{
+    struct override *override = &reconciler->assigned->override;
+    override->replacing = override->partial = true;
+    if (kept == NULL) {
+        override->sequence = METADATA_EMPTY_STATE;
+        reconciler->replacement = replacement_empty(reconciler->env, reconciler->assigned->task);
+    } else {
+        override->sequence = (int64_t)replacement_marker(*kept)->sequence;
+        reconciler->replacement = *kept;
+        *kept = NULL;
+    }
+}
+
+void reconciler_cancel(struct reconciler *reconciler)
+{
+    replacement_destroy(reconciler->replacement);
+    reconciler->replacement = NULL;
+    reconciler->assigned->override = (struct override){0};
+}
+
+/* ---- Offsets that Leat has not committed ---- */
+
+/* A task without state has no self-check. Yet moved offsets would make a state further down count
+   records twice, or not at all. */
+enum status reconciler_check_offsets(struct reconciler *reconciler, bool started,
+                                     struct error *error)
+{
+    const struct environment *env = reconciler->env;
+    const struct assigned_task *assigned = reconciler->assigned;
+    const struct task *task = assigned->task;
+    const struct input *foreign = NULL;
+    for (size_t i = 0; i < assigned->input_count && foreign == NULL; i++) {
+        const struct input *input = &assigned->inputs[i];
+        bool own = input->metadata.known || input->metadata.reset;
+        foreign = input->committed != BROKER_NO_OFFSET && !own ? input : NULL;
+    }
+    bool begun = env->options.begun || started;
+    if (foreign == NULL || (task->stateful && begun)) {
+        return STATUS_OK;
+    }
+    if (begun && continue_from(reconciler, started) != CONTINUE_OFFSETS &&
+        graph_feeds_state(env->graph, task->sub_index)) {
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                         "task %s: offset %" PRId64 " of topic %s partition %" PRId32
+                         " was not committed by Leat (by a tool?), and there is state behind this "
+                         "task: records would count twice there, or not at all. Nothing was "
+                         "processed. To accept these offsets: run --continue-from offsets",
+                         task->name, foreign->committed, foreign->topic, foreign->partition);
+    }
+    log_info("recovery",
+             "going on from offset=%" PRId64 " of topic=%s partition=%" PRId32
+             ", which Leat did not commit task=%s",
+             foreign->committed, foreign->topic, foreign->partition, task->name);
+    return STATUS_OK;
+}
+
+/* ---- Comparing states ---- */
+
+/* Whether the state of a marker contradicts the committed offsets, and how. */
+static bool differs(const struct check *check, const struct commit_marker *marker, char *why)
+{
+    const struct assigned_task *assigned = check->reconciler->assigned;
+    const struct audit_state state = {
+        .application = check->reconciler->env->config->application,
+        .changelog = assigned->task->sub->changelog,
+        .marker = marker,
+        .inputs = assigned->inputs,
+        .input_count = assigned->input_count,
+        .begun = check->begun,
+    };
+    return audit_differs(&state, why, WHY_SIZE);
+}
+
+/* Whether `marker` is `other`, or was written after it into the same changelog. */
+static bool follows(const struct commit_marker *marker, const struct commit_marker *other)
+{
+    return memcmp(marker->incarnation, other->incarnation, sizeof marker->incarnation) == 0 &&
+           marker->sequence >= other->sequence;
+}
+
+/* Whether `marker` follows `other`, or is as far in every input. */
+static bool reaches(const struct commit_marker *marker, const struct commit_marker *other)
+{
+    for (uint32_t i = 0; i < other->offset_count; i++) {
+        const struct marker_offset *at = &other->offsets[i];
+        const struct marker_offset *own = marker_find(marker, at->topic, at->partition);
+        if (own == NULL || own->offset < at->offset) {
+            return follows(marker, other);
+        }
+    }
+    return true;
+}
+
+/* Whether the metadata of all offsets name this sequence, and if `id` is given, its instance. */
+static bool offsets_name(const struct assigned_task *assigned, int64_t sequence, const char *id)
+{
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        const struct offset_metadata *metadata = &assigned->inputs[i].metadata;
+        if (metadata->sequence != sequence || (id != NULL && !is_same_instance(id, metadata->id))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Whether the committed offsets belong to the kept store: this instance has made both. If it had
+   already begun to replace the state by that store, the store is right for any offsets. */
+static bool offsets_name_kept(const struct check *check)
+{
+    const char *id = check->reconciler->env->transactional_id;
+    const struct commit_marker *kept = replacement_marker(check->kept);
+    char why[WHY_SIZE];
+    return kept != NULL && offsets_name(check->reconciler->assigned, (int64_t)kept->sequence, id) &&
+           (marker_is_partial(check->present) ||
+            (is_same_instance(id, kept->transactional_id) && !differs(check, kept, why)));
+}
+
+/* A task without state and without offsets is new, unless the application has run before. */
+static bool state_is_gone(struct check *check)
+{
+    const struct assigned_task *assigned = check->reconciler->assigned;
+    bool gone = check->present == NULL && check->begun;
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        gone = gone && assigned->inputs[i].committed == BROKER_NO_OFFSET;
+    }
+    if (gone && check->kept == NULL) {
+        log_warn("recovery",
+                 "task %s starts with an empty state: it has neither offsets nor a changelog nor a "
+                 "local state, though the application has run before. Unless this task is new, "
+                 "its topics were deleted",
+                 assigned->task->name);
+        return false;
+    }
+    return gone &&
+           audit_note(check->why, WHY_SIZE,
+                      "changelog %s and the committed offsets of topic %s are gone (were topics "
+                      "deleted?)",
+                      assigned->task->sub->changelog, assigned->inputs[0].topic);
+}
+
+/* ---- A mismatch ---- */
+
+/* The message also says where a state may be that the changelog lacks. */
+static enum status stop(const struct check *check, struct error *error)
+{
+    const struct assigned_task *assigned = check->reconciler->assigned;
+    const struct offset_metadata *metadata = &assigned->inputs[0].metadata;
+    char copy[160] = "";
+    uint64_t keys = 0;
+    if (check->kept != NULL && replacement_count_keys(check->kept, &keys, error) == STATUS_OK) {
+        (void)snprintf(copy, sizeof copy, "; a local state of %" PRIu64 " keys is kept", keys);
+    } else if (check->kept == NULL && check->present == NULL && metadata->known &&
+               !is_same_instance(check->reconciler->env->transactional_id, metadata->id)) {
+        char instance[BROKER_METADATA_SIZE];
+        metadata_instance(metadata, instance);
+        (void)snprintf(copy, sizeof copy,
+                       "; instance \"%s\" may still have the state: run that one", instance);
+    }
+    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                     "task %s: %s%s; nothing was processed. To go on: run --continue-from state "
+                     "(the local state, its offsets), offsets (the committed offsets, the newest "
+                     "state there is) or empty (the committed offsets, no state)%s",
+                     assigned->task->name, check->why, copy,
+                     check->from == CONTINUE_STATE ? "; there is no state to continue from" : "");
+}
+
+/* An input goes on at its committed offset, or at the one that `state` names. A recreated topic is
+   read from its start. An offset beyond the end reveals that. So does a repartition that has lost
+   its offset while other topics have not, and from which nothing was purged yet. */
+static enum status choose_offset(const struct check *check, const struct input *input,
+                                 const struct commit_marker *state, struct error *error)
+{
+    const struct environment *env = check->reconciler->env;
+    const struct marker_offset *held =
+        state == NULL ? NULL : marker_find(state, input->topic, input->partition);
+    bool lost = input->committed == BROKER_NO_OFFSET && input->source == NULL;
+    int64_t next =
+        held != NULL && (check->from == CONTINUE_STATE || lost) ? held->offset : input->committed;
+    int64_t start = 0;
+    int64_t end = 0;
+    TRY(broker_log_range(env->broker, input->topic, input->partition, &start, &end, error));
+    if (next > end || (lost && start == 0 && !env->options.offsets_lost)) {
+        log_warn("recovery",
+                 "topic %s partition %" PRId32 " was made anew: it is read from its start task=%s",
+                 input->topic, input->partition, input->assigned->task->name);
+        next = start;
+    }
+    inputs_seek(input, next);
+    return STATUS_OK;
+}
+
+static enum status apply_continue_from(struct check *check, struct error *error)
+{
+    static const char *const names[] = {"", "state", "offsets", "empty"};
+    struct assigned_task *assigned = check->reconciler->assigned;
+    enum continue_from from = check->from;
+    const struct commit_marker *kept =
+        from == CONTINUE_EMPTY ? NULL : replacement_marker(check->kept);
+    const struct commit_marker *present =
+        from == CONTINUE_EMPTY || marker_is_partial(check->present) ? NULL : check->present;
+    if (from == CONTINUE_NOTHING || (from == CONTINUE_STATE && kept == NULL && present == NULL)) {
+        return stop(check, error);
+    }
+    bool use_kept = kept != NULL &&
+                    (present == NULL ||
+                     !(from == CONTINUE_STATE ? follows(present, kept) : reaches(present, kept)));
+    log_warn("recovery", "self-check failed, continuing from %s with %s state: %s task=%s",
+             names[from],
+             use_kept          ? "the local"
+             : present == NULL ? "an empty"
+                               : "the changelog's",
+             check->why, assigned->task->name);
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        TRY(choose_offset(check, &assigned->inputs[i], use_kept ? kept : present, error));
+    }
+    assigned->override.chosen = true;
+    if (use_kept || present == NULL) {
+        replace_state(check->reconciler, use_kept ? &check->kept : NULL);
+    }
+    return STATUS_OK;
+}
+
+/* A zombie sees a mismatch too, because the task's new owner has committed between its OffsetFetch
+   and its restore. So ownership is proven before anything is changed or the run is stopped. */
+static enum status resolve_mismatch(struct check *check, struct error *error)
+{
+    struct reconciler *reconciler = check->reconciler;
+    const struct assigned_task *assigned = reconciler->assigned;
+    const struct task *task = assigned->task;
+    TRY(fence_prove_ownership(reconciler->fence, assigned, error));
+    bool sound = !check->torn &&
+                 (check->present == NULL ||
+                  strcmp(check->present->application, reconciler->env->config->application) == 0);
+    if (inputs_were_reset(assigned)) {
+        log_info("recovery", "the application was reset: the state is emptied task=%s", task->name);
+        replace_state(reconciler, NULL);
+    } else if (sound && offsets_name_kept(check)) {
+        log_info("recovery", "changelog %s is filled again from the local store task=%s",
+                 task->sub->changelog, task->name);
+        replace_state(reconciler, &check->kept);
+    } else if (sound && marker_is_partial(check->present) &&
+               offsets_name(assigned, METADATA_EMPTY_STATE, NULL)) {
+        log_info("recovery", "going on to empty the state task=%s", task->name);
+        replace_state(reconciler, NULL);
+    } else {
+        return apply_continue_from(check, error);
+    }
+    return STATUS_OK;
+}
+
+/* ---- The self-check ---- */
+
+static void delete_aside(const struct reconciler *reconciler)
+{
+    struct error error;
+    if (directory_delete_aside(local_store_directory(reconciler->store), &error) != STATUS_OK) {
+        log_warn("recovery", "%s", error.text);
+    }
+}
+
+enum status reconciler_check_state(struct reconciler *reconciler, const char *contradiction,
+                                   bool started, struct error *error)
+{
+    struct task *task = reconciler->assigned->task;
+    struct directory *directory = local_store_directory(reconciler->store);
+    struct check check = {
+        .reconciler = reconciler,
+        .begun = reconciler->env->options.begun || started,
+        .from = continue_from(reconciler, started),
+        .present = checkpoint_marker(reconciler->assigned->checkpoint),
+    };
+    if (replacement_open(reconciler->env, task, directory, &check.kept, error) != STATUS_OK) {
+        if (error->code != ERROR_CORRUPT) {
+            return error->status;
+        }
+        log_warn("recovery", "a store that was kept aside cannot be read: %s", error->text);
+    }
+    const struct commit_marker *kept = replacement_marker(check.kept);
+    enum status status = STATUS_OK;
+    check.torn = contradiction != NULL && audit_note(check.why, WHY_SIZE, "%s", contradiction);
+    if (check.torn || differs(&check, check.present, check.why) || state_is_gone(&check)) {
+        status = resolve_mismatch(&check, error);
+    } else if (check.present != NULL && (kept == NULL || reaches(check.present, kept))) {
+        delete_aside(reconciler);
+    } else if (kept != NULL) {
+        char *path = directory_kept(directory);
+        log_warn("recovery",
+                 "this broker knows nothing of the state that is in %s: it stays there, and is not "
+                 "used task=%s",
+                 path, task->name);
+        free(path);
+    }
+    replacement_destroy(check.kept);
+    return status;
+}
+
+void reconciler_give_up(struct reconciler *reconciler)
+{
+    const struct assigned_task *assigned = reconciler->assigned;
+    struct directory *directory = local_store_directory(reconciler->store);
+    struct replacement *kept = NULL;
+    struct error error;
+    reconciler_cancel(reconciler); /* LMDB forbids to open a store twice in one process */
+    if (assigned->task->store == NULL || assigned->state == TASK_RUNNING ||
+        assigned->state == TASK_SUSPENDED ||
+        replacement_open(reconciler->env, assigned->task, directory, &kept, &error) != STATUS_OK ||
+        kept == NULL) {
+        return;
+    }
+    bool newer = checkpoint_load(assigned->checkpoint, &error) == STATUS_OK &&
+                 checkpoint_sequence(assigned->checkpoint) > 0 &&
+                 checkpoint_content(assigned->checkpoint) == CONTENT_COMPLETE &&
+                 reaches(checkpoint_marker(assigned->checkpoint), replacement_marker(kept));
+    replacement_destroy(kept);
+    if (!newer) {
+        task_detach_store(assigned->task);
+        if (directory_take_back(directory, &error) != STATUS_OK) {
+            log_warn("recovery", "%s", error.text);
+        }
+    }
+}
+
+/* ---- The claim ---- */
+
+/* FORMAT_TABLE maps "NODE/STORE" to 4 bytes. No entry means format 0. */
+static enum status check_format(struct reconciler *reconciler, const struct task_table *table,
+                                enum continue_from from, struct error *error)
+{
+    struct task *task = reconciler->assigned->task;
+    struct bytes value;
+    uint64_t keys = 0;
+    enum status status =
+        store_get(task->tables[FORMAT_TABLE].table, bytes_of(table->name), &value, error);
+    uint32_t held = status == STATUS_OK && value.size == 4 ? get_u32(value.data) : 0;
+    if ((status != STATUS_OK && status != STATUS_NOT_FOUND) ||
+        (held != table->format && store_count(table->table, &keys, error) != STATUS_OK)) {
+        return task_store_failed(task, error);
+    }
+    if (held == table->format) {
+        return STATUS_OK;
+    }
+    if (keys > 0 && from != CONTINUE_STATE && from != CONTINUE_EMPTY) {
+        return error_set(
+            error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+            "task %s: store %s holds data of format %" PRIu32
+            ", but its operator declares format %" PRIu32
+            "; the data are unchanged. To go on: use the version that wrote them, or one that "
+            "reads both layouts and declares format %" PRIu32
+            "; or run --continue-from empty (the committed offsets, with an empty state); or run "
+            "under another \"application\" (all input again)",
+            task->name, table->name, held, table->format, held);
+    }
+    if (keys > 0) {
+        log_warn("recovery",
+                 "store %s holds data of format %" PRIu32 ", not %" PRIu32 ": %s task=%s",
+                 table->name, held, table->format,
+                 from == CONTINUE_STATE ? "its operator is said to read them"
+                                        : "continuing with an empty state",
+                 task->name);
+    }
+    if (keys > 0 && from == CONTINUE_EMPTY) {
+        replace_state(reconciler, NULL);
+        return STATUS_OK;
+    }
+    uint8_t number[4];
+    put_u32(number, table->format);
+    value = table->format == 0 ? (struct bytes){0} : (struct bytes){number, sizeof number};
+    return task_put(task, FORMAT_TABLE, bytes_of(table->name), value, error);
+}
+
+static enum status write_claim(struct reconciler *reconciler, bool started, bool full,
+                               struct error *error)
+{
+    struct assigned_task *assigned = reconciler->assigned;
+    const struct task *task = assigned->task;
+    for (uint32_t t = OWN_TABLES; t < task->table_count && reconciler->replacement == NULL; t++) {
+        TRY(check_format(reconciler, &task->tables[t], continue_from(reconciler, started), error));
+    }
+    if (reconciler->replacement == NULL) {
+        return watermark_claim_first(assigned, error);
+    }
+    if (full) {
+        return STATUS_OK;
+    }
+    if (replacement_marker(reconciler->replacement) == NULL) {
+        TRY(key_watch_forget(assigned->keys,
+                             directory_path(local_store_directory(reconciler->store)), error));
+    }
+    bool done = false;
+    TRY(replacement_step(reconciler->replacement, &done, error));
+    assigned->override.partial = !done;
+    return STATUS_OK;
+}
+
+enum status reconciler_prepare_claim(struct reconciler *reconciler, bool started, bool full,
+                                     struct error *error)
+{
+    task_begin_unit(reconciler->assigned->task, env_wall_ms(reconciler->env));
+    enum status status = write_claim(reconciler, started, full, error);
+    task_end_unit(reconciler->assigned->task);
+    return status;
+}
+
+uint64_t reconciler_finish(struct reconciler *reconciler)
+{
+    bool kept = replacement_marker(reconciler->replacement) != NULL;
+    uint64_t keys = 0;
+    struct error ignored; /* the number is only for the log */
+    if (kept && replacement_count_keys(reconciler->replacement, &keys, &ignored) != STATUS_OK) {
+        keys = 0;
+    }
+    reconciler_cancel(reconciler);
+    if (kept) {
+        delete_aside(reconciler);
+    }
+    return keys;
+}

@@ -1,0 +1,630 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/recovery/recovery.h"
+
+#include "base/log.h"
+#include "engine/checkpoint.h"
+#include "engine/key_watch.h"
+#include "engine/recovery/reconcile.h"
+#include "engine/recovery/restore.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    ASSIGN_WAIT_US = 30000,
+    FETCH_ONE_MS = 150, /* for one task: longer than a slow coordinator takes */
+    RESTORE_ALONE_MS = 25,
+    RESTORE_LEAST_MS = 2,
+    RESTORE_MOST_MS = 20
+};
+
+struct task_recovery {
+    struct local_store *store;
+    struct reconciler *reconciler;
+    struct restore *restore; /* in TASK_RESTORING */
+    struct blockage blockage;
+    bool resuming; /* it was suspended, and goes on if its offsets are unchanged */
+};
+
+struct recovery {
+    struct environment *env;
+    struct assignment *assignment;
+    struct inputs *inputs;
+    struct watermarks *watermarks;
+    struct transaction *transaction;
+    struct fence *fence;
+
+    bool started;        /* see reconcile.h */
+    int64_t began_us;    /* of the present recovery; 0: there is none */
+    int64_t finished_us; /* of the last one; 0 after a failure */
+    int64_t assigned_us; /* or when the last failure was */
+    int64_t revoked_us;
+    int64_t stepped_us, next_step_us;
+    uint64_t refilled_keys; /* that changelogs had lost */
+
+    int64_t fetch_since_us; /* since when OffsetFetch has had no answer; 0: it has */
+    int64_t fetch_timeout_ms, takeover_us;
+    size_t takeover_turn; /* which blocked task is examined next */
+};
+
+struct recovery *recovery_create(struct environment *env, struct assignment *assignment,
+                                 struct inputs *inputs, struct watermarks *watermarks,
+                                 struct transaction *transaction)
+{
+    struct recovery *recovery = memory_allocate(sizeof *recovery);
+    *recovery = (struct recovery){env,
+                                  assignment,
+                                  inputs,
+                                  watermarks,
+                                  transaction,
+                                  fence_create(env, assignment, inputs, transaction),
+                                  .began_us = env->now_us};
+    return recovery;
+}
+
+void recovery_destroy(struct recovery *recovery)
+{
+    recovery_close_tasks(recovery);
+    fence_destroy(recovery->fence);
+    free(recovery);
+}
+
+static bool has(const struct recovery *recovery, enum task_state state)
+{
+    return assignment_has(recovery->assignment, state);
+}
+
+static void set_state(struct recovery *recovery, struct assigned_task *assigned,
+                      enum task_state state)
+{
+    assignment_set_state(recovery->assignment, assigned, state);
+    fence_clear_blockage(&assigned->recovery->blockage);
+}
+
+/* The same for a state in which the task reads other partitions than before. */
+static void set_state_and_reassign(struct recovery *recovery, struct assigned_task *assigned,
+                                   enum task_state state)
+{
+    set_state(recovery, assigned, state);
+    assignment_mark_stale(recovery->assignment);
+}
+
+/* ---- Tasks come and go ---- */
+
+static struct assigned_task *create_task(struct recovery *recovery, uint32_t topic,
+                                         int32_t partition)
+{
+    struct environment *env = recovery->env;
+    struct assigned_task *assigned =
+        assignment_add(recovery->assignment, env->graph->topics[topic].sub_topology, partition,
+                       transaction_partitions(recovery->transaction));
+    assigned->checkpoint = checkpoint_create(env, assigned->task);
+    assigned->watermark = watermark_create(recovery->watermarks, assigned->task);
+    assigned->keys = key_watch_create(env->options.key_guard, assigned->task,
+                                      env->options.topics[topic].partition_count);
+    assigned->recovery = memory_allocate(sizeof *assigned->recovery);
+    assigned->recovery->store = local_store_create(env, assigned->task, assigned->checkpoint);
+    assigned->recovery->reconciler =
+        reconciler_create(env, recovery->fence, assigned, assigned->recovery->store);
+    return assigned;
+}
+
+static void end_restore(struct assigned_task *assigned)
+{
+    restore_destroy(assigned->recovery->restore);
+    assigned->recovery->restore = NULL;
+}
+
+/* Drops all that the task has read or done since its last commit. */
+static void drop_progress(struct recovery *recovery, struct assigned_task *assigned)
+{
+    inputs_release(recovery->inputs, assigned);
+    end_restore(assigned);
+    reconciler_cancel(assigned->recovery->reconciler);
+    task_abort(assigned->task);
+}
+
+static void close_task(struct recovery *recovery, struct assigned_task *assigned)
+{
+    drop_progress(recovery, assigned);
+    if (assigned->state == TASK_RUNNING || assigned->state == TASK_SUSPENDED) {
+        key_watch_save(assigned->keys, checkpoint_sequence(assigned->checkpoint));
+    }
+    key_watch_destroy(assigned->keys);
+    task_close_instances(assigned->task);
+    reconciler_destroy(assigned->recovery->reconciler);
+    local_store_destroy(assigned->recovery->store);
+    free(assigned->recovery);
+    watermark_destroy(assigned->watermark);
+    checkpoint_destroy(assigned->checkpoint);
+    inputs_remove(assigned);
+    assignment_remove(recovery->assignment, assigned);
+}
+
+void recovery_close_tasks(struct recovery *recovery)
+{
+    while (assignment_tasks(recovery->assignment) != NULL) {
+        close_task(recovery, assignment_tasks(recovery->assignment));
+    }
+}
+
+static bool belongs_to(const struct task *task, uint32_t topic, int32_t partition)
+{
+    return topic != GRAPH_NONE && partition == task->partition &&
+           task->program->graph->topics[topic].sub_topology == task->sub_index;
+}
+
+/* Whether the assignment gives a task exactly the inputs that it had. */
+static bool comes_back(const struct assigned_task *assigned,
+                       const struct broker_partition *partitions, size_t count)
+{
+    size_t offered = 0;
+    size_t known = 0;
+    for (size_t p = 0; p < count; p++) {
+        uint32_t topic = graph_find_input(assigned->task->program->graph, partitions[p].topic);
+        if (belongs_to(assigned->task, topic, partitions[p].partition)) {
+            offered += 1;
+            for (size_t i = 0; i < assigned->input_count; i++) {
+                known += assigned->inputs[i].index == topic;
+            }
+        }
+    }
+    return offered == assigned->input_count && known == offered;
+}
+
+static enum status add_partition(struct recovery *recovery, uint32_t topic, int32_t partition,
+                                 struct error *error)
+{
+    const struct graph *graph = recovery->env->graph;
+    const struct graph_sub_topology *sub =
+        &graph->sub_topologies[graph->topics[topic].sub_topology];
+    int32_t count = recovery->env->options.topics[topic].partition_count;
+    if (sub->stateful && partition >= count) {
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                         "topic %s has grown from %" PRId32 " to at least %" PRId32
+                         " partitions, but sub-topology \"%s\" keeps state a partition: its keys "
+                         "would move away from their state. Start a new application id, or "
+                         "recreate the topic with %" PRId32 " partitions",
+                         graph->topics[topic].name, count, partition + 1, sub->name, count);
+    }
+    struct assigned_task *assigned = assignment_tasks(recovery->assignment);
+    while (assigned != NULL && !belongs_to(assigned->task, topic, partition)) {
+        assigned = assigned->next;
+    }
+    assigned = assigned != NULL ? assigned : create_task(recovery, topic, partition);
+    if (!assigned->recovery->resuming) {
+        inputs_add(recovery->inputs, assigned, topic);
+    }
+    return STATUS_OK;
+}
+
+enum status recovery_assign(struct recovery *recovery, const struct broker_partition *partitions,
+                            size_t count, struct error *error)
+{
+    const struct environment *env = recovery->env;
+    /* After two session timeouts without a task, start-up is over too. */
+    recovery->started |=
+        recovery_calm_us(recovery) > 2 * env->config->broker.session_timeout_ms * 1000;
+    recovery->assigned_us = env->now_us;
+    for (struct assigned_task *assigned = assignment_tasks(recovery->assignment), *next;
+         assigned != NULL; assigned = next) {
+        next = assigned->next;
+        if (assigned->state == TASK_SUSPENDED && comes_back(assigned, partitions, count)) {
+            assigned->recovery->resuming = true;
+            set_state(recovery, assigned, TASK_FETCHING);
+        } else {
+            close_task(recovery, assigned);
+        }
+    }
+    for (size_t p = 0; p < count; p++) {
+        uint32_t topic = graph_find_input(env->graph, partitions[p].topic);
+        if (topic != GRAPH_NONE) { /* a static member may get topics of its former subscription */
+            TRY(add_partition(recovery, topic, partitions[p].partition, error));
+        }
+    }
+    return STATUS_OK;
+}
+
+void recovery_suspend(struct recovery *recovery)
+{
+    recovery->revoked_us = recovery->env->now_us;
+    for (struct assigned_task *assigned = assignment_tasks(recovery->assignment), *next;
+         assigned != NULL; assigned = next) {
+        next = assigned->next;
+        if (assigned->state == TASK_RUNNING) {
+            inputs_release(recovery->inputs, assigned);
+            set_state(recovery, assigned, TASK_SUSPENDED);
+        } else if (assigned->state != TASK_SUSPENDED) {
+            close_task(recovery, assigned);
+        }
+    }
+}
+
+/* Operators may hold uncommitted results in memory, so they are closed too. */
+void recovery_restart(struct recovery *recovery)
+{
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        struct task *task = assigned->task;
+        assignment_mark_stale(recovery->assignment);
+        if (assigned->state == TASK_SUSPENDED) {
+            continue;
+        }
+        drop_progress(recovery, assigned);
+        task_close_instances(task);
+        assigned->recovery->resuming = false;
+        bool reopen = task->corrupt || task->grow || (task->stateful && task->store == NULL);
+        enum task_state state = reopen ? TASK_OPENING : TASK_FETCHING;
+        if (assigned->state != TASK_OPENING && assigned->state != state) {
+            set_state(recovery, assigned, state);
+        }
+    }
+    recovery->assigned_us = recovery->env->now_us;
+    recovery->finished_us = recovery->fetch_since_us = 0;
+}
+
+void recovery_give_up(struct recovery *recovery)
+{
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        reconciler_give_up(assigned->recovery->reconciler);
+    }
+}
+
+/* ---- R5 to R8: restore and reconcile ---- */
+
+/* Moves the task on as the outcome of its restore says. */
+static enum status after_restore(struct recovery *recovery, struct assigned_task *assigned,
+                                 struct error *error)
+{
+    struct task_recovery *own = assigned->recovery;
+    switch (restore_outcome(own->restore)) {
+    case RESTORE_REPLAYING:
+        break;
+    case RESTORE_HALF_BUILT:
+        end_restore(assigned);
+        set_state(recovery, assigned, TASK_OPENING);
+        break;
+    case RESTORE_DIVERGED:
+        end_restore(assigned);
+        local_store_set_aside(own->store);
+        set_state_and_reassign(recovery, assigned, TASK_OPENING);
+        break;
+    case RESTORE_DONE:
+        TRY(reconciler_check_state(own->reconciler, restore_contradiction(own->restore),
+                                   recovery->started, error));
+        restore_report(own->restore);
+        task_end_unit(assigned->task);
+        end_restore(assigned);
+        set_state_and_reassign(recovery, assigned, TASK_READY);
+        break;
+    }
+    return STATUS_OK;
+}
+
+static enum status begin_restore(struct recovery *recovery, struct assigned_task *assigned,
+                                 struct error *error)
+{
+    struct task_recovery *own = assigned->recovery;
+    end_restore(assigned); /* of an attempt that the broker did not answer */
+    own->restore =
+        restore_create(recovery->env, recovery->inputs, recovery->fence, assigned, &own->blockage);
+    TRY(restore_begin(own->restore, local_store_directory(own->store), error));
+    set_state(recovery, assigned, TASK_RESTORING);
+    if (restore_outcome(own->restore) == RESTORE_REPLAYING) {
+        assignment_mark_stale(recovery->assignment);
+    }
+    return after_restore(recovery, assigned, error);
+}
+
+/* Beside running tasks, a restore takes as long as they have just had, but never so long that their
+   latency suffers. */
+static enum status restore_tasks(struct recovery *recovery, struct error *error)
+{
+    const struct environment *env = recovery->env;
+    bool beside = has(recovery, TASK_RUNNING);
+    int64_t used_ms = (env->now_us - recovery->stepped_us) / 1000;
+    int64_t budget_ms =
+        beside ? smaller(larger(used_ms, RESTORE_LEAST_MS), RESTORE_MOST_MS) : RESTORE_ALONE_MS;
+    int busy = meters_turn_to(env->meters, BUSY_RESTORE);
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (assigned->state != TASK_RESTORING) {
+            continue;
+        }
+        TRY(restore_step(assigned->recovery->restore, assignment_consumer(recovery->assignment),
+                         budget_ms, beside, error));
+        if (after_restore(recovery, assigned, error) != STATUS_OK) {
+            task_note_store_error(assigned->task, error->code);
+            return error->status;
+        }
+    }
+    (void)meters_turn_to(env->meters, busy);
+    return STATUS_OK;
+}
+
+/* ---- R4: stable offsets ----
+ *
+ * OffsetFetch is sent with RequireStable (KIP-447). While an open transaction holds an offset of
+ * the partition, the coordinator answers UNSTABLE_OFFSET_COMMIT and the client retries. Once the
+ * offsets have come, no transaction of the previous owner can still commit (I4): either it is
+ * decided, or its TxnOffsetCommit is yet to come and will be refused.
+ */
+
+/* Equal offsets do not prove that nobody ran the task meanwhile, because a timer changes the state
+   without moving an offset. The metadata must also name this worker and its last commit (rule
+   14). */
+static bool is_unchanged(const struct assigned_task *assigned, const struct broker_offset *offsets,
+                         const struct environment *env)
+{
+    int64_t sequence = assigned->task->stateful ? (int64_t)checkpoint_sequence(assigned->checkpoint)
+                                                : METADATA_NO_SEQUENCE;
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        struct offset_metadata metadata;
+        metadata_read(&metadata, offsets[i].metadata, env->config->application);
+        if (offsets[i].offset != assigned->inputs[i].next || metadata.sequence != sequence ||
+            strcmp(metadata.id, env->transactional_id) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static enum status take_offsets(struct recovery *recovery, struct assigned_task *assigned,
+                                const struct broker_offset *offsets, struct error *error)
+{
+    struct task_recovery *own = assigned->recovery;
+    bool resumes = own->resuming && is_unchanged(assigned, offsets, recovery->env);
+    own->resuming = false;
+    inputs_rewind(recovery->inputs, assigned, offsets);
+    watermark_restore(assigned, offsets);
+    if (resumes) {
+        log_info("task", "resumed ms=%" PRId64 " task=%s",
+                 (recovery->env->now_us - recovery->revoked_us) / 1000, assigned->task->name);
+        set_state_and_reassign(recovery, assigned, TASK_RUNNING);
+        return STATUS_OK;
+    }
+    task_close_instances(assigned->task);
+    TRY(reconciler_check_offsets(own->reconciler, recovery->started, error));
+    if (assigned->task->stateful) {
+        return begin_restore(recovery, assigned, error);
+    }
+    set_state_and_reassign(recovery, assigned, TASK_READY);
+    return STATUS_OK;
+}
+
+/* One request for all tasks that resume, or for all others. */
+static enum status fetch_together(struct recovery *recovery, bool resuming, struct error *error)
+{
+    struct broker_offset *offsets = NULL;
+    size_t count = 0;
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (assigned->state == TASK_FETCHING && assigned->recovery->resuming == resuming) {
+            offsets = inputs_list(assigned, offsets, &count);
+        }
+    }
+    if (count == 0) {
+        return STATUS_OK;
+    }
+    enum status status = consumer_committed(assignment_consumer(recovery->assignment), offsets,
+                                            count, recovery->fetch_timeout_ms, error);
+    env_tick(recovery->env);
+    size_t at = 0;
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (status == STATUS_OK && assigned->state == TASK_FETCHING &&
+            assigned->recovery->resuming == resuming) {
+            status = take_offsets(recovery, assigned, offsets + at, error);
+            at += assigned->input_count;
+        }
+    }
+    free(offsets);
+    return status;
+}
+
+/* Asks task by task, so that the free ones go on. The first blocked one gets a takeover. There is
+   only one per step, because the poll in between may show that the assignment is lost (rule 13). */
+static enum status fetch_singly(struct recovery *recovery, struct error *error)
+{
+    struct assigned_task **tasks = NULL;
+    size_t fetching = 0;
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (assigned->state == TASK_FETCHING) {
+            tasks = memory_resize(tasks, (fetching + 1) * sizeof *tasks);
+            tasks[fetching++] = assigned;
+        }
+    }
+    enum status status = STATUS_OK;
+    struct assigned_task *blocked = NULL;
+    for (size_t i = 0; i < fetching && status == STATUS_OK; i++) {
+        size_t at = (recovery->takeover_turn + i) % fetching;
+        size_t count = 0;
+        struct broker_offset *offsets = inputs_list(tasks[at], NULL, &count);
+        status = consumer_committed(assignment_consumer(recovery->assignment), offsets, count,
+                                    FETCH_ONE_MS, error);
+        if (status == STATUS_OK) {
+            status = take_offsets(recovery, tasks[at], offsets, error);
+        } else if (status == STATUS_RETRY) {
+            blocked = tasks[at];
+            recovery->takeover_turn = at + 1;
+        }
+        free(offsets);
+        env_tick(recovery->env);
+    }
+    free(tasks);
+    return blocked == NULL
+               ? status
+               : fence_take_over(recovery->fence, blocked, &blocked->recovery->blockage, error);
+}
+
+/* Nobody blocks a task that resumes, so it has its own request and does not wait for the others. */
+static enum status fetch_offsets(struct recovery *recovery, struct error *error)
+{
+    const struct environment *env = recovery->env;
+    if (recovery->fetch_since_us == 0) {
+        recovery->fetch_since_us = env->now_us;
+        recovery->fetch_timeout_ms = has(recovery, TASK_RUNNING) ? 20 : 100;
+    }
+    enum status status = fetch_together(recovery, true, error);
+    if (status == STATUS_OK) {
+        status = fetch_together(recovery, false, error);
+    }
+    if (status != STATUS_RETRY) {
+        recovery->fetch_since_us = 0;
+        return status;
+    }
+    recovery->fetch_timeout_ms =
+        smaller(2 * recovery->fetch_timeout_ms, has(recovery, TASK_RUNNING) ? 40 : 500);
+    if (env->now_us - larger(recovery->fetch_since_us, recovery->takeover_us) < BLOCKED_US) {
+        return STATUS_OK;
+    }
+    recovery->takeover_us = env->now_us;
+    return fetch_singly(recovery, error);
+}
+
+/* ---- R10: the claim ---- */
+
+static enum status start_task(struct recovery *recovery, struct assigned_task *assigned,
+                              struct error *error)
+{
+    const struct environment *env = recovery->env;
+    TRY(task_open_instances(assigned->task, env_wall_ms(env), error));
+    if (assigned->keys != NULL) {
+        TRY(key_watch_start(assigned->keys,
+                            directory_path(local_store_directory(assigned->recovery->store)),
+                            checkpoint_sequence(assigned->checkpoint) - 1, error));
+    }
+    set_state(recovery, assigned, TASK_RUNNING);
+    log_info("task", "running ms=%" PRId64 " task=%s", (env->now_us - recovery->began_us) / 1000,
+             assigned->task->name);
+    return STATUS_OK;
+}
+
+/* After the claim, the committed offsets name this worker. The previous owner then cannot resume
+   the task, and the next owner knows whom to fence. One transaction claims all ready tasks. A task
+   whose state is being replaced takes part in as many as that needs, and then in one more. */
+static enum status claim_tasks(struct recovery *recovery, struct error *error)
+{
+    struct transaction *transaction = recovery->transaction;
+    TRY(transaction_commit(transaction, error));
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        bool full = transaction_is_due(transaction);
+        if (assigned->state != TASK_READY || (full && assigned->override.replacing)) {
+            continue;
+        }
+        TRY(transaction_join(transaction, assigned, error));
+        enum status status = reconciler_prepare_claim(assigned->recovery->reconciler,
+                                                      recovery->started, full, error);
+        env_tick(recovery->env);
+        TRY(status);
+    }
+    TRY(transaction_commit(transaction, error));
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (assigned->state != TASK_READY || assigned->override.partial) {
+            continue;
+        }
+        bool replaced = assigned->override.replacing;
+        recovery->refilled_keys += reconciler_finish(assigned->recovery->reconciler);
+        if (replaced) {
+            assignment_mark_stale(recovery->assignment); /* its inputs were not assigned so far */
+        } else {
+            TRY(start_task(recovery, assigned, error));
+        }
+    }
+    return STATUS_OK;
+}
+
+/* ---- A step ---- */
+
+static enum status open_tasks(struct recovery *recovery, struct error *error)
+{
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        bool locked = false;
+        if (assigned->state != TASK_OPENING) {
+            continue;
+        }
+        TRY(local_store_open(assigned->recovery->store, &locked, error));
+        if (!locked) {
+            set_state(recovery, assigned, TASK_FETCHING);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* R9. An assignment drops all prefetched records, so it waits a moment for tasks that are nearly
+   ready. */
+static enum status assign_tasks(struct recovery *recovery, struct error *error)
+{
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (assigned->state == TASK_READY) {
+            TRY(inputs_begin(recovery->inputs, assigned, recovery->started, error));
+        }
+    }
+    bool wait = (has(recovery, TASK_FETCHING) || has(recovery, TASK_OPENING)) &&
+                recovery->env->now_us - recovery->assigned_us < ASSIGN_WAIT_US;
+    return assignment_is_stale(recovery->assignment) && !wait
+               ? inputs_assign(recovery->inputs, error)
+               : STATUS_OK;
+}
+
+static enum status advance(struct recovery *recovery, struct error *error)
+{
+    TRY(open_tasks(recovery, error));
+    /* R3. Offsets are fetched only after this worker's own previous transaction has ended. */
+    enum status status = transaction_await_producer(recovery->transaction, 0, error);
+    if (status != STATUS_OK) {
+        return status == STATUS_RETRY ? STATUS_OK : status;
+    }
+    if (has(recovery, TASK_FETCHING)) {
+        TRY(fetch_offsets(recovery, error));
+    }
+    TRY(assign_tasks(recovery, error));
+    if (assignment_membership(recovery->assignment) == MEMBERSHIP_OFFERED) {
+        return STATUS_OK;
+    }
+    if (!assignment_is_stale(recovery->assignment) && has(recovery, TASK_READY)) {
+        TRY(claim_tasks(recovery, error));
+    }
+    return has(recovery, TASK_RESTORING) ? restore_tasks(recovery, error) : STATUS_OK;
+}
+
+enum status recovery_step(struct recovery *recovery, struct error *error)
+{
+    const struct environment *env = recovery->env;
+    int64_t began_us = env->now_us;
+    if (began_us < recovery->next_step_us) {
+        return STATUS_OK;
+    }
+    recovery->began_us = recovery->began_us == 0 ? began_us : recovery->began_us;
+    TRY(advance(recovery, error));
+    recovery->stepped_us = env->now_us;
+    recovery->next_step_us = has(recovery, TASK_RUNNING) ? 2 * env->now_us - began_us : 0;
+    if (assignment_needs_recovery(recovery->assignment)) {
+        return STATUS_OK;
+    }
+    recovery->began_us = 0;
+    recovery->finished_us = env->now_us;
+    recovery->started |= assignment_tasks(recovery->assignment) != NULL;
+    fence_forget_takeovers(recovery->fence);
+    if (recovery->refilled_keys > 0) {
+        log_warn("recovery",
+                 "changelogs had lost state and were filled again from the local stores keys="
+                 "%" PRIu64,
+                 recovery->refilled_keys);
+        recovery->refilled_keys = 0;
+    }
+    return STATUS_OK;
+}
+
+bool recovery_use_idle_time(struct recovery *recovery)
+{
+    recovery->next_step_us = has(recovery, TASK_RESTORING) ? 0 : recovery->next_step_us;
+    return has(recovery, TASK_RESTORING);
+}
+
+bool recovery_is_finished(const struct recovery *recovery)
+{
+    return recovery->began_us == 0;
+}
+
+int64_t recovery_calm_us(const struct recovery *recovery)
+{
+    return recovery->finished_us == 0 ? 0 : recovery->env->now_us - recovery->finished_us;
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Recovery: how a task gets from its assignment to its first record. A process start, a rebalance
+ * and a failure all take this way, and nothing is taken over from memory: the committed offsets and
+ * the changelog decide. The labels are those of docs/protocol.md.
+ *
+ *              R1, R2             R3, R4              R5 to R8           R9, R10
+ *   OPENING ------------> FETCHING ----------> RESTORING ---------> READY ----------> RUNNING
+ *                          ^ |  |                                     ^                ^   |
+ *                          | |  +------- the task has no state -------+                |   |
+ *                          | +--------- it came back, and nothing has changed ---------+   |
+ *                          +---- its partitions come back ---- SUSPENDED <---- revoked ----+
+ *
+ *   OPENING    Lock the task's directory and open its store (local_store.h).
+ *   FETCHING   Fence this worker's previous producer, and fetch the stable committed offsets. If
+ *              the open transaction of another worker holds them up, fence that one (fence.h).
+ *   RESTORING  Replay the changelog (restore.h), and compare the state with the offsets
+ *              (reconcile.h).
+ *   READY      Assign the inputs, and *claim* the task: commit its offsets and a commit marker in a
+ *              transaction without any record.
+ *   SUSPENDED  Revoked, but store, lock and memory are kept, because most tasks come back at once.
+ *
+ * recovery.c alone changes a task's state. The rest of the engine includes only this header.
+ */
+#ifndef LEAT_ENGINE_RECOVERY_RECOVERY_H
+#define LEAT_ENGINE_RECOVERY_RECOVERY_H
+
+#include "engine/transaction.h"
+#include "engine/watermark.h"
+
+struct recovery;
+
+struct recovery *recovery_create(struct environment *env, struct assignment *assignment,
+                                 struct inputs *inputs, struct watermarks *watermarks,
+                                 struct transaction *transaction);
+/** Closes all tasks. */
+void recovery_destroy(struct recovery *recovery);
+
+/* ---- Events. No transaction may be open. ---- */
+
+/** Takes a new assignment: resumes the suspended tasks that are in it, and creates the others. */
+enum status recovery_assign(struct recovery *recovery, const struct broker_partition *partitions,
+                            size_t count, struct error *error);
+/** After a revocation: suspends the running tasks, and closes the others. */
+void recovery_suspend(struct recovery *recovery);
+void recovery_close_tasks(struct recovery *recovery);
+/** After a failure: sends the tasks back to FETCHING, or to OPENING if their store has failed. */
+void recovery_restart(struct recovery *recovery);
+/** Before a run ends with ERROR_MISMATCH: puts the stores back that were kept aside. */
+void recovery_give_up(struct recovery *recovery);
+
+/* ---- Progress ---- */
+
+/** Takes every task as far as it gets without a long wait. While other tasks run, recovery takes at
+ * most half of the time, so a call may do nothing. */
+enum status recovery_step(struct recovery *recovery, struct error *error);
+/** Says that no record is waiting. True: a restore takes that time, so the caller must not
+ * block. */
+bool recovery_use_idle_time(struct recovery *recovery);
+/** Whether the last recovery that has begun is over. */
+bool recovery_is_finished(const struct recovery *recovery);
+/** The time since a recovery last finished; 0 if none has since the last failure. */
+int64_t recovery_calm_us(const struct recovery *recovery);
+
+#endif

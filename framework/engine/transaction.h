@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Transaction: the worker's transactional producer, and the Kafka transaction (KIP-98) that holds
+ * the outputs, changelog records and input offsets of all its tasks. transaction.c describes a
+ * commit from top to bottom.
+ *
+ * If a function here fails, the caller returns to the worker's loop, which calls transaction_abort.
+ */
+#ifndef LEAT_ENGINE_TRANSACTION_H
+#define LEAT_ENGINE_TRANSACTION_H
+
+#include "engine/failures.h"
+
+struct transaction;
+
+struct transaction *transaction_create(struct environment *env, struct assignment *assignment,
+                                       struct inputs *inputs, struct failures *failures);
+/** Closes the producer. No transaction may be open. */
+void transaction_destroy(struct transaction *transaction);
+
+/* ---- The producer ---- */
+
+/** Opens a producer in place of the present one. It sends InitProducerId in the background, which
+ * ends the open transaction of the same transactional id and fences its producer (R3). */
+enum status transaction_open_producer(struct transaction *transaction, struct error *error);
+/** STATUS_RETRY until InitProducerId is answered. No transaction can begin before that. */
+enum status transaction_await_producer(struct transaction *transaction, int64_t timeout_ms,
+                                       struct error *error);
+/** Whether there is a producer, and all its requests were answered (see step 8). */
+bool transaction_has_sound_producer(const struct transaction *transaction);
+/** The partition counts of the written topics, by index of graph->topics, once the producer is
+ * ready. */
+const int32_t *transaction_partitions(const struct transaction *transaction);
+
+/* ---- Filling it ---- */
+
+/** Makes a task part of the transaction, and begins one if none is open (step 1). */
+enum status transaction_join(struct transaction *transaction, struct assigned_task *assigned,
+                             struct error *error);
+/** Sends the outputs that the task has staged for a record or timer. `size` is that of the record.
+ * After `failed`, the only possible output is a dead letter. */
+enum status transaction_add(struct transaction *transaction, const struct origin *origin,
+                            size_t size, bool failed, struct error *error);
+/** Adds a task that has only skipped control records, if that is cheap or others wait for it. */
+enum status transaction_add_position(struct transaction *transaction,
+                                     struct assigned_task *assigned, struct error *error);
+
+bool transaction_is_open(const struct transaction *transaction);
+/** Whether the open transaction holds a record or timer. */
+bool transaction_has_work(const struct transaction *transaction);
+/** How many transactions with work were committed so far. */
+uint64_t transaction_progress(const struct transaction *transaction);
+
+/* ---- When it ends ---- */
+
+/** Whether it has reached a limit of `commit`, or must end for transaction_end_soon. */
+bool transaction_is_due(const struct transaction *transaction);
+/** Whether it has used half of its timeout. No callback may begin in it then (rule 10). */
+bool transaction_is_old(const struct transaction *transaction);
+/** Makes it due. It holds a slow or refused record (failures.h), which nothing may follow. */
+void transaction_end_soon(struct transaction *transaction);
+/** When it is committed unless input comes (monotonic); INT64_MAX if none is open. */
+int64_t transaction_idle_deadline(const struct transaction *transaction);
+/** Whether its length may be why it failed: it is open, and no single record explains that. */
+bool transaction_may_be_too_long(const struct transaction *transaction);
+/** Limits the next transaction to one record or timer (rule 10). */
+void transaction_shorten(struct transaction *transaction);
+
+/* ---- Ending it ---- */
+
+/** Commits, if a transaction is open: step 3 to step 8. */
+enum status transaction_commit(struct transaction *transaction, struct error *error);
+/** For when no input came: commits the transaction and the stores that are due. */
+enum status transaction_commit_idle(struct transaction *transaction, struct error *error);
+/** Commits the offsets of tasks that have only skipped control records, so that their lag reaches
+ * 0. Unless `now`, it waits for a second without a commit. No transaction may be open. */
+enum status transaction_commit_positions(struct transaction *transaction, bool now,
+                                         struct error *error);
+/** Commits the stores that lag behind their changelogs and have no part in the transaction. Unless
+ * `force`, it keeps to state.flush_interval. */
+enum status transaction_flush_stores(struct transaction *transaction, bool force,
+                                     struct error *error);
+/** Waits until a read_committed consumer should see the last transaction. */
+void transaction_await_visibility(struct transaction *transaction);
+/** Drops all uncommitted work, at the broker and in the tasks. STATUS_REOPEN: the broker has not
+ * confirmed that, so the producer must be replaced. */
+enum status transaction_abort(struct transaction *transaction);
+
+/** Sends offsets in a transaction of their own, and aborts it. STATUS_OK: the group coordinator
+ * has accepted them, so the worker owns their partitions. */
+enum status transaction_probe(struct transaction *transaction, const struct broker_offset *offsets,
+                              size_t count, struct error *error);
+
+#endif

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/until_end.h"
+
+#include <stdlib.h>
+
+static enum status check_topic(const struct environment *env, struct consumer *consumer,
+                               uint32_t index, bool *done, struct error *error)
+{
+    const char *topic = env->graph->topics[index].name;
+    const struct topic_facts *facts = &env->options.topics[index];
+    size_t count = (size_t)facts->partition_count;
+    struct broker_offset *offsets = memory_allocate(count * sizeof *offsets);
+    int64_t *ends = memory_allocate(count * sizeof *ends);
+    enum status status = STATUS_OK;
+    for (int32_t p = 0; p < facts->partition_count && status == STATUS_OK; p++) {
+        int64_t start = 0;
+        offsets[p] = (struct broker_offset){topic, p, BROKER_NO_OFFSET, ""};
+        if (facts->ends != NULL) {
+            ends[p] = facts->ends[p];
+        } else {
+            status = broker_log_range(env->broker, topic, p, &start, &ends[p], error);
+        }
+    }
+    if (status == STATUS_OK) {
+        status = consumer_committed(consumer, offsets, count, 1000, error);
+    }
+    for (size_t p = 0; p < count; p++) {
+        *done = *done && offsets[p].offset >= larger(ends[p], 0);
+    }
+    free(offsets);
+    free(ends);
+    return status;
+}
+
+/* A task that was revoked at the very end still counts. */
+static enum status count_open_timers(struct assigned_task *assigned, struct error *error)
+{
+    struct task *task = assigned->task;
+    bool wanted = false;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        wanted = wanted || late_wants_timers(task->instances[i].graph_node);
+    }
+    if (!wanted || task->store == NULL) {
+        return STATUS_OK;
+    }
+    int64_t *counts = memory_allocate(task->program->graph->node_count * sizeof *counts);
+    enum status status = task_count_timers(task, counts, error);
+    recorder_open_timers(assigned->metrics, counts, assigned->state == TASK_RUNNING);
+    free(counts);
+    return status;
+}
+
+/* The graph lists sources first, and then repartitions from the top down. So the end of a
+   repartition is asked for only after all its writers are done. */
+enum status until_end_check(const struct environment *env, const struct assignment *assignment,
+                            struct watermarks *watermarks, bool *done, struct error *error)
+{
+    bool reached = true;
+    TRY(watermarks_done(watermarks, &reached, error));
+    for (uint32_t t = 0; t < env->graph->topic_count && reached; t++) {
+        if (graph_is_input(&env->graph->topics[t])) {
+            TRY(check_topic(env, assignment_consumer(assignment), t, &reached, error));
+        }
+    }
+    FOR_EACH_TASK (assigned, assignment) {
+        if (reached && !env->options.close_windows) {
+            TRY(count_open_timers(assigned, error));
+        }
+    }
+    *done = reached;
+    return STATUS_OK;
+}
