@@ -116,6 +116,9 @@ static int authorize(void *self, int action, const char *first, const char *seco
     struct database *database = self;
     (void)schema;
     (void)trigger;
+    if (database->unguarded) {
+        return SQLITE_OK;
+    }
     if (action == SQLITE_READ) {
         note_read(database, first, second);
     } else if (action == SQLITE_FUNCTION && strcasecmp(second, "header") == 0) {
@@ -184,6 +187,23 @@ void database_bind(struct database *database, leat_context *ctx, const leat_reco
     record_fields_observe(database->fields, ctx, record, 0);
 }
 
+/* To declare all that a node may name would take longer than the rest of its start. So the table is
+ * replaced by a wider one, and SQLite prepares the older statements again. */
+bool database_declare_field(struct database *database, int field)
+{
+    if (field < database->field_room) {
+        return true;
+    }
+    database->field_room = 2 * field + 8 < FIELD_LIMIT ? 2 * field + 8 : FIELD_LIMIT;
+    database->unguarded = true;
+    int code = record_table_add(database);
+    if (code == SQLITE_OK) {
+        code = sqlite3_exec(database->connection, "SELECT 1 FROM record", NULL, NULL, NULL);
+    }
+    database->unguarded = false;
+    return code == SQLITE_OK;
+}
+
 char *database_nearest(struct database *database, const char *name, bool function)
 {
     const char *sql = function ? "SELECT name FROM pragma_function_list ORDER BY name"
@@ -194,7 +214,7 @@ char *database_nearest(struct database *database, const char *name, bool functio
     for (char *at = lower; at != NULL && *at != 0; at++) {
         *at = (char)tolower((unsigned char)*at);
     }
-    (void)sqlite3_set_authorizer(database->connection, NULL, NULL);
+    database->unguarded = true;
     (void)sqlite3_prepare_v2(database->connection, sql, -1, &names, NULL);
     while (lower != NULL && names != NULL && sqlite3_step(names) == SQLITE_ROW) {
         const char *known = (const char *)sqlite3_column_text(names, 0);
@@ -206,7 +226,7 @@ char *database_nearest(struct database *database, const char *name, bool functio
         }
     }
     (void)sqlite3_finalize(names);
-    (void)sqlite3_set_authorizer(database->connection, authorize, database);
+    database->unguarded = false;
     sqlite3_free(lower);
     return nearest;
 }

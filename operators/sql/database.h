@@ -43,7 +43,9 @@ struct database {
     bool keyed;      /* `record` has the columns `state` and `before` too */
     bool clock_read; /* a statement has asked for the present time; whoever looks at it resets it */
     bool state_alone; /* what is prepared now may read `key` and `state` only */
+    bool unguarded;   /* The authorizer lets all pass, for Leat's own statements. */
     struct record_fields *fields;
+    int field_room;     /* `record` has hidden columns for so many fields. */
     sqlite3_stmt *real; /* Reads a REAL, to the same bits as SQLite reads it in a statement. */
     /* The authorizer counts how often this column of `record`, and of other tables, is read. */
     const char *counted;
@@ -61,8 +63,10 @@ void database_close(struct database *database);
 void database_show(struct database *database, leat_context *ctx, const leat_record *record);
 /** The same for a record of the input, which also counts for the warnings of fields. */
 void database_bind(struct database *database, leat_context *ctx, const leat_record *record);
+/** Gives `record` the hidden columns of this field. False if memory is short. */
+bool database_declare_field(struct database *database, int field);
 /** The column or function that a user may have meant. Free it with
- *  sqlite3_free. NULL if none is near. It expires the prepared statements. */
+ *  sqlite3_free. NULL if none is near. */
 char *database_nearest(struct database *database, const char *name, bool function);
 
 /* For database_open: what it offers to a statement. They return a code of SQLite. */

@@ -108,7 +108,7 @@ static leat_status mark_field(struct draft *draft, const struct token *token)
         field = FIELD_NO_MEMORY;
     }
     free(path.data);
-    if (field == FIELD_NO_MEMORY) {
+    if (field == FIELD_NO_MEMORY || !database_declare_field(draft->database, field)) {
         return leat_fail(draft->ctx, LEAT_ERR_FATAL, "out of memory");
     }
     if (field == FIELD_TOO_MANY) {

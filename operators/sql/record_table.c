@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The columns of the fields come first: those that give what ->> gives, then those of bytes. */
-enum column { KEY = 2 * FIELD_LIMIT, VALUE, TIMESTAMP, TOPIC, PARTITION, OFFSET, STATE, BEFORE };
+/* Behind these each field has two columns: one gives what ->> gives, and the next its bytes. */
+enum column { KEY, VALUE, TIMESTAMP, TOPIC, PARTITION, OFFSET, STATE, BEFORE };
 
 struct cursor {
     sqlite3_vtab_cursor base; /* first, as SQLite wants it */
@@ -181,18 +181,18 @@ static void result_field(sqlite3_context *context, struct database *database, in
 /* ---- The table ---- */
 
 /* The type of a field is BLOB, since any other would convert what it is compared with. */
-static int declare(sqlite3 *connection, bool keyed)
+static int declare(sqlite3 *connection, const struct database *database)
 {
     sqlite3_str *text = sqlite3_str_new(NULL);
-    sqlite3_str_appendall(text, "CREATE TABLE record(");
-    for (int i = 0; i < 2 * FIELD_LIMIT; i++) {
-        sqlite3_str_appendf(text, "\"%s%d\" BLOB HIDDEN, ",
-                            i < FIELD_LIMIT ? FIELD_COLUMN : BYTES_COLUMN, i % FIELD_LIMIT);
-    }
     sqlite3_str_appendf(text,
-                        "key BLOB, value, timestamp INTEGER, topic HIDDEN, partition HIDDEN, "
-                        "offset HIDDEN%s)",
-                        keyed ? ", state HIDDEN, before HIDDEN" : "");
+                        "CREATE TABLE record(key BLOB, value, timestamp INTEGER, topic HIDDEN, "
+                        "partition HIDDEN, offset HIDDEN%s",
+                        database->keyed ? ", state HIDDEN, before HIDDEN" : "");
+    for (int i = 0; i < database->field_room; i++) {
+        sqlite3_str_appendf(
+            text, ", \"" FIELD_COLUMN "%d\" BLOB HIDDEN, \"" BYTES_COLUMN "%d\" BLOB HIDDEN", i, i);
+    }
+    sqlite3_str_appendchar(text, 1, ')');
     char *sql = sqlite3_str_finish(text);
     int code = sql == NULL ? SQLITE_NOMEM : sqlite3_declare_vtab(connection, sql);
     sqlite3_free(sql);
@@ -206,7 +206,7 @@ static int table_connect(sqlite3 *connection, void *self, int count, const char 
     (void)count;
     (void)arguments;
     (void)error;
-    int code = declare(connection, database->keyed);
+    int code = declare(connection, database);
     struct table *table = code == SQLITE_OK ? calloc(1, sizeof *table) : NULL;
     if (table == NULL) {
         return code == SQLITE_OK ? SQLITE_NOMEM : code;
@@ -286,9 +286,9 @@ static int cursor_row_id(sqlite3_vtab_cursor *cursor, sqlite3_int64 *id)
 static int cursor_column(sqlite3_vtab_cursor *cursor, sqlite3_context *context, int column)
 {
     struct database *database = ((struct table *)cursor->pVtab)->database;
-    if (column < KEY) {
-        bool as_bytes = column >= FIELD_LIMIT;
-        result_field(context, database, as_bytes ? column - FIELD_LIMIT : column, as_bytes);
+    int behind = column - (database->keyed ? BEFORE : OFFSET) - 1;
+    if (behind >= 0) {
+        result_field(context, database, behind >> 1, (behind & 1) != 0);
         return SQLITE_OK;
     }
     struct database_row *row = &database->row;

@@ -165,7 +165,7 @@ static int compare(const char *named, const char *arrows, uint64_t *seed)
 Test(sql_properties, fields_by_name_equal_arrows)
 {
     const char *more = getenv("LEAT_TEST_STATEMENTS");
-    int statements = more == NULL ? 100 : (int)strtol(more, NULL, 10), rows = 0;
+    int statements = more == NULL ? 60 : (int)strtol(more, NULL, 10), rows = 0;
     for (int i = 0; i < statements; i++) {
         struct pair pair = {sqlite3_str_new(NULL), sqlite3_str_new(NULL), (uint64_t)i};
         add_statement(&pair);

@@ -391,3 +391,16 @@ Test(sql_keyed, reads_fields_of_the_value_and_of_both_states)
     expect_proved(driver, 1);
     leat_driver_destroy(driver);
 }
+
+Test(sql_keyed, keeps_its_first_statement_when_a_later_one_names_many_fields)
+{
+    leat_driver *driver = open_driver(PARAMS(
+        "state", "coalesce(state, 0) + a", "select",
+        "SELECT state + coalesce(b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t, u, v, w, "
+        "x, y, z) AS sum FROM record"));
+    send_text(driver, "k", "{\"a\":1,\"z\":10}");
+    send_text(driver, "k", "{\"a\":2,\"j\":20}");
+    expect_output(driver, "k", "{\"sum\":11}");
+    expect_output(driver, "k", "{\"sum\":23}");
+    leat_driver_destroy(driver);
+}
