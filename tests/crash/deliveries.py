@@ -83,7 +83,7 @@ def in_order(keys, topic_partitions):
     """First appearances keep the order of their partition."""
     last = {}
     for key in dict.fromkeys(keys):
-        partition, offset = key.rsplit("-", 2)[1:]
+        partition, offset = key.rsplit("-", 3)[1:3]
         if last.get(partition, -1) > int(offset):
             return False
         last[partition] = int(offset)
