@@ -24,7 +24,7 @@ struct buffered {
 struct input {
     const struct sink *sink;
     struct positions *positions;
-    struct failures *failures;
+    struct rejects *rejects;
     struct partition_metrics *metrics;
 
     leat_position position;
@@ -50,11 +50,11 @@ struct input {
 };
 
 struct input *input_create(const struct sink *sink, struct positions *positions,
-                           struct failures *failures, const char *topic, int32_t partition)
+                           struct rejects *rejects, const char *topic, int32_t partition)
 {
     const struct input input = {sink,
                                 positions,
-                                failures,
+                                rejects,
                                 recorder_partition(sink->options.recorder,
                                                    sink->options.outlet->node, topic, partition,
                                                    NULL),
@@ -552,7 +552,7 @@ static enum status write_batch(struct input *input, leat_batch *batch, size_t co
 static enum status handle_failure(struct input *input, int64_t now_us, struct error *error)
 {
     const leat_record record = view(input, input->failed);
-    enum status status = failures_handle(input->failures, &record, &input->failure, now_us, error);
+    enum status status = rejects_handle(input->rejects, &record, &input->failure, now_us, error);
     if (status != STATUS_OK) {
         return status;
     }

@@ -6,14 +6,14 @@
 #ifndef LEAT_OUTLET_INPUT_H
 #define LEAT_OUTLET_INPUT_H
 
-#include "outlet/failures.h"
 #include "outlet/positions.h"
+#include "outlet/rejects.h"
 
 struct input;
 
 /** All arguments outlive the input. */
 struct input *input_create(const struct sink *sink, struct positions *positions,
-                           struct failures *failures, const char *topic, int32_t partition);
+                           struct rejects *rejects, const char *topic, int32_t partition);
 void input_destroy(struct input *input);
 
 /** Finds the position, and sets the offset from which the consumer is to read. `leads` is as in

@@ -29,7 +29,7 @@ enum {
 struct writer {
     struct sink sink;
     struct positions *positions;
-    struct failures *failures;
+    struct rejects *rejects;
     int64_t now_us; /* monotonic; read once in each turn, and after each write */
 
     struct input **inputs; /* by slot of the consumer */
@@ -158,7 +158,7 @@ static enum status take_assignment(struct writer *writer, const struct consumer_
         while (strcmp(topic_name(writer, topic), event->partitions[i].topic) != 0) {
             topic++;
         }
-        writer->inputs[i] = input_create(&writer->sink, writer->positions, writer->failures,
+        writer->inputs[i] = input_create(&writer->sink, writer->positions, writer->rejects,
                                          topic_name(writer, topic), event->partitions[i].partition);
     }
     writer->assigned = true;
@@ -657,7 +657,7 @@ enum status writer_run(struct writer *writer, const atomic_int *stop, const atom
     struct sink *sink = &writer->sink;
     bool ended = false;
     enum status status = STATUS_OK;
-    writer->failures = failures_create(sink);
+    writer->rejects = rejects_create(sink);
     writer->now_us = writer->purged_us = clock_monotonic_us(sink->options.clock);
     while (status == STATUS_OK && !ended && atomic_load(stop) == 0) {
         recorder_heartbeat(sink->options.recorder, writer->now_us);
@@ -677,7 +677,7 @@ enum status writer_run(struct writer *writer, const atomic_int *stop, const atom
     }
     give_back(writer);
     leave(writer);
-    failures_destroy(writer->failures);
+    rejects_destroy(writer->rejects);
     outlet_close(sink->outlet);
     sink->outlet = NULL;
     recorder_set_state(sink->options.recorder, THREAD_ENDED);

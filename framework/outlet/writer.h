@@ -6,7 +6,7 @@
  *   writer     the loop: group membership, when to write, retries, the end
  *   input      one assigned partition: its buffered records, its batches and its position
  *   positions  the stored positions, in the database or in the group's offsets
- *   failures   `on_error` and dead letters
+ *   rejects    `on_error` and dead letters
  *   outlet     the calls of the plugin
  *
  * Invariants

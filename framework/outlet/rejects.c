@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "outlet/failures.h"
+#include "outlet/rejects.h"
 
 #include "base/bytes.h"
 #include "base/hash.h"
@@ -9,35 +9,34 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-struct failures {
+struct rejects {
     const struct sink *sink;
     struct error_policy *policy;
     struct producer *producer; /* of dead letters; opened with the first one */
 };
 
-struct failures *failures_create(const struct sink *sink)
+struct rejects *rejects_create(const struct sink *sink)
 {
-    const struct failures failures = {sink, error_policy_create("outlet", sink->options.recorder)};
-    return memory_copy(&failures, sizeof failures);
+    const struct rejects rejects = {sink, error_policy_create("outlet", sink->options.recorder)};
+    return memory_copy(&rejects, sizeof rejects);
 }
 
-void failures_destroy(struct failures *failures)
+void rejects_destroy(struct rejects *rejects)
 {
-    producer_close(failures->producer);
-    free(failures->policy);
-    free(failures);
+    producer_close(rejects->producer);
+    free(rejects->policy);
+    free(rejects);
 }
 
 /* Sends the record to the dead letter topic, and waits for the acknowledgement. */
-static enum status produce(struct failures *failures, const leat_record *record,
-                           struct error *error)
+static enum status produce(struct rejects *rejects, const leat_record *record, struct error *error)
 {
-    const struct sink *sink = failures->sink;
+    const struct sink *sink = rejects->sink;
     enum status status = STATUS_OK;
-    if (failures->producer == NULL &&
-        ((status = producer_open(sink->options.broker, NULL, &failures->producer, error)) !=
+    if (rejects->producer == NULL &&
+        ((status = producer_open(sink->options.broker, NULL, &rejects->producer, error)) !=
              STATUS_OK ||
-         (status = producer_ready(failures->producer, sink->config->timeout_ms, error)) !=
+         (status = producer_ready(rejects->producer, sink->config->timeout_ms, error)) !=
              STATUS_OK)) {
         return status;
     }
@@ -47,7 +46,7 @@ static enum status produce(struct failures *failures, const leat_record *record,
                                    .header_count = record->header_count,
                                    .timestamp_ms = record->timestamp_ms};
     int32_t partitions = 0;
-    status = producer_topic(failures->producer, sink->options.graph->config->dead_letter,
+    status = producer_topic(rejects->producer, sink->options.graph->config->dead_letter,
                             &output.topic, &partitions, error);
     if (status != STATUS_OK) {
         return status;
@@ -55,16 +54,15 @@ static enum status produce(struct failures *failures, const leat_record *record,
     output.partition = output.key.data == NULL
                            ? (int32_t)(record->offset % partitions)
                            : hash_partition(output.key.data, output.key.size, partitions);
-    status = producer_send(failures->producer, &output, error);
-    return status != STATUS_OK
-               ? status
-               : producer_flush(failures->producer, sink->config->timeout_ms, error);
+    status = producer_send(rejects->producer, &output, error);
+    return status != STATUS_OK ? status
+                               : producer_flush(rejects->producer, sink->config->timeout_ms, error);
 }
 
-static enum status send_dead_letter(struct failures *failures, const leat_record *record,
+static enum status send_dead_letter(struct rejects *rejects, const leat_record *record,
                                     const char *why, const char *place, struct error *error)
 {
-    const struct sink *sink = failures->sink;
+    const struct sink *sink = rejects->sink;
     const struct config *config = sink->options.graph->config;
     struct dead_letter letter = {.record = record,
                                  .from_topic = true,
@@ -78,10 +76,10 @@ static enum status send_dead_letter(struct failures *failures, const leat_record
     enum status status = STATUS_OK;
     do {
         const leat_record built = dead_letter_build(&letter, &arena);
-        status = produce(failures, &built, error);
+        status = produce(rejects, &built, error);
         if (status != STATUS_OK) { /* What is still queued must not go out behind a later try. */
-            producer_close(failures->producer);
-            failures->producer = NULL;
+            producer_close(rejects->producer);
+            rejects->producer = NULL;
         }
     } while (status == STATUS_BAD_RECORD && dead_letter_shrink(&letter.omit, error->code));
     arena_finish(&arena);
@@ -96,11 +94,11 @@ static enum status send_dead_letter(struct failures *failures, const leat_record
     return status;
 }
 
-enum status failures_handle(struct failures *failures, const leat_record *record,
-                            const struct error *why, int64_t now_us, struct error *error)
+enum status rejects_handle(struct rejects *rejects, const leat_record *record,
+                           const struct error *why, int64_t now_us, struct error *error)
 {
-    const struct writer_options *options = &failures->sink->options;
-    const struct config_sink *config = failures->sink->config;
+    const struct writer_options *options = &rejects->sink->options;
+    const struct config_sink *config = rejects->sink->config;
     if (why->status == STATUS_FATAL) {
         *error = *why;
         return STATUS_FATAL;
@@ -116,12 +114,12 @@ enum status failures_handle(struct failures *failures, const leat_record *record
     }
     enum status status = STATUS_OK;
     if (config->on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
-        status = send_dead_letter(failures, record, why->text, place, error);
+        status = send_dead_letter(rejects, record, why->text, place, error);
     }
     if (status == STATUS_OK) {
         struct error named = *why;
         (void)error_prefix(&named, "sink \"%s\"", config->name);
-        error_policy_report(failures->policy, config->on_error, options->outlet->node, place,
+        error_policy_report(rejects->policy, config->on_error, options->outlet->node, place,
                             named.text, now_us, clock_wall_ms(options->clock));
     }
     return status;
