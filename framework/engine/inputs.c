@@ -419,6 +419,14 @@ enum status inputs_push(struct inputs *inputs, const struct input *input,
     return full && !buffer->paused ? set_paused(inputs, input, true, error) : STATUS_OK;
 }
 
+static bool comes_before(const struct input *input, const struct input *other)
+{
+    const struct graph_topic *topics = input->assigned->task->program->graph->topics;
+    int64_t time_ms = buffered(input, 0)->time_ms, other_ms = buffered(other, 0)->time_ms;
+    return time_ms != other_ms ? time_ms < other_ms
+                               : topics[input->index].wins_ties && !topics[other->index].wins_ties;
+}
+
 static struct input *earliest(const struct assigned_task *assigned, int64_t now_us)
 {
     struct input *best = NULL;
@@ -430,8 +438,7 @@ static struct input *earliest(const struct assigned_task *assigned, int64_t now_
         if (input->buffered == 0 && (input->end < 0 || now_us - input->end_us < input->idle_us)) {
             return NULL;
         }
-        if (input->buffered > 0 &&
-            (best == NULL || buffered(input, 0)->time_ms < buffered(best, 0)->time_ms)) {
+        if (input->buffered > 0 && (best == NULL || comes_before(input, best))) {
             best = input;
         }
     }

@@ -36,6 +36,22 @@ class Joins(ApplicationCase):
         self.assertNotIn("level=warn", self.drain())
         self.assertEqual(self.pairs(), [(-1, None), (0, 1), (5000, 2), (4999, 1), (9000, None)])
 
+    def pairs_after_a_tie(self, **params):
+        self.join("join_table", **params)
+        self.send_rows(record(0, 1))
+        self.send(record(0, 1))
+        self.drain()
+        self.send(record(5000, 2))
+        self.send_rows(record(5000, 3), record(5000, 2))
+        self.drain()
+        return self.pairs()
+
+    def test_of_equal_timestamps_rows_come_first_and_the_last_counts(self):
+        self.assertEqual(self.pairs_after_a_tie(history="1s"), [(1, 1), (2, 2)])
+
+    def test_without_history_ties_keep_the_order_of_the_file(self):
+        self.assertEqual(self.pairs_after_a_tie(), [(1, 1), (2, 1)])
+
     def test_a_late_record_names_the_history_that_keeps_it(self):
         self.join("join_table", history="1s")
         self.send_rows(record(0, 1))
