@@ -22,6 +22,8 @@ struct input_private {
     uint32_t processed, failed; /* records in the open transaction */
     int64_t time_ms;            /* timestamp of the record before `next`; < 0: unknown */
     struct partition_metrics *metrics;
+    int64_t table_time_ms, table_end; /* of an awaited table: see inputs_set_table_time */
+    int64_t covered_end; /* the tables' times count for the records below this offset */
 };
 
 struct slot {
@@ -36,9 +38,9 @@ struct inputs {
     uint32_t slot_count;
 };
 
-#define EACH_INPUT(input, assigned)                                                                \
-    for (struct input *input = writable((assigned)->inputs);                                       \
-         input < (assigned)->inputs + (assigned)->input_count; input++)
+#define EACH_INPUT(name, assigned)                                                                 \
+    for (struct input *name = writable((assigned)->inputs);                                        \
+         name < (assigned)->inputs + (assigned)->input_count; name++)
 
 /* Every input is allocated in this file, so none is really const. */
 static struct input *writable(const struct input *input)
@@ -96,6 +98,8 @@ static void drop_buffer(struct inputs *inputs, struct input *input)
     input->buffered = 0;
     input->private->size = 0;
     input->private->paused = false;
+    input->private->covered_end = 0;
+    input->table_wait = TABLE_NOT_WAITED_FOR;
     input->end = -1;
 }
 
@@ -229,6 +233,18 @@ enum status inputs_begin(struct inputs *inputs, struct assigned_task *assigned, 
 void inputs_set_first_end(const struct input *input, int64_t end)
 {
     writable(input)->first_end = end;
+}
+
+void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t end)
+{
+    table->private->table_time_ms = time_ms;
+    table->private->table_end = end;
+    EACH_INPUT (input, table->assigned) {
+        input->private->covered_end = input->fetched;
+        if (input->table_wait == TABLE_FETCH_NOW) {
+            input->table_wait = TABLE_FETCH_SOON;
+        }
+    }
 }
 
 /* If there is room for another restore, the shortest one gets it, because its task runs soonest. */
@@ -398,6 +414,16 @@ static enum status set_paused(struct inputs *inputs, const struct input *input, 
     return consumer_pause(assignment_consumer(inputs->assignment), input->slot, paused, error);
 }
 
+/* The rows of several writers are mixed. Those in front of the newest one are taken no later than
+   that one is due, so the first row's time is the smallest in the buffer. */
+static void hurry_rows_before(const struct input *table)
+{
+    int64_t time_ms = buffered(table, table->buffered - 1)->time_ms;
+    for (size_t i = table->buffered - 1; i > 0 && buffered(table, i - 1)->time_ms > time_ms; i--) {
+        buffered(table, i - 1)->time_ms = time_ms;
+    }
+}
+
 enum status inputs_push(struct inputs *inputs, const struct input *input,
                         const struct buffered_record *record, struct error *error)
 {
@@ -414,6 +440,9 @@ enum status inputs_push(struct inputs *inputs, const struct input *input,
         buffer->first = 0;
     }
     *buffered(input, writable(input)->buffered++) = *record;
+    if (inputs->env->graph->topics[input->index].awaited) {
+        hurry_rows_before(input);
+    }
     buffer->size += (int64_t)(record->record.key.size + record->record.value.size);
     bool full = input->buffered >= BUFFER_RECORDS || buffer->size >= BUFFER_SIZE;
     return full && !buffer->paused ? set_paused(inputs, input, true, error) : STATUS_OK;
@@ -445,10 +474,42 @@ static struct input *earliest(const struct assigned_task *assigned, int64_t now_
     return best;
 }
 
+static enum table_wait find_table_wait(const struct input *input, const struct input *table)
+{
+    const struct buffered_record *next = buffered(input, 0);
+    if (next->record.offset >= input->private->covered_end) {
+        /* Pausing a partition costs more than a fetch does. */
+        bool fills = input->buffered > BUFFER_RECORDS / 4 || input->private->size > BUFFER_SIZE / 4;
+        return fills ? TABLE_FETCH_NOW : TABLE_FETCH_SOON;
+    }
+    return table->private->table_time_ms > next->time_ms ? TABLE_NOT_WAITED_FOR : TABLE_FETCH_SOON;
+}
+
+/* The input whose record runs in place of the earliest one: that input, or none. Later rows stay in
+   the buffer while there is room, so that the record finds the row of its time. */
+static struct input *await_tables(struct input *input)
+{
+    const struct graph *graph = input->assigned->task->program->graph;
+    EACH_INPUT (table, input->assigned) {
+        if (!graph_awaits(graph, &graph->topics[input->index], &graph->topics[table->index])) {
+            continue;
+        }
+        input->table_wait = find_table_wait(input, table);
+        if (input->table_wait != TABLE_NOT_WAITED_FOR ||
+            larger(table->fetched, table->end) < table->private->table_end) {
+            return table->private->paused ? table : NULL;
+        }
+    }
+    return input;
+}
+
 const struct input *inputs_pop(struct inputs *inputs, const struct assigned_task *assigned,
                                struct buffered_record *record)
 {
     struct input *input = earliest(assigned, inputs->env->now_us);
+    if (input != NULL && assigned->task->sub->awaits && !inputs_read_first(assigned)) {
+        input = await_tables(input);
+    }
     if (input != NULL) {
         struct input_private *buffer = input->private;
         *record = buffer->ring[buffer->first];

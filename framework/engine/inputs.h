@@ -9,6 +9,10 @@
  *   slot        the small number by which the consumer names a partition in its events
  *   read first  an input, usually a lookup table, that a new task reads up to `first_end` before it
  *               takes a record of another input
+ *   awaited     a table that `by` regroups. Its rows take a detour through other tasks, so its end
+ *               says nothing about the rows to come. A record of another input waits for a fetch of
+ *               the table's watermark that began after the record had arrived, until that watermark
+ *               is past the record's time and the table is buffered up to the fetched end.
  *
  * A task with several inputs takes the record with the earliest timestamp, and waits for an empty
  * input until that is known to be at its end (as in KIP-353 and KIP-695). A partition is never
@@ -23,6 +27,13 @@
 
 #define NO_SLOT UINT32_MAX
 enum { SLOT_LIMIT = 0xffff };
+
+/** What the next record of an input needs of an awaited table. */
+enum table_wait {
+    TABLE_NOT_WAITED_FOR,
+    TABLE_FETCH_SOON, /* a newer watermark */
+    TABLE_FETCH_NOW   /* the same, for many records that no fetch has covered yet */
+};
 
 struct input {
     struct assigned_task *assigned;
@@ -41,6 +52,7 @@ struct input {
     int64_t end;    /* the last stable offset if the consumer has reached it, else -1 */
     int64_t end_us; /* when it reported that */
     size_t buffered;
+    enum table_wait table_wait;
 
     struct input_private *private;
 };
@@ -82,6 +94,9 @@ void inputs_seek(const struct input *input, int64_t offset);
 enum status inputs_begin(struct inputs *inputs, struct assigned_task *assigned, bool started,
                          struct error *error);
 void inputs_set_first_end(const struct input *input, int64_t end);
+/** Takes the fetched watermark of an awaited table, INT64_MAX if its writers are idle. It holds for
+ * the rows from offset `end` on, and counts for the task's records that have arrived. */
+void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t end);
 /** Gives the consumer the partitions of all tasks that are ready, and some changelogs. */
 enum status inputs_assign(struct inputs *inputs, struct error *error);
 

@@ -25,7 +25,7 @@ struct shared_key {
 struct guarded_node {
     const struct graph_node *graph_node;
     const struct plugin *plugin;
-    bool sampled;
+    bool sampled, is_part;
     bool merged_later; /* its results go on to where the parts of a key may be put together */
 
     struct guarded_task *tasks; /* by partition */
@@ -65,6 +65,7 @@ static void find_sampled(struct key_guard *guard)
         if (node->kind == GRAPH_OPERATOR) {
             struct guarded_node *guarded = &guard->nodes[index];
             guarded->graph_node = node;
+            guarded->is_part = graph_is_part(graph, index);
             guarded->plugin = program->plugins[node->config_index];
             guarded->sampled = guarded->plugin->store_count > 0 && !copies[index] &&
                                !program->config->operators[node->config_index].per_partition;
@@ -388,11 +389,15 @@ static void describe(const struct guarded_node *node, const struct shared_key *s
                   shared->partition, shared->other);
     buffer_append_text(text, "; earlier results may be partial");
     append_hint(node, text);
+    /* The store of a table's rows comes before what "by" regroups. */
+    const char *cure = node->is_part ? "Put a repartition in front of the node"
+                       : is_join(node)
+                           ? "Regroup each input by this key, with \"by\" or a repartition"
+                           : "Regroup the node by this key, with \"by\" or a repartition";
     buffer_format(text,
-                  ". Put a repartition by this key in front of %s%s, then run topology reset FILE "
-                  "--to beginning --execute. If this is on purpose, set \"per_partition\": true",
-                  is_join(node) ? "each input" : "the node",
-                  missed ? ", or one with \"partition\": \"all\" in front of the table" : "");
+                  ". %s%s, then run topology reset FILE --to beginning --execute. If this is on "
+                  "purpose, set \"per_partition\": true",
+                  cure, missed ? ", or give the table \"partition\": \"all\"" : "");
 }
 
 static void report(struct key_guard *guard, struct guarded_node *node,

@@ -33,6 +33,7 @@ enum {
 enum metadata_entry {
     METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
     METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
+    METADATA_GROUPING = 'g', /* on a source: the grouping of a node below it; else 0 */
     METADATA_CLOSED = 'c'    /* 1: no timer at or above the node has a result left to release */
 };
 

@@ -2,6 +2,7 @@
 #include "engine/prepare.h"
 
 #include "base/log.h"
+#include "engine/groupings.h"
 #include "engine/offset_metadata.h"
 #include "engine/partitioners.h"
 
@@ -525,6 +526,9 @@ static enum status read_offsets(const struct look *look, bool *foreign, struct e
                                        &offsets[i], look->broker, error);
             }
         }
+    }
+    if (status == STATUS_OK) {
+        status = groupings_check(look->graph, offsets, count, look->broker, error);
     }
     free(offsets);
     free(of);

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "engine/checkpoint.h"
+#include "engine/groupings.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -11,9 +12,9 @@
 #include <string.h>
 
 enum {
-    IDLE_US = 2000000, /* a partition that is silent for so long is not waited for */
-    FETCH_MS = 200,    /* least time between two fetches */
-    FETCH_TO_END_MS = 20,
+    IDLE_US = 2000000,    /* a partition that is silent for so long is not waited for */
+    FETCH_MS = 200,       /* least time between two fetches */
+    FETCH_TO_END_MS = 20, /* also while a record waits for a table */
     FETCH_WAIT_MS = 500,
     FAILED_FACTOR = 10,  /* the pause after a fetch without an answer is so many times as long, */
     FAILED_SHARE = 4,    /* and so many times as long as that fetch took: records need the time */
@@ -47,7 +48,8 @@ struct watermarks {
     const struct graph *graph;
     const struct assignment *assignment;
     int64_t next_us, counted_us;
-    struct topic_watch *topics; /* by index of graph->topics */
+    int64_t soon_us, at_once_us; /* in place of next_us while a record waits: enum table_wait */
+    struct topic_watch *topics;  /* by index of graph->topics */
 };
 
 /* ---- What a task keeps ---- */
@@ -362,9 +364,9 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     const struct graph *graph = task->program->graph;
     int64_t least = least_fired(task);
     int64_t record_time = watermark_record_time(input);
-    bool fits = true;
     metadata_write(metadata, assigned->watermark->all->env->transactional_id, sequence, least,
                    record_time);
+    bool fits = groupings_note(graph, &graph->topics[input->index], metadata);
     for (uint32_t i = 0; i < task->sub->node_count && fits; i++) {
         uint32_t node = task->sub->nodes[i];
         fits = !graph->nodes[node].timed || publish_node(input->assigned, node, least, metadata);
@@ -883,7 +885,8 @@ static bool needs_time(const struct assigned_task *assigned)
 {
     return assigned->state == TASK_RUNNING &&
            (assigned->watermark->all->options->until_end || assigned->task->sub->publishes ||
-            inputs_read_first(assigned) || task_waits_for_time(assigned->task));
+            assigned->task->sub->awaits || inputs_read_first(assigned) ||
+            task_waits_for_time(assigned->task));
 }
 
 static bool needs_fetch(const struct input *input)
@@ -959,6 +962,15 @@ static void note_pending(const struct input *input, struct pending fresh)
     watch->pending[watch->pending_count++] = fresh;
 }
 
+static enum table_wait table_wait_of(const struct assigned_task *assigned)
+{
+    enum table_wait most = TABLE_NOT_WAITED_FOR;
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        most = assigned->inputs[i].table_wait > most ? assigned->inputs[i].table_wait : most;
+    }
+    return most;
+}
+
 static void take_found(struct fetch *fetch, const struct input *input)
 {
     struct input_watch *watch = watch_of(input);
@@ -968,6 +980,10 @@ static void take_found(struct fetch *fetch, const struct input *input)
         int64_t end = fetch->partitions[place_of(fetch, input->index, input->partition)].end;
         note_pending(input, (struct pending){end, found->time, found->idle});
         warn_stalled(fetch, input);
+        if (fetch->graph->topics[input->index].awaited &&
+            table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) { /* W7 */
+            inputs_set_table_time(input, found->idle ? INT64_MAX : found->time, end);
+        }
     }
     if (input->first_end == FIRST_END_UNKNOWN) {
         (void)note_filled(fetch, input->index);
@@ -1034,23 +1050,39 @@ static enum status fetch_for(struct fetch *fetch, int64_t *wait_ms, struct error
     return STATUS_OK;
 }
 
+static int64_t next_fetch_us(const struct watermarks *all)
+{
+    int64_t next_us = all->next_us;
+    FOR_EACH_TASK (assigned, all->assignment) {
+        enum table_wait wait =
+            assigned->task->sub->awaits ? table_wait_of(assigned) : TABLE_NOT_WAITED_FOR;
+        if (wait != TABLE_NOT_WAITED_FOR) {
+            next_us = smaller(next_us, wait == TABLE_FETCH_NOW ? all->at_once_us : all->soon_us);
+        }
+    }
+    return next_us;
+}
+
 void watermarks_fetch(struct watermarks *all)
 {
     struct error error;
     bool until_end = all->options->until_end;
     int64_t began_us = all->env->now_us;
-    int64_t wait_ms = until_end ? FETCH_TO_END_MS : FETCH_MS;
-    if (began_us < all->next_us) {
+    int64_t least_ms = FETCH_TO_END_MS;
+    if (began_us < next_fetch_us(all)) {
         return;
     }
     bool answered = until_end || find_idle_sources(all, &error) == STATUS_OK;
     struct fetch fetch = fetch_begin(all);
-    answered = fetch_for(&fetch, &wait_ms, &error) == STATUS_OK && answered;
+    answered = fetch_for(&fetch, &least_ms, &error) == STATUS_OK && answered;
     fetch_end(&fetch);
     env_tick(all->env);
+    int64_t wait_ms = until_end ? least_ms : larger(least_ms, FETCH_MS);
     if (!answered) { /* the watermarks stand */
-        wait_ms =
+        least_ms = wait_ms =
             larger(wait_ms * FAILED_FACTOR, (all->env->now_us - began_us) / 1000 * FAILED_SHARE);
     }
     all->next_us = all->env->now_us + wait_ms * 1000;
+    all->soon_us = all->env->now_us + least_ms * 1000;
+    all->at_once_us = answered ? all->env->now_us : all->soon_us;
 }

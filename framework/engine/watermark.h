@@ -23,6 +23,8 @@
  *  W6. Where a source ended that is read first is noted in the transaction that claims the new
  *      task, in the table of formats: "=first/TOPIC" -> 8 bytes. So a crash does not cut it short.
  *      The end of such a repartition is found again until the task has taken another record.
+ *  W7. The watermark of an awaited table (inputs.h) is replaced only while a record needs a newer
+ *      one. Else the end that goes with it could run away from the reader.
  */
 #ifndef LEAT_ENGINE_WATERMARK_H
 #define LEAT_ENGINE_WATERMARK_H

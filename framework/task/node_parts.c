@@ -110,6 +110,22 @@ enum status node_parts_parameters(struct program *program, size_t index, struct 
     return status;
 }
 
+void node_parts_warn(const struct program *program)
+{
+    const struct graph *graph = program->graph;
+    for (uint32_t t = 0; graph != NULL && t < graph->topic_count; t++) {
+        const struct graph_topic *topic = &graph->topics[t];
+        if (topic->first && topic->looped && graph_is_part(graph, topic->node)) {
+            const struct graph_node *repartition = &graph->nodes[topic->node];
+            warnings_once(program->warnings, graph->nodes[repartition->owner].name, "looped_table",
+                          "its tasks regroup the table %s themselves, so they cannot wait for it, "
+                          "and a record may come before its row; give the other inputs \"by\" too, "
+                          "and nodes that share a source or sink with it",
+                          repartition->name);
+        }
+    }
+}
+
 enum status node_parts_blame(const struct config_operator *node, const char *why,
                              struct error *error)
 {

@@ -12,6 +12,9 @@
  *  NULL if the mistake is one that has been reported for the node. */
 enum status node_parts_parameters(struct program *program, size_t index, struct error *error);
 
+/** Warns of each table that `by` regroups and that its node cannot wait for. */
+void node_parts_warn(const struct program *program);
+
 /** If `why`, the failure of an init, begins with "NAME: " for a parameter or a clause that the
  *  file gives, reports it at that place. Else STATUS_NOT_FOUND. */
 enum status node_parts_blame(const struct config_operator *node, const char *why,

@@ -270,6 +270,7 @@ enum status program_check(const struct program *program, struct error *error)
 {
     const struct config *config = program->config;
     enum status status = STATUS_OK;
+    node_parts_warn(program);
     for (size_t i = 0; i < config->operator_count && status == STATUS_OK; i++) {
         /* The part for rows has the parameters of its node, and so the same mistakes. */
         if (program->parameters[i] != NULL && config->operators[i].part != CONFIG_PART_ROWS) {
@@ -298,6 +299,7 @@ void program_plan_time(struct program *program)
     }
     graph_plan_time(graph);
     program->time_planned = true;
+    node_parts_warn(program);
 }
 
 void program_destroy(struct program *program)

@@ -48,6 +48,7 @@ struct graph_topic {
     enum leat_partitioner partitioner;
     bool first;     /* it leads to an input that wants to be read first */
     bool timed;     /* a repartition that leads to a timed node, also through other repartitions */
+    bool awaited;   /* It is a table that `by` regroups, and other inputs wait for its writers. */
     bool wins_ties; /* Of records with equal timestamps, a task takes those of this topic first. */
     bool looped;    /* a repartition whose readers also write it, be it through other tasks */
 };
@@ -123,6 +124,7 @@ struct graph_node {
     struct graph_follow *follows; /* of a repartition: where it is written */
     uint32_t follow_count;
     uint32_t name_hash; /* stands for it where its times are committed */
+    uint32_t grouping;  /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
 };
 
 struct graph_sub_topology {
@@ -132,6 +134,7 @@ struct graph_sub_topology {
     bool stateful;  /* one of its operators has a store or a timer callback */
     bool publishes; /* other tasks wait for its committed offsets (engine/watermark.c) */
     bool looped;    /* it reads a looped repartition */
+    bool awaits;    /* it reads an awaited repartition */
     struct graph_clock *clocks; /* the first ones are those of `inputs` */
     uint32_t clock_count;
     uint32_t *nodes; /* operators and sinks and written repartitions, in `order` */
@@ -188,6 +191,9 @@ static inline bool graph_fills_first(const struct graph_topic *topic)
 {
     return topic->role == TOPIC_REPARTITION && topic->first && !topic->looped;
 }
+/** Whether a record of `input` waits until the writers of `table` have come to its time. */
+bool graph_awaits(const struct graph *graph, const struct graph_topic *input,
+                  const struct graph_topic *table);
 /** Whether the node is a part of another. An operator part has the name of that node. */
 static inline bool graph_is_part(const struct graph *graph, uint32_t node)
 {

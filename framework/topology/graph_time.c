@@ -49,6 +49,29 @@ static void reach_through(struct graph *graph, uint32_t from, const struct graph
     }
 }
 
+static bool is_looped(const struct graph *graph, const struct graph_topic *topic);
+
+/* A task cannot wait for a table that it regroups itself. A repartition that the file has is not
+   awaited either, so that it keeps the latency and the results of earlier releases. */
+static bool is_awaited(const struct graph *graph, uint32_t node)
+{
+    if (graph->nodes[node].kind != GRAPH_REPARTITION || !graph_is_part(graph, node)) {
+        return false;
+    }
+    const struct graph_topic *topic = &graph->topics[graph->nodes[node].topic];
+    return topic->first && !is_looped(graph, topic);
+}
+
+/* One table waits for another only if they meet in the node that regroups the second. */
+bool graph_awaits(const struct graph *graph, const struct graph_topic *input,
+                  const struct graph_topic *table)
+{
+    uint32_t join = graph->nodes[table->node].owner;
+    return table->awaited &&
+           (!input->first || (graph->nodes[input->node].owner != join &&
+                              graph_reaches(graph, input->node, join, GRAPH_IN_TASK)));
+}
+
 /* Goes from the sinks up, so that every reader is complete before the nodes that feed it. */
 static void find_reach(struct graph *graph)
 {
@@ -66,7 +89,8 @@ static void find_reach(struct graph *graph)
                 reach_through(graph, index, edge);
             }
         }
-        node->timed = is_operator(graph, index) && node->has_timers && !node->time_use.unused;
+        node->timed = is_operator(graph, index) ? node->has_timers && !node->time_use.unused
+                                                : is_awaited(graph, index);
         for (uint32_t to = 0; node->kind == GRAPH_REPARTITION && to < graph->node_count; to++) {
             node->timed |= graph_reaches(graph, index, to, GRAPH_IN_TIME) && graph->nodes[to].timed;
         }
@@ -93,7 +117,7 @@ static void find_tie_winners(struct graph *graph)
 {
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         struct graph_topic *topic = &graph->topics[t];
-        topic->wins_ties = false;
+        topic->wins_ties = graph_is_input(topic) && is_awaited(graph, topic->node);
         for (uint32_t n = 0; graph_is_input(topic) && n < graph->node_count; n++) {
             topic->wins_ties |=
                 (n == topic->node ||
@@ -234,7 +258,9 @@ static void mark_repartitions(struct graph *graph)
         }
         topic->timed = graph->nodes[topic->node].timed;
         topic->looped = is_looped(graph, topic);
+        topic->awaited = is_awaited(graph, topic->node);
         graph->sub_topologies[topic->sub_topology].looped |= topic->looped;
+        graph->sub_topologies[topic->sub_topology].awaits |= topic->awaited;
         if (!topic->timed && !graph_fills_first(topic)) {
             continue;
         }

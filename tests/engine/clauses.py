@@ -243,6 +243,109 @@ class State(OnBroker):
         self.call("run", "--until-end")
         self.assertEqual(self.call("state", "get", "n/state", "s1"), "s1\t3\n")
 
+    def ran(self, node, others=None, **more):
+        self.write(node, others, **more)
+        self.create(a=2, b=2)
+        self.send("a", ("k", {"shop": "s"}))
+        self.send("b", ("k", {"shop": "s"}))
+        self.call("run", "--until-end")
+
+    def stops(self, node, others=None):
+        self.write(node, others)
+        self.assertRegex(self.call("run", "--until-end", code=1), 'node "n" has state in .*"by" or "table" was added or removed')
+
+    def test_adding_by_stops_the_run_until_it_is_undone(self):
+        self.ran(COUNT)
+        self.send("a", ("k", {"shop": "s"}))
+        self.stops({**COUNT, "by": "shop"})
+        shutil.rmtree(self.folder / "t.state")
+        self.stops({**COUNT, "from": "pass"}, {"pass": {**PASS, "by": "shop"}})
+        self.write({**COUNT, "where": "shop IS NOT NULL", "select": "value AS value"})
+        self.call("run", "--until-end")
+        self.assertEqual(self.results(), [("k", 1), ("k", 2)])
+
+    def test_removing_by_stops_the_run_until_a_reset(self):
+        self.ran({**COUNT, "by": "shop"})
+        self.stops(COUNT)
+        self.call("reset", "--to", "beginning", "--execute")
+        self.call("run", "--until-end")
+        self.call("run", "--until-end")
+        self.stops({**COUNT, "by": "shop"})
+        self.assertEqual(self.results(), [("s", 1), ("k", 1)])
+
+    def test_the_long_form_does_not_become_the_short_one_in_silence(self):
+        self.ran({**COUNT, "from": "shops"}, repartitions={"shops": {"from": "a"}})
+        self.stops({**COUNT, "by": "key"})
+
+    def test_by_on_another_input_stops_the_run(self):
+        self.ran({**JOIN, "by": {"left": "key"}})
+        self.stops({**JOIN, "by": {"left": "key", "right": "key"}})
+
+    def test_adding_and_removing_table_stops_the_run(self):
+        rows = {**COUNT, "by": "shop", "params": {"columns": ["count(*) AS n"]}}
+        self.ran(rows)
+        self.stops({**rows, "table": True})
+        self.call("reset", "--to", "beginning", "--execute")
+        self.call("run", "--until-end")
+        self.stops(rows)
+
+    def test_a_node_without_state_may_get_by(self):
+        self.ran({**COUNT, "where": "0"}, {"other": COUNT})
+        self.write({**COUNT, "by": "shop"}, {"other": COUNT, "new": {**COUNT, "by": "shop"}})
+        self.send("a", ("k", {"shop": "s"}))
+        self.call("run", "--until-end")
+        self.call("run", "--until-end")
+        self.assertEqual(self.results(), [("s", 1)])
+
+    def test_the_key_guard_names_by(self):
+        self.write(COUNT)
+        self.create(a=2)
+        self.call("produce", "a", "--format", "json", given="".join(f'{{"key":"k","value":"","partition":{p}}}\n' for p in (0, 1)))
+        self.assertIn('with "by"', self.call("run", "--until-end", code=1))
+
+
+class RegroupedTable(OnBroker):
+    def start(self, partitions):
+        """A first run, after which the table is no longer read first."""
+        self.write({**JOIN, "by": {"right": "key.id"}, "params": {"type": "left"}, "select": "left AS at, right AS row"})
+        self.create(a=1, b=partitions)
+        self.send("a", ("1", 5, 5))
+        self.send("b", ('{"id":1}', 10, 10))
+        self.call("run", "--until-end")
+        self.assertEqual(self.results(), [("1", {"at": 5, "row": 10})])
+
+    def test_a_backlog_joins_the_row_of_its_time(self):
+        self.start(1)
+        self.send("b", *(('{"id":1}', ms, ms) for ms in (20, 30, 40)))
+        self.send("a", *(("1", ms, ms) for ms in (19, 20, 35, 41)))
+        self.call("run", "--until-end")
+        self.assertEqual([value["row"] for _, value in self.results()[1:]], [10, 20, 30, 40])
+
+    def test_more_rows_than_the_buffer_holds(self):
+        self.start(3)
+        self.send("b", *((f'{{"id":{n}}}', n, 100 + n) for n in range(12000)), ('{"id":"last"}', 7, 20))
+        self.send("a", ("last", 20, 20), ("11999", 0, 99999))
+        self.call("run", "--until-end")
+        self.assertEqual([value["row"] for _, value in self.results()[1:]], [7, 11999])
+
+    def test_a_live_record_finds_the_row_that_was_produced_before_it(self):
+        self.start(2)
+        with subprocess.Popen([BUILD / "topology", "run", "t.json", "--set", "commit.interval=500ms"], cwd=self.folder,
+                              stderr=subprocess.DEVNULL) as run:
+            try:
+                self.send("a", ("1", 11, 11))
+                self.results("--count", "2")  # The table is idle now.
+                self.send("b", ('{"id":2}', 20, 20))
+                self.send("a", ("2", 21, 21))
+                self.assertEqual(self.results("--count", "3")[2], ("2", {"at": 21, "row": 20}))
+            finally:
+                run.terminate()
+
+    def test_a_table_that_cannot_be_waited_for_warns(self):
+        self.write({**JOIN, "from": {"left": "a", "right": "a"}, "by": {"right": "key"}})
+        (warning,) = json.loads(self.call("check", "--json"))["warnings"]
+        self.assertIn("cannot wait", warning)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Watermarks by node (docs/protocol.md, "Event time"). time.pml shows that one published time
- * reaches its reader safely. The three models here show which time a node takes and publishes.
+ * reaches its reader safely. The four models here show which time a node takes and publishes.
  *
  * NODES: one task. Stream a goes through a node that assigns time, then to the timed node N, which
  * also waits for a table. The timed node M takes the results of N and stream b.
@@ -23,6 +23,15 @@
  *   NOMARK     a writer is idle although it has not marked itself closed
  *   EARLYMARK  the mark is committed while a window is open
  *   OLDMARK    the mark of an earlier run counts although the source has new records
+ *
+ * REGROUP: two tasks regroup a table into the repartition R. A join reads R and a stream. A record
+ * of the stream must find every row up to its time that was in the table's topic when it arrived.
+ *   NOWAIT     the record waits only for what is in R already
+ *   OLDFETCH   a fetch counts that began before the record arrived
+ *   EQUAL      a watermark that equals the record's time is enough
+ *   UNREAD     the watermark counts before R has been fetched up to its end
+ *   HEAD       only the first buffered row is compared with the record
+ *   FULL       a full buffer of rows is left alone while the record waits
  */
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
@@ -203,6 +212,79 @@ active proctype reader()
     :: d_step { idle && sum > 0 -> assert(sum == 2 && emitted == 0); emitted++; watermark = 9;
                 sum = 0; cposition = position; cwatermark = watermark; csum = 0 }
     :: idle && sum == 0 -> assert(emitted == 1); break
+    od
+}
+#endif
+
+#ifdef REGROUP
+#define TIME(row) (row == 0 -> 1 : 2) /* of each writer's three rows */
+#define BUFFER 2
+byte there[2], committed[2];      /* rows of each writer */
+byte writer[6], row[6], end;      /* R */
+byte fetched, position, joined[2];
+byte arrived, taken;              /* two records of the stream; record i has time i + 1 */
+byte before[4];                   /* the rows of each writer that were there when each arrived */
+byte step, asked, seen[2];        /* a fetch under way */
+byte watermark, bar, cleared;     /* its answer: it counts for the records below `cleared` */
+
+#define PUBLISHED(w) (seen[w] == there[w] -> NEVER : (seen[w] == 0 -> 0 : TIME(seen[w] - 1)))
+#define DUE(at) (at < fetched && TIME(row[at]) <= taken + 1)
+#define FOUND(w) (joined[w] >= before[2 * taken + w] || TIME(joined[w]) > taken + 1)
+
+#ifdef HEAD
+#define ROW_FIRST DUE(position)
+#else
+#define ROW_FIRST (DUE(position) || DUE(position + 1))
+#endif
+#if defined(NOWAIT)
+#define PASSED true
+#elif defined(EQUAL)
+#define PASSED (watermark >= taken + 1 && taken < cleared)
+#else
+#define PASSED (watermark > taken + 1 && taken < cleared)
+#endif
+#if defined(NOWAIT)
+#define READ (fetched == end)
+#elif defined(UNREAD)
+#define READ true
+#else
+#define READ (fetched >= bar)
+#endif
+#ifdef FULL
+#define OVERFLOWS false
+#else
+#define OVERFLOWS (fetched - position == BUFFER)
+#endif
+
+inline append(w)
+{
+    writer[end] = w; row[end] = committed[w]; end++; committed[w]++
+}
+
+active proctype join()
+{
+    do
+    :: d_step { there[0] < 3 -> there[0]++ }
+    :: d_step { there[1] < 2 -> there[1]++ }
+    :: d_step { committed[0] < there[0] -> append(0) }
+    :: d_step { committed[1] < there[1] -> append(1) }
+    :: d_step { arrived < 2 -> before[2 * arrived] = there[0]; before[2 * arrived + 1] = there[1];
+                arrived++ }
+    :: d_step { fetched < end && fetched - position < BUFFER -> fetched++ }
+    /* The committed offsets first, the ends of the logs after that. */
+    :: d_step { step == 0 && taken < arrived && !PASSED ->
+                asked = arrived; seen[0] = committed[0]; seen[1] = committed[1]; step = 1 }
+    :: d_step { step == 1 -> watermark = MIN(PUBLISHED(0), PUBLISHED(1)); bar = end;
+#ifdef OLDFETCH
+                asked = 2;
+#endif
+                cleared = asked; step = 0; asked = 0; seen[0] = 0; seen[1] = 0 }
+    :: d_step { position < fetched &&
+                (taken == arrived || ROW_FIRST || (OVERFLOWS && !(PASSED && READ))) ->
+                joined[writer[position]]++; position++ }
+    :: d_step { taken < arrived && !ROW_FIRST && PASSED && READ ->
+                assert(FOUND(0) && FOUND(1)); taken++ }
+    :: taken == 2 -> break
     od
 }
 #endif

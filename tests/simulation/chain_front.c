@@ -5,6 +5,8 @@
  */
 #include "scenario.h"
 
+#include <string.h>
+
 enum { STREAM, TABLE };
 
 static leat_status declare_table(leat_context *context, void **self)
@@ -27,6 +29,29 @@ static leat_status pass(void *self, leat_context *context, const leat_record *re
     (void)self;
     return record->input == TABLE || record->value.data == NULL ? LEAT_OK
                                                                 : leat_forward(context, 0, record);
+}
+
+static leat_status open_rows(leat_context *context, void **self)
+{
+    leat_declare_time(context, LEAT_TIME_LOOKUP, TABLE);
+    return leat_store_open(context, "rows", (leat_store **)self);
+}
+
+static leat_status look_up(void *self, leat_context *context, const leat_record *record)
+{
+    leat_bytes row;
+    if (record->input == TABLE) {
+        return leat_put(self, record->value, record->key);
+    }
+    if (strcmp(record->topic, "in") == 0 && record->offset % FRONT_ROW_EVERY == 0) {
+        leat_status status = leat_get(self, record->value, &row);
+        if (status != LEAT_OK) {
+            return status == LEAT_NOT_FOUND
+                       ? leat_fail(context, LEAT_ERR_FATAL, "the record has overtaken its row")
+                       : status;
+        }
+    }
+    return leat_forward(context, 0, record);
 }
 
 static leat_status branch(void *self, leat_context *context, const leat_record *record)
@@ -53,6 +78,7 @@ const leat_operator *front_operator(enum front front)
 {
     static const leat_port inputs[] = {{"in", "the stream"}, {"table", "its rows"}, {0}};
     static const leat_port outputs[] = {{"out", "records"}, {"round", "every second one"}, {0}};
+    static const leat_store_spec stores[] = {{"rows", "the value of a row -> its key", 0}, {0}};
 #define FRONT LEAT_OPERATOR_SIZES, .name = "front", .version = "1", .summary = "before the windows"
     static const leat_operator fronts[FRONT_KINDS] = {
         [FRONT_TABLE] = {FRONT, .inputs = inputs, .init = declare_table, .process = pass},
@@ -61,7 +87,15 @@ const leat_operator *front_operator(enum front front)
         [FRONT_DIAMOND] = {FRONT, .outputs = outputs, .process = branch},
         [FRONT_TOMBSTONES] = {FRONT, .process = pass},
         [FRONT_ASSIGNS] = {FRONT, .init = declare_assigning, .process = assign},
+        [FRONT_REGROUPED] = {FRONT, .inputs = inputs, .stores = stores, .init = open_rows,
+                             .process = look_up},
     };
     ensure(front != FRONT_NONE);
     return &fronts[front];
+}
+
+const leat_operator *front_part_operator(void)
+{
+    static const leat_operator part = {FRONT, .process = pass};
+    return &part;
 }

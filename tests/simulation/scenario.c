@@ -269,7 +269,8 @@ static void describe(struct scenario *scenario, struct verdict *verdict)
                                          " with wait",
                                          " with a diamond",
                                          " with tombstones",
-                                         " with assigned time"};
+                                         " with assigned time",
+                                         " with a regrouped table"};
     const struct world_options *options = &scenario->world->options;
     const struct sim_faults *faults = &options->faults;
     snprintf(

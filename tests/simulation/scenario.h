@@ -34,13 +34,18 @@ enum front {
     FRONT_DIAMOND,    /* half of the records go through a repartition that the same tasks read */
     FRONT_TOMBSTONES, /* the time is in a field, and tombstones are days ahead */
     FRONT_ASSIGNS,    /* records arrive hours after their time, which an operator assigns */
+    FRONT_REGROUPED,  /* a lookup in a table that `by` regroups; no record may overtake its row */
     FRONT_KINDS
 };
 enum { FRONT_ARRIVAL_MS = 5 * 3600000 };
+/** FRONT_REGROUPED: the records of "in" at multiples of this offset have a row with their value. */
+enum { FRONT_ROW_EVERY = 4 };
 const leat_operator *front_operator(enum front front);
+/** Stands for the part that evaluates "by": "key". */
+const leat_operator *front_part_operator(void);
 static inline bool front_has_table(enum front front)
 {
-    return front == FRONT_TABLE || front == FRONT_WAIT;
+    return front == FRONT_TABLE || front == FRONT_WAIT || front == FRONT_REGROUPED;
 }
 
 enum { SCENARIO_TEXT_SIZE = 1024, SCENARIO_SESSION_MS = 3000, SCENARIO_CALLBACK_MS = 60000 };
@@ -106,7 +111,7 @@ struct scenario {
     const char *directory;
     struct world *world;
     struct process processes[WORLD_INSTANCE_LIMIT];
-    struct plugin *chain, *database, *front_plugin;
+    struct plugin *chain, *database, *front_plugin, *part_plugin;
     bool outlets; /* sinks write into the simulated database */
     struct sim_outlet_faults outlet_faults;
     enum config_delivery delivery; /* of the sink "table" */

@@ -24,7 +24,7 @@ static bool one_in(struct scenario *scenario, uint64_t n)
 
 /* ---- The program of a process ---- */
 
-enum { OPERATORS = 3 }; /* at most */
+enum { OPERATORS = 4 }; /* at most */
 
 /* Now and then so long that a transaction outlives a session. */
 static int commit_interval_ms(struct scenario *scenario)
@@ -49,8 +49,9 @@ static void add_windows(const struct scenario *scenario, struct buffer *text)
     buffer_format(text, "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": [\"by_key\"]}%s",
                   two ? ", \"second\": {\"use\": \"chain\", \"from\": [\"again\"]}" : "");
     if (front != FRONT_NONE) {
-        buffer_format(text, ", \"front\": {\"use\": \"front\", \"from\": %s}",
-                      front_has_table(front) ? "{\"in\": \"in\", \"table\": \"rows\"}" : "\"in\"");
+        buffer_format(text, ", \"front\": {\"use\": \"front\", \"from\": %s%s}",
+                      front_has_table(front) ? "{\"in\": \"in\", \"table\": \"rows\"}" : "\"in\"",
+                      front == FRONT_REGROUPED ? ", \"by\": {\"table\": \"key\"}" : "");
     }
     buffer_format(text,
                   "}, \"sinks\": {\"out\": {\"topic\": \"out\", \"from\": [\"%s\"]}, "
@@ -126,12 +127,21 @@ static void make_program(struct scenario *scenario, struct process *process, con
     static const char *const front_inputs[] = {"in", "table"};
     static const char *const front_outputs[] = {"out", "round"};
     struct graph_shape shapes[OPERATORS] = {shape, shape};
-    size_t front = scenario->front == FRONT_NONE ? SIZE_MAX : process->config->operator_count - 1;
+    static const bool table_first[] = {false, true};
+    bool regroups = scenario->front == FRONT_REGROUPED;
+    size_t last = process->config->operator_count - 1;
+    size_t front = scenario->front == FRONT_NONE ? SIZE_MAX : last - regroups;
+    if (regroups) {
+        shapes[last] = (struct graph_shape){
+            .inputs = ports, .input_count = 1, .outputs = outputs, .output_count = 1};
+    }
     if (front != SIZE_MAX) {
         shapes[front] = (struct graph_shape){.inputs = front_inputs,
                                              .input_count = scenario->front_plugin->input_count,
                                              .outputs = front_outputs,
                                              .output_count = scenario->front_plugin->output_count,
+                                             .store_count = scenario->front_plugin->store_count,
+                                             .first = regroups ? table_first : NULL,
                                              .timers = scenario->front == FRONT_WAIT};
     }
     program->config = process->config;
@@ -146,10 +156,11 @@ static void make_program(struct scenario *scenario, struct process *process, con
     const struct parameters_given given = {.node = &place};
     for (size_t i = 0; i < count; i++) {
         bool topic = i >= operators && process->config->sinks[i - operators].use == NULL;
-        program->plugins[i] = topic           ? NULL
-                              : i == front    ? scenario->front_plugin
-                              : i < operators ? scenario->chain
-                                              : scenario->database;
+        program->plugins[i] = topic                   ? NULL
+                              : i == front            ? scenario->front_plugin
+                              : regroups && i == last ? scenario->part_plugin
+                              : i < operators         ? scenario->chain
+                                                      : scenario->database;
         ensure(topic || parameters_check(program->plugins[i], &given, &program->parameters[i],
                                          &error) == STATUS_OK);
     }
@@ -478,6 +489,10 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
         ensure(plugin_adopt(front_operator(scenario->front), "front", &scenario->front_plugin,
                             &error) == STATUS_OK);
     }
+    if (scenario->front == FRONT_REGROUPED) {
+        ensure(plugin_adopt(front_part_operator(), "part", &scenario->part_plugin, &error) ==
+               STATUS_OK);
+    }
     if (scenario->outlets) {
         ensure(plugin_adopt_outlet(sim_outlet_descriptor(), "database", &scenario->database,
                                    &error) == STATUS_OK);
@@ -508,6 +523,10 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
     }
     if (scenario->front == FRONT_WAIT) {
         sim_topic_make(cluster, "app-in-changelog", scenario->partitions, true);
+    }
+    if (scenario->front == FRONT_REGROUPED) {
+        sim_topic_make(cluster, "app-front_table-repartition", scenario->partitions, false);
+        sim_topic_make(cluster, "app-front_table-changelog", scenario->partitions, true);
     }
     if (scenario->front == FRONT_DIAMOND) {
         sim_topic_make(cluster, "app-round-repartition", scenario->partitions, false);

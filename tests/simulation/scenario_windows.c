@@ -12,6 +12,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #define TODAY_MS INT64_C(1700000000000)
 
@@ -25,8 +26,7 @@ void scenario_choose_windows(struct scenario *scenario)
     scenario->levels = 1 + (int32_t)random_below(random, 2);
     scenario->backlog = random_below(random, 3) == 0;
     scenario->joined = random_below(random, 2) == 0;
-    uint64_t kind = scenario->seed % (FRONT_KINDS + 1);
-    scenario->front = kind < FRONT_KINDS ? (enum front)kind : FRONT_NONE;
+    scenario->front = (enum front)(scenario->seed % FRONT_KINDS);
     scenario->closes = scenario->seed % 3 == 0;
     scenario->until_end = scenario->until_end || scenario->closes;
     if (scenario->front != FRONT_NONE || scenario->closes) {
@@ -43,12 +43,28 @@ void scenario_choose_windows(struct scenario *scenario)
     }
 }
 
+/* Rows are in order of time in their partition, and have the time of their record. Their key
+   belongs to the partition of that record, but they stand in the next one. */
+static void feed_row(struct scenario *scenario, int32_t partition, int64_t timestamp_ms,
+                     const char *value)
+{
+    char key[32];
+    int number = 0;
+    do {
+        snprintf(key, sizeof key, "r%d", number++);
+    } while (leat_key_partition(LEAT_PARTITIONER_MURMUR2, (leat_bytes){key, strlen(key)},
+                                scenario->partitions) != partition);
+    (void)sim_append(scenario->world->cluster, "rows", (partition + 1) % scenario->partitions,
+                     bytes_of(key), bytes_of(value), timestamp_ms);
+}
+
 static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition)
 {
     struct share *share = &scenario->shares[topic][partition];
     struct sim *sim = scenario->world->sim;
-    int64_t timestamp_ms = TODAY_MS - 2 * SPAN_MS + share->span_ms * share->fed / share->records -
-                           sim_between(sim, 0, sim_chance(sim, 1000) ? 3 * HOUR_MS : HOUR_MS / 10);
+    int64_t ordered_ms = TODAY_MS - 2 * SPAN_MS + share->span_ms * share->fed / share->records;
+    int64_t timestamp_ms =
+        ordered_ms - sim_between(sim, 0, sim_chance(sim, 1000) ? 3 * HOUR_MS : HOUR_MS / 10);
     int key_number = (int)sim_below(sim, (uint64_t)scenario->keys);
     char key[32];
     char value[32];
@@ -63,12 +79,17 @@ static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition
         snprintf(value, sizeof value, "{\"t\":%" PRId64 ",\"n\":%d}", timestamp_ms,
                  (int)scenario->fed);
     }
+    if (scenario->front == FRONT_REGROUPED && topic == 0 && share->fed % FRONT_ROW_EVERY == 0) {
+        timestamp_ms = ordered_ms;
+        feed_row(scenario, partition, timestamp_ms, value);
+    }
     (void)sim_append(cluster, name, partition, bytes_of(key), bytes_of(value),
                      timestamp_ms + (scenario->front == FRONT_ASSIGNS ? FRONT_ARRIVAL_MS : 0));
     if (share->fed % 16 == 1 && scenario->front == FRONT_TOMBSTONES) {
         (void)sim_append(cluster, name, partition, bytes_of(key), (struct bytes){0}, TODAY_MS);
     }
-    if (share->fed % 16 == 1 && front_has_table(scenario->front)) {
+    if (share->fed % 16 == 1 && front_has_table(scenario->front) &&
+        scenario->front != FRONT_REGROUPED) {
         (void)sim_append(cluster, "rows", partition, bytes_of(key), bytes_of("row"), TODAY_MS);
     }
     scenario->latest_ms = timestamp_ms > scenario->latest_ms ? timestamp_ms : scenario->latest_ms;

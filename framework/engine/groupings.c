@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/groupings.h"
+
+#include "base/log.h"
+#include "engine/changelog.h"
+#include "engine/environment.h"
+#include "engine/offset_metadata.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { ANSWER_MS = 5000 };
+
+static bool is_source_above(const struct graph *graph, const struct graph_topic *topic,
+                            uint32_t node)
+{
+    return topic->role == TOPIC_SOURCE && graph_reaches(graph, topic->node, node, GRAPH_ANYWHERE);
+}
+
+bool groupings_note(const struct graph *graph, const struct graph_topic *topic,
+                    char metadata[BROKER_METADATA_SIZE])
+{
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        const struct graph_node *node = &graph->nodes[n];
+        if (node->grouping != 0 && is_source_above(graph, topic, n) &&
+            !metadata_add(metadata, METADATA_GROUPING, node->name_hash, node->grouping)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* One offset that agrees is enough: the run that wrote it has passed this check, and may have ended
+   before it had written the others. */
+static bool has_changed(const struct graph *graph, uint32_t index,
+                        const struct broker_offset *offsets, size_t count)
+{
+    const struct graph_node *node = &graph->nodes[index];
+    bool changed = false;
+    for (size_t i = 0; i < count; i++) {
+        struct offset_metadata metadata;
+        metadata_read(&metadata, offsets[i].metadata, graph->config->application);
+        if (!metadata.known ||
+            !is_source_above(graph, &graph->topics[graph_find_input(graph, offsets[i].topic)],
+                             index)) {
+            continue;
+        }
+        if (metadata_find(offsets[i].metadata, METADATA_GROUPING, node->name_hash, 0) ==
+            node->grouping) {
+            return false;
+        }
+        changed = true;
+    }
+    return changed;
+}
+
+/* ---- The search for state ---- */
+
+/* The old changelog may be named after a node that the file no longer has. Names of nodes have no
+   hyphen, which tells the topics of "shop" from those of "shop-eu". */
+static bool is_changelog(const char *topic, const char *application)
+{
+    size_t size = strlen(application);
+    if (strncmp(topic, application, size) != 0 || topic[size] != '-') {
+        return false;
+    }
+    const char *end = strchr(topic + size + 1, '-');
+    return end != NULL && strcmp(end, "-changelog") == 0;
+}
+
+static bool is_state_of(const struct broker_record *record, const char *node)
+{
+    const char *table = NULL;
+    struct bytes key;
+    size_t size = strlen(node);
+    return record->value.data != NULL && changelog_split(record->key, &table, &key) &&
+           strncmp(table, node, size) == 0 && table[size] == '/';
+}
+
+static enum status search_partition(struct consumer *reader,
+                                    const struct consumer_assignment *partition, const char *node,
+                                    bool *found, struct error *error)
+{
+    TRY(consumer_assign(reader, partition, 1, error));
+    while (!*found) {
+        struct consumer_event event = {.kind = CONSUMER_NOTHING};
+        TRY(consumer_poll(reader, ANSWER_MS, &event, error));
+        if (event.kind == CONSUMER_END) {
+            break;
+        }
+        if (event.kind != CONSUMER_RECORD) {
+            return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
+                             "topic %s partition %d cannot be read now", partition->topic,
+                             (int)partition->partition);
+        }
+        *found = is_state_of(&event.record, node);
+        consumer_release(reader, &event.record);
+    }
+    return STATUS_OK;
+}
+
+static enum status search_changelog(struct broker *broker, struct consumer *reader,
+                                    const char *topic, const char *node, bool *found,
+                                    struct error *error)
+{
+    struct broker_topic facts;
+    TRY(broker_topic_get(broker, topic, &facts, error));
+    for (int32_t p = 0; p < facts.partition_count && !*found; p++) {
+        struct consumer_assignment partition = {.topic = topic, .partition = p};
+        int64_t end = 0;
+        TRY(broker_log_range(broker, topic, p, &partition.offset, &end, error));
+        if (partition.offset < end) {
+            TRY(search_partition(reader, &partition, node, found, error));
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status refuse_state(const struct graph *graph, const struct graph_node *node,
+                                struct broker *broker, struct consumer *reader, const char *topic,
+                                struct error *error)
+{
+    bool found = false;
+    if (!is_changelog(topic, graph->config->application)) {
+        return STATUS_OK;
+    }
+    log_info("topics", "node %s is new or regrouped; looking for its state in topic=%s", node->name,
+             topic);
+    TRY(search_changelog(broker, reader, topic, node->name, &found, error));
+    if (!found) {
+        return STATUS_OK;
+    }
+    return error_set(
+        error, STATUS_FATAL, ERROR_MISMATCH,
+        "node \"%s\" has state in %s, but \"by\" or \"table\" was added or removed since, on it or "
+        "on a node that feeds it: it would go on without that state. Nothing was processed. To go "
+        "on: undo the change; or run topology reset FILE --to beginning --execute; or give the "
+        "node a new name, and it starts empty",
+        node->name, topic);
+}
+
+static enum status check_node(const struct graph *graph, const struct graph_node *node,
+                              struct broker *broker, struct error *error)
+{
+    const struct consumer_options plain = {.group = NULL};
+    struct consumer *reader = NULL;
+    char **topics = NULL;
+    size_t count = 0;
+    TRY(broker_topic_list(broker, &topics, &count, error));
+    enum status status = consumer_open(broker, &plain, &reader, error);
+    for (size_t i = 0; i < count; i++) {
+        if (status == STATUS_OK) {
+            status = refuse_state(graph, node, broker, reader, topics[i], error);
+        }
+        free(topics[i]);
+    }
+    free(topics);
+    consumer_close(reader);
+    return status;
+}
+
+enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,
+                            size_t count, struct broker *broker, struct error *error)
+{
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (graph->nodes[n].has_store && !graph_is_part(graph, n) &&
+            has_changed(graph, n, offsets, count)) {
+            TRY(check_node(graph, &graph->nodes[n], broker, error));
+        }
+    }
+    return STATUS_OK;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Groupings: the check that `by` or `table` was not added or removed in front of a node that has
+ * state. The node would then run in other tasks, or under other keys, and begin empty in silence.
+ *
+ * The offsets of each source note the `grouping` (topology/graph.h) of the nodes below it. They
+ * cannot tell a node that had neither key from a node that is new, so the changelogs decide: they
+ * are searched at the one start that finds a difference.
+ */
+#ifndef LEAT_ENGINE_GROUPINGS_H
+#define LEAT_ENGINE_GROUPINGS_H
+
+#include "broker/broker.h"
+#include "topology/graph.h"
+
+/** Appends the entries of an input to the metadata of its offset. False: they do not fit. */
+bool groupings_note(const struct graph *graph, const struct graph_topic *topic,
+                    char metadata[BROKER_METADATA_SIZE]);
+
+/** Takes the group's offsets of all inputs. STATUS_FATAL/ERROR_MISMATCH: a node's grouping has
+ *  changed, and a changelog of the application has state of that node. */
+enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,
+                            size_t count, struct broker *broker, struct error *error);
+
+#endif
