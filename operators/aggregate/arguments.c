@@ -68,7 +68,7 @@ enum argument_kind arguments_kind_of(leat_context *ctx, const char *text)
         return ARGUMENT_FIELD;
     }
     bool computed = strchr(text, '*') != NULL || strstr(text, "->") != NULL ||
-                    (has_call(text) && expressions_is_sql(text));
+                    ((has_call(text) || strchr(text, '"') != NULL) && expressions_is_sql(text));
     return computed || compiles(ctx, text) ? ARGUMENT_EXPRESSION : ARGUMENT_FIELD;
 }
 

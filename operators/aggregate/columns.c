@@ -48,10 +48,12 @@ static leat_status refuse(leat_context *ctx, const char *text, const char *why)
 
 static leat_status refuse_form(leat_context *ctx, const char *text)
 {
-    return refuse(ctx, text,
-                  "is no column; write a field alone, or a function like \"sum(amount) AS total\" "
-                  "or \"count(*) FILTER (WHERE amount > 5) AS n\", with count, sum, min, max, avg, "
-                  "stddev, first, last, earliest, latest, list, set, top, min_text or max_text");
+    return refuse(
+        ctx, text,
+        "is no column; write a field alone, or a function like \"sum(amount) AS total\" "
+        "or \"count(*) FILTER (WHERE amount > 5) AS n\", with count, sum, min, max, avg, "
+        "stddev, first, last, earliest, latest, list, set, top, min_text or max_text. "
+        "Each column is an item of its own, and \"select\" beside \"use\" computes with them");
 }
 
 static bool find_function(const char *name, enum column_function *function)

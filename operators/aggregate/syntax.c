@@ -79,17 +79,14 @@ static bool ends_arguments(char *at)
                           behind_keyword(at + 1, "filter", "(") != NULL);
 }
 
-/* The name of a field may have brackets and quotes that do not pair up, as in `sum(size 5")`. */
+/* The name of a field may have a "(" or a quote without a partner, as in `sum(size 5")`. */
 static char *end_of_arguments(char *at)
 {
-    char *matching = matching_bracket(at);
+    char *matching = matching_bracket(at), *first = strchr(at, ')');
     if (matching != NULL && ends_arguments(matching)) {
         return matching;
     }
-    while (*at != 0 && !ends_arguments(at)) {
-        at += unit_size(at);
-    }
-    return *at == 0 ? NULL : at;
+    return first != NULL && ends_arguments(first) ? first : NULL;
 }
 
 /* Reads what stands behind the call or the field. */
@@ -111,7 +108,9 @@ static bool read_tail(char *at, struct syntax *syntax)
         return *skip_blanks(at) == 0 && syntax->function == NULL && syntax->filter == NULL;
     }
     syntax->name = trim(name);
-    return syntax->name[0] != 0;
+    /* A second column in the same text would become a part of the name. */
+    char *comma = strchr(name, ','), *close = comma == NULL ? NULL : strchr(comma, ')');
+    return syntax->name[0] != 0 && (close == NULL || !ends_arguments(close));
 }
 
 bool syntax_read(char *text, struct syntax *syntax)

@@ -154,5 +154,5 @@ void joined_warn_keyless(leat_context *ctx)
 {
     leat_warn_once(ctx, "keyless",
                    "records without a key match nothing and are dropped; give them one with "
-                   "produce --key FIELD, or with extract and a repartition");
+                   "produce --key FIELD or with \"by\", or leave them out with \"where\"");
 }

@@ -148,7 +148,10 @@ static leat_status refuse_other(const struct draft *draft, const struct token *t
     } else if (begins_with(what, "no such table")) {
         cure = sqlite3_mprintf("the record is the table record, and a list in it json_each(FIELD)");
     } else if (begins_with(what, "misuse of aggregate") || begins_with(what, "misuse of window")) {
-        cure = sqlite3_mprintf("SQL sees one record at a time, and the operator aggregate many");
+        cure = sqlite3_mprintf("SQL sees one record at a time; make it a column of the operator "
+                               "aggregate, and use the name of that column");
+    } else if (strcmp(what, "row value misused") == 0 && strcmp(draft->label, "by") == 0) {
+        cure = sqlite3_mprintf("several expressions are a list, as in [\"a\", \"b\"]");
     } else if (strcmp(what, "not authorized") == 0) { /* It is a statement of another kind. */
         what = "expected one SELECT";
     }

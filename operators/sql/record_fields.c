@@ -257,7 +257,7 @@ const char *record_fields_read(struct record_fields *fields, int field, leat_byt
 static bool observe_expected(struct source *source, leat_context *ctx, struct watch *watch,
                              leat_bytes text)
 {
-    if (leat_json_root(text).kind == LEAT_JSON_ABSENT || !scan(source, text)) {
+    if (!scan(source, text)) {
         return false;
     }
     const struct leat_json_pick *pick = find(source, &watch->field);
