@@ -141,6 +141,35 @@ static int print_mistakes(const struct command_line *line, const struct error_li
     return EXIT_USAGE;
 }
 
+/* A plugin of a release, or of the user, may be called aggregate too. */
+static bool has_window_key(const struct plugin *plugin)
+{
+    for (uint32_t i = 0; i < plugin->param_count; i++) {
+        if (strcmp(plugin->params[i].name, "window_key") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Such a node works as it always has, so a run does not warn of it. */
+static void warn_of_sessions(const struct program *program)
+{
+    for (size_t i = 0; i < program->config->operator_count; i++) {
+        const struct config_operator *node = &program->config->operators[i];
+        const struct parameters *given = program->parameters[i];
+        if (has_window_key(program->plugins[i]) && config_uses_aggregate(node) &&
+            strcmp(parameters_string(given, "window"), "session") == 0 &&
+            strcmp(parameters_string(given, "emit"), "update") == 0 &&
+            !parameters_bool(given, "window_key")) {
+            warnings_once(program->warnings, node->name, "window_key",
+                          "with emit \"update\", nothing withdraws the results of a session whose "
+                          "start moves or that merges into another; \"window_key\": true puts the "
+                          "start into the key and sends tombstones for them");
+        }
+    }
+}
+
 static int run_check(const struct command_line *line)
 {
     struct error_list mistakes = {0};
@@ -171,6 +200,7 @@ static int run_check(const struct command_line *line)
     } else if (status != STATUS_OK) {
         code = command_failed(&error);
     } else {
+        warn_of_sessions(program);
         print_good(line, program, json_incref(warnings));
     }
     json_decref(warnings);

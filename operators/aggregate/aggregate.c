@@ -156,7 +156,10 @@ static leat_status running_process(struct aggregate *aggregate, leat_context *ct
         }
     }
     status = leat_put(aggregate->state, record->key, out.value);
-    return status == LEAT_OK ? results_forward(aggregate->windows.results, ctx, &out, 0) : status;
+    if (status != LEAT_OK) {
+        return status;
+    }
+    return results_forward(aggregate->windows.results, ctx, &out, 0, before.data == NULL);
 }
 
 static leat_status aggregate_process(void *self, leat_context *ctx, const leat_record *record)
@@ -194,7 +197,7 @@ static const leat_port outputs[] = {
 static const leat_store_spec stores[] = {
     {"state", "the record key -> its running result, decimal text", 0},
     {"windows", "the record key and a time -> what the columns have so far", 0},
-    {"entries", "the values of count(DISTINCT x), and the results that passed `having`", 0},
+    {"entries", "the values of count(DISTINCT x), and the results that failed `having`", 0},
     {0},
 };
 

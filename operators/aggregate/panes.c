@@ -97,7 +97,7 @@ static leat_status add_up_to(const struct columns *columns, leat_context *ctx, s
 /* Forwards the result of each open window that has the record's pane. A window is its panes up to
  * that one, plus those behind it. Both sums are shared, so the cost is linear in the overlap. */
 static leat_status update_windows(const struct windows *windows, leat_context *ctx,
-                                  const leat_record *record, int64_t pane)
+                                  const leat_record *record, int64_t pane, bool begins)
 {
     const struct columns *columns = &windows->columns;
     int64_t start = pane - windows->size + windows->advance;
@@ -109,13 +109,20 @@ static leat_status update_windows(const struct windows *windows, leat_context *c
     size_t size = (own + overlap) * sizeof(struct total *);
     struct total **panes = memset(leat_scratch(ctx, size), 0, size);
     leat_status status = load_panes(windows, ctx, record->key, start, pane + windows->size, panes);
+    size_t alone = own; /* The windows from this one on have no pane before the record's. */
+    while (alone > 0 && panes[alone - 1] == NULL) {
+        alone--;
+    }
     if (status == LEAT_OK) {
         status = add_up_to(columns, ctx, panes, own);
     }
     struct total *behind = totals_none(ctx, columns);
     for (size_t i = 0, next = own + 1; status == LEAT_OK && i <= own; i++) {
         for (; status == LEAT_OK && next < i + overlap; next++) {
-            status = panes[next] == NULL ? LEAT_OK : totals_add(ctx, columns, behind, panes[next]);
+            if (panes[next] != NULL) {
+                begins = false;
+                status = totals_add(ctx, columns, behind, panes[next]);
+            }
         }
         struct total *totals = totals_none(ctx, columns);
         if (status == LEAT_OK) {
@@ -126,7 +133,8 @@ static leat_status update_windows(const struct windows *windows, leat_context *c
         }
         if (status == LEAT_OK) {
             status = windows_forward(windows, ctx, *record, instant(windows, start),
-                                     instant(windows, start + windows->size), totals);
+                                     instant(windows, start + windows->size), totals,
+                                     begins && i >= alone);
         }
         start += windows->advance;
     }
@@ -170,10 +178,10 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
         return status;
     }
     if (windows->kind == WINDOW_HOPPING) {
-        return update_windows(windows, ctx, record, start);
+        return update_windows(windows, ctx, record, start, begins);
     }
     return windows_forward(windows, ctx, *record, instant(windows, start),
-                           instant(windows, start + windows->size), totals);
+                           instant(windows, start + windows->size), totals, begins);
 }
 
 /* ---- Closing ---- */
@@ -280,7 +288,8 @@ static leat_status close_window(const struct windows *windows, leat_context *ctx
         return results_forget(windows->results, ctx, key, start);
     }
     leat_record result = {.key = key, .timestamp_ms = instant(windows, end) - 1};
-    return windows_forward(windows, ctx, result, start, instant(windows, end), closing.totals);
+    return windows_forward(windows, ctx, result, start, instant(windows, end), closing.totals,
+                           true);
 }
 
 leat_status pane_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)

@@ -16,25 +16,16 @@ struct results {
 
 static leat_status check_window_key(leat_context *ctx, bool having, bool updates)
 {
-    const char *window = leat_param_string(ctx, "window");
-    bool windowed = strcmp(window, "none") != 0, window_key = leat_param_bool(ctx, "window_key");
+    bool windowed = strcmp(leat_param_string(ctx, "window"), "none") != 0;
+    bool window_key = leat_param_bool(ctx, "window_key");
     if (window_key && !windowed) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "`window_key` has no effect without a window; remove it, or set `window`");
     }
-    if (window_key || !windowed || !updates) {
-        return LEAT_OK;
-    }
-    if (having) {
+    if (having && windowed && updates && !window_key) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "`having` with a window and emit \"update\" needs \"window_key\": true, "
                          "so that a tombstone can name its window; set it, or use emit \"close\"");
-    }
-    if (strcmp(window, "session") == 0) {
-        leat_warn_once(ctx, "window_key",
-                       "with emit \"update\", nothing withdraws the results of a session whose "
-                       "start moves or that merges into another; \"window_key\": true puts the "
-                       "start into the key and sends tombstones for them");
     }
     return LEAT_OK;
 }
@@ -84,7 +75,7 @@ static leat_bytes window_key(leat_context *ctx, leat_bytes key, int64_t start)
 }
 
 /* The entries of count(DISTINCT x) have the number of a column in place of UINT32_MAX. */
-static leat_bytes passed_key(leat_context *ctx, leat_bytes key, int64_t start)
+static leat_bytes failed_key(leat_context *ctx, leat_bytes key, int64_t start)
 {
     struct stored_key made = stored_key_begin(ctx, key, 8 + 4);
     stored_key_add_time(&made, start);
@@ -92,52 +83,52 @@ static leat_bytes passed_key(leat_context *ctx, leat_bytes key, int64_t start)
     return stored_key_bytes(&made);
 }
 
-/* Stores whether this result passes, and sets `*passed` to whether the one before did. */
-static leat_status remember(leat_store *entries, leat_bytes key, bool passes, bool *passed)
+/* Stores whether this result fails, and sets `*failed` to whether the one before did. */
+static leat_status remember(leat_store *entries, leat_bytes key, bool fails, bool *failed)
 {
     leat_bytes unused;
     leat_status status = leat_get(entries, key, &unused);
-    *passed = status == LEAT_OK;
+    *failed = status == LEAT_OK;
     if (status != LEAT_OK && status != LEAT_NOT_FOUND) {
         return status;
     }
-    if (passes == *passed) {
+    if (fails == *failed) {
         return LEAT_OK;
     }
-    return passes ? leat_put(entries, key, (leat_bytes){"", 0}) : leat_remove(entries, key);
+    return fails ? leat_put(entries, key, (leat_bytes){"", 0}) : leat_remove(entries, key);
 }
 
 /* `key` is that of the records. */
 static leat_status forward_having(const struct results *results, leat_context *ctx, leat_record out,
-                                  leat_bytes key, int64_t start)
+                                  leat_bytes key, int64_t start, bool first)
 {
-    bool tombstone = out.value.data == NULL, passed = false;
-    leat_bytes truth = {0};
+    bool fails = false, failed = true;
     leat_status status = LEAT_OK;
-    if (!tombstone) {
+    if (out.value.data != NULL) {
+        leat_bytes truth;
         expressions_bind(results->having, ctx, &out);
         status = expressions_get(results->having, 0, &truth);
+        fails = truth.data == NULL;
     }
-    bool passes = truth.data != NULL;
     if (status == LEAT_OK && results->entries != NULL) {
-        status = remember(results->entries, passed_key(ctx, key, start), passes, &passed);
+        status = remember(results->entries, failed_key(ctx, key, start), fails, &failed);
     }
-    if (status != LEAT_OK || !(passes || passed || tombstone)) {
+    if (status != LEAT_OK || (fails && (failed || first))) {
         return status;
     }
-    out.value = passes ? out.value : (leat_bytes){0};
+    out.value = fails ? (leat_bytes){0} : out.value;
     return leat_forward(ctx, 0, &out);
 }
 
 leat_status results_apply(const struct results *results, leat_context *ctx,
-                          const leat_record *result, int64_t start)
+                          const leat_record *result, int64_t start, bool first)
 {
     leat_record out = *result;
     if (results->window_key) {
         out.key = window_key(ctx, result->key, start);
     }
     return results->having == NULL ? leat_forward(ctx, 0, &out)
-                                   : forward_having(results, ctx, out, result->key, start);
+                                   : forward_having(results, ctx, out, result->key, start, first);
 }
 
 leat_status results_withdraw(const struct results *results, leat_context *ctx,
@@ -145,8 +136,9 @@ leat_status results_withdraw(const struct results *results, leat_context *ctx,
 {
     leat_record tombstone = *record;
     tombstone.value = (leat_bytes){0};
-    return results != NULL && results->window_key ? results_apply(results, ctx, &tombstone, start)
-                                                  : LEAT_OK;
+    return results != NULL && results->window_key
+               ? results_apply(results, ctx, &tombstone, start, false)
+               : LEAT_OK;
 }
 
 leat_status results_forget(const struct results *results, leat_context *ctx, leat_bytes key,
@@ -154,5 +146,5 @@ leat_status results_forget(const struct results *results, leat_context *ctx, lea
 {
     return results == NULL || results->entries == NULL
                ? LEAT_OK
-               : leat_remove(results->entries, passed_key(ctx, key, start));
+               : leat_remove(results->entries, failed_key(ctx, key, start));
 }

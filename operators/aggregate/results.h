@@ -3,8 +3,9 @@
  * Results: what happens to a result on its way out: `window_key` and `having`.
  *
  * Where the output is a table, an entry in the store `entries` says that the last result of a key
- * or window passed `having`. Computing the earlier result again would not do, because `having` may
- * read the timestamp and the headers, and may change while there is state.
+ * or window failed `having`, so the readers have no row. The results from before `having` was added
+ * have no entry, and count as passed. Computing the earlier result again would not do, because
+ * `having` may read the timestamp and the headers, and may change while there is state.
  */
 #ifndef LEAT_AGGREGATE_RESULTS_H
 #define LEAT_AGGREGATE_RESULTS_H
@@ -18,16 +19,16 @@ struct results;
 leat_status results_open(leat_context *ctx, struct results **made);
 void results_close(struct results *results);
 
-/* `start` is that of the window, or 0 without one. */
+/* `start` is that of the window, or 0 without one. `first` says that it had no result before. */
 
 leat_status results_apply(const struct results *results, leat_context *ctx,
-                          const leat_record *result, int64_t start);
+                          const leat_record *result, int64_t start, bool first);
 /** Forwards a result or a tombstone. It has the key of the records. */
 static inline leat_status results_forward(const struct results *results, leat_context *ctx,
-                                          const leat_record *result, int64_t start)
+                                          const leat_record *result, int64_t start, bool first)
 {
     return results == NULL ? leat_forward(ctx, 0, result)
-                           : results_apply(results, ctx, result, start);
+                           : results_apply(results, ctx, result, start, first);
 }
 /** With `window_key`, sends a tombstone for a session start that the record has ended. */
 leat_status results_withdraw(const struct results *results, leat_context *ctx,

@@ -84,6 +84,12 @@ static leat_status merge(const struct windows *windows, leat_context *ctx, leat_
     return status;
 }
 
+/* Whether no session had this start before. */
+static bool begins(const struct joined *joined)
+{
+    return joined->count == 0 || joined->start != joined->starts[joined->count - 1];
+}
+
 /* Withdraws the starts that the record has ended, earliest first, and forwards its session. */
 static leat_status update(const struct windows *windows, leat_context *ctx,
                           const leat_record *record, const struct joined *joined,
@@ -98,7 +104,8 @@ static leat_status update(const struct windows *windows, leat_context *ctx,
             return status;
         }
     }
-    return windows_forward(windows, ctx, *record, joined->start, joined->last + 1, totals);
+    return windows_forward(windows, ctx, *record, joined->start, joined->last + 1, totals,
+                           begins(joined));
 }
 
 leat_status session_process(const struct windows *windows, leat_context *ctx,
@@ -121,8 +128,7 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
         status = windows_put(windows, ctx, key, joined.last, totals);
     }
     /* A session that is due has lost its timer if its result was bad. */
-    bool begins = joined.count == 0 || joined.start != joined.starts[joined.count - 1];
-    if (status == LEAT_OK && (begins || joined.due)) {
+    if (status == LEAT_OK && (begins(&joined) || joined.due)) {
         status = set_timer(windows, ctx, joined.last, key);
     }
     return status == LEAT_OK && windows->update ? update(windows, ctx, record, &joined, totals)
@@ -160,5 +166,5 @@ leat_status session_timer(const struct windows *windows, leat_context *ctx, cons
     int64_t start = windows_time(timer->key);
     result.timestamp_ms = last;
     return windows->update ? results_forget(windows->results, ctx, result.key, start)
-                           : windows_forward(windows, ctx, result, start, last + 1, totals);
+                           : windows_forward(windows, ctx, result, start, last + 1, totals, true);
 }

@@ -188,10 +188,11 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
     struct total *totals = totals_none(ctx, &windows->columns);
     leat_bytes key = windows_key(ctx, change->key, GROUP_TIME), before;
     leat_status status = leat_get(windows->store, key, &before);
+    bool first = status == LEAT_NOT_FOUND;
     if (status == LEAT_OK) {
         status = windows_add(windows, ctx, before, totals);
     }
-    if (status == LEAT_OK || status == LEAT_NOT_FOUND) {
+    if (status == LEAT_OK || first) {
         status = apply(windows, ctx, change->value, totals);
     }
     if (status != LEAT_OK) {
@@ -205,5 +206,5 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
         status = leat_remove(windows->store, key);
         result.value = (leat_bytes){0};
     }
-    return status == LEAT_OK ? results_forward(windows->results, ctx, &result, 0) : status;
+    return status == LEAT_OK ? results_forward(windows->results, ctx, &result, 0, first) : status;
 }

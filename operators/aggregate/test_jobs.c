@@ -107,6 +107,7 @@ Test(arguments, are_expressions_unless_they_are_one_name_or_no_sql)
         {"sum(a-b)", "{'a':9,'b':2,'a-b':5}"},
         {"sum(km/h)", "{'km':10,'h':2}"},
         {"sum(km/h)", "{'km':8,'h':2,'km/h':5}"},
+        {"sum(it`s (a)", "{'it`s (a':5}"},
         {"sum(value)", "{'value':5}"},
         {"sum(timestamp)", "{'timestamp':5}"},
         {"sum(record.timestamp)", "{'timestamp':1,'record':{'timestamp':1}}"},
@@ -168,6 +169,10 @@ Test(columns, with_a_mistake_are_refused)
         {"", "'columns':['sum(a) FILTER (WHERE b =) AS x']", "in its FILTER"},
         {"", "'columns':['sum(a) FILTER (b) AS x']", "is no column"},
         {"", "'columns':['a * b AS x']", "is no column"},
+        {"", "'columns':['max(a) - min(a) AS x']", "is no column"},
+        {"", "'columns':['sum(a) AS x, count(*) AS n']", "is no column"},
+        {"", "'columns':['sum(a = \\'paid\\') AS x']", "a text is written"},
+        {"'by':'a, b',", "", "are a list"},
         {"", "'columns':['items[0]']", "add AS"},
         {"", "'columns':['a.id','b.id']", "two are called 'id'"},
         {"", "'columns':['sum(DISTINCT a) AS x']", "only count takes"},
@@ -367,10 +372,9 @@ Test(updates, of_sessions_withdraw_the_starts_that_end)
     step(driver, "a", "{}", 25, "a@25 {'window_start':25,'window_end':26,'count':1};");
     step(driver, "a", "{}", 17, "a@25;a@10 {'window_start':10,'window_end':26,'count':3};");
     step(driver, "a", "{}", 5, "a@10;a@5 {'window_start':5,'window_end':26,'count':4};");
-    expect_warning(driver, "window_key", NULL);
     finish(driver);
     driver = open_node("", CLICKS);
-    expect_warning(driver, "window_key", "nothing withdraws");
+    expect_warning(driver, "window_key", NULL); /* Only `topology check` gives it. */
     leat_driver_destroy(driver);
 }
 
@@ -395,7 +399,7 @@ Test(windows, of_each_kind_survive_failures_with_every_column_and_leave_nothing_
                        "'min_text(w) AS a','max_text(w) AS z','top(v, 2, w) AS t','stddev(v) AS d'"
                        "%s],'grace':'15ms','window':%s",
                        cases[i][0], cases[i][1]);
-        leat_driver *driver = open_node("'by':'v % 2','having':'f % 3',", text);
+        leat_driver *driver = open_node("'by':'v % 2','having':'ifnull(f, 1) % 3',", text);
         for (int n = 0; n < 40; n++) {
             (void)snprintf(text, sizeof text, "{'v':%d,'w':'%d'}", n * n % 7, n % 5);
             cr_assert_eq(send_at(driver, "", text, 1 + 3 * n + n * 17 % 31), LEAT_OK);
@@ -426,6 +430,39 @@ Test(having, gives_a_tombstone_only_after_a_result_that_passed)
     finish(driver);
 }
 
+Test(having, withdraws_a_result_from_before_it_was_added)
+{
+    leat_driver *driver = open_node("'having':'CAST(value AS INTEGER) > 5',", "");
+    leat_driver_put(driver, "test/state", (leat_bytes){"a", 1}, (leat_bytes){"1", 1});
+    step(driver, "a", "", 1, "a;");
+    step(driver, "a", "", 1, "");
+    step(driver, "b", "", 1, "");
+    leat_driver_destroy(driver);
+}
+
+Test(having, warns_of_a_field_of_a_plain_number)
+{
+    leat_driver *driver = open_node("'having':'count > 0',", "");
+    step(driver, "a", "", 1, "");
+    leat_driver_end(driver);
+    expect_warning(driver, "field:count", "no record had");
+    leat_driver_destroy(driver);
+}
+
+Test(having, tells_the_first_result_of_a_hopping_window_from_later_ones)
+{
+    leat_driver *driver =
+        open_node("'having':'s = 1','select':'s',",
+                  "'columns':['sum(v) AS s'],'window':'hopping','size':'30ms',"
+                  "'advance':'10ms','grace':'1s','emit':'update','window_key':true");
+    step(driver, "a", "{'v':1}", 100, "a@80 {'s':1};a@90 {'s':1};a@100 {'s':1};");
+    step(driver, "a", "{'v':5}", 120, "a@100;");
+    step(driver, "a", "{'v':5}", 80, "a@80;");
+    step(driver, "a", "{'v':5}", 100, "a@90;");
+    step(driver, "a", "{'v':-4}", 120, "a@110 {'s':1};a@120 {'s':1};");
+    finish(driver);
+}
+
 Test(having, works_for_each_window)
 {
 #define TENS "'window':'tumbling','size':'10ms','grace':'10ms','window_key':true"
@@ -434,8 +471,9 @@ Test(having, works_for_each_window)
     step(driver, "a", "{}", 11, "a@10 {'window_start':10,'window_end':20,'count':1};");
     step(driver, "a", "{}", 2, "a@0;");
     step(driver, "a", "{}", 3, "");
-    step(driver, "a", "{}", 50, "a@50 {'window_start':50,'window_end':60,'count':1};");
     cr_assert_eq(leat_driver_count(driver, "test/entries"), 1);
+    step(driver, "a", "{}", 50, "a@50 {'window_start':50,'window_end':60,'count':1};");
+    cr_assert_eq(leat_driver_count(driver, "test/entries"), 0);
     finish(driver);
     driver = open_node("'having':'count = 1',", TENS);
     step(driver, "a", "{}", 1, "");

@@ -329,7 +329,7 @@ leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
 }
 
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
-                            int64_t start, int64_t end, const struct total *totals)
+                            int64_t start, int64_t end, const struct total *totals, bool first)
 {
     char bounds[96];
     int size = 0;
@@ -339,7 +339,7 @@ leat_status windows_forward(const struct windows *windows, leat_context *ctx, le
     }
     record.value =
         totals_result(ctx, &windows->columns, totals, (leat_bytes){bounds, (size_t)size});
-    return results_forward(windows->results, ctx, &record, start);
+    return results_forward(windows->results, ctx, &record, start, first);
 }
 
 leat_status windows_late(leat_context *ctx, const leat_record *record, int64_t end)

@@ -68,9 +68,9 @@ static inline struct distinct windows_distinct(const struct windows *windows, le
 {
     return (struct distinct){ctx, windows->entries, &windows->columns, key};
 }
-/** Forwards the record with the result as its value. */
+/** Forwards the record with the result as its value. `first` is that of results_forward. */
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
-                            int64_t start, int64_t end, const struct total *totals);
+                            int64_t start, int64_t end, const struct total *totals, bool first);
 /** Forwards a record that came too late, unchanged. `end` is when the record's first window would
  *  close without a grace. */
 leat_status windows_late(leat_context *ctx, const leat_record *record, int64_t end);
