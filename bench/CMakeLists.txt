@@ -26,6 +26,7 @@ leat_add_bench(bench_load
     LINK leat_broker leat_base RdKafka::RdKafka)
 
 leat_add_bench(bench_requests SOURCES requests.c LINK leat_base)
+leat_add_bench(bench_codec SOURCES ../tests/formats/codec_probe.c LINK leat_codec)
 leat_add_bench(bench_task SOURCES task.c LINK leat_task leat_state leat_topology leat_base)
 
 add_custom_target(bench DEPENDS ${bench_programs})

@@ -168,6 +168,10 @@ static bool decode_connect(struct codec *codec, const struct format *format, lea
     if (wrong != NULL) {
         return walk_fail(walk, "it is not JSON: %s at byte %zu", wrong, at);
     }
+    if (text_is(data, "null")) { /* This is how tools print a tombstone. */
+        put_text(walk, "null");
+        return true;
+    }
     if (members[1].kind == LEAT_JSON_ABSENT) {
         return walk_fail(walk, "it has no \"payload\"; the type raw reads JSON without a schema");
     }

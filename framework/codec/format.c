@@ -57,7 +57,7 @@ static enum status make_columns(struct format *format, struct error *error)
     }
     enum status status = type_set_fields(format->schema, type, &fields, error);
     buffer_finish(&fields);
-    return status;
+    return status == STATUS_OK ? status : error_prefix(error, "expected distinct names");
 }
 
 static void append_zigzag(struct buffer *out, int64_t number)

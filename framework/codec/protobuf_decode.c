@@ -5,6 +5,9 @@
  * Fields may come in any order and several times, while the JSON follows the schema. So a message
  * is first scanned into one list of occurrences for each field, and then written. The list of a
  * message field is scanned as one message, which merges its occurrences.
+ *
+ * Nearly all writers put each field once and by rising number. Such a record is written as it is
+ * read, at half the cost. If that attempt meets anything else, it starts again with the lists.
  */
 #include "codec/protobuf.h"
 
@@ -185,7 +188,7 @@ static int64_t integer_of(const struct type *type, uint64_t raw)
     return type->bits == 32 && !type->is_unsigned ? (int32_t)raw : (int64_t)raw;
 }
 
-static bool print_scalar(struct walk *walk, const struct type *type, struct wire_value value)
+static inline bool print_scalar(struct walk *walk, const struct type *type, struct wire_value value)
 {
     const struct type_field *symbol = NULL;
     switch (type->kind) {
@@ -419,11 +422,116 @@ static bool print_message(const struct decoder *decoder, const struct type *mess
     return good;
 }
 
-bool protobuf_decode(struct walk *walk, const struct type *type, leat_bytes data, bool named)
+static bool print_by_lists(struct walk *walk, const struct type *message, leat_bytes data,
+                           bool named)
 {
-    ensure(data.size <= VALUE_SIZE_LIMIT);
     struct decoder decoder = {walk, wire_of(data)};
+    walk->stack.size = 0;
     uint32_t whole = push(&decoder, 2) + 1;
     occurrence_at(&decoder, whole)->type = WIRE_WHOLE;
-    return print_message(&decoder, type, whole, false, named);
+    return print_message(&decoder, message, whole, false, named);
+}
+
+/* ---- Records in the usual order ---- */
+
+static bool stream_fields(struct walk *walk, const struct type *message, leat_bytes data,
+                          bool named);
+
+/* Takes the next value if it has this tag. */
+static inline bool take_tagged(struct wire *wire, int32_t number, enum wire_type type,
+                               struct wire_value *value)
+{
+    struct wire next = *wire;
+    uint64_t tag = 0;
+    if (!wire_varint(&next, &tag) || tag != ((uint64_t)number << 3 | type) ||
+        !wire_value(&next, type, value)) {
+        return false;
+    }
+    *wire = next;
+    return true;
+}
+
+static bool stream_message(struct walk *walk, const struct type *message, leat_bytes data,
+                           bool named)
+{
+    if (message->logical != LOGICAL_TIMESTAMP) {
+        return (message->in_order ? stream_fields : print_by_lists)(walk, message, data, named);
+    }
+    struct wire wire = wire_of(data);
+    struct wire_value seconds = {0};
+    struct wire_value nanos = {0};
+    (void)take_tagged(&wire, 1, WIRE_VARINT, &seconds);
+    (void)take_tagged(&wire, 2, WIRE_VARINT, &nanos);
+    print_time(walk, message,
+               (__int128)(int64_t)seconds.number * 1000000000 + (int32_t)nanos.number);
+    return wire.at == wire.end;
+}
+
+static bool stream_list(struct walk *walk, const struct type_field *field, struct wire *wire)
+{
+    const struct type *item = field->type->item;
+    enum wire_type type = wire_type_of(item);
+    struct wire_value value = {0};
+    bool packed = type != WIRE_COUNTED && take_tagged(wire, field->number, WIRE_COUNTED, &value);
+    struct wire items = wire_of(value.bytes);
+    if (!walk_enter(walk)) {
+        return false;
+    }
+    put_byte(walk, '[');
+    for (size_t count = 0;
+         packed ? items.at < items.end : take_tagged(wire, field->number, type, &value); count++) {
+        if (count > 0) {
+            put_byte(walk, ',');
+        }
+        if ((packed && !wire_value(&items, type, &value)) || !walk_fits(walk) ||
+            !(item->kind == TYPE_RECORD ? stream_message(walk, item, value.bytes, false)
+                                        : print_scalar(walk, item, value))) {
+            return false;
+        }
+    }
+    put_byte(walk, ']');
+    walk->depth--;
+    return true;
+}
+
+static bool stream_fields(struct walk *walk, const struct type *message, leat_bytes data,
+                          bool named)
+{
+    struct wire wire = wire_of(data);
+    uint64_t oneofs = 0; /* A bit stands for each that is set. */
+    bool good = walk_enter(walk);
+    bool empty = put_record_start(walk, message, named);
+    for (size_t i = 0; good && i < message->count; i++, empty = false) {
+        const struct type_field *field = &message->fields[i];
+        struct wire_value value = {0, {"", 0}};
+        put_label(walk, field, empty);
+        if (field->repeated) {
+            good = stream_list(walk, field, &wire);
+        } else if (!take_tagged(&wire, field->number, wire_type_of(field->type), &value) &&
+                   field->presence) {
+            put_text(walk, "null");
+        } else {
+            good = (oneofs >> field->oneof & 1) == 0 &&
+                   (field->type->kind == TYPE_RECORD
+                        ? stream_message(walk, field->type, value.bytes, false)
+                        : print_scalar(walk, field->type, value));
+            oneofs |= (uint64_t)(field->oneof != 0) << field->oneof;
+        }
+    }
+    put_byte(walk, '}');
+    walk->depth--;
+    return good && wire.at == wire.end && walk_fits(walk);
+}
+
+bool protobuf_decode(struct walk *walk, const struct type *type, leat_bytes data, bool named)
+{
+    ensure(data.size <= VALUE_SIZE_LIMIT && walk->out.size == 0);
+    if (type->in_order) {
+        walk->trials++;
+        if (stream_fields(walk, type, data, named)) {
+            return true;
+        }
+        walk_begin(walk, data.size);
+    }
+    return print_by_lists(walk, type, data, named);
 }

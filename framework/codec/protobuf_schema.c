@@ -251,6 +251,15 @@ static void mark_special(struct type *message)
     }
 }
 
+static void mark_order(struct type *message)
+{
+    message->in_order = message->logical == LOGICAL_NONE && message->oneof_count < 64;
+    for (size_t i = 0; i < message->count; i++) {
+        message->in_order = message->in_order && message->by_number[i] == &message->fields[i] &&
+                            message->fields[i].type->kind != TYPE_MAP;
+    }
+}
+
 static enum status link_needed(struct linker *linker, struct type *file)
 {
     need(linker, file);
@@ -271,6 +280,7 @@ static enum status link_needed(struct linker *linker, struct type *file)
         struct type *message = ((struct type **)(void *)linker->pending.data)[i];
         status = make_lists(linker, message);
         mark_special(message);
+        mark_order(message);
     }
     return status;
 }

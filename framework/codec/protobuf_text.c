@@ -43,8 +43,9 @@ static void skip_space(struct parser *parser)
     for (const char *behind = NULL; parser->at < parser->end;) {
         size_t left = (size_t)(parser->end - parser->at);
         if (begins(parser, "//")) {
-            behind = memchr(parser->at, '\n', left);
-            behind = behind == NULL ? parser->end : behind;
+            for (behind = parser->at; behind < parser->end && *behind != '\n' && *behind != '\r';) {
+                behind++;
+            }
         } else if (begins(parser, "/*") && (behind = memmem(parser->at + 2, left - 2, "*/", 2))) {
             behind += 2;
         } else if (*parser->at == ' ' || (*parser->at >= '\t' && *parser->at <= '\r')) {

@@ -24,8 +24,44 @@ static void put_escape(struct walk *walk, uint8_t byte)
     put_byte(walk, hex_digits[byte & 15]);
 }
 
+/* Whether any of eight bytes needs an escape or is no ASCII. */
+static inline bool has_special(uint64_t word)
+{
+    const uint64_t ones = UINT64_C(0x0101010101010101);
+    uint64_t found = (word - ones * 0x20) | ((word ^ (ones * '"')) - ones) |
+                     ((word ^ (ones * '\\')) - ones) | word;
+    return (found & (ones * 0x80)) != 0;
+}
+
+/* Writes a text that is plain ASCII, as most are, and else nothing. */
+static inline bool put_plain(struct walk *walk, leat_bytes text)
+{
+    const uint8_t *bytes = text.data;
+    uint8_t *to = extend(&walk->out, text.size + 2);
+    uint64_t word = UINT64_C(0x2020202020202020);
+    bool special = false;
+    for (size_t at = 0; text.size < 8 && at < text.size; at++) {
+        word = word << 8 | (to[1 + at] = bytes[at]);
+    }
+    for (size_t at = 0; text.size >= 8 && at < text.size && !special; at += 8) {
+        at = at + 8 > text.size ? text.size - 8 : at; /* The last word overlaps. */
+        memcpy(&word, bytes + at, 8);
+        memcpy(to + 1 + at, &word, 8);
+        special = has_special(word);
+    }
+    if (has_special(word)) {
+        walk->out.size -= text.size + 2;
+        return false;
+    }
+    to[0] = to[text.size + 1] = '"';
+    return true;
+}
+
 bool print_string(struct walk *walk, leat_bytes text)
 {
+    if (put_plain(walk, text)) {
+        return true;
+    }
     const uint8_t *bytes = text.data;
     size_t written = 0;
     put_byte(walk, '"');
@@ -180,8 +216,8 @@ bool print_binary(struct walk *walk, const struct type *type, leat_bytes data)
 
 static int hex_value(char c)
 {
-    const char *found = memchr(hex_digits, c >= 'A' && c <= 'F' ? c | 0x20 : c, 16);
-    return found == NULL ? -1 : (int)(found - hex_digits);
+    const char *found = memchr(hex_digits, c >= 'A' && c <= 'F' ? c | 0x20 : c, sizeof hex_digits);
+    return found == NULL || c == 0 ? -1 : (int)(found - hex_digits);
 }
 
 static bool parse_uuid(struct walk *walk, const leat_json_field *value, leat_bytes *data)

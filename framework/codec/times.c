@@ -25,50 +25,69 @@ static bool has_text(const struct type *type, __int128 stored)
     return stored >= FIRST_DAY * day && stored < END_DAY * day;
 }
 
-static char *write_padded(char *at, int64_t number, int width, char behind)
+static inline char *write_pair(char *at, uint32_t number, char behind)
 {
-    for (uint32_t rest = (uint32_t)number, i = (uint32_t)width; i-- > 0; rest /= 10) {
-        at[i] = (char)('0' + rest % 10);
-    }
-    at[width] = behind;
-    return at + width + 1;
+    at[0] = (char)('0' + number / 10);
+    at[1] = (char)('0' + number % 10);
+    at[2] = behind;
+    return at + 3;
 }
 
-static char *write_date(char *at, int64_t day)
+/* The years here begin in March, so that the leap day is their last. */
+static char *write_date(char *at, int64_t since_1970)
 {
-    int64_t year = calendar_year(day);
-    /* No month is longer than 31 days, so this is the month or the one before it. */
-    int month = (int)((day - calendar_day(year, 1, 1)) / 31) + 1;
-    month += day >= calendar_day(year, month + 1, 1);
-    at = write_padded(at, year, 4, '-');
-    at = write_padded(at, month, 2, '-');
-    return write_padded(at, day - calendar_day(year, month, 1) + 1, 2, 'T');
+    uint32_t days = (uint32_t)(since_1970 + 719468);
+    uint32_t century = (4 * days + 3) / 146097;
+    uint32_t of_century = (4 * days + 3) % 146097 / 4;
+    uint32_t of_year = (4 * of_century + 3) % 1461 / 4;
+    uint32_t month = (5 * of_year + 2) / 153;
+    uint32_t year = 100 * century + (4 * of_century + 3) / 1461 + (month >= 10);
+    at = write_pair(at, year / 100, 0) - 1;
+    at = write_pair(at, year % 100, '-');
+    at = write_pair(at, month >= 10 ? month - 9 : month + 3, '-');
+    return write_pair(at, of_year - (153 * month + 2) / 5 + 1, 'T');
+}
+
+static void print_seconds(struct walk *walk, const struct type *type, int64_t seconds,
+                          uint32_t fraction)
+{
+    enum { ROOM = 40 };
+    char *start = (char *)extend(&walk->out, ROOM);
+    char *at = start;
+    *at++ = '"';
+    int64_t day = calendar_divide(seconds, CALENDAR_DAY_S);
+    uint32_t of_day = (uint32_t)(seconds - day * CALENDAR_DAY_S);
+    at = type->logical == LOGICAL_TIME ? at : write_date(at, day);
+    if (type->logical != LOGICAL_DATE) {
+        at = write_pair(at, of_day / CALENDAR_HOUR_S, ':');
+        at = write_pair(at, of_day / 60 % 60, ':');
+        at = write_pair(at, of_day % 60, '.');
+        for (int i = type->scale; i > 0; i -= 3, fraction /= 1000) {
+            (void)write_pair(at + i - 3, fraction % 1000 / 10, (char)('0' + fraction % 10));
+        }
+        at += type->scale;
+        *at++ = 'Z';
+        at += type->logical == LOGICAL_TIMESTAMP;
+    }
+    at[-1] = '"';
+    walk->out.size -= (size_t)(start + ROOM - at);
 }
 
 void print_time(struct walk *walk, const struct type *type, __int128 stored)
 {
-    put_byte(walk, '"');
-    char text[40];
-    char *at = text;
     if (!has_text(type, stored)) {
+        put_byte(walk, '"');
         print_whole(walk, stored);
+        put_byte(walk, '"');
     } else if (type->logical == LOGICAL_DATE) {
-        at = write_date(at, (int64_t)stored) - 1;
+        print_seconds(walk, type, (int64_t)stored * CALENDAR_DAY_S, 0);
     } else {
         int64_t unit = units_per_second(type);
-        int64_t second = (int64_t)(stored / unit);
-        second -= (__int128)second * unit > stored;
-        int64_t day = calendar_divide(second, CALENDAR_DAY_S);
-        int64_t of_day = second - day * CALENDAR_DAY_S;
-        at = type->logical == LOGICAL_TIME ? at : write_date(at, day);
-        at = write_padded(at, of_day / CALENDAR_HOUR_S, 2, ':');
-        at = write_padded(at, of_day / 60 % 60, 2, ':');
-        at = write_padded(at, of_day % 60, 2, '.');
-        at = write_padded(at, (int64_t)(stored - (__int128)second * unit), type->scale, 'Z');
-        at -= type->logical != LOGICAL_TIMESTAMP;
+        int64_t seconds =
+            stored == (int64_t)stored ? (int64_t)stored / unit : (int64_t)(stored / unit);
+        int64_t rest = (int64_t)(stored - (__int128)seconds * unit);
+        print_seconds(walk, type, seconds - (rest < 0), (uint32_t)(rest < 0 ? rest + unit : rest));
     }
-    *at++ = '"';
-    put_bytes(walk, text, (size_t)(at - text));
 }
 
 static bool take_date(struct time_text *text, int64_t *days)

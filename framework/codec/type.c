@@ -177,10 +177,35 @@ const char *schema_string(struct schema *schema, const leat_json_field *value)
     return strlen(text) == size ? text : NULL;
 }
 
+/* Java's Avro takes comments, and many files begin with one. Their line ends stay. */
+static void blank_comments(char *at)
+{
+    for (bool quoted = false; *at != 0; at++) {
+        if (quoted || *at != '/') {
+            quoted = quoted != (*at == '"');
+            at += *at == '\\' && at[1] != 0;
+            continue;
+        }
+        const char *end = at[1] == '/'   ? at + strcspn(at, "\r\n") - 1
+                          : at[1] == '*' ? strstr(at + 2, "*/")
+                                         : NULL;
+        if (end == NULL) {
+            return;
+        }
+        for (end += at[1] == '*'; at < end; at++) {
+            *at = *at == '\n' ? '\n' : ' ';
+        }
+        *at = ' ';
+    }
+}
+
 enum status schema_open_json(struct schema *schema, leat_bytes text, leat_json_field *value,
                              struct error *error)
 {
-    const char *copy = schema_copy(schema, text);
+    char *copy = (char *)(uintptr_t)schema_copy(schema, text);
+    if (schema->language == SCHEMA_AVRO) {
+        blank_comments(copy);
+    }
     size_t at = 0;
     const char *wrong = json_open((leat_bytes){copy, text.size}, value, &at);
     if (wrong == NULL) {

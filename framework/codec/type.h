@@ -76,6 +76,7 @@ struct type {
     uint32_t oneof_count;
     bool tagged; /* The union has several records, so each is written with "@type". */
     bool map_entry, linked;
+    bool in_order; /* The Protobuf message has no map, and its fields go by rising number. */
     /* The messages that a Protobuf schema spells out, which message indexes count. */
     struct type *parent, *first_child, *last_child, *sibling;
 };

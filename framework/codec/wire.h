@@ -5,6 +5,8 @@
 
 #include "codec/walk.h"
 
+#include <endian.h>
+
 /** A cursor. A function that returns false has met the end, or a malformed number. */
 struct wire {
     const uint8_t *at, *end;
@@ -18,6 +20,10 @@ static inline struct wire wire_of(leat_bytes data)
 
 static inline bool wire_varint(struct wire *wire, uint64_t *number)
 {
+    if (wire->at < wire->end && *wire->at < 0x80) {
+        *number = *wire->at++;
+        return true;
+    }
     uint64_t sum = 0;
     for (int shift = 0; shift < 64 && wire->at < wire->end; shift += 7) {
         uint8_t byte = *wire->at++;
@@ -64,10 +70,13 @@ static inline bool wire_fixed(struct wire *wire, size_t size, uint64_t *number)
     if (!wire_bytes(wire, size, &bytes)) {
         return false;
     }
-    *number = 0;
-    for (size_t i = 0; i < size; i++) {
-        *number |= (uint64_t)((const uint8_t *)bytes.data)[i] << 8 * i;
+    uint64_t little = 0;
+    if (size == 8) { /* A constant size makes this one load. */
+        memcpy(&little, bytes.data, 8);
+    } else {
+        memcpy(&little, bytes.data, size);
     }
+    *number = le64toh(little);
     return true;
 }
 

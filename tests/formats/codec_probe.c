@@ -40,7 +40,7 @@ static enum status replace_format(struct format **format, enum format_type type,
 static void answer(enum status status, leat_bytes result, const struct error *error)
 {
     (void)printf("%s ", status != STATUS_OK ? "error" : result.data == NULL ? "null" : "ok");
-    for (size_t i = 0; status == STATUS_OK && i < result.size; i++) {
+    for (size_t i = 0; status == STATUS_OK && result.data != NULL && i < result.size; i++) {
         (void)printf("%02x", ((const uint8_t *)result.data)[i]);
     }
     (void)puts(status == STATUS_OK ? "" : error->text);

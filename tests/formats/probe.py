@@ -10,7 +10,8 @@ import subprocess
 
 TYPES = ["raw", "avro", "protobuf", "json_schema", "connect_json", "csv", "regex", "short", "int", "long", "float",
          "double"]
-TEXTS = ["", "a", "null", "42", 'q"b\\s/', "\0\x01\n\r\t\x1f\x7f", "Zürich €", "\U0001f600", "x" * 200]
+TEXTS = ["", "a", "null", "42", 'q"b\\s/', "\0\x01\n\r\t\x1f\x7f", "Zürich €", "\U0001f600", "x" * 200,
+         "12345678", "123456789\"", "\\23456789", "1234567\x1f"]
 decimal.getcontext().prec = 2000
 
 
@@ -19,9 +20,9 @@ class Refused(Exception):
 
 
 class Probe:
-    def __init__(self, wrapper=()):
+    def __init__(self):
         program = os.path.join(os.environ["LEAT_BUILD"], "tests", "codec_probe")
-        self.process = subprocess.Popen([*wrapper, program], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.process = subprocess.Popen([program], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     def ask(self, command, number, data):
         data = data.encode() if isinstance(data, str) else data

@@ -16,7 +16,7 @@ from probe import TEXTS, Number, Pairs, Probe, Real, parse, random_integer, rand
 KEYS = ["int32", "int64", "uint32", "uint64", "sint32", "sint64", "fixed32", "fixed64", "sfixed32", "sfixed64", "bool",
         "string"]
 SCALARS = [*KEYS, "bytes", "float", "double"]
-KNOWN = ["Timestamp", "Duration", "Struct", "Value", "ListValue", "Int64Value", "StringValue", "BoolValue",
+KNOWN = ["Timestamp", "Duration", "Struct", "Value", "ListValue", "Timestamp", "Int64Value", "StringValue", "BoolValue",
          "FloatValue", "BytesValue", "Any", "Empty", "FieldMask", "Api", "Type", "Enum"]
 IMPORTS = ["timestamp", "duration", "struct", "wrappers", "any", "empty", "field_mask", "api", "type"]
 INTEGERS = {Field.CPPTYPE_INT32: (32, True), Field.CPPTYPE_INT64: (64, True), Field.CPPTYPE_UINT32: (32, False),
@@ -26,7 +26,7 @@ REALS = {Field.CPPTYPE_FLOAT: "f", Field.CPPTYPE_DOUBLE: "d"}
 
 def make_fields(rng, proto3, names):
     lines = []
-    numbers = iter(rng.sample([*range(1, 20), 2047, 2048, 2 ** 29 - 1], 20))
+    numbers = iter(rng.choice([list, sorted, sorted])(rng.sample([*range(1, 20), 2047, 2048, 2 ** 29 - 1], 20)))
 
     def field(kind, options=""):
         number = next(numbers)

@@ -58,6 +58,9 @@ leat_add_fuzz(command_line SOURCES ${cli}/command_line.c ${cli}/command_help.c L
 leat_add_fuzz(query LINK leat_base outlets_sql RUNS 50000)
 leat_add_fuzz(fields LINK leat_base operators_base RUNS 50000)
 leat_add_fuzz(sql LINK leat_base operators_sql RUNS 3000)
+foreach(name avro protobuf descriptor text_formats)
+    leat_add_fuzz(${name} LINK leat_codec RUNS 20000)
+endforeach()
 leat_add_fuzz(local_open SOURCES ${unit}/test_folder.c LINK leat_broker RUNS 1000)
 
 # Bugs that are planted, to show that the targets would find them. leat_add_planted(TARGET IN source

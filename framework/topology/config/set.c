@@ -202,12 +202,12 @@ static enum status find_key(const struct set *set, const struct config_node *nod
 /* Makes `"format": "avro"` the object that it stands for, so that a longer path can add to it. */
 static void spell_out(const struct set *set, struct config_node *node, const struct config_key *key)
 {
+    node->kind = NODE_OBJECT;
     struct config_node *first = enter(set, node, key->keys[0].name);
     first->kind = NODE_TEXT;
     first->text = node->text;
     first->source = node->source;
     first->line = node->line;
-    node->kind = NODE_OBJECT;
 }
 
 static enum status set_path(const struct set *set)
