@@ -4,6 +4,7 @@
 #include "cli/cli.h"
 #include "cli/outlets.h"
 #include "cli/stop.h"
+#include "registry/registry.h"
 #include "serve/serve.h"
 #include "task/program.h"
 
@@ -66,6 +67,10 @@ static int serve_and_run(const struct command_line *line, const struct program *
     if (status == STATUS_OK) {
         metrics_set_phase(metrics, PROCESS_STARTING);
         serve_set_broker(serve, broker);
+        const struct registry_patience patience = {program->config->broker.connect_timeout_ms};
+        status = registry_bind_sinks(program->config, patience, true, &error);
+    }
+    if (status == STATUS_OK) {
         outlets_open(options, program, broker);
         status = runtime_run(program, broker, options, &error);
         outlets_close(options);
@@ -114,14 +119,6 @@ static int run_main(const struct command_line *line)
     stop_at_once(); /* until the runtime takes the signals: a broker may be waited for */
     enum status status = command_config(line, 0, &config, &error);
     status = status == STATUS_OK ? program_load(config, &program, &error) : status;
-    for (size_t i = 0; status == STATUS_OK && i < config->source_count + config->sink_count; i++) {
-        if (formats_used(config_compiled(i < config->source_count
-                                             ? &config->sources[i].formats
-                                             : &config->sinks[i - config->source_count].formats))) {
-            status =
-                error_set(&error, STATUS_BAD_CONFIG, ERROR_CONFIG, "run does not apply formats");
-        }
-    }
     if (status == STATUS_OK) {
         program_plan_time(program);
     }

@@ -5,4 +5,4 @@ leat_room(engine
         settings.c transaction.c until_end.c watermark.c worker.c
         recovery/fence.c recovery/local_store.c recovery/reconcile.c recovery/recovery.c
         recovery/replacement.c recovery/restore.c
-    LINK leat_task leat_policy leat_metrics leat_topology leat_plugin leat_broker leat_state leat_base)
+    LINK leat_registry leat_task leat_policy leat_metrics leat_topology leat_plugin leat_broker leat_state leat_base)

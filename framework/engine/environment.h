@@ -55,6 +55,7 @@ struct worker_options {
     /* For tests: records per store commit of a restore, and keys per transaction of a replacement.
        0 means 20,000 and 10,000. */
     int64_t restore_batch;
+    struct transport *registry_transport; /* NULL: HTTP */
     enum status (*store_open)(const char *directory, const struct store_options *options,
                               struct store **store, struct error *error);
 };

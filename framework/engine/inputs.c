@@ -18,6 +18,7 @@ struct input_private {
     struct buffered_record *ring;
     size_t first, capacity;
     int64_t size; /* of the buffered keys and values */
+    struct broker_record held;
     bool paused;
     uint32_t processed, failed; /* records in the open transaction */
     int64_t time_ms;            /* timestamp of the record before `next`; < 0: unknown */
@@ -95,6 +96,11 @@ static void drop_buffer(struct inputs *inputs, struct input *input)
     for (size_t i = 0; i < input->buffered; i++) {
         consumer_release(assignment_consumer(inputs->assignment), &buffered(input, i)->record);
     }
+    if (input->held != NULL) {
+        consumer_release(assignment_consumer(inputs->assignment), &input->private->held);
+        input->held = NULL;
+        inputs_show_wait(input, NULL);
+    }
     input->buffered = 0;
     input->private->size = 0;
     input->private->paused = false;
@@ -127,6 +133,7 @@ void inputs_add(struct inputs *inputs, struct assigned_task *assigned, uint32_t 
         .node = read->node,
         .slot = NO_SLOT,
         .source = source,
+        .formats = source == NULL ? (struct formats){0} : config_compiled(&source->formats),
         .extracts_time = source != NULL && source_time_used(source),
         .idle_us = 1000 * (source != NULL ? source->idle_ms
                                           : env->config->repartitions[node->config_index].idle_ms),
@@ -424,6 +431,36 @@ static void hurry_rows_before(const struct input *table)
     }
 }
 
+static bool has_room(const struct input *input)
+{
+    return input->buffered <= BUFFER_RECORDS / 2 && input->private->size <= BUFFER_SIZE / 2;
+}
+
+enum status inputs_hold(struct inputs *inputs, const struct input *input,
+                        const struct broker_record *record, struct error *error)
+{
+    input->private->held = *record;
+    writable(input)->held = &input->private->held;
+    return set_paused(inputs, input, true, error);
+}
+
+void inputs_show_wait(const struct input *input, const char *awaited)
+{
+    partition_set_wait(input->private->metrics, awaited);
+}
+
+enum status inputs_unhold(struct inputs *inputs, const struct input *input,
+                          struct broker_record *record, struct error *error)
+{
+    if (has_room(input)) {
+        TRY(set_paused(inputs, input, false, error));
+    }
+    *record = *input->held;
+    writable(input)->held = NULL;
+    inputs_show_wait(input, NULL);
+    return STATUS_OK;
+}
+
 enum status inputs_push(struct inputs *inputs, const struct input *input,
                         const struct buffered_record *record, struct error *error)
 {
@@ -522,8 +559,7 @@ const struct input *inputs_pop(struct inputs *inputs, const struct assigned_task
 
 enum status inputs_refill(struct inputs *inputs, const struct input *input, struct error *error)
 {
-    if (input->private->paused && input->buffered <= BUFFER_RECORDS / 2 &&
-        input->private->size <= BUFFER_SIZE / 2) {
+    if (input->private->paused && input->held == NULL && has_room(input)) {
         TRY(set_paused(inputs, input, false, error));
     }
     skip_to_end(writable(input));

@@ -6,6 +6,8 @@
  *   input       one partition that a task reads. It has three offsets:
  *               committed <= next <= fetched. The open transaction holds the records from
  *               `committed` to `next`, and those from `next` to `fetched` are buffered.
+ *   held        a record whose schema the registry has not delivered yet. Its partition is paused,
+ *               so it is the last one fetched, and the input is neither at its end nor idle.
  *   slot        the small number by which the consumer names a partition in its events
  *   read first  an input, usually a lookup table, that a new task reads up to `first_end` before it
  *               takes a record of another input
@@ -43,6 +45,7 @@ struct input {
     uint32_t position; /* among the inputs of the sub-topology */
     uint32_t node, slot;
     const struct config_source *source; /* NULL for a repartition */
+    struct formats formats;             /* of the source */
     bool extracts_time;                 /* the source sets or checks the timestamps */
     int64_t idle_us;                    /* how long the task waits for it at its end */
 
@@ -53,6 +56,7 @@ struct input {
     int64_t end_us; /* when it reported that */
     size_t buffered;
     enum table_wait table_wait;
+    const struct broker_record *held; /* or NULL */
 
     struct input_private *private;
 };
@@ -61,6 +65,7 @@ struct input {
 struct buffered_record {
     struct broker_record record;
     int64_t time_ms;
+    struct writer_schemas schemas;
 };
 
 struct changelog_reader {
@@ -119,6 +124,15 @@ void inputs_reach_end(struct inputs *inputs, const struct input *input, int64_t 
  * set. */
 enum status inputs_handle_lost_offset(struct inputs *inputs, const struct input *input, bool *moved,
                                       struct error *error);
+
+/** Keeps the record that inputs_receive has just taken, and pauses its partition. */
+enum status inputs_hold(struct inputs *inputs, const struct input *input,
+                        const struct broker_record *record, struct error *error);
+/** Shows in the metrics what the held record waits for. */
+void inputs_show_wait(const struct input *input, const char *awaited);
+/** Resumes the partition, and gives the held record back to the caller. */
+enum status inputs_unhold(struct inputs *inputs, const struct input *input,
+                          struct broker_record *record, struct error *error);
 
 /** Buffers a record of a task with several inputs. A full buffer pauses the partition. */
 enum status inputs_push(struct inputs *inputs, const struct input *input,

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "engine/watermark.h"
+#include "registry/registry.h"
 #include "task/letter.h"
 #include "topology/source_time.h"
 
@@ -21,6 +22,8 @@ struct process {
     struct failures *failures;
     struct error_policy *policy;
     int retries; /* of the record or timer being processed */
+    struct registry *registry;
+    struct codec *codec; /* holds the decoded record while it is processed */
 };
 
 struct process *process_create(struct environment *env, struct inputs *inputs,
@@ -29,11 +32,16 @@ struct process *process_create(struct environment *env, struct inputs *inputs,
     struct process *process = memory_allocate(sizeof *process);
     *process = (struct process){
         env, inputs, transaction, failures, error_policy_create("task", env->recorder), 0};
+    process->registry = registry_create(&env->config->registry, env->options.clock,
+                                        env->options.registry_transport);
+    process->codec = codec_create(NULL);
     return process;
 }
 
 void process_destroy(struct process *process)
 {
+    registry_destroy(process->registry);
+    codec_destroy(process->codec);
     free(process->policy);
     free(process);
 }
@@ -239,6 +247,29 @@ static enum status run_timers(struct process *process, struct assigned_task *ass
 
 /* ---- Records ---- */
 
+static inline leat_record record_of(const struct input *input, const struct broker_record *read)
+{
+    return (leat_record){
+        .key = {read->key.data, read->key.size},
+        .value = {read->value.data, read->value.size},
+        .headers = (const leat_header *)(const void *)read->headers,
+        .header_count = read->header_count,
+        .timestamp_ms = read->timestamp_ms,
+        .topic = input->topic,
+        .partition = input->partition,
+        .offset = read->offset,
+    };
+}
+
+/* Applies the formats of the source. `schemas` is NULL if it has none. */
+static inline bool decode(const struct process *process, const struct input *input,
+                          const struct writer_schemas *schemas, leat_record *record,
+                          struct error *why)
+{
+    return schemas == NULL ||
+           codec_decode(process->codec, input->formats, *schemas, record, why) == STATUS_OK;
+}
+
 /* Applies `timestamp` of the source. `has_time` says whether the partition has a time yet. */
 static bool extract_time(const struct process *process, const struct input *input, bool has_time,
                          leat_record *record, struct error *why)
@@ -303,25 +334,17 @@ static enum status call_operators(struct process *process, const struct origin *
 /* `time_ms` is the timestamp that was extracted while the record was buffered, or NOT_EXTRACTED. */
 static enum status run_record(struct process *process, const struct input *input,
                               const struct broker_record *read, int64_t time_ms,
-                              struct error *error)
+                              const struct writer_schemas *schemas, struct error *error)
 {
     struct environment *env = process->env;
     struct assigned_task *assigned = input->assigned;
     const struct origin origin = {assigned, input, read->offset, {0}};
     ensure(assigned->state == TASK_RUNNING && read->offset >= input->next);
     (void)meters_turn_to(env->meters, (int)input->node);
-    leat_record record = {
-        .key = {read->key.data, read->key.size},
-        .value = {read->value.data, read->value.size},
-        .headers = (const leat_header *)(const void *)read->headers,
-        .header_count = read->header_count,
-        .timestamp_ms = read->timestamp_ms,
-        .topic = input->topic,
-        .partition = input->partition,
-        .offset = read->offset,
-    };
+    leat_record record = record_of(input, read);
     struct error invalid;
-    bool valid = take_time(process, input, &record, time_ms, &invalid);
+    bool valid = decode(process, input, schemas, &record, &invalid) &&
+                 take_time(process, input, &record, time_ms, &invalid);
     TRY(run_timers_before(process, assigned, error));
 
     const struct failure *failure = failures_find(process->failures, &origin);
@@ -344,7 +367,9 @@ static enum status run_record(struct process *process, const struct input *input
     bool failed = status == STATUS_BAD_RECORD;
     if (failed) {
         /* The offset moves on in a transaction, together with the dead letter if there is one. */
-        TRY(apply_error_policy(process, &origin, &record, refused, error));
+        leat_record original = record_of(input, read);
+        original.timestamp_ms = record.timestamp_ms;
+        TRY(apply_error_policy(process, &origin, &original, refused, error));
         status = transaction_join(process->transaction, assigned, error);
     }
     TRY(status);
@@ -367,7 +392,8 @@ static enum status run_buffered(struct process *process, struct consumer *consum
     struct buffered_record next;
     const struct input *input = NULL;
     while (assigned->input_count > 1 && (input = inputs_pop(process->inputs, assigned, &next))) {
-        enum status status = run_record(process, input, &next.record, next.time_ms, error);
+        enum status status = run_record(process, input, &next.record, next.time_ms,
+                                        formats_used(input->formats) ? &next.schemas : NULL, error);
         consumer_release(consumer, &next.record);
         TRY(status);
         TRY(inputs_refill(process->inputs, input, error));
@@ -377,32 +403,87 @@ static enum status run_buffered(struct process *process, struct consumer *consum
 
 /* A record without a valid timestamp will fail anyway, so it is ordered before all others. */
 static int64_t time_for_order(const struct process *process, const struct input *input,
-                              const struct broker_record *read)
+                              const struct broker_record *read,
+                              const struct writer_schemas *schemas)
 {
-    leat_record record = {.value = {read->value.data, read->value.size},
-                          .timestamp_ms = read->timestamp_ms};
+    leat_record record = record_of(input, read);
     struct error ignored;
     /* A record that is buffered before this one may yet give the partition a time. */
     bool has_time = watermark_record_time(input) != NO_TIME || input->buffered > 0;
-    return extract_time(process, input, has_time, &record, &ignored) ? record.timestamp_ms
-                                                                     : NOT_EXTRACTED;
+    return decode(process, input, schemas, &record, &ignored) &&
+                   extract_time(process, input, has_time, &record, &ignored)
+               ? record.timestamp_ms
+               : NOT_EXTRACTED;
+}
+
+/* Runs or buffers a record whose schemas are known, and releases it when it is done with it. */
+static inline enum status take_record(struct process *process, struct consumer *consumer,
+                                      const struct input *input, struct broker_record *record,
+                                      const struct writer_schemas *schemas, struct error *error)
+{
+    if (input->assigned->input_count > 1) {
+        const struct buffered_record buffered = {
+            *record,
+            input->extracts_time ? time_for_order(process, input, record, schemas)
+                                 : record->timestamp_ms,
+            schemas == NULL ? (struct writer_schemas){0} : *schemas};
+        TRY(inputs_push(process->inputs, input, &buffered, error));
+        return run_buffered(process, consumer, input->assigned, error);
+    }
+    enum status status = run_record(process, input, record, NOT_EXTRACTED, schemas, error);
+    consumer_release(consumer, record);
+    return status;
+}
+
+static enum status ask_registry(const struct process *process, const struct input *input,
+                                const struct broker_record *read, struct writer_schemas *schemas,
+                                struct error *error)
+{
+    const leat_record record = record_of(input, read);
+    return registry_schemas(process->registry, input->formats, input->topic, &record, schemas,
+                            error);
+}
+
+/* Takes the input's held record if the registry has answered. A refusal is no fault of the record,
+   so it stops the run whatever `on_error` says. */
+static enum status take_held(struct process *process, struct consumer *consumer,
+                             const struct input *input, struct error *error)
+{
+    struct writer_schemas schemas;
+    enum status status = ask_registry(process, input, input->held, &schemas, error);
+    if (status == STATUS_RETRY) {
+        inputs_show_wait(input, error->text);
+        return STATUS_OK;
+    }
+    if (status != STATUS_OK) {
+        char place[PLACE_SIZE];
+        struct error ignored; /* if the commit fails, the next run repeats that work */
+        (void)commit_work(process, &ignored);
+        const struct origin origin = {input->assigned, input, input->held->offset};
+        return error_prefix(error, "%s", place_of(&origin, place));
+    }
+    struct broker_record record;
+    TRY(inputs_unhold(process->inputs, input, &record, error));
+    return take_record(process, consumer, input, &record, &schemas, error);
 }
 
 enum status process_record(struct process *process, struct consumer *consumer,
                            struct broker_record *record, struct error *error)
 {
     const struct input *input = inputs_receive(process->inputs, record);
-    if (input != NULL && input->assigned->input_count > 1) {
-        const struct buffered_record buffered = {
-            *record,
-            input->extracts_time ? time_for_order(process, input, record) : record->timestamp_ms};
-        TRY(inputs_push(process->inputs, input, &buffered, error));
-        return run_buffered(process, consumer, input->assigned, error);
+    if (input == NULL) {
+        consumer_release(consumer, record);
+        return STATUS_OK;
     }
-    enum status status =
-        input == NULL ? STATUS_OK : run_record(process, input, record, NOT_EXTRACTED, error);
-    consumer_release(consumer, record);
-    return status;
+    if (!formats_used(input->formats)) {
+        return take_record(process, consumer, input, record, NULL, error);
+    }
+    ensure(input->held == NULL); /* a paused partition delivers nothing */
+    struct writer_schemas schemas;
+    if (ask_registry(process, input, record, &schemas, error) != STATUS_OK) {
+        return inputs_hold(process->inputs, input, record, error);
+    }
+    return take_record(process, consumer, input, record, &schemas, error);
 }
 
 enum status process_position(struct process *process, struct consumer *consumer,
@@ -434,6 +515,11 @@ enum status process_advance(struct process *process, struct consumer *consumer,
     while (env->options.close_windows && env->now_us < until_us && !env_stop(env) &&
            task_close_next(assigned->task)) {
         TRY(run_timers(process, assigned, error));
+    }
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        if (assigned->inputs[i].held != NULL) {
+            TRY(take_held(process, consumer, &assigned->inputs[i], error));
+        }
     }
     return run_buffered(process, consumer, assigned, error);
 }

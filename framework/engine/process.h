@@ -26,7 +26,7 @@ enum status process_record(struct process *process, struct consumer *consumer,
 enum status process_position(struct process *process, struct consumer *consumer,
                              const struct consumer_event *event, struct error *error);
 /** Does what is due in a running task without a new record: it advances the watermarks, fires
- * timers, and takes buffered records that need not wait any longer. */
+ * timers, and takes buffered and held records that need not wait any longer. */
 enum status process_advance(struct process *process, struct consumer *consumer,
                             struct assigned_task *assigned, struct error *error);
 

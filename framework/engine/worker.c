@@ -111,8 +111,10 @@ static int64_t poll_timeout_ms(const struct worker *worker)
         int64_t wall_ms = env_wall_ms(env);
         int64_t timer_ms = larger(task_next_wall(assigned->task, wall_ms), wall_ms);
         wait_us = smaller(wait_us, smaller(timer_ms - wall_ms, POLL_US) * 1000);
-        for (size_t i = 0; assigned->input_count > 1 && i < assigned->input_count; i++) {
-            wait_us = assigned->inputs[i].end >= 0 ? smaller(wait_us, 5000) : wait_us;
+        for (size_t i = 0; i < assigned->input_count; i++) {
+            const struct input *input = &assigned->inputs[i];
+            bool soon = input->held != NULL || (assigned->input_count > 1 && input->end >= 0);
+            wait_us = soon ? smaller(wait_us, 5000) : wait_us;
         }
     }
     if (assignment_needs_recovery(worker->assignment) || env->options.until_end) {

@@ -28,8 +28,9 @@ struct task_row {
 
 struct partition_row {
     struct partition_metrics shown; /* first, as above */
-    const struct recorder *recorder;
+    struct recorder *recorder;
     struct partition_row *next;
+    char awaited[WAIT_TEXT_SIZE]; /* under the recorder's lock */
 };
 
 struct recorder {
@@ -290,6 +291,29 @@ struct partition_metrics *recorder_partition(struct recorder *recorder, uint32_t
     gauge_set(&row->shown.time_ms, -1);
     atomic_store(&row->shown.assigned, 1);
     return &row->shown;
+}
+
+void partition_set_wait(struct partition_metrics *shown, const char *awaited)
+{
+    struct partition_row *row = (struct partition_row *)shown;
+    ensure(pthread_mutex_lock(&row->recorder->lock) == 0);
+    (void)snprintf(row->awaited, sizeof row->awaited, "%s", awaited == NULL ? "" : awaited);
+    ensure(pthread_mutex_unlock(&row->recorder->lock) == 0);
+}
+
+bool partition_get_wait(const struct partition_metrics *shown, char awaited[WAIT_TEXT_SIZE])
+{
+    const struct partition_row *row = (const struct partition_row *)shown;
+    ensure(pthread_mutex_lock(&row->recorder->lock) == 0);
+    bool waits = *row->awaited != 0;
+    if (waits) {
+        memcpy(awaited, row->awaited, sizeof row->awaited);
+    }
+    ensure(pthread_mutex_unlock(&row->recorder->lock) == 0);
+    if (waits) {
+        log_clean(awaited);
+    }
+    return waits;
 }
 
 void recorder_open_timers(struct task_metrics *task, const int64_t *counts, bool running)

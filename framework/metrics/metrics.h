@@ -64,6 +64,12 @@ struct partition_metrics {
 /** Records between the committed offset and the end, or 0 unless both are known. */
 int64_t partition_lag(const struct partition_metrics *row);
 
+enum { WAIT_TEXT_SIZE = 400 };
+/** Says which schema the partition waits for, or with NULL that it goes on. */
+void partition_set_wait(struct partition_metrics *row, const char *awaited);
+/** Whether the partition waits for the schema registry. Only then `awaited` is written. */
+bool partition_get_wait(const struct partition_metrics *row, char awaited[WAIT_TEXT_SIZE]);
+
 /* ---- What a thread records ---- */
 
 enum counter {

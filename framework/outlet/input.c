@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlet/input.h"
 
+#include "base/arena.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "registry/registry.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -19,6 +21,7 @@ enum { ASK_US = 10000000, LATENCY_SAMPLES = 64 /* of one batch */ };
 struct buffered {
     struct broker_record record;
     bool handled; /* The record has failed, and `on_error` lets the position pass it. */
+    struct writer_schemas schemas;
 };
 
 struct input {
@@ -37,7 +40,9 @@ struct input {
     struct buffered *buffer; /* in order, from `first` on */
     size_t first, count, capacity, size;
     int64_t since_us;
-    int64_t end; /* The offset at which the consumer reached the log's end; -1: it has not. */
+    int64_t end;  /* The offset at which the consumer reached the log's end; -1: it has not. */
+    bool waiting; /* The partition is paused behind `held`, whose schema is not known yet. */
+    struct broker_record held;
 
     size_t limit;  /* Lowered while a failed record is sought by halving, and after a timeout. */
     size_t failed; /* The index of a buffered record that has failed, or SIZE_MAX. */
@@ -89,7 +94,8 @@ static size_t count_below(const struct input *input, int64_t offset)
     return count;
 }
 
-static void keep(struct input *input, const struct broker_record *record, int64_t now_us)
+static void keep(struct input *input, const struct broker_record *record,
+                 struct writer_schemas schemas, int64_t now_us)
 {
     if (input->first + input->count == input->capacity) {
         if (input->first <= input->count) { /* Too little is free at the front. */
@@ -100,7 +106,8 @@ static void keep(struct input *input, const struct broker_record *record, int64_
         input->first = 0;
     }
     input->since_us = input->count == 0 ? now_us : input->since_us;
-    *at(input, input->count++) = (struct buffered){*record, record->offset < input->handled_to};
+    *at(input, input->count++) =
+        (struct buffered){*record, record->offset < input->handled_to, schemas};
     input->size += record->key.size + record->value.size;
 }
 
@@ -118,8 +125,18 @@ static void drop(struct input *input, size_t count)
     input->failed = ahead ? input->failed - count : SIZE_MAX;
 }
 
+static void end_wait(struct input *input)
+{
+    input->waiting = false;
+    partition_set_wait(input->metrics, NULL);
+}
+
 void input_clear(struct input *input)
 {
+    if (input->waiting) {
+        consumer_release(input->sink->consumer, &input->held);
+        end_wait(input);
+    }
     drop(input, input->count);
 }
 
@@ -150,9 +167,70 @@ bool input_is_drained(const struct input *input)
     return input->count == 0 && input->end >= 0;
 }
 
+bool input_is_waiting(const struct input *input)
+{
+    return input->waiting;
+}
+
 bool input_is_pending(const struct input *input, int64_t end)
 {
-    return input->unproved || (input->count > 0 && at(input, 0)->record.offset < end);
+    return input->unproved || (input->count > 0 && at(input, 0)->record.offset < end) ||
+           (input->waiting && input->held.offset < end);
+}
+
+/* ---- Schemas ---- */
+
+static leat_record record_of(const struct input *input, const struct broker_record *from)
+{
+    return (leat_record){.key = {from->key.data, from->key.size},
+                         .value = {from->value.data, from->value.size},
+                         .headers = (const leat_header *)from->headers,
+                         .header_count = from->header_count,
+                         .timestamp_ms = from->timestamp_ms,
+                         .topic = input->position.topic,
+                         .partition = input->position.partition,
+                         .offset = from->offset};
+}
+
+static enum status ask_registry(const struct input *input, const struct broker_record *read,
+                                struct writer_schemas *schemas, struct error *error)
+{
+    const leat_record record = record_of(input, read);
+    return registry_schemas(input->sink->registry, input->sink->formats, record.topic, &record,
+                            schemas, error);
+}
+
+static enum status keep_or_hold(struct input *input, const struct broker_record *record,
+                                int64_t now_us, struct error *error)
+{
+    ensure(!input->waiting); /* A paused partition delivers nothing. */
+    struct writer_schemas schemas = {0};
+    if (input->sink->registry == NULL ||
+        ask_registry(input, record, &schemas, error) == STATUS_OK) {
+        keep(input, record, schemas, now_us);
+        return STATUS_OK;
+    }
+    input->held = *record;
+    input->waiting = true;
+    return consumer_pause(input->sink->consumer, record->slot, true, error);
+}
+
+static enum status take_held(struct input *input, int64_t now_us, struct error *error)
+{
+    struct writer_schemas schemas;
+    enum status status = ask_registry(input, &input->held, &schemas, error);
+    if (status == STATUS_RETRY) {
+        partition_set_wait(input->metrics, error->text);
+        return STATUS_OK;
+    }
+    if (status != STATUS_OK) {
+        return error_prefix(error, "sink \"%s\": topic %s partition %" PRId32 " offset %" PRId64,
+                            input->sink->config->name, input->position.topic,
+                            input->position.partition, input->held.offset);
+    }
+    keep(input, &input->held, schemas, now_us);
+    end_wait(input);
+    return consumer_pause(input->sink->consumer, input->held.slot, false, error);
 }
 
 /* ---- The position ---- */
@@ -253,8 +331,7 @@ enum status input_take(struct input *input, struct consumer_event *event, int64_
         return STATUS_OK;
     }
     if (event->record.offset >= input->position.offset) {
-        keep(input, &event->record, now_us);
-        return STATUS_OK;
+        return keep_or_hold(input, &event->record, now_us, error);
     }
     enum status status = unproved ? prove(input, &event->record, error) : STATUS_OK;
     consumer_release(input->sink->consumer, &event->record);
@@ -297,7 +374,7 @@ enum status input_maintain(struct input *input, int64_t now_us, struct error *er
     bool stale = sink_is_exact(input->sink) && now_us - input->asked_us >= ASK_US;
     enum status status = stale ? check_position(input, error) : STATUS_OK;
     gauge_set(&input->metrics->committed, input_progress(input).offset);
-    return status;
+    return status == STATUS_OK && input->waiting ? take_held(input, now_us, error) : status;
 }
 
 void input_give_back(struct input *input)
@@ -330,29 +407,53 @@ static size_t smaller(size_t a, size_t b)
 
 static leat_record view(const struct input *input, size_t index)
 {
-    const struct broker_record *from = &at(input, index)->record;
-    return (leat_record){.key = {from->key.data, from->key.size},
-                         .value = {from->value.data, from->value.size},
-                         .headers = (const leat_header *)from->headers,
-                         .header_count = from->header_count,
-                         .timestamp_ms = from->timestamp_ms,
-                         .topic = input->position.topic,
-                         .partition = input->position.partition,
-                         .offset = from->offset};
+    return record_of(input, &at(input, index)->record);
 }
 
-/* Fills `records` with those of the first `covered` buffered ones that are to be written, and
-   returns their number. It ends before a record whose timestamp fails. */
-static size_t collect(struct input *input, size_t covered, leat_record *records)
+static leat_bytes copy_bytes(struct arena *arena, leat_bytes bytes)
+{
+    return bytes.data == NULL ? bytes
+                              : (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
+}
+
+/* The codec keeps only its last record, so the result is copied. */
+static bool decode(struct input *input, size_t index, struct arena *arena, leat_record *record)
+{
+    const struct sink *sink = input->sink;
+    if (codec_decode(sink->codec, sink->formats, at(input, index)->schemas, record,
+                     &input->failure) != STATUS_OK) {
+        return false;
+    }
+    record->key = copy_bytes(arena, record->key);
+    record->value = copy_bytes(arena, record->value);
+    leat_header *headers = arena_take(arena, record->header_count * sizeof *headers);
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        headers[i] =
+            (leat_header){record->headers[i].name, copy_bytes(arena, record->headers[i].value)};
+    }
+    record->headers = headers;
+    return true;
+}
+
+/* Fills `records` with those of the first `*covered` buffered ones that are to be written, and
+   returns their number. It ends before a record whose format or timestamp fails, and lowers
+   `*covered` when the decoded records reach the size of a batch. */
+static size_t collect(struct input *input, size_t *covered, struct arena *arena,
+                      leat_record *records)
 {
     const struct sink *sink = input->sink;
     bool dated = sink->source != NULL && source_time_used(sink->source);
     size_t count = 0;
-    for (size_t i = 0; i < covered; i++) {
+    for (size_t i = 0; i < *covered; i++) {
         if (at(input, i)->handled) {
             continue;
         }
         records[count] = view(input, i);
+        if (sink->codec != NULL && !decode(input, i, arena, &records[count])) {
+            input->failed = i;
+            break;
+        }
+        *covered = arena->total >= (size_t)sink->config->commit.size ? i + 1 : *covered;
         if (dated) {
             const struct source_reading reading = {clock_wall_ms(sink->options.clock),
                                                    input->has_time, sink->options.warnings};
@@ -572,12 +673,15 @@ enum status input_write(struct input *input, struct write_result *result, struct
     size_t covered = smaller(smaller(input->count, (size_t)config->commit.records),
                              smaller(input->limit, input->failed));
     leat_record *records = memory_resize(NULL, (covered + 1) * sizeof *records);
+    struct arena decoded;
+    arena_init(&decoded, 0);
     leat_batch batch = {input->position, input->position, records,
-                        collect(input, covered, records)};
+                        collect(input, &covered, &decoded, records)};
     covered = smaller(covered, input->failed);
     enum status status = batch.count == 0 && covered == input->failed
                              ? handle_failure(input, result->now_us, error)
                              : write_batch(input, &batch, covered, result, error);
+    arena_finish(&decoded);
     free(records);
     return status;
 }

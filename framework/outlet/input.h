@@ -36,6 +36,8 @@ int64_t input_due_us(const struct input *input, bool ending);
 int64_t input_since_us(const struct input *input);
 /** Whether the partition is read to its end, and all of it is written. */
 bool input_is_drained(const struct input *input);
+/** Whether the partition is paused until the registry delivers the schema of its next record. */
+bool input_is_waiting(const struct input *input);
 /** Whether a record below `end` is still to be written, or one to be compared with its hash. */
 bool input_is_pending(const struct input *input, int64_t end);
 
@@ -51,7 +53,8 @@ struct write_result {
 /** Writes one batch, or applies `on_error` to one record. STATUS_ABORT: the position has moved, so
  * the records must be read again. STATUS_RETRY: the destination has failed for now. */
 enum status input_write(struct input *input, struct write_result *result, struct error *error);
-/** Asks for the position if it has not been confirmed for a while (W7), and updates the metrics.
+/** Asks for the position if it has not been confirmed for a while (W7), asks the registry if the
+ * partition waits for it, and updates the metrics.
  * STATUS_ABORT: somebody else has moved the position. */
 enum status input_maintain(struct input *input, int64_t now_us, struct error *error);
 

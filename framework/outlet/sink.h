@@ -27,6 +27,7 @@ struct writer_options {
     enum writer_go_on go_on;
     struct recorder *recorder;
     struct warnings *warnings;
+    struct transport *registry_transport; /* NULL: HTTP */
 };
 
 /** Only writer.c writes this struct; the other modules get it as const. */
@@ -36,6 +37,9 @@ struct sink {
     const struct config_source *source; /* whose topics it reads; NULL for the sink's own topic */
     struct consumer *consumer;          /* NULL while the writer is not in the group */
     struct outlet *outlet;              /* NULL until the plugin has connected */
+    struct formats formats;             /* of the source */
+    struct registry *registry;          /* This and the codec are NULL without formats. */
+    struct codec *codec;
 };
 
 static inline bool sink_is_exact(const struct sink *sink)

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "outlet/input.h"
+#include "registry/registry.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -63,6 +64,12 @@ void writer_create(const struct writer_options *options, struct writer **out)
     ensure(sink->config->use != NULL && options->plugin != NULL && options->recorder != NULL);
     if (options->outlet->source != GRAPH_NONE) {
         sink->source = &graph->config->sources[graph->nodes[options->outlet->source].config_index];
+        sink->formats = config_compiled(&sink->source->formats);
+    }
+    if (formats_used(sink->formats)) {
+        sink->registry =
+            registry_create(&graph->config->registry, options->clock, options->registry_transport);
+        sink->codec = codec_create(NULL);
     }
     writer->positions = positions_create(sink);
     *out = writer;
@@ -75,6 +82,8 @@ void writer_destroy(struct writer *writer)
     }
     ensure(writer->sink.consumer == NULL && writer->sink.outlet == NULL &&
            writer->input_count == 0);
+    registry_destroy(writer->sink.registry);
+    codec_destroy(writer->sink.codec);
     free(writer->positions);
     free(writer->ends);
     free(writer);
@@ -604,6 +613,8 @@ static int64_t wait_ms(const struct writer *writer)
     for (size_t i = 0; i < writer->input_count; i++) {
         int64_t waited_ms = (writer->now_us - input_since_us(writer->inputs[i])) / 1000;
         int64_t left_ms = writer->sink.config->commit.interval_ms - waited_ms;
+        wait = input_is_waiting(writer->inputs[i]) && wait > REGISTRY_POLL_MS ? REGISTRY_POLL_MS
+                                                                              : wait;
         wait = left_ms < wait ? left_ms : wait;
     }
     return wait > 0 ? wait : 0;

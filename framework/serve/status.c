@@ -294,6 +294,7 @@ void answer_status(const struct view *view, struct buffer *out)
                   ",\"commit_p99_ms\":",
                   view->process.task_total, skipped, letters);
     put_time(out, view->commit_p99_ms);
+    buffer_format(out, ",\"registry_waiting\":%" PRId64, view->registry_waiting);
     put_nodes(out, view);
     put_tasks(out, view);
     put_errors(out, view);

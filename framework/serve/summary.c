@@ -87,6 +87,9 @@ static void say_running(struct view *view)
     if (view->stopped_ms >= STOPPED_MS) {
         say(view, ", but nothing is written for %s: %s.", view_time(text, (double)view->stopped_ms),
             view->stopped_text);
+    } else if (view->registry_waiting > 0) {
+        say(view, ", but %" PRId64 " %s for %s.", view->registry_waiting,
+            view->registry_waiting == 1 ? "partition waits" : "partitions wait", view->awaited);
     } else if (view->lag_ms >= LATE_MS) {
         say(view, ", %s records behind", view_count(text, (double)view->lag));
         if (view->lag_pace >= 0) { /* records that stay where they are grow older */

@@ -74,6 +74,10 @@ struct view {
     int64_t stopped_ms; /* of the sink that is worst, and why */
     char stopped_text[512];
 
+    int64_t
+        registry_waiting; /* partitions that wait for a schema, and what one of them waits for */
+    char awaited[WAIT_TEXT_SIZE];
+
     enum view_state state;
     char summary[640];
 };

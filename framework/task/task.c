@@ -13,6 +13,14 @@ enum { TASK_ARENA_KEEP = 1 << 20 };
 
 /* ---- Making ---- */
 
+static struct formats sink_formats(const struct task *task, uint32_t node)
+{
+    const struct graph_node *sink = &task->program->graph->nodes[node];
+    return sink->kind == GRAPH_SINK
+               ? config_compiled(&task->program->config->sinks[sink->config_index].formats)
+               : (struct formats){0};
+}
+
 static void task_make_instances(struct task *task)
 {
     const struct program *program = task->program;
@@ -21,6 +29,9 @@ static void task_make_instances(struct task *task)
     task->instances = memory_allocate(task->sub->node_count * sizeof *task->instances);
     for (uint32_t i = 0; i < task->sub->node_count; i++) {
         uint32_t node = task->sub->nodes[i];
+        if (task->codec == NULL && formats_used(sink_formats(task, node))) {
+            task->codec = codec_create(program->warnings);
+        }
         if (graph->nodes[node].kind != GRAPH_OPERATOR) {
             continue;
         }
@@ -101,6 +112,7 @@ void task_destroy(struct task *task)
     free(task->instances);
     free(task->by_node);
     free(task->undo);
+    codec_destroy(task->codec);
     node_times_destroy(task->times);
     changes_finish(&task->changes);
     arena_finish(&task->arena);
@@ -349,6 +361,23 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
     }
 }
 
+/* The partition is chosen by the encoded key, as Java's producer does. */
+static enum status stage_encoded(struct task *task, uint32_t node, const leat_record *record)
+{
+    const struct graph_node *sink = &task->program->graph->nodes[node];
+    leat_record encoded = *record;
+    struct error error;
+    if ((task->round_trip ? codec_round_trip : codec_encode)(
+            task->codec, sink_formats(task, node), sink->name, &encoded, &error) == STATUS_OK) {
+        task_stage(task, sink->topic, &encoded);
+        return STATUS_OK;
+    }
+    if (task->origin == NULL && !task->failed) {
+        task->given = task_copy_record(&task->arena, record);
+    }
+    return task_fail(task, node, STATUS_BAD_RECORD, ERROR_OPERATOR, "%s", error.text);
+}
+
 /* The time of a lookup table says nothing about the node or about what it forwards. */
 static leat_status process_row(struct instance *instance, const leat_record *row)
 {
@@ -368,7 +397,11 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         uint32_t node = output->edges[i].node;
         struct instance *instance = task->by_node[node];
         if (instance == NULL) {
-            task_stage(task, task->program->graph->nodes[node].topic, record);
+            if (task->codec == NULL) {
+                task_stage(task, task->program->graph->nodes[node].topic, record);
+            } else if (stage_encoded(task, node, record) != STATUS_OK) {
+                return task->doom != STATUS_OK ? task->doom : task->failure.status;
+            }
             continue;
         }
         leat_record given = *record;

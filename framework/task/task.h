@@ -170,6 +170,9 @@ struct task {
     struct leat_cursor *cursors;
     bool commit_requested;
 
+    struct codec *codec; /* NULL unless a sink of the task has a format */
+    bool round_trip;     /* for tests: what a sink encodes is decoded again */
+
     struct random *random; /* the caller's, as are the meters */
     struct meters *meters;
 };

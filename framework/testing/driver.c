@@ -224,6 +224,7 @@ static void make_tasks(leat_driver *driver)
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
         driver->tasks[i] = task_create(driver->program, i, 0, driver->partitions, &driver->random,
                                        &driver->meters);
+        driver->tasks[i]->round_trip = true;
     }
 }
 

@@ -8,7 +8,22 @@ set_target_properties(codec_probe PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_B
 # scripts/setup installs the other implementations that judge Leat's.
 set(peers "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B)
 foreach(format avro protobuf)
-    leat_add_script_test(formats_${format} LABEL unit COMMAND ${peers} "${here}/${format}_properties.py" 1 40)
+    leat_add_script_test(formats_${format} LABEL unit COMMAND ${peers} "${here}/${format}_properties.py" 1 20)
     leat_add_script_test(formats_${format}_long LABEL unit prove
         COMMAND ${peers} "${here}/${format}_properties.py" 1000 3000)
 endforeach()
+leat_add_script_test(formats_mapping LABEL unit COMMAND "${here}/mapping.py" JavaNumbers Avro Protobuf Connect)
+if(LEAT_SANITIZE) # A sanitizer needs more address space than any cap allows.
+    leat_add_script_test(formats_limits LABEL unit prove COMMAND "${here}/mapping.py" Limits)
+else()
+    leat_add_script_test(formats_limits LABEL unit
+        COMMAND prlimit --as=268435456 --cpu=10 "${here}/mapping.py" Limits)
+endif()
+
+foreach(cases Frames Lines Sinks Outages Mistakes)
+    string(TOLOWER ${cases} name)
+    leat_add_script_test(formats_${name} LABEL engine COMMAND "${here}/application_cases.py" ${cases})
+endforeach()
+
+leat_add_script_test(example_mirror LABEL database COMMAND "${here}/mirror.py" ${LEAT_DATABASES_PORT})
+leat_needs_fixture(example_mirror databases)

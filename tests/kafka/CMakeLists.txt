@@ -55,6 +55,11 @@ leat_add_script_test(kafka_joins LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/joins.py" --records 8000 --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
 set_tests_properties(kills_kafka kafka_drain_windows kafka_joins PROPERTIES FIXTURES_REQUIRED kafka)
 
+leat_add_script_test(kafka_formats LABEL kafka prove TIMEOUT 900
+    COMMAND "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B "${PROJECT_SOURCE_DIR}/tests/formats/real_peers.py"
+    "kafka:127.0.0.1:${kafka_port}")
+leat_needs_fixture(kafka_formats kafka)
+
 # Three nodes with TLS, passwords and ACLs.
 leat_add_script_test(kafka_cluster LABEL kafka prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cluster.py")
 set_tests_properties(kafka_cluster PROPERTIES FIXTURES_REQUIRED kafka RUN_SERIAL TRUE)

@@ -4,6 +4,7 @@
  * and how its end is judged.
  */
 #include "scenario.h"
+#include "sim_registry.h"
 
 #include "error_name.h"
 #include "sim_lmdb.h"
@@ -146,6 +147,7 @@ static void make_workers(struct instance *instance, struct life *lives)
             .topics = scenario->facts,
             .begun = has_begun(scenario),
             .restore_batch = scenario->restore_batch,
+            .registry_transport = sim_registry_transport(),
             .store_open = scenario->lmdb ? sim_lmdb_open : sim_store_open};
         lives[i].instance = instance;
         lives[i].worker = options;

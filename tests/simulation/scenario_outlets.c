@@ -5,6 +5,7 @@
  * process.
  */
 #include "judge.h"
+#include "sim_registry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -92,6 +93,7 @@ uint32_t scenario_make_writers(struct instance *instance, struct scenario_writer
                 .go_on =
                     process->continue_from == CONTINUE_OFFSETS ? WRITER_FROM_OFFSETS : WRITER_STOP,
                 .recorder = recorder,
+                .registry_transport = sim_registry_transport(),
             };
             ensure(count < limit);
             writers[count].recorder = recorder;

@@ -4,6 +4,7 @@
  * kind of fault are a swarm's: each is off in some seeds, so that none hides another.
  */
 #include "scenario.h"
+#include "sim_registry.h"
 
 #include "sim_store.h"
 
@@ -71,14 +72,16 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         "\"%s\", %s\"durability\": \"%s\"}, \"workers\": %u, \"commit\": "
         "{\"interval\": %d, \"records\": %d}, "
         "\"on_error\": \"%s\", \"dead_letter\": \"dead\", "
-        "\"sources\": {\"in\": {\"topics\": [\"in\"%s], "
+        "\"registry\": {\"url\": \"https://registry.invalid\"}, "
+        "\"sources\": {\"in\": {\"format\": \"%s\", \"topics\": [\"in\"%s], "
         "\"on_offset_lost\": \"%s\"%s}%s}, ",
         instance, (int)SCENARIO_SESSION_MS, (int)scenario->transaction_ms,
         scenario->static_membership ? "static" : "dynamic", (int)SCENARIO_CALLBACK_MS,
         scenario->directory, one_in(scenario, 4) ? "\"flush_interval\": 300, " : "",
         scenario->fast ? "fast" : "durable", scenario->workers, commit_interval_ms(scenario),
         one_in(scenario, 2) ? 10 : 1000, scenario->letters ? "dead_letter" : "skip",
-        scenario->joined ? ", \"in2\"" : "", scenario->goes_on ? "earliest" : "stop",
+        sim_registry_in(scenario->seed) ? "avro" : "raw", scenario->joined ? ", \"in2\"" : "",
+        scenario->goes_on ? "earliest" : "stop",
         scenario->front == FRONT_TOMBSTONES ? ", \"timestamp\": \"t\", \"max_ahead\": 0" : "",
         front_has_table(scenario->front) ? ", \"rows\": {\"topic\": \"rows\"}" : "");
     const char *last = "in";
@@ -474,6 +477,13 @@ static const leat_operator *choose_operator(const struct scenario *scenario)
                                                     : chain_operator();
 }
 
+static void attach_registry(const struct scenario *scenario)
+{
+    if (sim_registry_in(scenario->seed)) {
+        sim_registry_attach(scenario->world->sim, scenario->world->cluster, scenario->faults_ms);
+    }
+}
+
 void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool verbose)
 {
     choose_shape(scenario);
@@ -502,6 +512,7 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
         make_program(scenario, &scenario->processes[i], scenario->world->instances[i].name);
     }
     struct sim_cluster *cluster = scenario->world->cluster;
+    attach_registry(scenario);
     sim_topic_make(cluster, "in", scenario->partitions, false);
     sim_topic_make(cluster, "out", scenario->partitions, false);
     sim_topic_make(cluster, "dead", 2, false);

@@ -57,10 +57,16 @@ static struct sim_record *next_record(struct sim_consumer *self, struct sim_slot
     return NULL;
 }
 
-static void give_record(struct sim_slot *slot, const struct sim_record *record,
-                        struct consumer_event *event)
+static void give_record(const struct sim_cluster *cluster, struct sim_slot *slot,
+                        const struct sim_record *record, struct consumer_event *event)
 {
-    struct sim_record *copy = sim_record_copy(record);
+    struct sim_record given = *record;
+    struct buffer value = {0};
+    if (cluster->rewrite != NULL && cluster->rewrite(slot->topic, record, &value)) {
+        given.value = (struct bytes){value.data, value.size};
+    }
+    struct sim_record *copy = sim_record_copy(&given);
+    buffer_finish(&value);
     slot->position = record->offset + 1;
     slot->end_at = -1;
     event->kind = CONSUMER_RECORD;
@@ -111,7 +117,7 @@ static bool try_slot(struct sim_consumer *self, struct sim_slot *slot, struct co
     }
     struct sim_record *record = next_record(self, slot);
     if (record != NULL) {
-        give_record(slot, record, event);
+        give_record(self->client.cluster, slot, record, event);
         return true;
     }
     if (slot->position == slot->stable && slot->end_at != slot->position) {
