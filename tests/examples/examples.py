@@ -108,7 +108,9 @@ def payments_hourly(text):
 
 def clickstream(text):
     """Pages of one visitor that are at most ten minutes apart, if ten minutes followed the last."""
-    requests = [json.loads(line) for line in text.splitlines()]
+    requests = [{"visitor": words[0], "request": " ".join(words[5:8]), "status": int(words[8]),
+                 "time": datetime.datetime.strptime(words[3] + words[4], "[%d/%b/%Y:%H:%M:%S%z]").isoformat()}
+                for words in map(str.split, text.splitlines())]
     visits = collections.defaultdict(list)
     for request in requests:
         time, page = seconds(request["time"]), request["request"].split()[1]
@@ -174,7 +176,7 @@ EXAMPLES = {
     "orders": (orders, "orders.jsonl", None, "reminders"),
     "sensors": (sensors, "input.jsonl", None, "averages"),
     "payments_hourly": (payments_hourly, "input.jsonl", None, "hours"),
-    "clickstream": (clickstream, "input.jsonl", None, "visits"),
+    "clickstream": (clickstream, "access.log", None, "visits"),
     "fraud": (fraud, "input.jsonl", None, "alerts"),
     "inventory": (inventory, "movements.txt", None, "stock"),
     "ledger": (ledger, "input.txt", None, "sqlite3 -separator $'\\t' ledger.db 'SELECT * FROM account'"),
