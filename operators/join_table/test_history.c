@@ -3,6 +3,8 @@
 #include "../test_joined.h"
 
 #include <sqlite3.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 static void expect_join(leat_driver *driver, int64_t time, const char *row)
 {
@@ -156,4 +158,48 @@ Test(join_history, equals_a_batch_computation)
     for (uint64_t seed = 1; seed <= 4; seed++) {
         compare_with_batch(seed);
     }
+}
+
+static leat_driver *load_regrouped(void)
+{
+    static const char topology[] =
+        "{\"application\":\"prices\",\"sources\":{\"l\":{\"topic\":\"l\"},\"r\":{\"topic\":\"r\"}},"
+        "\"operators\":{\"test\":{\"use\":\"join_table\",\"from\":{\"left\":\"l\",\"right\":\"r\"},"
+        "\"by\":{\"left\":\"item\",\"right\":\"key.id\"},\"where\":{\"right\":\"price > 0\"},"
+        "\"select\":\"right.price\",\"params\":{\"type\":\"left\",\"history\":\"50ms\"}}},"
+        "\"sinks\":{\"out\":{\"topic\":\"out\",\"from\":\"test\"}}}";
+    const char *directory = getenv("TMPDIR");
+    char path[1024];
+    (void)snprintf(path, sizeof path, "%s/leat-history.XXXXXX", directory ? directory : "/tmp");
+    int file = mkstemp(path);
+    cr_assert_geq(file, 0);
+    cr_assert_eq(write(file, topology, strlen(topology)), (ssize_t)strlen(topology));
+    cr_assert_eq(close(file), 0);
+    leat_driver *driver = leat_driver_load(path);
+    cr_assert_eq(unlink(path), 0);
+    cr_assert_str_empty(leat_driver_error(driver));
+    return driver;
+}
+
+/* At time 10 n the item n % 3 gets the price n, or with 0 loses its row. Each order is for the item
+ * that has just changed, but from before that change. */
+Test(join_history, survives_failures_when_both_sides_are_regrouped)
+{
+    leat_driver *driver = load_regrouped();
+    for (int n = 1; n <= 40; n++) {
+        char key[32], value[32], wanted[32] = "{\"price\":null}";
+        (void)snprintf(key, sizeof key, "{\"id\":%d}", n % 3);
+        (void)snprintf(value, sizeof value, "{\"price\":%d}", n % 5 == 0 ? 0 : n);
+        send_at(driver, "r", INT64_C(10) * n, key, value);
+        (void)snprintf(value, sizeof value, "{\"item\":%d}", n % 3);
+        send_at(driver, "l", INT64_C(10) * n - 1, NULL, value);
+        if (n > 3 && (n - 3) % 5 != 0) {
+            (void)snprintf(wanted, sizeof wanted, "{\"price\":%d}", n - 3);
+        }
+        (void)snprintf(key, sizeof key, "%d", n % 3);
+        expect_from(driver, "out", INT64_C(10) * n - 1, key, wanted, NULL);
+    }
+    cr_assert_lt(leat_driver_count(driver, "test/versions"), 12);
+    cr_assert(leat_driver_prove(driver, 1, 3), "%s", leat_driver_error(driver));
+    leat_driver_destroy(driver);
 }
