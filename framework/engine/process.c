@@ -375,6 +375,10 @@ static enum status run_record(struct process *process, const struct input *input
     TRY(status);
     TRY(transaction_add(process->transaction, &origin, read->key.size + read->value.size, failed,
                         error));
+    if (failed && letter_keeps_record(assigned->task, input->node)) {
+        TRY(letter_keep_record(assigned->task, input->node, &record, error));
+        TRY(transaction_add(process->transaction, &origin, 0, false, error));
+    }
     inputs_advance(input, read, failed);
     recorder_sample(env->recorder, input->node, read->timestamp_ms);
     process->retries = 0;

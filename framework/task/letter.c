@@ -31,3 +31,28 @@ void letter_stage(struct task *task, const struct letter *letter)
     const leat_record record = dead_letter_build(&dead, &task->arena);
     task_stage(task, program->graph->dead_letter, &record);
 }
+
+bool letter_keeps_record(const struct task *task, uint32_t node)
+{
+    const struct program *program = task->program;
+    const struct graph_node *from = &program->graph->nodes[node];
+    if (from->kind != GRAPH_REPARTITION) {
+        return false;
+    }
+    const struct config_operator *owner = program->config->repartitions[from->config_index].owner;
+    return owner != NULL && owner->inputs[0].rows != NULL;
+}
+
+enum status letter_keep_record(struct task *task, uint32_t node, const leat_record *record,
+                               struct error *error)
+{
+    leat_record change = *record;
+    struct error why;
+    change.flags = 1; /* This is WITHOUT_RESULT in operators/aggregate/tables.c. */
+    enum status status = task_run_record(task, node, &change, task->wall_ms, &why);
+    if (status == STATUS_OK || status == STATUS_BAD_RECORD) {
+        return STATUS_OK;
+    }
+    *error = why;
+    return status;
+}

@@ -19,4 +19,12 @@ const struct config_operator *letter_operator(const struct task *task);
 /** Stages the letter, after its unit was undone. */
 void letter_stage(struct task *task, const struct letter *letter);
 
+/** Whether the node is the repartition of an aggregate over a table. Its records are changes of
+ *  groups that later ones build on, so `on_error` may drop their results but not themselves. */
+bool letter_keeps_record(const struct task *task, uint32_t node);
+/** Runs such a record once more, as a unit without a result. If that fails too, the group cannot
+ *  take it, and it is left out. */
+enum status letter_keep_record(struct task *task, uint32_t node, const leat_record *record,
+                               struct error *error);
+
 #endif

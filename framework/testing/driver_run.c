@@ -221,11 +221,17 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
                        : task_refuse_record(task, topic->node, driver->wall_ms, &why, &error);
         attempts += 1;
     } while (may_retry(task, status, attempts));
-    if (status == STATUS_BAD_RECORD) {
+    bool failed = status == STATUS_BAD_RECORD;
+    if (failed) {
         status = judge(driver, task, &record, attempts, &error);
     }
     (void)tell(driver, status, &error);
-    first = first_failure(first, settle(driver, task, status));
+    status = settle(driver, task, status);
+    if (failed && status == STATUS_OK && letter_keeps_record(task, topic->node)) {
+        status = letter_keep_record(task, topic->node, &record, &error);
+        status = settle(driver, task, tell(driver, status, &error));
+    }
+    first = first_failure(first, status);
     return first_failure(first, run_timers(driver, task));
 }
 

@@ -5,6 +5,7 @@
 #include "equality.h"
 
 enum { CHANGE_REMOVES = 1, CHANGE_ADDS = 2 };
+enum { WITHOUT_RESULT = 1 /* The flag of a change whose result was refused (task/letter.h). */ };
 enum { GROUP_TIME = -1 /* T of a group in the store, which no window has */ };
 
 /* ---- Rows ---- */
@@ -206,5 +207,12 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
         status = leat_remove(windows->store, key);
         result.value = (leat_bytes){0};
     }
-    return status == LEAT_OK ? results_forward(windows->results, ctx, &result, 0, first) : status;
+    if (status != LEAT_OK) {
+        return status;
+    }
+    if (change->flags == WITHOUT_RESULT) {
+        return result.value.data == NULL ? results_forget(windows->results, ctx, change->key, 0)
+                                         : LEAT_OK;
+    }
+    return results_forward(windows->results, ctx, &result, 0, first);
 }

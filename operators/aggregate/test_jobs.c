@@ -507,6 +507,19 @@ Test(tables, give_one_result_for_each_group_that_a_change_touches)
     finish(driver);
 }
 
+Test(tables, keep_a_change_whose_result_is_skipped)
+{
+    leat_driver *driver = open_node(
+        "'table':true,'by':'zone','on_error':'skip','select':'iif(n = 2, x`00`, n) AS n',",
+        "'columns':['count(*) AS n']");
+    step(driver, "p", "{'zone':'n'}", 1, "n {'n':1};");
+    step(driver, "q", "{'zone':'n'}", 1, "");
+    step(driver, "r", "{'zone':'n'}", 1, "n {'n':3};");
+    step(driver, "p", NULL, 1, "");
+    step(driver, "q", NULL, 1, "n {'n':1};");
+    finish(driver);
+}
+
 Test(tables, count_and_sum_as_text_and_apply_having)
 {
     leat_driver *driver =

@@ -173,6 +173,23 @@ class Mistakes(Job):
         self.assertIn('found "n_by"', self.call("check", code=2))
 
 
+class RefusedResults(Job):
+    NODE = {**COUNT, "table": True, "by": "zone", "on_error": "skip", "params": {"columns": ["count(*) AS n"]},
+            "select": "iif(n = 2, x'00', n) AS n"}
+    ROWS = (("p", {"zone": "z"}), ("q", {"zone": "z"}), ("r", {"zone": "z"}), ("p", None), ("q", None), ("r", None))
+
+    def test_a_group_keeps_the_change_in_a_run(self):
+        self.write(self.NODE)
+        self.call("topics", "create")
+        for rows in (self.ROWS[:2], self.ROWS[2:]):
+            self.call("produce", "a", "--format", "json", given="".join(
+                json.dumps({"key": key, "value": row and json.dumps(row)}) + "\n" for key, row in rows))
+            self.call("run", "--until-end")
+        lines = self.call("consume", "out", "--until-end", "--format", "json").splitlines()
+        self.assertEqual([json.loads(line)["value"] for line in lines], ['{"n":1}', '{"n":3}', '{"n":1}', None])
+        self.call("verify")
+
+
 class Shown(Job):
     def test_check_lists_the_warnings_of_a_node(self):
         self.write({**COUNT, "params": {"window": "session", "gap": "1s", "emit": "update"}})
