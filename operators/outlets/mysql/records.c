@@ -170,8 +170,11 @@ static leat_status bind_row(struct records *records, const struct session *sessi
         /* The server refuses the Z of a time, and the session's zone is UTC. */
         text->size -= place.column == COLUMN_DATETIME && text->size > 0 &&
                       ((const char *)text->data)[text->size - 1] == 'Z';
-        status = values_convert(ctx, place, records->table.columns[row->columns[i]].name,
-                                &row->values[i], &cells[i]);
+        const struct upsert_column *column = &records->table.columns[row->columns[i]];
+        status = values_convert(ctx, place, column->name, &row->values[i], &cells[i]);
+        if (status == LEAT_OK && column->key) {
+            status = values_check_compared(ctx, place, column->name, &row->values[i]);
+        }
     }
     return status != LEAT_OK ? status : values_check_size(session, ctx, cells, row->count);
 }

@@ -227,6 +227,28 @@ Test(mysql, the_server_changes_no_value_in_silence)
     trial_close(&trial);
 }
 
+Test(mysql, a_text_that_is_no_number_finds_no_row_by_its_first_digits)
+{
+    (void)ask("CREATE TABLE numbered (id bigint PRIMARY KEY, n int)");
+    (void)ask("INSERT INTO numbered VALUES (0, 0), (5, 0), (6, 0), (7, 0)");
+    static const char *const keys[] = {"abc", "5x", "5e", "-", ".", "5-1"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        cases_expect(&db, PARAMS("upsert", "numbered"), keys[i], "failed at 0: is no number");
+        cases_expect(&db, PARAMS("write", "DELETE FROM numbered WHERE id = :key"), keys[i],
+                     "failed at 0: is no number");
+    }
+    cases_expect_rows(&db, "DELETE FROM numbered WHERE id = :key", "006 {}\n+0.7e1 {}",
+                      "SELECT id FROM numbered ORDER BY id", "0 5");
+}
+
+Test(mysql, a_long_id_from_a_subquery_finds_only_its_own_number)
+{
+    (void)ask("CREATE TABLE wide (id bigint, n int)");
+    (void)ask("INSERT INTO wide VALUES (1234567890123456789, 0), (1234567890123456790, 0)");
+    cases_expect_rows(&db, "UPDATE wide JOIN (SELECT :value.id AS i) r ON r.i = id SET n = 1",
+                      "a {\"id\":1234567890123456789}", "SELECT n FROM wide ORDER BY id", "1 0");
+}
+
 Test(mysql, strings_keep_their_nuls_and_stay_strings_in_json)
 {
     (void)ask("CREATE TABLE t (k int, s text, j json)");

@@ -28,6 +28,10 @@ static enum column_kind kind_of(const MYSQL_FIELD *column)
     case MYSQL_TYPE_LONG:
     case MYSQL_TYPE_LONGLONG:
         return COLUMN_INTEGER;
+    case MYSQL_TYPE_NEWDECIMAL:
+    case MYSQL_TYPE_FLOAT:
+    case MYSQL_TYPE_DOUBLE:
+        return COLUMN_FRACTIONAL;
     case MYSQL_TYPE_DATETIME:
     case MYSQL_TYPE_TIMESTAMP:
         return COLUMN_DATETIME;
@@ -76,9 +80,10 @@ leat_status values_describe(struct session *session, leat_context *ctx,
         bool ours = use->role == USAGE_STORED || !usage->nested;
         const MYSQL_FIELD *column = ours ? find_column(use, columns, count) : NULL;
         bool numeric = places[i].numeric;
+        /* MySQL compares a subquery's text with a number as doubles, which confuses long ids. */
+        bool named = use->column != NULL && (session->is_mariadb || !use->derived);
         places[i] = column != NULL ? values_place_of(column)
-                                   : (struct place){.column = use->column != NULL ? COLUMN_UNKNOWN
-                                                                                  : COLUMN_NONE};
+                                   : (struct place){.column = named ? COLUMN_UNKNOWN : COLUMN_NONE};
         places[i].role = use->role;
         places[i].bare = use->bare;
         places[i].numeric = numeric;
@@ -141,6 +146,50 @@ static bool has_fraction(leat_bytes text)
     return plain < text.size && leat_json_integer(text, 0, &whole, &exact) && !exact;
 }
 
+static size_t skip_among(leat_bytes text, size_t at, const char *characters, size_t most)
+{
+    const char *bytes = text.data;
+    for (; at < text.size && most > 0 && bytes[at] != 0 && strchr(characters, bytes[at]); most--) {
+        at++;
+    }
+    return at;
+}
+
+/* Whether the server reads the whole text as a number. Unlike JSON it takes "007" and "+7". */
+static bool is_numeral(leat_bytes text)
+{
+    static const char digits[] = "0123456789";
+    size_t begin = skip_among(text, skip_among(text, 0, " ", SIZE_MAX), "+-", 1);
+    size_t point = skip_among(text, begin, digits, SIZE_MAX);
+    size_t fraction = skip_among(text, point, ".", 1);
+    size_t end = skip_among(text, fraction, digits, SIZE_MAX);
+    if (point == begin && end == fraction) {
+        return false;
+    }
+    size_t exponent = skip_among(text, end, "eE", 1);
+    if (exponent > end) {
+        exponent = skip_among(text, exponent, "+-", 1);
+        end = skip_among(text, exponent, digits, SIZE_MAX);
+        if (end == exponent) {
+            return false;
+        }
+    }
+    return skip_among(text, end, " ", SIZE_MAX) == text.size;
+}
+
+leat_status values_check_compared(leat_context *ctx, struct place place, const char *name,
+                                  const struct query_value *value)
+{
+    bool text = value->kind == QUERY_TEXT || value->kind == QUERY_BYTES;
+    bool numbers = place.column == COLUMN_INTEGER || place.column == COLUMN_FRACTIONAL;
+    if (!text || !numbers || !place.bare || is_numeral(value->bytes)) {
+        return LEAT_OK;
+    }
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "%s: \"%s\" is no number, but it is compared with a column for numbers", name,
+                     leat_utf8_excerpt(value->bytes.data, value->bytes.size).text);
+}
+
 leat_status values_convert(leat_context *ctx, struct place place, const char *name,
                            const struct query_value *value, struct cell *cell)
 {
@@ -151,6 +200,9 @@ leat_status values_convert(leat_context *ctx, struct place place, const char *na
                          "%s: %s has a fraction, but its column is for integers; round() would "
                          "make it fit",
                          name, leat_utf8_excerpt(bytes.data, bytes.size).text);
+    }
+    if (place.role == USAGE_COMPARED && values_check_compared(ctx, place, name, value) != LEAT_OK) {
+        return LEAT_ERR_RECORD;
     }
     if (value->kind == QUERY_NULL) {
         *cell = (struct cell){.type = MYSQL_TYPE_NULL};

@@ -17,6 +17,7 @@ enum column_kind {
     COLUMN_BINARY,
     COLUMN_JSON,
     COLUMN_INTEGER,
+    COLUMN_FRACTIONAL,
     COLUMN_DATETIME,
     COLUMN_OTHER
 };
@@ -40,6 +41,10 @@ struct place values_place_of(const MYSQL_FIELD *column);
 /** Fills the place of each parameter of the statement. */
 leat_status values_describe(struct session *session, leat_context *ctx,
                             const struct statement *statement, struct place *places);
+/** Refuses a text that is no number for a comparison with a numeric column. The server would take
+ * "5x" for 5 and "abc" for 0, and change that row. */
+leat_status values_check_compared(leat_context *ctx, struct place place, const char *name,
+                                  const struct query_value *value);
 /** LEAT_ERR_RECORD, which begins with `name`: the server would change the value in silence. */
 leat_status values_convert(leat_context *ctx, struct place place, const char *name,
                            const struct query_value *value, struct cell *cell);

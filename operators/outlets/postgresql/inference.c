@@ -91,7 +91,9 @@ static leat_status explain(const struct session *session, leat_context *ctx,
         from = end;
     }
     text[size] = 0;
-    bool of_type = session_failed_with(session, "42P18") || session_failed_with(session, "42P08") ||
+    /* 42883 is also the code of an unknown function, where no cast helps. */
+    bool of_type = (session_failed_with(session, "42883") && strstr(text, "operator") == text) ||
+                   session_failed_with(session, "42P18") || session_failed_with(session, "42P08") ||
                    session_failed_with(session, "42725") || session_failed_with(session, "42804");
     if (!of_type || culprit == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "\"%s\": %s", statement->name, text);

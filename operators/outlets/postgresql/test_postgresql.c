@@ -107,6 +107,8 @@ Test(postgresql, a_refusal_names_the_parameter_and_the_cast)
                  PARAMS("write", "SELECT '\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4\xc3\xa4', :key, "
                                  ":value.price * :value.n"),
                  "", "refused: :value.n::numeric");
+    cases_expect(&db, PARAMS("write", "SELECT 1 WHERE :value.a BETWEEN :value.b AND 9"), "",
+                 "refused: give a parameter its type by a cast");
     cases_expect(&db, PARAMS("write", "DELETE FROM t WHERE x = :key OR x = $2"), "",
                  "refused: which nothing fills");
 }

@@ -73,6 +73,12 @@ static void check_text_columns(const struct database *database)
         "lower(id) = coalesce(:value.id, '')",
         "CASE id WHEN :value.id THEN 1 END = 1",
         "id IN (SELECT name FROM other WHERE name = :value.id)",
+        "id IN (SELECT :value.id)",
+        "id = (SELECT :value.id)",
+        "substr(id, 1, 30) = :value.id",
+        ":value.id = replace(id, '-', '')",
+        "EXISTS (SELECT 1 FROM (SELECT :value.id AS wanted) r WHERE r.wanted = big.id)",
+        "id IN (SELECT name FROM other JOIN (SELECT :value.id AS name) r USING (name))",
     };
     (void)database->ask("CREATE TABLE big (id varchar(30) PRIMARY KEY, n int)");
     (void)database->ask("INSERT INTO big VALUES ('1234567890123456789', 0), ('7', 0), ('7.10', 0), "
@@ -97,6 +103,7 @@ static void check_comparisons(const struct database *database)
         "FROM one WHERE :value.b BETWEEN :value.c AND :value.a",
         "FROM one WHERE coalesce(:value.a, 0) > 15",
         "FROM (SELECT :value.a AS a, :value.b AS b) x WHERE a > b",
+        "FROM (SELECT :value.a AS a, :value.b AS b) x WHERE a > b AND a <> b",
     };
 #define OTHERS ",\"c\":-1,\"s\":\"x\",\"t\":\"y\",\"name\":5}\n"
     static const char records[] =

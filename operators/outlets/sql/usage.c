@@ -8,6 +8,10 @@
 #define ARITHMETIC "+ - * / % DIV MOD"
 #define EQUALITY "= == <> != <=> IS IN"
 #define ORDER "< > <= >= BETWEEN"
+#define ORDERING ORDER " GREATEST LEAST MAX MIN"
+#define TEXT_FUNCTIONS                                                                             \
+    "SUBSTR SUBSTRING SUBSTRING_INDEX MID LEFT RIGHT CONCAT CONCAT_WS REPLACE LTRIM RTRIM LPAD "   \
+    "RPAD LCASE UCASE"
 /* A bracket behind one of these words groups an expression; behind another it holds arguments. */
 #define KEYWORDS "AND OR NOT WHERE ON HAVING CASE WHEN THEN ELSE SELECT BETWEEN IS SET"
 
@@ -269,6 +273,11 @@ static bool widen(const struct syntax *s, struct span *span)
         *span = (struct span){parent, end};
         return true;
     }
+    if (end != 0 && span->first == parent + 2 && is(s, parent + 1, "SELECT") &&
+        is(s, span->last + 1, ") FROM")) {
+        *span = (struct span){parent + 1, end - 1};
+        return true;
+    }
     if (list_of(s, *span) == 0) {
         return false;
     }
@@ -282,7 +291,7 @@ static bool widen(const struct syntax *s, struct span *span)
 }
 
 /* The column that the operand from this node on is, or 0. It may be wrapped in what keeps a text a
-   text, or be the result of a subquery. */
+   text, or be the result of a subquery. A function that returns text counts as a column. */
 static size_t column_at(const struct syntax *s, size_t i)
 {
     while (is(s, i, "( SELECT DISTINCT BINARY") ||
@@ -291,6 +300,9 @@ static size_t column_at(const struct syntax *s, size_t i)
     }
     if (!is_name(s, i) || is(s, i, "NULL TRUE FALSE CASE INTERVAL NOT CURRENT_TIMESTAMP")) {
         return 0;
+    }
+    if (is(s, i, TEXT_FUNCTIONS) && is(s, i + 1, "(")) {
+        return is(s, next(s, i + 1), ":: " ARITHMETIC) ? 0 : i;
     }
     i = last_part(s, i);
     bool literal = at(s, i + 1)->token.kind == TOKEN_STRING; /* DATE '2024-05-01' */
@@ -404,6 +416,48 @@ static bool is_in_condition(const struct syntax *s, size_t i)
     return false;
 }
 
+static bool is_same_name(const struct syntax *s, size_t i, size_t j)
+{
+    struct token a = at(s, i)->token;
+    struct token b = at(s, j)->token;
+    return is_name(s, i) && a.size == b.size && strncasecmp(a.text, b.text, a.size) == 0;
+}
+
+/* Whether AS gives the name at the node to anything but `own`. */
+static bool is_other_alias(const struct syntax *s, size_t name, size_t own)
+{
+    for (size_t i = 1; i <= s->count; i++) {
+        if (i != own && is(s, i - 1, "AS") && is_same_name(s, i, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The column that an alias is tested for equality with, as in (SELECT ? AS id) r ON r.id = t.id.
+   There is none if the alias is also used as a number. */
+static struct comparison compare_alias(const struct syntax *s, size_t alias)
+{
+    struct comparison result = {0};
+    for (size_t i = 1; i <= s->count; i++) {
+        if (i == alias || !is_same_name(s, i, alias) || is(s, i + 1, ". (")) {
+            continue;
+        }
+        struct span span = {is(s, i - 1, ".") ? i - 2 : i, i};
+        struct comparison found = compare(s, span);
+        if (role_of(s, span) == USAGE_COMPUTED || is(s, found.sign, ORDERING)) {
+            return (struct comparison){0};
+        }
+        if (is(s, list_of(s, span) - 1, "USING")) {
+            result = (struct comparison){list_of(s, span) - 1, i};
+        } else if (found.column != 0 && is_in_condition(s, i) &&
+                   !is_other_alias(s, found.column, alias)) {
+            result = found;
+        }
+    }
+    return result;
+}
+
 static struct usage_parameter classify(const struct syntax *s, const char *text, size_t node)
 {
     struct usage_parameter use = {.position = -1, .condition = is_in_condition(s, node)};
@@ -426,11 +480,15 @@ static struct usage_parameter classify(const struct syntax *s, const char *text,
         use.position = at(s, span.first)->position;
         column = at(s, span.first)->column;
     } else if ((use.role = role_of(s, span)) == USAGE_OTHER) {
-        struct comparison found = compare(s, span);
+        bool named = is(s, span.last + 1, "AS") && is(s, span.first - 1, "SELECT DISTINCT ,");
+        struct comparison found = named ? compare_alias(s, span.last + 2) : compare(s, span);
+        use.derived = named || (is(s, node - 1, "SELECT") && !use.bare);
         use.role = found.sign != 0 ? USAGE_COMPARED : USAGE_OTHER;
-        use.ordered = is(s, found.sign, ORDER " GREATEST LEAST MAX MIN");
+        use.ordered = is(s, found.sign, ORDERING);
         use.condition = use.condition || is(s, found.sign, EQUALITY " " ORDER);
-        column = found.column;
+        bool function = found.column != 0 && is(s, found.column + 1, "(");
+        use.role = function && !use.ordered ? USAGE_TEXT : use.role;
+        column = function ? 0 : found.column;
     }
     use.column = column == 0 ? NULL : unquote(at(s, column)->token);
     return use;

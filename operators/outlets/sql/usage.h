@@ -16,13 +16,14 @@ enum usage_role {
     USAGE_STORED,   /* It is the value of a column in INSERT or SET. */
     USAGE_COMPARED, /* by an operator, IN, BETWEEN, CASE, GREATEST or LEAST */
     USAGE_COMPUTED, /* It is an operand of arithmetic. */
-    USAGE_TEXT,     /* It is concatenated, matched with a pattern, or cast to TEXT. */
+    USAGE_TEXT,     /* It is concatenated, matched, cast to TEXT, or equated with SUBSTR etc. */
     USAGE_CAST      /* to another type */
 };
 
 struct usage_parameter {
     enum usage_role role;
     bool bare;      /* Nothing stands between the parameter and its role. */
+    bool derived;   /* It reaches its comparison as the result of a subquery. */
     bool ordered;   /* It is compared for order, not only for equality. */
     bool condition; /* It is part of a comparison, or of WHERE, WHEN, ON or HAVING. */
     char *column;   /* that it is stored in or compared with, without quotes; NULL: none is named */
