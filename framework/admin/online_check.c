@@ -7,10 +7,10 @@
 #include "outlet/outlet.h"
 #include "registry/registry.h"
 
-static enum status check_sink(const struct program *program, size_t index, struct error *error)
+static struct outlet_options options_of(const struct program *program, size_t index)
 {
     const struct config_sink *sink = &program->config->sinks[index];
-    const struct outlet_options options = {
+    return (struct outlet_options){
         .plugin = program_outlet(program, index),
         .parameters = program_outlet_parameters(program, index),
         .application = program->config->application,
@@ -21,6 +21,27 @@ static enum status check_sink(const struct program *program, size_t index, struc
         .clock = clock_system(),
         .warnings = program->warnings,
     };
+}
+
+enum status online_check_parameters(const struct program *program, struct error *error)
+{
+    const struct config *config = program->config;
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < config->sink_count && status == STATUS_OK; i++) {
+        const struct outlet_options options = options_of(program, i);
+        struct error why;
+        if (options.parameters != NULL && outlet_check(&options, &why) != STATUS_OK) {
+            status = place_error(config->sinks[i].place, error, "%s", why.text);
+            status = error_collect(config->mistakes, status, error);
+        }
+    }
+    return status;
+}
+
+static enum status check_sink(const struct program *program, size_t index, struct error *error)
+{
+    const struct config_sink *sink = &program->config->sinks[index];
+    const struct outlet_options options = options_of(program, index);
     struct outlet *outlet = NULL;
     struct error why;
     enum status status = outlet_open(&options, &outlet, &why);

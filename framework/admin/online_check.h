@@ -7,6 +7,9 @@
 
 #include <jansson.h>
 
+/** The part that needs no connection: each sink's plugin checks its parameters. Mistakes go to
+ * those of the configuration, if it collects them. */
+enum status online_check_parameters(const struct program *program, struct error *error);
 /** Finds what `run` would refuse when it starts or when its sinks connect. What the topology file
  * has wrong goes to `mistakes`, and the texts of advice.h to the array `warnings`. STATUS_RETRY: a
  * database cannot be reached now. */

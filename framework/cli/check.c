@@ -187,6 +187,9 @@ static int run_check(const struct command_line *line)
     if (status == STATUS_OK) {
         status = program_check(program, &error);
     }
+    if (status == STATUS_OK && mistakes.count == 0) { /* A refused secret has no value. */
+        status = online_check_parameters(program, &error);
+    }
     if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
         program_plan_time(program);
         status = online_check(program, &mistakes, warnings, &error);

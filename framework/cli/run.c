@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Command run: loads a topology and runs it until a signal, the end or a failure. */
+#include "admin/online_check.h"
 #include "base/log.h"
 #include "cli/cli.h"
 #include "cli/outlets.h"
@@ -119,6 +120,9 @@ static int run_main(const struct command_line *line)
     stop_at_once(); /* until the runtime takes the signals: a broker may be waited for */
     enum status status = command_config(line, 0, &config, &error);
     status = status == STATUS_OK ? program_load(config, &program, &error) : status;
+    if (status == STATUS_OK) {
+        status = online_check_parameters(program, &error);
+    }
     if (status == STATUS_OK) {
         program_plan_time(program);
     }

@@ -188,8 +188,7 @@ static enum status answer(const struct outlet *outlet, leat_status status, const
     return error_prefix(error, "sink \"%s\"", outlet->options.sink);
 }
 
-enum status outlet_open(const struct outlet_options *options, struct outlet **out,
-                        struct error *error)
+static struct outlet *create(const struct outlet_options *options)
 {
     ensure(options->plugin->kind == PLUGIN_OUTLET && options->timeout_ms > 0);
     struct outlet *outlet = memory_allocate(sizeof *outlet);
@@ -197,6 +196,25 @@ enum status outlet_open(const struct outlet_options *options, struct outlet **ou
     outlet->context.host = &host;
     outlet->context.options = &outlet->options;
     arena_init(&outlet->context.arena, 1 << 20);
+    return outlet;
+}
+
+enum status outlet_check(const struct outlet_options *options, struct error *error)
+{
+    if (options->plugin->outlet.check == NULL) {
+        return STATUS_OK;
+    }
+    struct outlet *outlet = create(options);
+    enum status status =
+        answer(outlet, options->plugin->outlet.check(begin(outlet)), "check", NULL, error);
+    outlet_close(outlet);
+    return status;
+}
+
+enum status outlet_open(const struct outlet_options *options, struct outlet **out,
+                        struct error *error)
+{
+    struct outlet *outlet = create(options);
     leat_status status = options->plugin->outlet.open(begin(outlet), &outlet->self);
     outlet->open = status == LEAT_OK;
     enum status answered = answer(outlet, status, "open", NULL, error);

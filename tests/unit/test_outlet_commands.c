@@ -111,6 +111,26 @@ Test(outlet_commands, check_counts_them_and_tries_their_statements)
     cr_expect_not_null(strstr(err, "none.db: unable to open"), "%s", err);
 }
 
+Test(outlet_commands, check_and_run_refuse_wrong_parameters_without_a_database)
+{
+    static const char *const cases[][2] = {
+        {"write=", "\"write\" is empty"},
+        {"upsert=rows", "exclude each other"},
+        {"write=SELECT :value.unit-price", "double quotes"},
+        {"write=SELECT :vaule", "unknown parameter"},
+        {"tombstones=drop", "skip"},
+        {"tombstones=skip' --set 'sinks.rows.params.delete=SELECT 1", "contradicts"},
+    };
+    for (size_t i = 0; i < 2 * sizeof cases / sizeof *cases; i++) {
+        char *words = memory_format(
+            "%s --set sinks.rows.params.file=none.db --set 'sinks.rows.params.%s'",
+            i % 2 == 0 ? "check alone.json" : "run alone.json --until-end", cases[i / 2][0]);
+        cr_expect_eq(run(words), 2, "%s: %s", words, err);
+        cr_expect_not_null(strstr(err, cases[i / 2][1]), "%s: %s", words, err);
+        free(words);
+    }
+}
+
 Test(outlet_commands, describe_shows_what_they_read_and_as_whom)
 {
     must_say("describe both.json",

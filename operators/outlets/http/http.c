@@ -178,16 +178,30 @@ static leat_status judge_transfer(const struct outlet *outlet, leat_context *ctx
                      curl_easy_strerror(code));
 }
 
-static leat_status refused(const struct outlet *outlet, leat_context *ctx, leat_status result,
-                           long status, const char *advice)
+/* " to ADDRESS" after a redirect, else "". The query may hold a token, and a relative target
+   inherits the password of "url", so both are left out. */
+static const char *redirection(const struct outlet *outlet, leat_context *ctx)
 {
     char *target = NULL;
     (void)curl_easy_getinfo(outlet->curl, CURLINFO_REDIRECT_URL, &target);
-    /* The query is left out, because it may hold a token. */
-    return leat_fail(ctx, result, "HTTP status %ld%s%.*s%s%s%s", status,
-                     target == NULL ? "" : " to ", target == NULL ? 0 : (int)strcspn(target, "?"),
-                     target == NULL ? "" : target, advice, outlet->answer_size == 0 ? "" : ": ",
-                     outlet->answer);
+    const char *slashes = target == NULL ? NULL : strstr(target, "://");
+    if (slashes == NULL) {
+        return "";
+    }
+    const char *user_end = memrchr(target, '@', template_origin_size(target));
+    const char *host = user_end != NULL && user_end > slashes ? user_end + 1 : slashes + 3;
+    size_t size = strlen(target) + sizeof " to ";
+    char *text = leat_scratch(ctx, size);
+    (void)snprintf(text, size, " to %.*s%.*s", (int)(slashes + 3 - target), target,
+                   (int)strcspn(host, "?#"), host);
+    return text;
+}
+
+static leat_status refused(const struct outlet *outlet, leat_context *ctx, leat_status result,
+                           long status, const char *advice)
+{
+    return leat_fail(ctx, result, "HTTP status %ld%s%s%s%s", status, redirection(outlet, ctx),
+                     advice, outlet->answer_size == 0 ? "" : ": ", outlet->answer);
 }
 
 static const char *set_up_advice(const struct outlet *outlet, long status)
@@ -288,8 +302,10 @@ static leat_status read_headers(struct outlet *outlet, leat_context *ctx)
                              (int)strcspn(header, ":\r\n"), header);
         }
         if (strchr(header, ':') == NULL) {
+            int name = (int)strcspn(header, " =\t"); /* What follows may be a token. */
             return leat_fail(ctx, LEAT_ERR_FATAL,
-                             "\"headers\": expected \"Name: value\", found \"%s\"", header);
+                             "\"headers\": expected \"Name: value\", found \"%.*s%s\"", name,
+                             header, header[name] == 0 ? "" : " ...");
         }
         status = template_read(ctx, TEMPLATE_HEADER, header, &outlet->query,
                                &outlet->headers[outlet->header_count++]);
@@ -402,6 +418,19 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     }
     *self = outlet;
     return LEAT_OK;
+}
+
+/* Opening connects to nothing. A placeholder for the address, as in a build without the service's
+   variables, is left for the run to refuse. */
+static leat_status check_outlet(leat_context *ctx)
+{
+    void *outlet = NULL;
+    bool placeholder = strstr(leat_param_string(ctx, "url"), "://") == NULL;
+    leat_status status = placeholder ? LEAT_OK : open_outlet(ctx, &outlet);
+    if (outlet != NULL) {
+        close_outlet(outlet);
+    }
+    return status;
 }
 
 /* ---- Records ---- */
@@ -559,6 +588,7 @@ static const leat_outlet descriptor = {
     .open = open_outlet,
     .write = write_batch,
     .close = close_outlet,
+    .check = check_outlet,
 };
 
 const leat_outlet *leat_outlet_entry(void)

@@ -52,8 +52,19 @@ leat_status template_read(leat_context *ctx, enum template_kind kind, const char
     bool in_path = kind == TEMPLATE_URL;
     for (; text[at] != 0; at++) {
         in_path = in_path && text[at] != '?';
-        /* A colon inside a word is text, as in /things:batchCreate or urn:topic:orders. */
-        if (text[at] != ':' || is_letter_or_digit(text[at - 1]) || !is_letter(text[at + 1])) {
+        if (text[at] != ':' || !is_letter(text[at + 1])) {
+            continue;
+        }
+        /* A colon inside a word is text, as in /things:batchCreate or urn:topic:orders. But
+           /user:key and /v:value.id were probably meant as parameters. */
+        bool in_word = is_letter_or_digit(text[at - 1]);
+        if (in_word && query_is_parameter(text + at) && strchr("kvh", text[at + 1]) != NULL) {
+            leat_warn_once(ctx, label,
+                           "\"%s\" has :%.*s directly behind a letter or digit, so it is no "
+                           "parameter and is sent as it stands",
+                           label, (int)strcspn(text + at + 1, "/?&:; "), text + at + 1);
+        }
+        if (in_word) {
             continue;
         }
         if (!query_is_parameter(text + at)) {

@@ -49,6 +49,11 @@ static leat_status connect_again(struct outlet *outlet, leat_context *ctx)
     return status;
 }
 
+static leat_status check_outlet(leat_context *ctx)
+{
+    return statements_check(QUERY_MYSQL, ctx);
+}
+
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
     struct outlet *outlet = calloc(1, sizeof *outlet);
@@ -230,6 +235,7 @@ static const leat_outlet descriptor = {
     .position = read_position,
     .write = write_batch,
     .close = close_outlet,
+    .check = check_outlet,
 };
 
 const leat_outlet *leat_outlet_entry(void)

@@ -307,6 +307,14 @@ static void close_outlet(void *self)
     free(outlet);
 }
 
+static leat_status check_outlet(leat_context *ctx)
+{
+    struct script *script = NULL;
+    leat_status status = script_read(ctx, &script);
+    script_free(script);
+    return status;
+}
+
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
     struct outlet *outlet = calloc(1, sizeof *outlet);
@@ -554,6 +562,7 @@ static const leat_outlet descriptor = {
     .position = read_position,
     .write = write_batch,
     .close = close_outlet,
+    .check = check_outlet,
 };
 
 const leat_outlet *leat_outlet_entry(void)

@@ -74,6 +74,14 @@ void statements_finish(struct statements *statements)
     }
 }
 
+leat_status statements_check(enum query_dialect dialect, leat_context *ctx)
+{
+    struct statements statements;
+    leat_status status = statements_read(&statements, dialect, ctx);
+    statements_finish(&statements);
+    return status;
+}
+
 leat_status statements_fail(leat_context *ctx)
 {
     return leat_fail(ctx, LEAT_ERR_RECORD,

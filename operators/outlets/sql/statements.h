@@ -44,6 +44,8 @@ struct statements {
 leat_status statements_read(struct statements *statements, enum query_dialect dialect,
                             leat_context *ctx);
 void statements_finish(struct statements *statements);
+/** What statements_read would refuse. */
+leat_status statements_check(enum query_dialect dialect, leat_context *ctx);
 
 static inline enum statement_kind statements_choose(const struct statements *statements,
                                                     const leat_record *record)

@@ -245,6 +245,11 @@ static void close_outlet(void *self)
     free(outlet);
 }
 
+static leat_status check_outlet(leat_context *ctx)
+{
+    return statements_check(QUERY_SQLITE, ctx);
+}
+
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
     struct outlet *outlet = calloc(1, sizeof *outlet);
@@ -427,6 +432,7 @@ static const leat_outlet descriptor = {
     .position = read_position,
     .write = write_batch,
     .close = close_outlet,
+    .check = check_outlet,
 };
 
 const leat_outlet *leat_outlet_entry(void)
