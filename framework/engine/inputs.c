@@ -25,6 +25,7 @@ struct input_private {
     struct partition_metrics *metrics;
     int64_t table_time_ms, table_end; /* of an awaited table: see inputs_set_table_time */
     int64_t covered_end; /* the tables' times count for the records below this offset */
+    int64_t log_end;     /* see inputs_set_log_end */
 };
 
 struct slot {
@@ -104,7 +105,7 @@ static void drop_buffer(struct inputs *inputs, struct input *input)
     input->buffered = 0;
     input->private->size = 0;
     input->private->paused = false;
-    input->private->covered_end = 0;
+    input->private->covered_end = input->private->log_end = 0;
     input->table_wait = TABLE_NOT_WAITED_FOR;
     input->end = -1;
 }
@@ -242,12 +243,17 @@ void inputs_set_first_end(const struct input *input, int64_t end)
     writable(input)->first_end = end;
 }
 
+void inputs_set_log_end(const struct input *input, int64_t end)
+{
+    input->private->log_end = end;
+}
+
 void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t end)
 {
     table->private->table_time_ms = time_ms;
     table->private->table_end = end;
     EACH_INPUT (input, table->assigned) {
-        input->private->covered_end = input->fetched;
+        input->private->covered_end = larger(input->fetched, input->private->log_end);
         if (input->table_wait == TABLE_FETCH_NOW) {
             input->table_wait = TABLE_FETCH_SOON;
         }

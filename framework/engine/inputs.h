@@ -102,6 +102,9 @@ void inputs_set_first_end(const struct input *input, int64_t end);
 /** Takes the fetched watermark of an awaited table, INT64_MAX if its writers are idle. It holds for
  * the rows from offset `end` on, and counts for the task's records that have arrived. */
 void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t end);
+/** Notes where the log of an input ends. The records below that count as arrived for later calls of
+ * inputs_set_table_time, so a backlog does not wait for a fetch again with each buffer. */
+void inputs_set_log_end(const struct input *input, int64_t end);
 /** Gives the consumer the partitions of all tasks that are ready, and some changelogs. */
 enum status inputs_assign(struct inputs *inputs, struct error *error);
 

@@ -993,6 +993,19 @@ static void take_found(struct fetch *fetch, const struct input *input)
     }
 }
 
+/* These ends were asked for together with those of the tables' sources, in no known order. So they
+   are noted last, and count from the next fetch on. */
+static void note_log_ends(const struct fetch *fetch, const struct assigned_task *assigned)
+{
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        const struct input *input = &assigned->inputs[i];
+        if (input->partition < partitions_of(fetch, input->index)) {
+            inputs_set_log_end(
+                input, fetch->partitions[place_of(fetch, input->index, input->partition)].end);
+        }
+    }
+}
+
 /* Partitions may be added to a source while it is read. */
 static void count_partitions(const struct fetch *fetch)
 {
@@ -1031,6 +1044,8 @@ static enum status fetch_for(struct fetch *fetch, int64_t *wait_ms, struct error
                 add_above(fetch, input->node);
                 partitions = larger(partitions, partitions_of(fetch, input->index));
                 own += 1;
+            } else if (assigned->task->sub->awaits && assigned->state == TASK_RUNNING) {
+                add_topic(fetch, input->index);
             }
         }
     }
@@ -1044,6 +1059,9 @@ static enum status fetch_for(struct fetch *fetch, int64_t *wait_ms, struct error
             if (fetch->topics[assigned->inputs[i].index].asked) {
                 take_found(fetch, &assigned->inputs[i]);
             }
+        }
+        if (assigned->task->sub->awaits && assigned->state == TASK_RUNNING) {
+            note_log_ends(fetch, assigned);
         }
     }
     count_partitions(fetch);
