@@ -11,20 +11,12 @@
 
 #include "base/clock.h"
 #include "base/random.h"
+#include "base/try.h"
 #include "broker/broker.h"
 #include "engine/key_guard.h"
 #include "metrics/metrics.h"
 #include "state/store.h"
 #include "task/program.h"
-
-/** Evaluates a status, and returns it from the calling function unless it is STATUS_OK. */
-#define TRY(call)                                                                                  \
-    do {                                                                                           \
-        enum status tried = (call);                                                                \
-        if (tried != STATUS_OK) {                                                                  \
-            return tried;                                                                          \
-        }                                                                                          \
-    } while (0)
 
 /** What a run learns about a topic of the graph before it begins. */
 struct topic_facts {
