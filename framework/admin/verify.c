@@ -15,21 +15,21 @@ enum { LOAD_SIZE = 16 << 20, SHOWN_SIZE = 60, HEAD_SIZE = 8 };
 
 enum {
     WAIT_MS = 100,
-    MISSING_MS = 3000, /* so long what should be in the changelog is waited for */
-    ANSWER_MS = 15000, /* the same of an answer, and of offsets that belong to what was read */
-    BUSY_MS = 1000,    /* so long the end of a changelog is waited for that grows all the time */
-    LOOK_EVERY = 4096  /* records between two looks whether to stop */
+    MISSING_MS = 3000, /* the longest wait for a commit marker that should be in the changelog */
+    ANSWER_MS = 15000, /* the longest wait for the broker, or for offsets to catch up */
+    BUSY_MS = 1000,    /* the longest wait for the end of a changelog that keeps growing */
+    STOP_CHECK_RECORDS = 4096
 };
 
-__attribute__((format(printf, 2, 3))) static void verify_differ(struct verify_task *task,
-                                                                const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void add_difference(struct verify_task *task,
+                                                                 const char *format, ...)
 {
     char text[512];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    if (task->difference_count < VERIFY_TOLD) {
+    if (task->difference_count < VERIFY_LISTED) {
         task->differences[task->difference_count] = memory_text(text);
     }
     task->difference_count += 1;
@@ -43,13 +43,19 @@ static bool is_stopped(struct verify *verify)
 
 /* ---- The store: each key must have the newest value written before the position ---- */
 
-static enum status verify_store_open(struct verify_task *task, const char *instance,
-                                     struct error *error)
+/* Opens the store of the instance that committed last, if this machine has it. */
+static enum status open_store(struct verify_task *task, struct error *error)
 {
     struct verify_store *store = &task->store;
     struct verify *verify = task->verify;
     const struct config *config = verify->program->config;
     const struct store_options options = {.read_only = true};
+    char instance[BROKER_METADATA_SIZE];
+    if (task->inputs[0].metadata.known) {
+        metadata_instance(&task->inputs[0].metadata, instance);
+    } else {
+        (void)snprintf(instance, sizeof instance, "%s", config->instance);
+    }
     store->path = memory_format("%s/%s/%s/%s", config->state.directory, config->application,
                                 instance, task->task->name);
     enum status status = store_lmdb_open(store->path, &options, &store->store, error);
@@ -71,10 +77,10 @@ static enum status verify_store_open(struct verify_task *task, const char *insta
     }
     store->state = VERIFY_STORE_COMPARED;
     store->load = sorted_load_create(verify->scratch, LOAD_SIZE);
-    return store_refresh(store->store, error); /* pins nothing while the changelog is read */
+    return store_refresh(store->store, error); /* No snapshot is held during the long read. */
 }
 
-static void verify_store_close(struct verify_store *store)
+static void close_store(struct verify_store *store)
 {
     buffer_finish(&store->change);
     sorted_load_destroy(store->load);
@@ -82,8 +88,8 @@ static void verify_store_close(struct verify_store *store)
     free(store->path);
 }
 
-static enum status verify_store_add(struct verify_task *task, const char *table, struct bytes key,
-                                    const struct broker_record *record, struct error *error)
+static enum status note_change(struct verify_task *task, const char *table, struct bytes key,
+                               const struct broker_record *record, struct error *error)
 {
     const struct task *names = task->task;
     uint32_t t = 0;
@@ -91,10 +97,10 @@ static enum status verify_store_add(struct verify_task *task, const char *table,
         t++;
     }
     if (task->store.load == NULL || t == names->table_count) {
-        return STATUS_OK; /* the data of a node that is gone are in the changelog only */
+        return STATUS_OK; /* Only the changelog has the data of a removed node. */
     }
-    struct buffer *change =
-        &task->store.change; /* the offset, whether it is a deletion, the value */
+    /* An entry holds the offset, a bit for a tombstone, and the value. */
+    struct buffer *change = &task->store.change;
     bool deleted = record->value.data == NULL;
     change->size = 0;
     put_u64(buffer_extend(change, HEAD_SIZE), (uint64_t)record->offset << 1 | (deleted ? 1 : 0));
@@ -103,8 +109,9 @@ static enum status verify_store_add(struct verify_task *task, const char *table,
                            error);
 }
 
-/* Takes a snapshot, which lasts until the end, and finds the position and commit marker in it. */
-static enum status verify_store_look(struct verify_task *task, struct error *error)
+/* Takes a snapshot, which lasts until the store is closed, and reads its checkpoint.
+   STATUS_NOT_FOUND: it has none yet. */
+static enum status snapshot_store(struct verify_task *task, struct error *error)
 {
     struct verify_store *store = &task->store;
     struct bytes value;
@@ -112,47 +119,43 @@ static enum status verify_store_look(struct verify_task *task, struct error *err
         return STATUS_OK;
     }
     store->state = VERIFY_STORE_BUILDING;
-    enum status status = store_meta_get(store->store, "position", &value, error);
-    if (status == STATUS_OK) {
-        value.data = arena_copy(&task->arena, value.data, value.size);
-        status = position_decode(value, &store->position, error);
+    TRY(store_meta_get(store->store, "position", &value, error));
+    value.data = arena_copy(&task->arena, value.data, value.size);
+    TRY(position_decode(value, &store->position, error));
+    if (store->position.marker.data == NULL) {
+        return STATUS_NOT_FOUND;
     }
-    if (status != STATUS_OK || store->position.marker.data == NULL) {
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    }
-    status = marker_decode(store->position.marker, &task->arena, &store->stamp, error);
-    if (status == STATUS_OK) {
-        status = store_meta_get(store->store, "sequence", &value, error);
-    }
-    /* In the midst of a replay it says 0: see grant_put_position. */
-    if (status == STATUS_OK && value.size == 8 && get_u64(value.data) == store->stamp.sequence) {
+    TRY(marker_decode(store->position.marker, &task->arena, &store->marker, error));
+    TRY(store_meta_get(store->store, "sequence", &value, error));
+    /* The sequence is 0 during a replay (checkpoint_save). */
+    if (value.size == 8 && get_u64(value.data) == store->marker.sequence) {
         store->state = VERIFY_STORE_COMPARED;
     }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return STATUS_OK;
 }
 
-/* Whether the store goes on from this changelog; its own stamp may be gone from there. */
+/* Whether the changelog continues the store. Compaction may have removed the store's marker. */
 static bool belongs(struct verify_task *task)
 {
     const struct verify_store *store = &task->store;
-    const struct commit_marker *own = &store->stamp;
-    const struct verify_stamp *same = &task->stamps[own->sequence % CHANGELOG_MARKERS];
+    const struct commit_marker *own = &store->marker;
+    const struct verify_marker *same = &task->markers[own->sequence % CHANGELOG_MARKERS];
     struct bytes value = {same->value.data, same->value.size};
     if (strcmp(own->application, task->verify->program->config->application) != 0) {
-        verify_differ(task, "the store in %s belongs to application \"%s\"", store->path,
-                      own->application);
+        add_difference(task, "the store in %s belongs to application \"%s\"", store->path,
+                       own->application);
         return false;
     }
     if (memcmp(own->incarnation, task->last.incarnation, sizeof own->incarnation) != 0 ||
         (same->sequence == own->sequence && (same->offset != store->position.next - 1 ||
                                              !bytes_equal(value, store->position.marker)))) {
-        verify_differ(task,
-                      "the store in %s does not belong to this changelog (was that made anew?)",
-                      store->path);
+        add_difference(task,
+                       "the store in %s does not belong to this changelog (was that made anew?)",
+                       store->path);
         return false;
     }
     if (own->sequence > task->newest) {
-        verify_differ(
+        add_difference(
             task, "the store in %s is at transaction %" PRIu64 ", the changelog ends at %" PRIu64,
             store->path, own->sequence, task->newest);
         return false;
@@ -161,12 +164,13 @@ static bool belongs(struct verify_task *task)
 }
 
 /* See tombstones_may_be_gone in engine/recovery/restore.c. */
-static bool is_old(const struct verify_task *task, struct error *error)
+static bool is_old(const struct verify_task *task)
 {
+    struct error ignored; /* The broker may refuse to describe the topic. */
     struct broker_topic facts;
     const struct verify_store *store = &task->store;
-    return store->stamp.sequence < task->newest &&
-           broker_topic_get(task->verify->broker, task->audit.changelog, &facts, error) ==
+    return store->marker.sequence < task->newest &&
+           broker_topic_get(task->verify->broker, task->audit.changelog, &facts, &ignored) ==
                STATUS_OK &&
            facts.delete_retention_ms >= 0 &&
            clock_wall_ms(clock_system()) - store->position.head_ms > facts.delete_retention_ms / 2;
@@ -174,7 +178,7 @@ static bool is_old(const struct verify_task *task, struct error *error)
 
 /** The newest change of a key. */
 struct logged {
-    bool there;
+    bool valid;
     uint32_t table;
     int64_t offset;
     struct bytes key, value; /* value.data NULL: deleted */
@@ -185,8 +189,8 @@ static enum status next_logged(struct verify_task *task, struct logged *logged, 
     struct bytes value;
     enum status status =
         sorted_load_next(task->store.load, &logged->table, &logged->key, &value, error);
-    logged->there = status == STATUS_OK;
-    if (logged->there) {
+    logged->valid = status == STATUS_OK;
+    if (logged->valid) {
         uint64_t head = get_u64(value.data);
         logged->offset = (int64_t)(head >> 1);
         logged->value = (head & 1) != 0 ? (struct bytes){0}
@@ -208,8 +212,8 @@ static void show(struct buffer *text, struct bytes bytes)
 }
 
 /* `logged` NULL: the changelog does not know the key. `stored.data` NULL: the store has none. */
-static void judge_key(struct verify_task *task, const char *table, struct bytes key,
-                      const struct logged *logged, struct bytes stored)
+static void compare_key(struct verify_task *task, const char *table, struct bytes key,
+                        const struct logged *logged, struct bytes stored)
 {
     struct verify_store *store = &task->store;
     struct bytes wanted = logged == NULL ? (struct bytes){0} : logged->value;
@@ -223,7 +227,7 @@ static void judge_key(struct verify_task *task, const char *table, struct bytes 
         show(&text, wanted);
         buffer_append_text(&text, ", the store ");
         show(&text, stored);
-        verify_differ(task, "%s", buffer_text(&text));
+        add_difference(task, "%s", buffer_text(&text));
         buffer_finish(&text);
     } else if (stored.data != NULL) {
         store->keys += table[0] != '.';
@@ -231,37 +235,36 @@ static void judge_key(struct verify_task *task, const char *table, struct bytes 
     }
 }
 
-/* Walks a table and its part of the changelog side by side. `table` NULL: the store has none. */
-static enum status compare_table(struct verify_task *task, uint32_t t, struct store_table *table,
-                                 struct logged *logged, struct error *error)
+/* `key->data` is NULL at the end of the table, and without a cursor. */
+static enum status next_stored(struct store_cursor *cursor, struct bytes *key, struct bytes *value,
+                               struct error *error)
 {
-    struct store_cursor *cursor = NULL;
-    struct bytes key = {0};
-    struct bytes value = {0};
-    const struct bytes open = {0};
-    enum status status =
-        table == NULL ? STATUS_NOT_FOUND : store_scan(table, open, open, 0, &cursor, error);
-    status = status == STATUS_OK ? store_next(cursor, &key, &value, error) : status;
-    bool stored = status == STATUS_OK;
-    while (status == STATUS_OK || status == STATUS_NOT_FOUND) {
-        bool known = logged->there && logged->table == t;
-        int order = !stored ? -1 : !known ? 1 : bytes_compare(logged->key, key);
-        if (!stored && !known) {
-            break;
-        }
-        judge_key(task, task->task->tables[t].name, order <= 0 ? logged->key : key,
-                  order <= 0 ? logged : NULL, order >= 0 ? value : (struct bytes){0});
-        status = order <= 0 ? next_logged(task, logged, error) : STATUS_OK;
-        if (status == STATUS_OK && order >= 0) {
-            status = store_next(cursor, &key, &value, error);
-            stored = status == STATUS_OK;
-        }
-    }
-    store_cursor_close(cursor);
+    enum status status = cursor == NULL ? STATUS_NOT_FOUND : store_next(cursor, key, value, error);
+    key->data = status == STATUS_OK ? key->data : NULL;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-/* It was built while a node was gone. If the node comes back, a start builds it anew. */
+/* Walks table `t` and its part of the changelog side by side. */
+static enum status compare_table(struct verify_task *task, uint32_t t, struct store_cursor *cursor,
+                                 struct logged *logged, struct error *error)
+{
+    struct bytes key = {0};
+    struct bytes value = {0};
+    TRY(next_stored(cursor, &key, &value, error));
+    for (;;) {
+        bool known = logged->valid && logged->table == t;
+        if (key.data == NULL && !known) {
+            return STATUS_OK;
+        }
+        int order = key.data == NULL ? -1 : !known ? 1 : bytes_compare(logged->key, key);
+        compare_key(task, task->task->tables[t].name, order <= 0 ? logged->key : key,
+                    order <= 0 ? logged : NULL, order >= 0 ? value : (struct bytes){0});
+        TRY(order <= 0 ? next_logged(task, logged, error) : STATUS_OK);
+        TRY(order >= 0 ? next_stored(cursor, &key, &value, error) : STATUS_OK);
+    }
+}
+
+/* The store was built without a node of its changelog. If the node returns, it is rebuilt. */
 static bool is_incomplete(struct store *store)
 {
     struct bytes value;
@@ -269,10 +272,10 @@ static bool is_incomplete(struct store *store)
     return store_meta_get(store, STORE_INCOMPLETE, &value, &ignored) == STATUS_OK;
 }
 
-static enum status verify_store_compare(struct verify_task *task, struct error *error)
+static enum status compare_store(struct verify_task *task, struct error *error)
 {
     struct verify_store *store = &task->store;
-    struct error ignored; /* a broker that does not tell its settings */
+
     if (store->state != VERIFY_STORE_COMPARED) {
         return STATUS_OK;
     }
@@ -280,24 +283,29 @@ static enum status verify_store_compare(struct verify_task *task, struct error *
         store->state = VERIFY_STORE_FOREIGN;
         return STATUS_OK;
     }
-    if (is_old(task, &ignored)) {
+    if (is_old(task)) {
         store->state = VERIFY_STORE_OLD;
         return STATUS_OK;
     }
     struct logged logged;
-    enum status status = next_logged(task, &logged, error);
-    for (uint32_t t = 0; t < task->task->table_count && status == STATUS_OK; t++) {
+    TRY(next_logged(task, &logged, error));
+    for (uint32_t t = 0; t < task->task->table_count; t++) {
         struct store_table *table = NULL;
-        status = store_table_open(store->store, task->task->tables[t].name, &table, error);
-        bool skipped = status == STATUS_NOT_FOUND && is_incomplete(store->store);
-        while (skipped && logged.there && logged.table == t &&
-               (status = next_logged(task, &logged, error)) == STATUS_OK) {
+        struct store_cursor *cursor = NULL;
+        enum status status =
+            store_table_open(store->store, task->task->tables[t].name, &table, error);
+        if (status != STATUS_NOT_FOUND) {
+            TRY(status);
+            TRY(store_scan(table, (struct bytes){0}, (struct bytes){0}, 0, &cursor, error));
         }
-        if (status == STATUS_OK || status == STATUS_NOT_FOUND) {
-            status = compare_table(task, t, table, &logged, error);
+        while (cursor == NULL && logged.valid && logged.table == t && is_incomplete(store->store)) {
+            TRY(next_logged(task, &logged, error));
         }
+        status = compare_table(task, t, cursor, &logged, error);
+        store_cursor_close(cursor);
+        TRY(status);
     }
-    return status;
+    return STATUS_OK;
 }
 
 /* ---- Reading the changelog ---- */
@@ -311,36 +319,36 @@ static bool has_header(const struct broker_record *record, const char *name)
     return found;
 }
 
-static void take_stamp(struct verify_task *task, const struct broker_record *record)
+static void take_marker(struct verify_task *task, const struct broker_record *record)
 {
     struct error error;
-    struct commit_marker stamp;
+    struct commit_marker marker;
     struct audit *audit = &task->audit;
-    if (marker_decode(record->value, &task->task->arena, &stamp, &error) != STATUS_OK) {
-        verify_differ(task, "changelog %s partition %" PRId32 " offset %" PRId64 ": %s",
-                      audit->changelog, audit->partition, record->offset, error.text);
+    if (marker_decode(record->value, &task->task->arena, &marker, &error) != STATUS_OK) {
+        add_difference(task, "changelog %s partition %" PRId32 " offset %" PRId64 ": %s",
+                       audit->changelog, audit->partition, record->offset, error.text);
         return;
     }
-    bool next = audit->sequence + 1 == stamp.sequence;
-    audit_marker(audit, record->offset, &stamp);
-    if (!audit->torn && next && task->since > stamp.record_count) {
+    bool next = audit->sequence + 1 == marker.sequence;
+    audit_marker(audit, record->offset, &marker);
+    if (!audit->torn && next && task->unmarked > marker.record_count) {
         audit->torn =
             audit_note(audit->why, sizeof audit->why,
                        "changelog %s partition %" PRId32 ": transaction %" PRIu64 " wrote %" PRIu32
                        " records, and %" PRIu64 " lie before its stamp at offset %" PRId64
                        ": does something else write to this topic?",
-                       audit->changelog, audit->partition, stamp.sequence, stamp.record_count,
-                       task->since, record->offset);
+                       audit->changelog, audit->partition, marker.sequence, marker.record_count,
+                       task->unmarked, record->offset);
     }
-    struct verify_stamp *kept = &task->stamps[stamp.sequence % CHANGELOG_MARKERS];
-    kept->sequence = stamp.sequence;
+    struct verify_marker *kept = &task->markers[marker.sequence % CHANGELOG_MARKERS];
+    kept->sequence = marker.sequence;
     kept->offset = record->offset;
     kept->timestamp_ms = record->timestamp_ms;
     kept->begins = has_header(record, CHANGELOG_BEGINS);
     kept->value.size = 0;
     buffer_append(&kept->value, record->value.data, record->value.size);
-    task->newest = stamp.sequence > task->newest ? stamp.sequence : task->newest;
-    task->since = 0;
+    task->newest = marker.sequence > task->newest ? marker.sequence : task->newest;
+    task->unmarked = 0;
     arena_reset(&task->task->arena);
 }
 
@@ -352,15 +360,15 @@ static enum status take_record(struct verify_task *task, const struct broker_rec
     struct error foreign;
     task->ended = false;
     if (marker_is_key(record->key)) {
-        take_stamp(task, record);
+        take_marker(task, record);
         return STATUS_OK;
     }
     if (audit_change(&task->audit, record, &table, &key, &foreign) != STATUS_OK) {
-        verify_differ(task, "%s", foreign.text);
+        add_difference(task, "%s", foreign.text);
         return STATUS_OK;
     }
-    task->since += 1;
-    return verify_store_add(task, table, key, record, error);
+    task->unmarked += 1;
+    return note_change(task, table, key, record, error);
 }
 
 static enum status take_event(struct verify_task *task, struct consumer_event *event,
@@ -382,16 +390,16 @@ static enum status take_event(struct verify_task *task, struct consumer_event *e
     return status;
 }
 
-/* Something should be there and is not: it is missing, unless an open transaction hides it. */
+/* An expected commit marker has not come. It is missing, unless an open transaction hides it. */
 static enum status check_hidden(const struct verify_task *task, struct error *error)
 {
     const struct audit *audit = &task->audit;
     int64_t start = 0;
     int64_t end = 0;
-    enum status status = broker_log_range(task->verify->broker, audit->changelog, audit->partition,
-                                          &start, &end, error);
-    if (status != STATUS_OK || (task->ended && task->end >= end)) {
-        return status;
+    TRY(broker_log_range(task->verify->broker, audit->changelog, audit->partition, &start, &end,
+                         error));
+    if (task->ended && task->end >= end) {
+        return STATUS_OK;
     }
     return error_set(error, STATUS_FATAL, ERROR_OTHER,
                      "changelog %s partition %" PRId32 " cannot be read to its end: a transaction "
@@ -399,8 +407,8 @@ static enum status check_hidden(const struct verify_task *task, struct error *er
                      audit->changelog, audit->partition);
 }
 
-/* Reads on until stamp `wanted` and all that is there now was read. A log that grows all the time
-   may have no end: then a stamp at `target` or behind it is enough. */
+/* Reads up to the end, and at least up to the commit marker `wanted`. A log that keeps growing may
+   show no end, so after BUSY_MS any marker at or after the offset `target` ends the read. */
 static enum status read_on(struct verify_task *task, uint64_t wanted, int64_t target,
                            struct error *error)
 {
@@ -409,21 +417,19 @@ static enum status read_on(struct verify_task *task, uint64_t wanted, int64_t ta
     for (uint64_t polls = 1; !task->ended || task->newest < wanted; polls++) {
         struct consumer_event event = {.kind = CONSUMER_NOTHING};
         enum status status = consumer_poll(task->verify->consumer, WAIT_MS, &event, error);
-        if (status == STATUS_RETRY) { /* a passing trouble */
+        if (status == STATUS_RETRY) {
             event.kind = CONSUMER_NOTHING;
-            status = STATUS_OK;
+        } else {
+            TRY(status);
         }
-        status = status == STATUS_OK ? take_event(task, &event, error) : status;
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(take_event(task, &event, error));
         bool idle = event.kind != CONSUMER_RECORD;
         int64_t now_ms = clock_monotonic_ms(clock_system());
         moved_ms = idle ? moved_ms : now_ms;
-        if ((idle || polls % LOOK_EVERY == 0) && is_stopped(task->verify)) {
+        if ((idle || polls % STOP_CHECK_RECORDS == 0) && is_stopped(task->verify)) {
             return error_set(error, STATUS_FATAL, ERROR_STOPPED, "stopped before all was read");
         }
-        if (!idle && task->since == 0 && task->newest >= wanted && event.offset >= target &&
+        if (!idle && task->unmarked == 0 && task->newest >= wanted && event.offset >= target &&
             now_ms - began_ms > BUSY_MS) {
             return STATUS_OK;
         }
@@ -434,7 +440,7 @@ static enum status read_on(struct verify_task *task, uint64_t wanted, int64_t ta
     return STATUS_OK;
 }
 
-/* Reads all there is. A changelog that does not exist is an empty one. */
+/* A changelog that does not exist counts as empty. */
 static enum status read_changelog(struct verify_task *task, struct error *error)
 {
     struct broker_topic facts = {0};
@@ -446,19 +452,18 @@ static enum status read_changelog(struct verify_task *task, struct error *error)
     if (status != STATUS_OK || task->ended) {
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     }
-    status =
-        broker_log_range(broker, task->audit.changelog, task->audit.partition, &start, &end, error);
+    TRY(broker_log_range(broker, task->audit.changelog, task->audit.partition, &start, &end,
+                         error));
     const struct consumer_assignment assignment = {
         .topic = task->audit.changelog, .partition = task->audit.partition, .offset = start};
-    status = status == STATUS_OK ? consumer_assign(task->verify->consumer, &assignment, 1, error)
-                                 : status;
-    return status == STATUS_OK ? read_on(task, 0, end, error) : status;
+    TRY(consumer_assign(task->verify->consumer, &assignment, 1, error));
+    return read_on(task, 0, end, error);
 }
 
 /* ---- Committed offsets ---- */
 
-/* Those of stamp `wanted` or of a later one, unless there are none for long: a commit is seen in
-   the changelog before it is seen in the offsets. */
+/* Waits for offsets of the commit marker `wanted` or a later one, because the coordinator may write
+   a transaction's control record to the changelog before the one to __consumer_offsets. */
 static enum status fetch_offsets(struct verify_task *task, uint64_t wanted, struct error *error)
 {
     struct verify *verify = task->verify;
@@ -477,11 +482,11 @@ static enum status fetch_offsets(struct verify_task *task, uint64_t wanted, stru
                                            MISSING_MS, error);
         again = status == STATUS_RETRY;
         for (size_t i = 0; i < task->input_count && status == STATUS_OK; i++) {
-            struct offset_metadata *owner = &task->inputs[i].metadata;
+            struct offset_metadata *metadata = &task->inputs[i].metadata;
             task->inputs[i].committed = offsets[i].offset;
-            metadata_read(owner, offsets[i].metadata, application);
-            task->reset = task->reset || owner->reset;
-            again = again || (owner->sequence > 0 && (uint64_t)owner->sequence < wanted);
+            metadata_read(metadata, offsets[i].metadata, application);
+            task->reset = task->reset || metadata->reset;
+            again = again || (metadata->sequence > 0 && (uint64_t)metadata->sequence < wanted);
         }
         again = again && clock_monotonic_ms(clock_system()) < until_ms && !is_stopped(verify);
         if (again) {
@@ -492,105 +497,90 @@ static enum status fetch_offsets(struct verify_task *task, uint64_t wanted, stru
     return verify->stopped ? error_set(error, STATUS_FATAL, ERROR_STOPPED, "stopped") : status;
 }
 
-/* Opens the store of the instance that committed last. */
-static enum status open_store(struct verify_task *task, struct error *error)
-{
-    const struct offset_metadata *owner = &task->inputs[0].metadata;
-    if (!owner->known) {
-        return verify_store_open(task, task->verify->program->config->instance, error);
-    }
-    char instance[BROKER_METADATA_SIZE];
-    metadata_instance(owner, instance);
-    return verify_store_open(task, instance, error);
-}
+/* ---- The checks ---- */
 
-/* ---- The verdict ---- */
-
-static enum status decode(struct verify_task *task, const struct verify_stamp *kept,
-                          struct commit_marker *stamp, struct error *error)
+static enum status decode(struct verify_task *task, const struct verify_marker *kept,
+                          struct commit_marker *marker, struct error *error)
 {
-    return marker_decode((struct bytes){kept->value.data, kept->value.size}, &task->arena, stamp,
+    return marker_decode((struct bytes){kept->value.data, kept->value.size}, &task->arena, marker,
                          error);
 }
 
-/* The stamp whose transaction committed the offsets. If that is older than what was read before
-   they were fetched, or is not there, the last one: they must be its own. */
-static const struct verify_stamp *committed_stamp(const struct verify_task *task)
+/* The commit marker that the offsets name. If they name an outdated or unknown one, they are
+   compared with the newest. */
+static const struct verify_marker *committed_marker(const struct verify_task *task)
 {
     int64_t sequence = task->inputs[0].metadata.sequence;
-    if (sequence > 0 && (uint64_t)sequence >= task->looked) {
-        const struct verify_stamp *kept = &task->stamps[sequence % CHANGELOG_MARKERS];
+    if (sequence > 0 && (uint64_t)sequence >= task->newest_at_fetch) {
+        const struct verify_marker *kept = &task->markers[sequence % CHANGELOG_MARKERS];
         if (kept->sequence == (uint64_t)sequence) {
             return kept;
         }
     }
-    return &task->stamps[task->newest % CHANGELOG_MARKERS];
+    return &task->markers[task->newest % CHANGELOG_MARKERS];
 }
 
-static enum status judge_offsets(struct verify_task *task, struct error *error)
+static enum status check_offsets(struct verify_task *task, struct error *error)
 {
     char why[320];
-    struct commit_marker stamp;
+    struct commit_marker marker;
     bool any = task->newest > 0;
-    enum status status = any ? decode(task, committed_stamp(task), &stamp, error) : STATUS_OK;
+    TRY(any ? decode(task, committed_marker(task), &marker, error) : STATUS_OK);
     const struct audit_state state = {
         .application = task->verify->program->config->application,
         .changelog = task->audit.changelog,
-        .marker = any ? &stamp : NULL,
+        .marker = any ? &marker : NULL,
         .inputs = task->inputs,
         .input_count = task->input_count,
     };
-    if (status == STATUS_OK && audit_differs(&state, why, sizeof why)) {
-        verify_differ(task, "%s", why);
+    if (audit_differs(&state, why, sizeof why)) {
+        add_difference(task, "%s", why);
     }
-    return status;
+    return STATUS_OK;
 }
 
-static void judge_step(struct verify_task *task, const struct commit_marker *older,
-                       const struct commit_marker *newer)
+static void check_progress(struct verify_task *task, const struct commit_marker *older,
+                           const struct commit_marker *newer)
 {
     for (uint32_t i = 0; i < older->offset_count; i++) {
         const struct marker_offset *from = &older->offsets[i];
         const struct marker_offset *to = marker_find(newer, from->topic, from->partition);
         if (to != NULL && to->offset < from->offset) {
-            verify_differ(task,
-                          "transaction %" PRIu64 " went back in topic %s partition %" PRId32
-                          " from offset %" PRId64 " to %" PRId64,
-                          newer->sequence, from->topic, from->partition, from->offset, to->offset);
+            add_difference(task,
+                           "transaction %" PRIu64 " went back in topic %s partition %" PRId32
+                           " from offset %" PRId64 " to %" PRId64,
+                           newer->sequence, from->topic, from->partition, from->offset, to->offset);
         }
     }
 }
 
-/* Goes back from the newest stamp to the first one that the proof holds for. */
-static enum status judge_stamps(struct verify_task *task, struct error *error)
+/* Goes back from the newest commit marker, as far as the sequence has no gap and no reset. */
+static enum status check_markers(struct verify_task *task, struct error *error)
 {
     uint64_t sequence = task->newest;
-    const struct verify_stamp *kept = &task->stamps[sequence % CHANGELOG_MARKERS];
-    enum status status = decode(task, kept, &task->last, error);
+    const struct verify_marker *kept = &task->markers[sequence % CHANGELOG_MARKERS];
+    TRY(decode(task, kept, &task->last, error));
     task->first = task->last;
-    while (status == STATUS_OK) {
+    for (;;) {
         task->transactions += 1;
         task->since_ms = kept->timestamp_ms;
-        const struct verify_stamp *before = &task->stamps[--sequence % CHANGELOG_MARKERS];
+        const struct verify_marker *before = &task->markers[--sequence % CHANGELOG_MARKERS];
         if (kept->begins || sequence == 0 || before->sequence != sequence) {
-            break;
+            return STATUS_OK;
         }
         struct commit_marker older;
-        status = decode(task, before, &older, error);
-        if (status == STATUS_OK) {
-            judge_step(task, &older, &task->first);
-            task->first = older;
-            kept = before;
-        }
+        TRY(decode(task, before, &older, error));
+        check_progress(task, &older, &task->first);
+        task->first = older;
+        kept = before;
     }
-    return status;
 }
 
-static enum status judge(struct verify_task *task, struct error *error)
+static enum status check_task(struct verify_task *task, struct error *error)
 {
     struct audit *audit = &task->audit;
     audit_end(audit);
-    if (!audit->torn && task->ended && task->since > 0) {
+    if (!audit->torn && task->ended && task->unmarked > 0) {
         audit->torn =
             audit_note(audit->why, sizeof audit->why,
                        "changelog %s partition %" PRId32 ": what lies behind its last stamp, up to "
@@ -599,38 +589,38 @@ static enum status judge(struct verify_task *task, struct error *error)
                        audit->changelog, audit->partition, audit->last_offset);
     }
     if (audit->torn) {
-        verify_differ(task, "%s", audit->why);
+        add_difference(task, "%s", audit->why);
     }
-    enum status status = audit->markers > 0 ? judge_stamps(task, error) : STATUS_OK;
-    if (status == STATUS_OK && marker_is_partial(&task->last) && audit->markers > 0) {
+    TRY(audit->markers > 0 ? check_markers(task, error) : STATUS_OK);
+    if (marker_is_partial(&task->last) && audit->markers > 0) {
         return error_set(error, STATUS_FATAL, ERROR_OTHER,
                          "its state is being replaced; verify it again when it runs");
     }
-    if (status == STATUS_OK && task->reset && task->difference_count == 0) {
-        task->fresh = true; /* what there is belongs to the past */
+    if (task->reset && task->difference_count == 0) {
+        task->fresh = true; /* The next start empties the state. */
         return STATUS_OK;
     }
-    status = status == STATUS_OK ? judge_offsets(task, error) : status;
+    TRY(check_offsets(task, error));
     task->fresh = audit->markers == 0 && task->difference_count == 0;
-    return status == STATUS_OK && audit->markers > 0 ? verify_store_compare(task, error) : status;
+    return audit->markers > 0 ? compare_store(task, error) : STATUS_OK;
 }
 
 enum status verify_task_run(struct verify_task *task, struct error *error)
 {
     ensure(task->audit.markers == 0 && task->input_count > 0);
-    enum status status = fetch_offsets(task, 0, error);
-    status = status == STATUS_OK ? open_store(task, error) : status;
-    status = status == STATUS_OK ? read_changelog(task, error) : status;
-    status = status == STATUS_OK ? verify_store_look(task, error) : status;
-    task->looked = task->newest;
-    status = status == STATUS_OK ? fetch_offsets(task, task->looked, error) : status;
-    if (status == STATUS_OK && task->audit.markers > 0) {
-        int64_t committed = task->inputs[0].metadata.sequence;
-        uint64_t wanted = committed > 0 ? (uint64_t)committed : 0;
-        wanted = task->store.stamp.sequence > wanted ? task->store.stamp.sequence : wanted;
-        status = read_on(task, wanted, 0, error);
+    TRY(fetch_offsets(task, 0, error));
+    TRY(open_store(task, error));
+    TRY(read_changelog(task, error));
+    enum status status = snapshot_store(task, error);
+    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    task->newest_at_fetch = task->newest;
+    TRY(fetch_offsets(task, task->newest, error));
+    if (task->audit.markers > 0) {
+        int64_t wanted =
+            larger(task->inputs[0].metadata.sequence, (int64_t)task->store.marker.sequence);
+        TRY(read_on(task, (uint64_t)wanted, 0, error));
     }
-    return status == STATUS_OK ? judge(task, error) : status;
+    return check_task(task, error);
 }
 
 struct verify_task *verify_task_create(struct verify *verify, uint32_t sub_topology,
@@ -657,12 +647,12 @@ struct verify_task *verify_task_create(struct verify *verify, uint32_t sub_topol
 void verify_task_destroy(struct verify_task *task)
 {
     for (size_t i = 0; i < CHANGELOG_MARKERS; i++) {
-        buffer_finish(&task->stamps[i].value);
+        buffer_finish(&task->markers[i].value);
     }
-    for (size_t i = 0; i < VERIFY_TOLD; i++) {
+    for (size_t i = 0; i < VERIFY_LISTED; i++) {
         free(task->differences[i]);
     }
-    verify_store_close(&task->store);
+    close_store(&task->store);
     task_destroy(task->task);
     arena_finish(&task->arena);
     free(task->inputs);
@@ -685,7 +675,7 @@ enum status verify_open(struct verify *verify, const struct program *program, st
             continue;
         }
         enum status status = broker_topic_get(broker, topic->name, &facts, error);
-        if (status == STATUS_OK) { /* The state may agree with input that was changed or deleted. */
+        if (status == STATUS_OK) { /* Wrong settings may have cost input records. */
             status = prepare_check_settings(program->config, topic, &facts, error);
         }
         if (status != STATUS_OK && status != STATUS_NOT_FOUND) {

@@ -81,7 +81,7 @@ static void append_store(struct buffer *out, const struct verify_task *task)
         buffer_append_text(out, ", ");
         append_number(out, store->newer);
         buffer_append_text(out, " left out: the store is ");
-        uint64_t behind = task->newest - store->stamp.sequence;
+        uint64_t behind = task->newest - store->marker.sequence;
         append_number(out, behind);
         buffer_append_text(out, behind == 1 ? " transaction behind" : " transactions behind");
     }
@@ -108,12 +108,12 @@ static void tell_proved(const struct verify_task *task)
 static void tell_task(const struct verify_task *task, const struct error *error)
 {
     const char *name = task->task->name;
-    for (size_t i = 0; i < task->difference_count && i < VERIFY_TOLD; i++) {
+    for (size_t i = 0; i < task->difference_count && i < VERIFY_LISTED; i++) {
         (void)printf("%s  DIFFERENT: %s\n", name, task->differences[i]);
     }
-    if (task->difference_count > VERIFY_TOLD) {
+    if (task->difference_count > VERIFY_LISTED) {
         (void)printf("%s  and %" PRIu64 " more differences\n", name,
-                     task->difference_count - VERIFY_TOLD);
+                     task->difference_count - VERIFY_LISTED);
     }
     if (error != NULL) {
         (void)printf("%s  not readable: %s\n", name, error->text);
@@ -146,7 +146,7 @@ static void print_task(const struct verify_task *task, const struct error *error
     static const char *const stores[] = {"elsewhere", "rebuilding", "old", "foreign", "compared"};
     const struct verify_store *store = &task->store;
     json_t *differences = json_array();
-    for (size_t i = 0; i < task->difference_count && i < VERIFY_TOLD; i++) {
+    for (size_t i = 0; i < task->difference_count && i < VERIFY_LISTED; i++) {
         (void)json_array_append_new(differences, json_string(task->differences[i]));
     }
     const char *result = task->difference_count > 0 ? "different"
