@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Advice: what a Kafka cluster may do to the records of a topology, though everything is there and
- * `run` would start: lose them with a disk, elect a leader that lacks them, delete them too early.
+ * Advice: topic settings with which `run` would start, but under which Kafka may lose records: with
+ * a disk, by an unclean leader election, or by retention.
  */
 #ifndef LEAT_ADMIN_ADVICE_H
 #define LEAT_ADMIN_ADVICE_H
@@ -11,8 +11,8 @@
 
 #include <jansson.h>
 
-/** Appends a text for each thing that is unwise to `warnings`, an array: topics, value, remedy.
- *  Nothing for the embedded broker, and nothing of a topic whose settings may not be read. */
+/** Appends a text for each such setting to the array `warnings`. It adds nothing for the embedded
+ * broker, or for a topic that the user may not describe. */
 enum status advice_give(const struct program *program, struct broker *broker, json_t *warnings,
                         struct error *error);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Positions: where an application stands in each partition that it reads, and who reads it, whether
- * it runs or not. `lag` prints it, `reset` begins from it.
+ * Positions: the committed offset, the lag and the reader of each partition that an application
+ * reads, whether it runs or not. `lag` prints them; `reset` and `check --online` begin from them.
  */
 #ifndef LEAT_ADMIN_POSITIONS_H
 #define LEAT_ADMIN_POSITIONS_H
@@ -12,16 +12,16 @@
 
 struct position {
     const struct graph_topic *topic;
-    const char *node;  /* that reads it */
-    const char *group; /* that commits: of the application, or of a sink that an outlet writes */
-    int32_t partition; /* -1: a repartition that no start has made yet, and nothing else is known */
+    const char *node;  /* that reads the topic */
+    const char *group; /* of the application, or of a database sink */
+    int32_t partition; /* -1: the internal topic does not exist yet, so nothing below is known */
     int64_t committed; /* or BROKER_NO_OFFSET */
-    int64_t end;       /* of what is committed in the log */
-    int64_t lag;       /* from the one to the other; -1 = nothing was ever committed */
-    int64_t oldest_ms; /* timestamp of the first unread record; -1 = none is known */
-    const char *owner; /* the instance that committed last; NULL = not known */
-    const char *instance; /* that reads it now; NULL = nobody */
-    bool looked;          /* positions_look has had an answer */
+    int64_t end;       /* the last stable offset */
+    int64_t lag;       /* -1: no offset is committed */
+    int64_t oldest_ms; /* the timestamp of the first unread record; -1: unknown */
+    const char *committer; /* the instance that committed last; NULL: unknown */
+    const char *instance;  /* the instance that has the partition now; NULL: none */
+    bool peeked;           /* positions_peek has had an answer */
 };
 
 struct positions {
@@ -29,25 +29,34 @@ struct positions {
     const struct program *program;
     struct broker *broker;
     struct arena arena;
-    bool outlets;           /* of sinks that outlets write, too */
     struct position *items; /* by group, node in the order of the file, and partition */
     size_t count;
     const struct broker_member *members; /* of the application's group */
     size_t member_count;
 };
 
-/** Asks the broker. `outlets` adds the groups of database sinks. STATUS_FATAL/ERROR_NO_TOPIC: a
- * source does not exist. positions_close is due in any case. */
-enum status positions_open(const struct program *program, struct broker *broker, bool outlets,
+/** What positions_open asks for, besides the offsets of the application's group. */
+enum { POSITIONS_SINKS = 1, POSITIONS_MEMBERS = 2 };
+
+/** ERROR_NO_TOPIC: a source does not exist. positions_close is due in any case. */
+enum status positions_open(const struct program *program, struct broker *broker, unsigned with,
                            struct positions *positions, struct error *error);
 void positions_close(struct positions *positions);
-/** Asks again who is in the groups. */
+/** Fetches the members of the groups (DescribeGroups). */
 enum status positions_members(struct positions *positions, struct error *error);
-/** Names those who are in the group: "a, b". */
+/** Lists the instances in the group, as in "a, b". */
 void positions_names(struct positions *positions, struct buffer *names);
-/** Fetches the first unread record of each partition that has one, or of `all`. Where only ends of
- * transactions are left, the lag becomes 0. STATUS_FATAL/ERROR_DENIED: this user may not read one
- * of these topics. */
-enum status positions_look(struct positions *positions, bool all, struct error *error);
+
+struct peek {
+    bool all; /* Partitions without lag are read too. */
+    /** Gets each record that is found; may be NULL. */
+    void (*visit)(void *opaque, const struct position *position,
+                  const struct broker_record *record);
+    void *opaque;
+};
+
+/** Fetches the first unread record of each partition. Where only control records are left, the lag
+ * becomes 0. ERROR_DENIED: this user may not read one of the topics. */
+enum status positions_peek(struct positions *positions, struct peek peek, struct error *error);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/try.h"
 #include "engine/offset_metadata.h"
 
 #include <fts.h>
@@ -39,24 +40,20 @@ static enum status find_offset(const struct reset *reset, const struct position 
 
 static enum status find_offsets(struct reset *reset, bool sources_too, struct error *error)
 {
-    enum status status = STATUS_OK;
-    for (size_t i = 0; i < reset->positions.count && status == STATUS_OK; i++) {
+    for (size_t i = 0; i < reset->positions.count; i++) {
         const struct position *position = &reset->positions.items[i];
         if (sources_too || position->topic->role == TOPIC_REPARTITION) {
-            status = find_offset(reset, position, &reset->offsets[i], error);
+            TRY(find_offset(reset, position, &reset->offsets[i], error));
         }
     }
-    return status;
+    return STATUS_OK;
 }
 
 enum status reset_plan(struct reset *reset, const struct program *program, struct broker *broker,
                        struct reset_target to, struct error *error)
 {
     *reset = (struct reset){.to = to};
-    enum status status = positions_open(program, broker, false, &reset->positions, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(positions_open(program, broker, POSITIONS_MEMBERS, &reset->positions, error));
     reset->offsets = memory_allocate(reset->positions.count * sizeof *reset->offsets);
     return find_offsets(reset, true, error);
 }
@@ -66,10 +63,7 @@ enum status reset_plan(struct reset *reset, const struct program *program, struc
 static enum status commit_offsets(struct reset *reset, struct buffer *members, struct error *error)
 {
     struct positions *positions = &reset->positions;
-    enum status status = positions_members(positions, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(positions_members(positions, error));
     if (positions->member_count > 0) {
         members->size = 0;
         positions_names(positions, members);
@@ -77,10 +71,7 @@ static enum status commit_offsets(struct reset *reset, struct buffer *members, s
                          "%s runs as instance %s: stop it first; nothing was changed",
                          positions->config->application, buffer_text(members));
     }
-    status = find_offsets(reset, false, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(find_offsets(reset, false, error));
     struct broker_offset *offsets = memory_allocate(positions->count * sizeof *offsets);
     size_t count = 0;
     for (size_t i = 0; i < positions->count; i++) {
@@ -90,8 +81,8 @@ static enum status commit_offsets(struct reset *reset, struct buffer *members, s
                                                       reset->offsets[i], METADATA_RESET};
         }
     }
-    status = broker_set_offsets(positions->broker, positions->config->application, offsets, count,
-                                error);
+    enum status status = broker_set_offsets(positions->broker, positions->config->application,
+                                            offsets, count, error);
     free(offsets);
     return status;
 }
@@ -104,13 +95,11 @@ enum status reset_execute(struct reset *reset, struct error *error)
         return STATUS_OK;
     }
     /* Reading the topics shows a missing right before anything is changed. */
-    enum status status = positions_look(&reset->positions, true, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(positions_peek(&reset->positions, (struct peek){.all = true}, error));
     int64_t session_ms = reset->positions.config->broker.session_timeout_ms + GRACE_MS;
     int64_t begun_ms = clock_monotonic_ms(clock_system());
     struct buffer members = {0};
+    enum status status = STATUS_OK;
     for (bool logged = false;; clock_sleep_ms(clock_system(), AGAIN_MS)) {
         status = commit_offsets(reset, &members, error);
         bool runs = status == STATUS_ABORT && error->code == ERROR_NOT_OWNER;

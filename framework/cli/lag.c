@@ -120,9 +120,10 @@ static enum status show(const struct command_line *line, const struct command_jo
                         struct error *error)
 {
     struct positions positions;
-    enum status status = positions_open(job->program, job->broker, true, &positions, error);
+    enum status status = positions_open(job->program, job->broker,
+                                        POSITIONS_SINKS | POSITIONS_MEMBERS, &positions, error);
     if (status == STATUS_OK) {
-        status = positions_look(&positions, false, error);
+        status = positions_peek(&positions, (struct peek){0}, error);
     }
     if (status == STATUS_OK) {
         (command_json(line) ? print_json : print_table)(&positions, clock_wall_ms(clock_system()));
