@@ -3,8 +3,8 @@
  * Meters: what a thread counts in each node, and what operators count by name (leat_count). One
  * thread writes, any thread reads.
  *
- * Invariant: readers see committed work only. What a unit counts waits until the unit is clean, and
- * what a transaction counts waits until it is committed.
+ * Readers see committed work only. A *unit* is the processing of one record or timer (task/task.h).
+ * Its counts wait until it has succeeded, and then until its transaction is committed.
  */
 #ifndef LEAT_METRICS_METERS_H
 #define LEAT_METRICS_METERS_H
@@ -19,9 +19,9 @@
 enum meter {
     METER_IN,      /* records into a node; of a source: read; of a sink or repartition: written */
     METER_OUT,     /* records out of a node; of a repartition: read */
-    METER_SKIPPED, /* bad records that were left out */
-    METER_LETTERS, /* bad records that became dead letters */
-    METER_RETRIES, /* further tries of bad records */
+    METER_SKIPPED, /* failed records that were skipped */
+    METER_LETTERS, /* failed records that became dead letters */
+    METER_RETRIES, /* retries of failed records */
     METER_LATE_FORWARDED, /* late records that another node took */
     METER_LATE_DROPPED,   /* late records that no node took */
     METER_LATE_PARTIAL,   /* records that were late for some of their windows */
@@ -30,10 +30,10 @@ enum meter {
 
 enum { METER_NAMES = 256, METER_NAME_SIZE = 128 };
 
-/** What a worker does, beside the index of the node whose callback runs. */
+/** `busy` is one of these, or the index of the node whose callback runs. */
 enum { BUSY_IDLE = 0x7ffffffd, BUSY_COMMIT, BUSY_RESTORE };
 
-/** What an operator counts. */
+/** A counter that an operator has named. */
 struct meter_name {
     uint32_t node;
     char text[METER_NAME_SIZE];
@@ -49,7 +49,7 @@ struct meters {
     uint32_t node_count, slot_count;
     atomic_llong *committed;  /* by slot */
     int64_t *open;            /* by slot; in the running transaction */
-    struct meter_name *names; /* the last is for what lies beyond METER_NAMES */
+    struct meter_name *names; /* the last one sums all names beyond METER_NAMES */
     atomic_size_t name_count;
     atomic_int busy;
 
@@ -75,9 +75,9 @@ static inline uint32_t meter_slot(uint32_t node, enum meter meter)
 {
     return node * METER_COUNT + (uint32_t)meter;
 }
-/** The slot of an operator's name; it is made when it is new. */
+/** The slot of a named counter, which is added on its first use. */
 uint32_t meters_name(struct meters *meters, uint32_t node, const char *name);
-/** Ends the running unit: takes what it counted, or forgets it. */
+/** Ends the running unit. Its counts join the transaction only if it is `clean`. */
 void meters_end_unit(struct meters *meters, bool clean);
 /** Counts in the running transaction, whatever becomes of the unit. */
 static inline void meters_count(struct meters *meters, uint32_t slot, int64_t delta)
@@ -93,7 +93,7 @@ static inline void meters_publish(struct meters *meters, uint32_t slot, int64_t 
 /** Ends the running transaction: publishes what it counted, or forgets it. */
 void meters_commit(struct meters *meters);
 void meters_abort(struct meters *meters);
-/** Says what the thread does now; answers what it did. */
+/** Sets `busy`, and returns its previous value. */
 static inline int meters_turn_to(struct meters *meters, int busy)
 {
     int before = atomic_load_explicit(&meters->busy, memory_order_relaxed);
@@ -107,7 +107,7 @@ static inline int64_t meters_read(const struct meters *meters, uint32_t slot)
 {
     return atomic_load_explicit(&meters->committed[slot], memory_order_relaxed);
 }
-/** The slot of a name; UINT32_MAX = nobody has counted it. Node UINT32_MAX: what lies beyond. */
+/** The slot of a name, or UINT32_MAX. The node UINT32_MAX finds the sum of the excess names. */
 uint32_t meters_find(const struct meters *meters, uint32_t node, const char *name);
 /** How many names there are; name `i` has the slot meters_named(meters, i). */
 size_t meters_name_count(const struct meters *meters);
