@@ -130,10 +130,10 @@ static enum status apply_error_policy(struct process *process, const struct orig
     return STATUS_OK;
 }
 
-/* Follows every attempt, which began at `began_us` and returned `status`. A callback cannot be
-   interrupted, and nobody knows beforehand which one will outlast its transaction. So a slow one is
-   remembered, and runs in a transaction of its own if this one is lost (rule 10). */
-static enum status check_attempt(struct process *process, const struct origin *origin,
+/* A callback cannot be interrupted, and nobody knows beforehand which one will outlast its
+   transaction. So a slow one is remembered, and runs in a transaction of its own if this one is lost
+   (rule 10). */
+static enum status check_unusual(struct process *process, const struct origin *origin,
                                  int64_t began_us, enum status status, struct error *error)
 {
     const struct config *config = process->env->config;
@@ -163,6 +163,15 @@ static enum status check_attempt(struct process *process, const struct origin *o
         return error_prefix(error, "%s", place_of(origin, place));
     }
     return status;
+}
+
+/* Follows every attempt, which began at `began_us` and returned `status`. `known` says that the
+   record or timer has failed before. */
+static enum status check_attempt(struct process *process, const struct origin *origin, bool known,
+                                 int64_t began_us, enum status status, struct error *error)
+{
+    bool usual = status == STATUS_OK && !known && process->env->now_us == began_us;
+    return usual ? STATUS_OK : check_unusual(process, origin, began_us, status, error);
 }
 
 static enum status commit_if_old(struct process *process, struct error *error)
@@ -206,7 +215,7 @@ static enum status run_timer(struct process *process, struct assigned_task *assi
     if (failure != NULL && !refused && has_work) {
         return transaction_commit(process->transaction, error); /* it was not called */
     }
-    status = check_attempt(process, &origin, began_us, status, error);
+    status = check_attempt(process, &origin, failure != NULL, began_us, status, error);
     bool failed = status == STATUS_BAD_RECORD;
     if (failed && !refused) {
         status = prepare_retry(process, task, error);
@@ -313,7 +322,7 @@ static enum status run_timers_before(struct process *process, struct assigned_ta
 
 /* Calls the operators until they succeed. STATUS_BAD_RECORD: no retry is left. */
 static enum status call_operators(struct process *process, const struct origin *origin,
-                                  const leat_record *record, struct error *error)
+                                  const leat_record *record, bool known, struct error *error)
 {
     struct environment *env = process->env;
     struct task *task = origin->assigned->task;
@@ -323,11 +332,12 @@ static enum status call_operators(struct process *process, const struct origin *
         enum status status =
             task_run_record(task, origin->input->node, record, env_wall_ms(env), error);
         env_tick_coarse(env);
-        status = check_attempt(process, origin, began_us, status, error);
+        status = check_attempt(process, origin, known, began_us, status, error);
         if (status != STATUS_BAD_RECORD) {
             return status;
         }
         TRY(prepare_retry(process, task, error));
+        known = failures_find(process->failures, origin) != NULL;
     }
 }
 
@@ -354,7 +364,7 @@ static enum status run_record(struct process *process, const struct input *input
     }
     enum status status = STATUS_BAD_RECORD;
     if (valid && !refused) {
-        status = call_operators(process, &origin, &record, error);
+        status = call_operators(process, &origin, &record, failure != NULL, error);
     } else {
         if (refused) {
             *error = failure->error;
@@ -362,7 +372,7 @@ static enum status run_record(struct process *process, const struct input *input
             status =
                 task_refuse_record(assigned->task, input->node, env_wall_ms(env), &invalid, error);
         }
-        status = check_attempt(process, &origin, env->now_us, status, error);
+        status = check_unusual(process, &origin, env->now_us, status, error);
     }
     bool failed = status == STATUS_BAD_RECORD;
     if (failed) {
