@@ -596,20 +596,26 @@ void inputs_commit(struct assigned_task *assigned)
     }
 }
 
-/* DeleteRecords (KIP-107). Retention by time would delete records that nobody has processed. */
+/* DeleteRecords (KIP-107). Retention by time would delete records that nobody has processed. The
+   answer is not waited for: on a cluster it takes until every replica has moved its log start. */
 void inputs_purge(struct inputs *inputs)
 {
+    struct broker_position *positions = NULL;
+    size_t count = 0;
     FOR_EACH_TASK (assigned, inputs->assignment) {
         EACH_INPUT (input, assigned) {
-            struct error error;
-            if (input->source == NULL && assigned->state == TASK_RUNNING && input->committed > 0 &&
-                broker_delete_records(inputs->env->broker, input->topic, input->partition,
-                                      input->committed, &error) != STATUS_OK) {
-                log_warn("task", "records of %s are not deleted: %s", input->topic, error.text);
-                return;
+            if (input->source == NULL && assigned->state == TASK_RUNNING && input->committed > 0) {
+                positions = memory_resize(positions, (count + 1) * sizeof *positions);
+                positions[count++] =
+                    (struct broker_position){input->topic, input->partition, input->committed};
             }
         }
     }
+    struct error error;
+    if (broker_purge(inputs->env->broker, positions, count, &error) != STATUS_OK) {
+        log_warn("task", "records of a repartition are not deleted: %s", error.text);
+    }
+    free(positions);
     env_tick(inputs->env);
 }
 
