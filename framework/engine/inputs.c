@@ -11,7 +11,8 @@
 enum {
     BUFFER_RECORDS = 10000,
     BUFFER_SIZE = 1 << 20,
-    RESTORES = 2 /* changelogs that are read at a time; each needs memory for sorting */
+    RESTORES = 2,       /* long changelogs that are read at a time; each needs memory for sorting */
+    SHORT_RESTORE = 256 /* offsets */
 };
 
 struct input_private {
@@ -260,7 +261,8 @@ void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t e
     }
 }
 
-/* If there is room for another restore, the shortest one gets it, because its task runs soonest. */
+/* If there is room for another restore, the shortest one gets it, because its task runs soonest.
+   After a restart nearly all are short, and those are read together. */
 static bool admit_restore(struct inputs *inputs)
 {
     int active = 0;
@@ -268,13 +270,13 @@ static bool admit_restore(struct inputs *inputs)
     FOR_EACH_TASK (assigned, inputs->assignment) {
         struct changelog_reader *reader = (struct changelog_reader *)assigned->changelog;
         if (reader != NULL && reader->slot != NO_SLOT) {
-            active += 1;
+            active += !reader->is_short;
         } else if (reader != NULL && (shortest == NULL || reader->target - reader->next <
                                                               shortest->target - shortest->next)) {
             shortest = reader;
         }
     }
-    if (shortest == NULL || active >= RESTORES) {
+    if (shortest == NULL || (active >= RESTORES && !shortest->is_short)) {
         return false;
     }
     shortest->slot = take_slot(inputs, NULL);
@@ -624,7 +626,8 @@ void inputs_purge(struct inputs *inputs)
 void inputs_open_changelog(struct assigned_task *assigned, int64_t from, int64_t target)
 {
     ensure(assigned->changelog == NULL);
-    const struct changelog_reader reader = {NO_SLOT, from, target, 0};
+    const struct changelog_reader reader = {NO_SLOT, from, target, 0,
+                                            target - from <= SHORT_RESTORE};
     assigned->changelog = memory_copy(&reader, sizeof reader);
 }
 

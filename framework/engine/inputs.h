@@ -72,6 +72,7 @@ struct changelog_reader {
     uint32_t slot; /* NO_SLOT while other restores go first */
     int64_t next, target;
     int64_t progress_us; /* when it got its slot or its last record */
+    bool is_short;       /* so short that it never waits for other restores */
 };
 
 struct inputs;

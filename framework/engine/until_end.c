@@ -10,17 +10,16 @@ static enum status check_topic(const struct environment *env, struct consumer *c
     const struct topic_facts *facts = &env->options.topics[index];
     size_t count = (size_t)facts->partition_count;
     struct broker_offset *offsets = memory_allocate(count * sizeof *offsets);
+    struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
     int64_t *ends = memory_allocate(count * sizeof *ends);
-    enum status status = STATUS_OK;
-    for (int32_t p = 0; p < facts->partition_count && status == STATUS_OK; p++) {
-        int64_t start = 0;
+    for (int32_t p = 0; p < facts->partition_count; p++) {
         offsets[p] = (struct broker_offset){topic, p, BROKER_NO_OFFSET, ""};
-        if (facts->ends != NULL) {
-            ends[p] = facts->ends[p];
-        } else {
-            status = broker_log_range(env->broker, topic, p, &start, &ends[p], error);
-        }
+        partitions[p] = (struct broker_partition){topic, p};
+        ends[p] = facts->ends == NULL ? 0 : facts->ends[p];
     }
+    enum status status = facts->ends == NULL
+                             ? broker_log_ends(env->broker, partitions, count, ends, error)
+                             : STATUS_OK;
     if (status == STATUS_OK) {
         status = consumer_committed(consumer, offsets, count, 1000, error);
     }
@@ -28,6 +27,7 @@ static enum status check_topic(const struct environment *env, struct consumer *c
         *done = *done && offsets[p].offset >= larger(ends[p], 0);
     }
     free(offsets);
+    free(partitions);
     free(ends);
     return status;
 }

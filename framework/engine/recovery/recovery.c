@@ -13,7 +13,8 @@
 
 enum {
     ASSIGN_WAIT_US = 30000,
-    FETCH_ONE_MS = 150, /* for one task: longer than a slow coordinator takes */
+    FETCH_ONE_MS = 150,       /* for one task; it doubles while there is no answer, */
+    FETCH_ONE_MOST_MS = 1200, /* because a distant coordinator looks like a blocked one */
     RESTORE_ALONE_MS = 25,
     RESTORE_LEAST_MS = 2,
     RESTORE_MOST_MS = 20
@@ -22,7 +23,7 @@ enum {
 struct task_recovery {
     struct local_store *store;
     struct reconciler *reconciler;
-    struct restore *restore; /* in TASK_RESTORING */
+    struct restore *restore; /* in TASK_RESTORING, once its target is known */
     struct blockage blockage;
     bool resuming; /* it was suspended, and goes on if its offsets are unchanged */
 };
@@ -44,7 +45,7 @@ struct recovery {
     uint64_t refilled_keys; /* that changelogs had lost */
 
     int64_t fetch_since_us; /* since when OffsetFetch has had no answer; 0: it has */
-    int64_t fetch_timeout_ms, takeover_us;
+    int64_t fetch_timeout_ms, fetch_one_ms, takeover_us;
     size_t takeover_turn; /* which blocked task is examined next */
 };
 
@@ -301,19 +302,54 @@ static enum status after_restore(struct recovery *recovery, struct assigned_task
     return STATUS_OK;
 }
 
+static bool lacks_target(const struct assigned_task *assigned)
+{
+    return assigned->state == TASK_RESTORING && assigned->recovery->restore == NULL;
+}
+
 static enum status begin_restore(struct recovery *recovery, struct assigned_task *assigned,
-                                 struct error *error)
+                                 int64_t start, int64_t end, struct error *error)
 {
     struct task_recovery *own = assigned->recovery;
-    end_restore(assigned); /* of an attempt that the broker did not answer */
     own->restore =
         restore_create(recovery->env, recovery->inputs, recovery->fence, assigned, &own->blockage);
-    TRY(restore_begin(own->restore, local_store_directory(own->store), error));
-    set_state(recovery, assigned, TASK_RESTORING);
-    if (restore_outcome(own->restore) == RESTORE_REPLAYING) {
-        assignment_mark_stale(recovery->assignment);
-    }
+    TRY(restore_begin(own->restore, start, end, local_store_directory(own->store), error));
+    assignment_mark_stale(recovery->assignment);
     return after_restore(recovery, assigned, error);
+}
+
+/* R5. ListOffsets, for all tasks whose stable offsets have come. Without an answer, the next step
+   asks again. */
+static enum status begin_restores(struct recovery *recovery, struct error *error)
+{
+    struct broker_partition *changelogs = NULL;
+    size_t count = 0;
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (lacks_target(assigned)) {
+            changelogs = memory_resize(changelogs, (count + 1) * sizeof *changelogs);
+            changelogs[count++] = (struct broker_partition){assigned->task->sub->changelog,
+                                                            assigned->task->partition};
+        }
+    }
+    if (count == 0) {
+        return STATUS_OK;
+    }
+    int64_t *starts = memory_allocate(2 * count * sizeof *starts);
+    int64_t *ends = starts + count;
+    enum status status =
+        broker_log_ranges(recovery->env->broker, changelogs, count, starts, ends, error);
+    bool unanswered = status == STATUS_RETRY;
+    size_t at = 0;
+    env_tick(recovery->env);
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (status == STATUS_OK && lacks_target(assigned)) {
+            status = begin_restore(recovery, assigned, starts[at], ends[at], error);
+            at += 1;
+        }
+    }
+    free(changelogs);
+    free(starts);
+    return unanswered ? STATUS_OK : status;
 }
 
 /* Beside running tasks, a restore takes as long as they have just had, but never so long that their
@@ -327,11 +363,12 @@ static enum status restore_tasks(struct recovery *recovery, struct error *error)
         beside ? smaller(larger(used_ms, RESTORE_LEAST_MS), RESTORE_MOST_MS) : RESTORE_ALONE_MS;
     int busy = meters_turn_to(env->meters, BUSY_RESTORE);
     FOR_EACH_TASK (assigned, recovery->assignment) {
-        if (assigned->state != TASK_RESTORING) {
+        if (assigned->recovery->restore == NULL) {
             continue;
         }
+        /* There may be hundreds of short restores, so none of them waits long for a record. */
         TRY(restore_step(assigned->recovery->restore, assignment_consumer(recovery->assignment),
-                         budget_ms, beside, error));
+                         budget_ms, beside || assigned->changelog->is_short, error));
         if (after_restore(recovery, assigned, error) != STATUS_OK) {
             task_note_store_error(assigned->task, error->code);
             return error->status;
@@ -385,9 +422,10 @@ static enum status take_offsets(struct recovery *recovery, struct assigned_task 
     task_close_instances(assigned->task);
     TRY(reconciler_check_offsets(own->reconciler, recovery->started, error));
     if (assigned->task->stateful) {
-        return begin_restore(recovery, assigned, error);
+        set_state(recovery, assigned, TASK_RESTORING);
+    } else {
+        set_state_and_reassign(recovery, assigned, TASK_READY);
     }
-    set_state_and_reassign(recovery, assigned, TASK_READY);
     return STATUS_OK;
 }
 
@@ -438,12 +476,13 @@ static enum status fetch_singly(struct recovery *recovery, struct error *error)
         size_t count = 0;
         struct broker_offset *offsets = inputs_list(tasks[at], NULL, &count);
         status = consumer_committed(assignment_consumer(recovery->assignment), offsets, count,
-                                    FETCH_ONE_MS, error);
+                                    recovery->fetch_one_ms, error);
         if (status == STATUS_OK) {
             status = take_offsets(recovery, tasks[at], offsets, error);
         } else if (status == STATUS_RETRY) {
             blocked = tasks[at];
             recovery->takeover_turn = at + 1;
+            recovery->fetch_one_ms = smaller(2 * recovery->fetch_one_ms, FETCH_ONE_MOST_MS);
         }
         free(offsets);
         env_tick(recovery->env);
@@ -460,6 +499,7 @@ static enum status fetch_offsets(struct recovery *recovery, struct error *error)
     const struct environment *env = recovery->env;
     if (recovery->fetch_since_us == 0) {
         recovery->fetch_since_us = env->now_us;
+        recovery->fetch_one_ms = FETCH_ONE_MS;
         recovery->fetch_timeout_ms = has(recovery, TASK_RUNNING) ? 20 : 100;
     }
     enum status status = fetch_together(recovery, true, error);
@@ -548,8 +588,24 @@ static enum status open_tasks(struct recovery *recovery, struct error *error)
     return STATUS_OK;
 }
 
-/* R9. An assignment drops all prefetched records, so it waits a moment for tasks that are nearly
-   ready. */
+/* Each assignment drops all prefetched records, and each claim is a transaction. So both wait a
+   moment for tasks that are nearly ready: those that are opening or fetching, and those whose short
+   restore is under way and not blocked. */
+static bool others_are_nearly_ready(const struct recovery *recovery)
+{
+    int64_t now_us = recovery->env->now_us;
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        const struct changelog_reader *reader = assigned->changelog;
+        if (reader != NULL && reader->is_short && reader->slot != NO_SLOT &&
+            now_us - reader->progress_us < BLOCKED_US) {
+            return true;
+        }
+    }
+    return (has(recovery, TASK_FETCHING) || has(recovery, TASK_OPENING)) &&
+           now_us - recovery->assigned_us < ASSIGN_WAIT_US;
+}
+
+/* R9. */
 static enum status assign_tasks(struct recovery *recovery, struct error *error)
 {
     FOR_EACH_TASK (assigned, recovery->assignment) {
@@ -557,11 +613,8 @@ static enum status assign_tasks(struct recovery *recovery, struct error *error)
             TRY(inputs_begin(recovery->inputs, assigned, recovery->started, error));
         }
     }
-    bool wait = (has(recovery, TASK_FETCHING) || has(recovery, TASK_OPENING)) &&
-                recovery->env->now_us - recovery->assigned_us < ASSIGN_WAIT_US;
-    return assignment_is_stale(recovery->assignment) && !wait
-               ? inputs_assign(recovery->inputs, error)
-               : STATUS_OK;
+    bool due = assignment_is_stale(recovery->assignment) && !others_are_nearly_ready(recovery);
+    return due ? inputs_assign(recovery->inputs, error) : STATUS_OK;
 }
 
 static enum status advance(struct recovery *recovery, struct error *error)
@@ -575,6 +628,7 @@ static enum status advance(struct recovery *recovery, struct error *error)
     if (has(recovery, TASK_FETCHING)) {
         TRY(fetch_offsets(recovery, error));
     }
+    TRY(begin_restores(recovery, error));
     TRY(assign_tasks(recovery, error));
     if (assignment_membership(recovery->assignment) == MEMBERSHIP_OFFERED) {
         return STATUS_OK;

@@ -120,16 +120,13 @@ static enum status diverge(struct restore *restore, const char *why)
     return STATUS_OK;
 }
 
-/* R5. A replay begins at the store's own commit marker, so that R6 can compare it. */
-enum status restore_begin(struct restore *restore, const struct directory *directory,
-                          struct error *error)
+/* A replay begins at the store's own commit marker, so that R6 can compare it. */
+enum status restore_begin(struct restore *restore, int64_t start, int64_t end,
+                          const struct directory *directory, struct error *error)
 {
     const struct environment *env = restore->env;
     struct assigned_task *assigned = restore->assigned;
     struct task *task = assigned->task;
-    int64_t start = 0;
-    int64_t end = 0;
-    TRY(broker_log_range(env->broker, task->sub->changelog, task->partition, &start, &end, error));
     if (checkpoint_load(assigned->checkpoint, error) != STATUS_OK) {
         task_note_store_error(task, error->code);
         return error->status;

@@ -34,9 +34,9 @@ struct restore *restore_create(struct environment *env, struct inputs *inputs, s
 /** Takes NULL. */
 void restore_destroy(struct restore *restore);
 
-/** Finds start and target. A build sorts in `directory`. */
-enum status restore_begin(struct restore *restore, const struct directory *directory,
-                          struct error *error);
+/** `start` and `end` are those of the changelog. A build sorts in `directory`. */
+enum status restore_begin(struct restore *restore, int64_t start, int64_t end,
+                          const struct directory *directory, struct error *error);
 /** Reads on for about `budget_ms`. If other tasks run `beside` it, it hardly waits for records. */
 enum status restore_step(struct restore *restore, struct consumer *consumer, int64_t budget_ms,
                          bool beside, struct error *error);
