@@ -167,8 +167,14 @@ static enum status poll(struct worker *worker, bool *idle, struct error *error)
             worker->warned_us = env->now_us;
             log_warn("consumer", "%s", error->text);
         }
+        *idle = true; /* errors may keep coming, and the open transaction must not wait for them */
         env_sleep(env, 100);
         return STATUS_OK;
+    }
+    if (status == STATUS_FATAL && error->code == ERROR_CORRUPT) {
+        /* A damaged batch ends every run here. The records before it are good. */
+        struct error ignored;
+        (void)transaction_commit(worker->transaction, &ignored);
     }
     TRY(status);
     return handle_event(worker, &event, error);
