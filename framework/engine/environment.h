@@ -42,6 +42,7 @@ struct worker_options {
     enum continue_from continue_from;
     atomic_int *stop;                 /* 0: run, 1: commit and stop, 2: stop at once */
     const struct topic_facts *topics; /* by index of graph->topics */
+    atomic_bool *ended;               /* a worker of this process has found the end; may be NULL */
     bool begun;        /* the application had committed offsets or left state before this run */
     bool offsets_lost; /* the group had no offset of Leat's, but had written to a repartition */
     /* For tests: records per store commit of a restore, and keys per transaction of a replacement.

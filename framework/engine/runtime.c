@@ -219,6 +219,7 @@ static enum status run_threads(const struct program *program, struct broker *bro
     struct thread *threads = memory_allocate(count * sizeof *threads);
     atomic_int stop = 0;
     atomic_bool fed = false;
+    atomic_bool ended = false;
     struct worker_options worker = {
         .program = program,
         .broker = broker,
@@ -228,6 +229,7 @@ static enum status run_threads(const struct program *program, struct broker *bro
         .close_windows = options->close_windows,
         .continue_from = options->continue_from,
         .stop = &stop,
+        .ended = &ended,
         .topics = topics->items,
         .begun = topics->begun,
         .offsets_lost = topics->offsets_lost,

@@ -50,6 +50,15 @@ static enum status count_open_timers(struct assigned_task *assigned, struct erro
     return status;
 }
 
+enum status until_end_count_timers(const struct environment *env,
+                                   const struct assignment *assignment, struct error *error)
+{
+    FOR_EACH_TASK (assigned, assignment) {
+        TRY(env->options.close_windows ? STATUS_OK : count_open_timers(assigned, error));
+    }
+    return STATUS_OK;
+}
+
 /* The graph lists sources first, and then repartitions from the top down. So the end of a
    repartition is asked for only after all its writers are done. */
 enum status until_end_check(const struct environment *env, const struct assignment *assignment,
@@ -62,11 +71,7 @@ enum status until_end_check(const struct environment *env, const struct assignme
             TRY(check_topic(env, assignment_consumer(assignment), t, &reached, error));
         }
     }
-    FOR_EACH_TASK (assigned, assignment) {
-        if (reached && !env->options.close_windows) {
-            TRY(count_open_timers(assigned, error));
-        }
-    }
+    TRY(reached ? until_end_count_timers(env, assignment, error) : STATUS_OK);
     *done = reached;
     return STATUS_OK;
 }

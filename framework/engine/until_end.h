@@ -12,7 +12,10 @@
 
 #include "engine/watermark.h"
 
-/** Sets `done`. If so, it also notes the timers that are left, for the warning on open windows. */
+/** Notes the timers that the tasks have left, for the warning on open windows. */
+enum status until_end_count_timers(const struct environment *env,
+                                   const struct assignment *assignment, struct error *error);
+/** Sets `done`. If so, it counts the timers too. */
 enum status until_end_check(const struct environment *env, const struct assignment *assignment,
                             struct watermarks *watermarks, bool *done, struct error *error);
 

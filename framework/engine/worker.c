@@ -200,6 +200,13 @@ static enum status on_idle(struct worker *worker, struct error *error)
 {
     struct environment *env = worker->env;
     TRY(transaction_commit_idle(worker->transaction, error));
+    /* A static member that ends sends no LeaveGroup (KIP-345). If a rebalance is under way, it then
+       lasts a session timeout. The end is a fact about the whole group, so nobody waits for that. */
+    if (env->options.ended != NULL && atomic_load(env->options.ended) &&
+        assignment_membership(worker->assignment) == MEMBERSHIP_NONE) {
+        worker->done = true;
+        return until_end_count_timers(env, worker->assignment, error);
+    }
     if (assignment_needs_recovery(worker->assignment) || transaction_is_open(worker->transaction)) {
         return STATUS_OK;
     }
@@ -212,6 +219,9 @@ static enum status on_idle(struct worker *worker, struct error *error)
         until_end_check(env, worker->assignment, worker->watermarks, &worker->done, error);
     env_tick(env);
     worker->end_checked_us = env->now_us;
+    if (worker->done && env->options.ended != NULL) {
+        atomic_store(env->options.ended, true);
+    }
     return status == STATUS_RETRY ? STATUS_OK : status;
 }
 

@@ -127,7 +127,7 @@ static bool has_begun(const struct scenario *scenario)
     return false;
 }
 
-static void make_workers(struct instance *instance, struct life *lives)
+static void make_workers(struct instance *instance, struct life *lives, atomic_bool *ended)
 {
     struct world *world = instance->world;
     struct scenario *scenario = world->options.context;
@@ -144,6 +144,7 @@ static void make_workers(struct instance *instance, struct life *lives)
             .close_windows = process->until_end && scenario->closes,
             .continue_from = process->continue_from,
             .stop = &process->stop,
+            .ended = ended,
             .topics = scenario->facts,
             .begun = has_begun(scenario),
             .restore_batch = scenario->restore_batch,
@@ -178,7 +179,8 @@ bool scenario_body(struct instance *instance)
     atomic_store(&process->stop, process->asked ? 1 : 0);
     atomic_store(&process->fed, false);
     process->interrupted = false;
-    make_workers(instance, lives);
+    atomic_bool ended = false;
+    make_workers(instance, lives, &ended);
     uint32_t count = scenario->workers;
     uint32_t writer_count = scenario_make_writers(instance, writers, WORLD_FIBER_LIMIT - count);
     for (uint32_t i = 0; i < writer_count; i++, count++) {
