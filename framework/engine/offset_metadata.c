@@ -50,7 +50,10 @@ bool metadata_add(char text[BROKER_METADATA_SIZE], enum metadata_entry entry, ui
     size_t size = strlen(text);
     int added = snprintf(text + size, BROKER_METADATA_SIZE - size, " %c%08" PRIx32 "=%" PRId64,
                          entry, hash, number);
-    return size + (size_t)added < BROKER_METADATA_SIZE - 32; /* partitioners.c appends a note */
+    bool fits =
+        size + (size_t)added < BROKER_METADATA_SIZE - 32; /* partitioners.c appends a note */
+    text[fits ? size + (size_t)added : size] = 0;
+    return fits;
 }
 
 int64_t metadata_find(const char *text, enum metadata_entry entry, uint32_t hash, int64_t otherwise)

@@ -13,6 +13,10 @@
  * An entry is a letter, the hash of a node's name in 8 hex digits, "=" and a number. It is left out
  * where one of the two times stands for it, so older metadata need no migration.
  *
+ * If the entries of a task do not fit, most nodes share a *summary* (watermark.c). Its hash is that
+ * of the node that assigns their time, or 0. The hash 0 in a mark of closing stands for all of
+ * them.
+ *
  * `topology reset` writes METADATA_RESET instead. The empty state belongs to such an offset,
  * whatever the changelog holds.
  */
@@ -31,6 +35,7 @@ enum {
 };
 
 enum metadata_entry {
+    METADATA_SUMMARY = 's',   /* the smallest fired time of the nodes without 'p' behind a clock */
     METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
     METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
     METADATA_GROUPING = 'g', /* on a source: the grouping of a node below it; else 0 */

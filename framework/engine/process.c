@@ -131,8 +131,8 @@ static enum status apply_error_policy(struct process *process, const struct orig
 }
 
 /* A callback cannot be interrupted, and nobody knows beforehand which one will outlast its
-   transaction. So a slow one is remembered, and runs in a transaction of its own if this one is lost
-   (rule 10). */
+   transaction. So a slow one is remembered, and runs in a transaction of its own if this one is
+   lost (rule 10). */
 static enum status check_unusual(struct process *process, const struct origin *origin,
                                  int64_t began_us, enum status status, struct error *error)
 {

@@ -21,7 +21,8 @@ enum {
     STALLED_MS = 60000,  /* then the log says who holds the others up */
     COUNT_US = 30000000, /* how often the partitions of a source are counted */
     SLEPT_US = 1000000,  /* a worker that is idle goes round more often */
-    PENDING_LIMIT = 32
+    PENDING_LIMIT = 32,
+    OWN_ENTRIES_SIZE = 2500 /* of the metadata, if the other nodes are summarized */
 };
 
 /* In `first_end` of a repartition, until a fetch has found it. */
@@ -343,57 +344,152 @@ static bool needs_mark(const struct graph *graph, uint32_t node)
     return needs;
 }
 
-static bool publish_node(struct assigned_task *assigned, uint32_t node, int64_t least,
-                         char *metadata)
+static bool is_closed(struct assigned_task *assigned, uint32_t node)
 {
     const struct watermarks *all = assigned->watermark->all;
-    uint32_t hash = all->graph->nodes[node].name_hash;
+    return all->options->close_windows && needs_mark(all->graph, node) &&
+           !assigned->override.replacing &&
+           task_is_closed(assigned->task, node, env_wall_ms(all->env));
+}
+
+/* A fired time that equals `implied` needs no entry. */
+static bool publish_node(struct assigned_task *assigned, uint32_t node, int64_t implied,
+                         char *metadata)
+{
+    uint32_t hash = assigned->watermark->all->graph->nodes[node].name_hash;
     int64_t fired = node_times_fired(assigned->task->times, node);
-    bool closed = all->options->close_windows && needs_mark(all->graph, node) &&
-                  !assigned->override.replacing &&
-                  task_is_closed(assigned->task, node, env_wall_ms(all->env));
-    return (fired == least || metadata_add(metadata, METADATA_PUBLISHED, hash, fired)) &&
-           (!closed || metadata_add(metadata, METADATA_CLOSED, hash, 1));
+    return (fired == implied || metadata_add(metadata, METADATA_PUBLISHED, hash, fired)) &&
+           (!is_closed(assigned, node) || metadata_add(metadata, METADATA_CLOSED, hash, 1));
+}
+
+static uint32_t clock_hash(const struct graph *graph, const struct graph_clock *clock)
+{
+    return clock->assigner == GRAPH_NONE ? 0 : graph->nodes[clock->assigner].name_hash;
+}
+
+/* Adds the clocks of an input: each one's summary unless `summaries` is NULL, and its assigned
+   time. In that order, no reader sees a clock ahead of the nodes that follow it. */
+static bool publish_clocks(const struct input *input, const int64_t *summaries, int64_t least,
+                           char *metadata)
+{
+    const struct task *task = input->assigned->task;
+    int64_t record_time = watermark_record_time(input);
+    bool fits = true;
+    for (uint32_t c = 0; c < task->sub->clock_count && fits; c++) {
+        const struct graph_clock *clock = &task->sub->clocks[c];
+        if (clock->input != input->position) {
+            continue;
+        }
+        uint32_t hash = clock_hash(task->program->graph, clock);
+        int64_t time = node_times_clock(task->times, c);
+        fits = (summaries == NULL || summaries[c] == INT64_MAX ||
+                metadata_add(metadata, METADATA_SUMMARY, hash, summaries[c])) &&
+               (clock->assigner == GRAPH_NONE || time == smaller(least, record_time) ||
+                metadata_add(metadata, METADATA_ASSIGNED, hash, time));
+    }
+    return fits;
+}
+
+/* Kafka takes 4,096 bytes of metadata, which is about 150 entries. Beyond that, the nodes that
+   follow a clock share one time, the smallest of theirs. That is safe, because a lower watermark
+   promises less. Once the task is idle, none of them is behind the clock, so readers still see it
+   idle.
+
+   Repartitions keep their own entries while there is room, and then the operators of a task that
+   reads what it writes: a shared time could make such a task wait for itself. Whatever finds no
+   room at all is published as the task's smallest time. */
+static void publish_summary(const struct input *input, int64_t least, char *metadata)
+{
+    struct assigned_task *assigned = input->assigned;
+    const struct graph_sub_topology *sub = assigned->task->sub;
+    const struct watermarks *all = assigned->watermark->all;
+    int64_t *summaries = arena_take(&assigned->task->arena, sub->clock_count * sizeof *summaries);
+    for (uint32_t c = 0; c < sub->clock_count; c++) {
+        summaries[c] = INT64_MAX;
+    }
+    bool closed = all->options->close_windows;
+    for (uint32_t i = 0; i < 2 * sub->node_count; i++) { /* repartitions in the first round */
+        uint32_t index = sub->nodes[i % sub->node_count];
+        const struct graph_node *node = &all->graph->nodes[index];
+        bool repartition = node->kind == GRAPH_REPARTITION;
+        bool follows = false;
+        for (uint32_t f = 0; f < node->follow_count; f++) {
+            follows |= sub->clocks[node->follows[f].clock].input == input->position;
+        }
+        if (!node->timed || repartition != (i < sub->node_count) || !follows) {
+            continue;
+        }
+        if ((repartition || sub->looped) && strlen(metadata) < OWN_ENTRIES_SIZE) {
+            (void)publish_node(assigned, index, INT64_MIN, metadata);
+            continue;
+        }
+        closed = closed && (!needs_mark(all->graph, index) || is_closed(assigned, index));
+        for (uint32_t f = 0; f < node->follow_count; f++) {
+            int64_t *summary = &summaries[node->follows[f].clock];
+            if (!node->follows[f].holds) {
+                *summary = smaller(*summary, node_times_fired(assigned->task->times, index));
+            }
+        }
+    }
+    if (closed) {
+        (void)metadata_add(metadata, METADATA_CLOSED, 0, 1);
+    }
+    (void)publish_clocks(input, summaries, least, metadata);
 }
 
 enum status watermark_publish(const struct input *input, int64_t sequence,
                               char metadata[BROKER_METADATA_SIZE], struct error *error)
 {
-    struct assigned_task *assigned = input->assigned;
     const struct task *task = input->assigned->task;
-    const struct graph *graph = task->program->graph;
+    const struct environment *env = input->assigned->watermark->all->env;
     int64_t least = least_fired(task);
-    int64_t record_time = watermark_record_time(input);
-    metadata_write(metadata, assigned->watermark->all->env->transactional_id, sequence, least,
-                   record_time);
-    bool fits = groupings_note(graph, &graph->topics[input->index], metadata);
+    metadata_write(metadata, env->transactional_id, sequence, least, watermark_record_time(input));
+    if (!groupings_note(env->graph, &env->graph->topics[input->index], metadata)) {
+        return error_set(
+            error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+            "topic %s feeds too many nodes with \"by\" or \"table\": an offset takes %d "
+            "bytes of metadata, about 150 of them; divide the topology",
+            input->topic, BROKER_METADATA_SIZE - 1);
+    }
+    size_t fixed = strlen(metadata);
+    bool fits = !env->options.summarize_watermarks;
     for (uint32_t i = 0; i < task->sub->node_count && fits; i++) {
         uint32_t node = task->sub->nodes[i];
-        fits = !graph->nodes[node].timed || publish_node(input->assigned, node, least, metadata);
+        fits =
+            !env->graph->nodes[node].timed || publish_node(input->assigned, node, least, metadata);
     }
-    for (uint32_t i = task->sub->input_count; i < task->sub->clock_count && fits; i++) {
-        const struct graph_clock *clock = &task->sub->clocks[i];
-        int64_t time = node_times_clock(task->times, i);
-        fits = clock->input != input->position || time == smaller(least, record_time) ||
-               metadata_add(metadata, METADATA_ASSIGNED, graph->nodes[clock->assigner].name_hash,
-                            time);
-    }
-    if (!fits) {
-        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                         "task %s has too many nodes with a time of their own: an offset takes %d "
-                         "bytes of metadata, about 150 times; divide the topology",
-                         task->name, BROKER_METADATA_SIZE - 1);
+    if (!fits || !publish_clocks(input, NULL, least, metadata)) {
+        metadata[fixed] = 0;
+        publish_summary(input, least, metadata);
     }
     return STATUS_OK;
 }
 
-/* What a task has committed of a node's fired time. */
-static int64_t published_in(const struct offset_metadata *parsed, const char *metadata,
-                            const struct graph_node *node)
+/* What a task has committed of a node's fired time, with the offset of the input at `position`. */
+static int64_t published_in(const struct graph *graph, const struct offset_metadata *parsed,
+                            const char *metadata, const struct graph_node *node, uint32_t position)
 {
-    return parsed->known
-               ? metadata_find(metadata, METADATA_PUBLISHED, node->name_hash, parsed->published)
-               : NO_TIME;
+    if (!parsed->known) {
+        return NO_TIME;
+    }
+    int64_t own = metadata_find(metadata, METADATA_PUBLISHED, node->name_hash, INT64_MIN);
+    int64_t shared = parsed->published;
+    for (uint32_t f = 0; own == INT64_MIN && f < node->follow_count; f++) {
+        const struct graph_clock *clock =
+            &graph->sub_topologies[node->sub_topology].clocks[node->follows[f].clock];
+        if (clock->input == position && !node->follows[f].holds) {
+            shared = larger(shared, metadata_find(metadata, METADATA_SUMMARY,
+                                                  clock_hash(graph, clock), NO_TIME));
+        }
+    }
+    return own == INT64_MIN ? shared : own;
+}
+
+static bool closed_in(const char *metadata, const struct graph_node *node)
+{
+    bool own = metadata_find(metadata, METADATA_PUBLISHED, node->name_hash, INT64_MIN) != INT64_MIN;
+    return metadata_find(metadata, METADATA_CLOSED, node->name_hash, 0) == 1 ||
+           (!own && metadata_find(metadata, METADATA_CLOSED, 0, 0) == 1);
 }
 
 /* The same of the largest timestamp of a clock that is not a timed repartition. A renamed node
@@ -430,7 +526,8 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
         int64_t fired = NO_TIME;
         for (size_t i = 0; i < assigned->input_count; i++) {
             fired = larger(fired,
-                           published_in(&assigned->inputs[i].metadata, offsets[i].metadata, node));
+                           published_in(graph, &assigned->inputs[i].metadata, offsets[i].metadata,
+                                        node, assigned->inputs[i].position));
         }
         node_times_restore_fired(task->times, task->sub->nodes[n], fired);
     }
@@ -626,11 +723,11 @@ static struct progress find_progress(struct fetch *fetch, const struct graph_nod
         }
         progress.present = true;
         progress.silent &= seen->silent;
-        progress.closed |=
-            metadata_find(offset->metadata, METADATA_CLOSED, node->name_hash, 0) == 1;
+        progress.closed |= closed_in(offset->metadata, node);
         progress.overrun |= offset->offset > end_of(fetch, topic, partition);
         progress.published =
-            larger(progress.published, published_in(&seen->parsed, offset->metadata, node));
+            larger(progress.published,
+                   published_in(graph, &seen->parsed, offset->metadata, node, clock->input));
         progress.reachable = larger(progress.reachable, node->follows[i].holds ? NO_TIME : time);
     }
     return progress;

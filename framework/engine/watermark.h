@@ -66,7 +66,7 @@ int64_t watermark_record_time(const struct input *input);
 
 /** Before the commit marker and the metadata of a commit are made. */
 void watermark_prepare_commit(struct assigned_task *assigned);
-/** The metadata of an input's offset. STATUS_BAD_CONFIG: the times do not fit. */
+/** The metadata of an input's offset. STATUS_BAD_CONFIG: its groupings do not fit. */
 enum status watermark_publish(const struct input *input, int64_t sequence,
                               char metadata[BROKER_METADATA_SIZE], struct error *error);
 /** Goes back to the times of the committed offsets, one for each input (R4). */

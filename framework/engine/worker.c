@@ -201,7 +201,8 @@ static enum status on_idle(struct worker *worker, struct error *error)
     struct environment *env = worker->env;
     TRY(transaction_commit_idle(worker->transaction, error));
     /* A static member that ends sends no LeaveGroup (KIP-345). If a rebalance is under way, it then
-       lasts a session timeout. The end is a fact about the whole group, so nobody waits for that. */
+       lasts a session timeout. The end is a fact about the whole group, so nobody waits for
+       that. */
     if (env->options.ended != NULL && atomic_load(env->options.ended) &&
         assignment_membership(worker->assignment) == MEMBERSHIP_NONE) {
         worker->done = true;
