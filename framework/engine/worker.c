@@ -264,26 +264,35 @@ static enum status open_client(struct worker *worker, bool consumer, struct erro
     }
 }
 
-/* Whether no recovery can help. */
-static bool ends_run(const struct worker *worker, const struct error *cause)
+static bool has_store_to_mend(const struct worker *worker)
 {
+    FOR_EACH_TASK (assigned, worker->assignment) {
+        if (assigned->task->corrupt || assigned->task->grow) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What a failure calls for: STATUS_ABORT, STATUS_REOPEN to replace the producer too, or
+   STATUS_FATAL to end the run. Brokers and stores cannot tell the last two apart. Their
+   STATUS_FATAL says only that a handle is dead, and the code says whether a new one would fare
+   better. */
+static enum status classify(const struct worker *worker, const struct error *cause)
+{
+    bool dead = cause->status == STATUS_FATAL || cause->status == STATUS_REOPEN;
     switch (cause->code) {
     case ERROR_CORRUPT:
-    case ERROR_MAP_FULL:
-        /* Recovery rebuilds or grows a task's store, but not the files of the embedded broker. */
-        FOR_EACH_TASK (assigned, worker->assignment) {
-            if (assigned->task->corrupt || assigned->task->grow) {
-                return false;
-            }
-        }
-        return true;
+    case ERROR_MAP_FULL: /* recovery mends a task's store, but no file of the embedded broker */
+        return has_store_to_mend(worker) ? STATUS_ABORT : STATUS_FATAL;
     case ERROR_FENCED:
+        return STATUS_REOPEN;
     case ERROR_FENCED_INSTANCE:
     case ERROR_NOT_OWNER:
     case ERROR_TIMED_OUT:
     case ERROR_NO_BROKER:
     case ERROR_SLOW:
-        return false;
+        return dead ? STATUS_REOPEN : STATUS_ABORT;
     case ERROR_DENIED:
     case ERROR_NO_TOPIC:
     case ERROR_LIMIT:
@@ -292,10 +301,11 @@ static bool ends_run(const struct worker *worker, const struct error *cause)
     case ERROR_LOCKED:
     case ERROR_CONFIG:
     case ERROR_OFFSET_LOST:
-        return true;
+        return STATUS_FATAL;
     default:
-        return cause->status == STATUS_FATAL || cause->status == STATUS_BAD_CONFIG ||
-               cause->status == STATUS_BAD_RECORD;
+        return cause->status == STATUS_RETRY                                     ? STATUS_ABORT
+               : cause->status == STATUS_ABORT || cause->status == STATUS_REOPEN ? cause->status
+                                                                                 : STATUS_FATAL;
     }
 }
 
@@ -355,11 +365,9 @@ static enum status recover(struct worker *worker, struct error *error)
     }
     bool timed_out = transaction_may_be_too_long(worker->transaction) &&
                      (code == ERROR_FENCED || code == ERROR_NOT_OWNER || code == ERROR_TIMED_OUT);
-    bool final = ends_run(worker, error);
-    bool reopen = transaction_abort(worker->transaction) == STATUS_REOPEN ||
-                  error->status == STATUS_REOPEN || code == ERROR_FENCED ||
-                  (error->status == STATUS_FATAL && code != ERROR_CORRUPT);
-    if (final || is_fenced_too_often(worker, code)) {
+    enum status remedy = classify(worker, error);
+    enum status aborted = transaction_abort(worker->transaction);
+    if (remedy == STATUS_FATAL || is_fenced_too_often(worker, code)) {
         if (code == ERROR_MISMATCH) {
             recovery_give_up(worker->recovery);
         }
@@ -377,7 +385,8 @@ static enum status recover(struct worker *worker, struct error *error)
         recovery_close_tasks(worker->recovery);
         TRY(open_client(worker, true, error));
     }
-    if (reopen || !transaction_has_sound_producer(worker->transaction)) {
+    if (remedy == STATUS_REOPEN || aborted == STATUS_REOPEN ||
+        !transaction_has_sound_producer(worker->transaction)) {
         TRY(open_client(worker, false, error));
     }
     return STATUS_OK;
