@@ -113,8 +113,10 @@ bool assignment_has(const struct assignment *assignment, enum task_state state);
 /** Whether the assignment is stale, or some task is on its way to TASK_RUNNING. */
 bool assignment_needs_recovery(const struct assignment *assignment);
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared here */
 #define FOR_EACH_TASK(assigned, assignment)                                                        \
     for (struct assigned_task *assigned = assignment_tasks(assignment); assigned != NULL;          \
          assigned = assigned->next)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 #endif

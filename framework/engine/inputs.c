@@ -41,9 +41,11 @@ struct inputs {
     uint32_t slot_count;
 };
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared here */
 #define EACH_INPUT(name, assigned)                                                                 \
     for (struct input *name = writable((assigned)->inputs);                                        \
          name < (assigned)->inputs + (assigned)->input_count; name++)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* Every input is allocated in this file, so none is really const. */
 static struct input *writable(const struct input *input)
