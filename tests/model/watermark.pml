@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Watermarks by node (docs/protocol.md, "Event time"). time.pml shows that one published time
- * reaches its reader safely. The four models here show which time a node takes and publishes.
+ * reaches its reader safely. The models here show which time a node takes and publishes.
  *
  * NODES: one task. Stream a goes through a node that assigns time, then to the timed node N, which
  * also waits for a table. The timed node M takes the results of N and stream b.
@@ -32,6 +32,11 @@
  *   UNREAD     the watermark counts before R has been fetched up to its end
  *   HEAD       only the first buffered row is compared with the record
  *   FULL       a full buffer of rows is left alone while the record waits
+ *
+ * SUMMARY: a task's times do not fit into its offset metadata. Node x follows the clock a, z follows
+ * b, and y follows both. The task publishes one time for each clock.
+ *   ONESUMMARY it publishes one time for all nodes, and is never seen idle
+ *   AHEAD      a summary is the largest time of its nodes
  */
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
@@ -285,6 +290,33 @@ active proctype join()
     :: d_step { taken < arrived && !ROW_FIRST && PASSED && READ ->
                 assert(FOUND(0) && FOUND(1)); taken++ }
     :: taken == 2 -> break
+    od
+}
+#endif
+
+#ifdef SUMMARY
+byte a, b, x, y, z; /* the clocks, and the fired times */
+byte of_a, of_b;    /* the committed summaries */
+
+#if defined(ONESUMMARY)
+#define SUM(one, other) MIN(x, MIN(y, z))
+#elif defined(AHEAD)
+#define SUM(one, other) MAX(one, other)
+#else
+#define SUM(one, other) MIN(one, other)
+#endif
+
+active proctype task()
+{
+    do
+    :: d_step { a < 3 -> a++ }
+    :: d_step { b < 2 -> b++ }
+    :: d_step { x < a -> x++ }
+    :: d_step { y < (a == 3 && b == 2 -> MAX(a, b) : MIN(a, b)) -> y++ }
+    :: d_step { z < b -> z++ }
+    :: d_step { of_a != SUM(x, y) || of_b != SUM(y, z) -> of_a = SUM(x, y); of_b = SUM(y, z);
+                assert(of_a <= x && MAX(of_a, of_b) <= y && of_b <= z) }
+    :: of_a >= 3 && of_b >= 2 -> break
     od
 }
 #endif
