@@ -19,135 +19,112 @@ static struct broker_kafka *of(struct broker *base)
 
 /* ---- Logs ---- */
 
-rd_kafka_resp_err_t kafka_query_offset(rd_kafka_t *rk, const char *topic, int32_t partition,
-                                       int64_t end, int timeout_ms, int64_t *offset)
+/* ListOffsets for a time, or for RD_KAFKA_OFFSET_BEGINNING or _END, as the isolation level of `rk`
+   sees the log. rd_kafka_query_watermark_offsets() does not serve: it waits for as long as a broker
+   is away, whatever its timeout. `failed` gets the index of the partition with the error. */
+static rd_kafka_resp_err_t ask_offsets(rd_kafka_t *rk, const struct broker_partition *partitions,
+                                       size_t count, int64_t time, int timeout_ms, int64_t *offsets,
+                                       size_t *failed)
 {
-    ensure(end == RD_KAFKA_OFFSET_BEGINNING || end == RD_KAFKA_OFFSET_END);
-    rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
-    rd_kafka_topic_partition_list_add(list, topic, partition)->offset = end; /* a "time" */
-    rd_kafka_resp_err_t code = rd_kafka_offsets_for_times(rk, list, timeout_ms);
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        code = list->elems[0].err;
-    }
-    *offset = list->elems[0].offset;
-    rd_kafka_topic_partition_list_destroy(list);
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR && *offset < 0) {
-        code = RD_KAFKA_RESP_ERR__TIMED_OUT; /* not answered */
-    }
-    return code;
-}
-
-enum status kafka_log_range(struct broker *base, const char *topic, int32_t partition,
-                            int64_t *start, int64_t *end, struct error *error)
-{
-    ensure(topic != NULL && start != NULL && end != NULL);
-    rd_kafka_t *probe = of(base)->probe.rk;
-    rd_kafka_resp_err_t code = kafka_query_offset(
-        probe, topic, partition, RD_KAFKA_OFFSET_BEGINNING, KAFKA_REQUEST_MS / 2, start);
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        code = kafka_query_offset(probe, topic, partition, RD_KAFKA_OFFSET_END,
-                                  KAFKA_REQUEST_MS / 2, end);
-    }
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return STATUS_OK;
-    }
-    char what[BROKER_TOPIC_SIZE + 32];
-    (void)snprintf(what, sizeof what, "range of %s [%d]", topic, partition);
-    return kafka_error_missing(code) ? kafka_judge_missing(of(base), topic, partition, what, error)
-                                     : kafka_error_set(error, code, what, NULL);
-}
-
-/* ListOffsets for RD_KAFKA_OFFSET_BEGINNING or _END, as the isolation of this handle sees it. */
-static enum status query_ends(rd_kafka_t *rk, const struct broker_partition *partitions,
-                              size_t count, int64_t which, int timeout_ms, int64_t *ends,
-                              struct error *error)
-{
-    ensure(count > 0 && partitions != NULL && ends != NULL);
+    ensure(count > 0 && partitions != NULL && offsets != NULL);
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new((int)count);
     for (size_t i = 0; i < count; i++) {
         rd_kafka_topic_partition_list_add(list, partitions[i].topic, partitions[i].partition)
-            ->offset = which;
+            ->offset = time;
     }
     rd_kafka_resp_err_t code = rd_kafka_offsets_for_times(rk, list, timeout_ms);
     for (size_t i = 0; i < count && code == RD_KAFKA_RESP_ERR_NO_ERROR; i++) {
         const rd_kafka_topic_partition_t *item =
             rd_kafka_topic_partition_list_find(list, partitions[i].topic, partitions[i].partition);
-        ends[i] = item->offset;
-        code = item->err != RD_KAFKA_RESP_ERR_NO_ERROR ? item->err
-               : item->offset < 0                      ? RD_KAFKA_RESP_ERR__TIMED_OUT
-                                                       : RD_KAFKA_RESP_ERR_NO_ERROR;
+        bool unanswered = item->err == RD_KAFKA_RESP_ERR_NO_ERROR && time < 0 && item->offset < 0;
+        code = unanswered ? RD_KAFKA_RESP_ERR__TIMED_OUT : item->err;
+        offsets[i] = item->offset;
+        *failed = i;
     }
     rd_kafka_topic_partition_list_destroy(list);
-    return code == RD_KAFKA_RESP_ERR_NO_ERROR
-               ? STATUS_OK
-               : kafka_error_set(error, code, "ends of partitions", NULL);
+    return code;
 }
 
-/* librdkafka also calls a partition missing while its metadata is stale. kafka_log_range can tell
-   the difference, so in that case each partition is asked for alone. */
-static enum status query_logs(struct broker *base, const struct broker_partition *partitions,
-                              size_t count, int64_t which, int64_t *offsets, struct error *error)
+enum status kafka_list_offsets(struct kafka_handle *handle,
+                               const struct broker_partition *partitions, size_t count,
+                               int64_t time, int timeout_ms, int64_t *offsets, struct error *error)
 {
-    enum status status = query_ends(of(base)->probe.rk, partitions, count, which,
-                                    KAFKA_REQUEST_MS / 2, offsets, error);
-    if (status == STATUS_OK || error->code != ERROR_NO_TOPIC) {
-        return status;
+    size_t at = 0;
+    rd_kafka_resp_err_t code =
+        ask_offsets(handle->rk, partitions, count, time, timeout_ms, offsets, &at);
+    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return STATUS_OK;
     }
-    for (size_t i = 0; i < count; i++) {
-        int64_t start = 0;
-        int64_t end = 0;
-        status = kafka_log_range(base, partitions[i].topic, partitions[i].partition, &start, &end,
-                                 error);
-        if (status != STATUS_OK) {
-            return status;
+    /* librdkafka also calls a partition missing while its metadata is stale, after an outage. */
+    int32_t known = 0;
+    for (size_t i = 0; i < count && kafka_error_missing(code); i++) {
+        if (i == 0 || strcmp(partitions[i].topic, partitions[i - 1].topic) != 0) {
+            known = 0;
+            enum status status =
+                kafka_partition_count(handle->broker, partitions[i].topic, &known, error);
+            if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+                return status;
+            }
         }
-        offsets[i] = which == RD_KAFKA_OFFSET_END ? end : start;
+        if (partitions[i].partition >= known) {
+            at = i;
+            break;
+        }
+        code = i + 1 == count ? RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE : code;
     }
-    return STATUS_OK;
+    char what[BROKER_TOPIC_SIZE + 32];
+    (void)snprintf(what, sizeof what, "range of %s [%d]", partitions[at].topic,
+                   partitions[at].partition);
+    return kafka_error_set(error, code, what, NULL);
 }
 
 enum status kafka_log_starts(struct broker *base, const struct broker_partition *partitions,
                              size_t count, int64_t *starts, struct error *error)
 {
-    return query_logs(base, partitions, count, RD_KAFKA_OFFSET_BEGINNING, starts, error);
+    return kafka_list_offsets(&of(base)->probe, partitions, count, RD_KAFKA_OFFSET_BEGINNING,
+                              KAFKA_REQUEST_MS / 2, starts, error);
 }
 
 enum status kafka_log_ends(struct broker *base, const struct broker_partition *partitions,
                            size_t count, int64_t *ends, struct error *error)
 {
-    return query_logs(base, partitions, count, RD_KAFKA_OFFSET_END, ends, error);
+    return kafka_list_offsets(&of(base)->probe, partitions, count, RD_KAFKA_OFFSET_END,
+                              KAFKA_REQUEST_MS / 2, ends, error);
+}
+
+enum status kafka_log_range(struct broker *base, const char *topic, int32_t partition,
+                            int64_t *start, int64_t *end, struct error *error)
+{
+    return broker_log_ranges(base, &(struct broker_partition){topic, partition}, 1, start, end,
+                             error);
 }
 
 enum status kafka_stable_ends(struct broker *base, const struct broker_partition *partitions,
                               size_t count, int64_t *ends, struct error *error)
 {
     struct kafka_shared *committed = NULL;
-    enum status status = kafka_shared_get(of(base), NULL, &committed, error);
-    return status != STATUS_OK
-               ? status
-               : query_ends(committed->handle.rk, partitions, count, RD_KAFKA_OFFSET_END,
-                            kafka_patience(of(base), KAFKA_FIGURES_MS, 2), ends, error);
+    if (kafka_shared_get(of(base), NULL, &committed, error) != STATUS_OK) {
+        return error->status;
+    }
+    size_t failed = 0;
+    rd_kafka_resp_err_t code =
+        ask_offsets(committed->handle.rk, partitions, count, RD_KAFKA_OFFSET_END,
+                    kafka_patience(of(base), KAFKA_FIGURES_MS, 2), ends, &failed);
+    return code == RD_KAFKA_RESP_ERR_NO_ERROR
+               ? STATUS_OK
+               : kafka_error_set(error, code, "ends of partitions", NULL);
 }
 
 enum status kafka_offset_at(struct broker *base, const char *topic, int32_t partition,
                             int64_t timestamp_ms, int64_t *offset, struct error *error)
 {
     ensure(timestamp_ms >= 0);
-    rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
-    rd_kafka_topic_partition_list_add(list, topic, partition)->offset = timestamp_ms;
-    rd_kafka_resp_err_t code =
-        rd_kafka_offsets_for_times(of(base)->probe.rk, list, KAFKA_REQUEST_MS);
-    code = code == RD_KAFKA_RESP_ERR_NO_ERROR ? list->elems[0].err : code;
-    *offset = list->elems[0].offset;
-    rd_kafka_topic_partition_list_destroy(list);
-    if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        char what[BROKER_TOPIC_SIZE + 64];
-        (void)snprintf(what, sizeof what, "the offset of a time in %s [%d]", topic, partition);
-        return kafka_error_set(error, code, what, NULL);
-    }
-    int64_t start = 0;
-    return *offset >= 0 ? STATUS_OK /* RD_KAFKA_OFFSET_END: no such record */
-                        : kafka_log_range(base, topic, partition, &start, offset, error);
+    const struct broker_partition one = {topic, partition};
+    enum status status = kafka_list_offsets(&of(base)->probe, &one, 1, timestamp_ms,
+                                            KAFKA_REQUEST_MS, offset, error);
+    /* A negative offset says that no record is so young. */
+    return status == STATUS_OK && *offset < 0 ? kafka_log_ends(base, &one, 1, offset, error)
+                                              : status;
 }
 
 /* ---- Deleting records ---- */

@@ -44,26 +44,6 @@ void kafka_reader_stop(rd_kafka_topic_t *topic, int32_t partition)
 
 /* ---- The record that blocks the last stable offset ---- */
 
-/* The last stable offset: what a read_committed handle is told as the end of the log. */
-static enum status last_stable_offset(struct broker_kafka *broker, const char *topic,
-                                      int32_t partition, int64_t *offset, struct error *error)
-{
-    struct kafka_shared *stable = NULL;
-    enum status status = kafka_shared_get(broker, NULL, &stable, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    ensure(stable != NULL);
-    rd_kafka_resp_err_t code =
-        kafka_query_offset(stable->handle.rk, topic, partition, RD_KAFKA_OFFSET_END,
-                           kafka_patience(broker, BLOCKING_READ_MS, KAFKA_CONNECT_TRIPS), offset);
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return STATUS_OK;
-    }
-    return kafka_error_missing(code) ? kafka_judge_missing(broker, topic, partition, topic, error)
-                                     : kafka_error_set(error, code, topic, NULL);
-}
-
 static enum status copy_header(const rd_kafka_message_t *record, const char *header, char *value,
                                size_t value_size)
 {
@@ -123,17 +103,24 @@ enum status kafka_blocking_header(struct broker *base, const char *topic, int32_
 {
     ensure(value_size > 0);
     struct broker_kafka *broker = (struct broker_kafka *)base;
-    int64_t stable = 0, start = 0, end = 0;
-    enum status status = last_stable_offset(broker, topic, partition, &stable, error);
-    if (status == STATUS_OK) {
-        status = kafka_log_range(base, topic, partition, &start, &end, error);
+    const struct broker_partition one = {topic, partition};
+    int timeout_ms = kafka_patience(broker, BLOCKING_READ_MS, KAFKA_CONNECT_TRIPS);
+    /* A read_committed handle is told the last stable offset as the end of the log (KIP-98). */
+    struct kafka_shared *committed = NULL;
+    int64_t stable = 0;
+    int64_t end = 0;
+    if (kafka_shared_get(broker, NULL, &committed, error) != STATUS_OK ||
+        kafka_list_offsets(&committed->handle, &one, 1, RD_KAFKA_OFFSET_END, timeout_ms, &stable,
+                           error) != STATUS_OK ||
+        kafka_log_ends(base, &one, 1, &end, error) != STATUS_OK) {
+        return error->status;
     }
-    if (status != STATUS_OK || stable >= end) {
-        return status == STATUS_OK ? STATUS_NOT_FOUND : status;
+    if (stable >= end) {
+        return STATUS_NOT_FOUND;
     }
     /* A handle of its own: two workers may ask about one partition at once. */
     struct kafka_handle handle = {0};
-    status = kafka_reader_open(&handle, broker, true, error);
+    enum status status = kafka_reader_open(&handle, broker, true, error);
     if (status != STATUS_OK) {
         return status;
     }
@@ -142,9 +129,7 @@ enum status kafka_blocking_header(struct broker *base, const char *topic, int32_
     rd_kafka_queue_t *queue = rd_kafka_queue_new(handle.rk);
     status = kafka_reader_start(of, partition, stable, queue, error);
     if (status == STATUS_OK) {
-        status = read_header(queue, stable,
-                             kafka_patience(broker, BLOCKING_READ_MS, KAFKA_CONNECT_TRIPS), header,
-                             value, value_size, error);
+        status = read_header(queue, stable, timeout_ms, header, value, value_size, error);
         kafka_reader_stop(of, partition);
     }
     rd_kafka_queue_destroy(queue);

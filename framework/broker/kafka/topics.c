@@ -77,21 +77,6 @@ enum status kafka_partition_count(struct broker_kafka *broker, const char *topic
     return count_partitions(broker, topic, count, &replicas, error);
 }
 
-enum status kafka_judge_missing(struct broker_kafka *broker, const char *topic, int32_t partition,
-                                const char *what, struct error *error)
-{
-    ensure(partition >= 0);
-    int32_t count = 0;
-    enum status status = kafka_partition_count(broker, topic, &count, error);
-    if (status == STATUS_OK && partition < count) {
-        return error_set(error, STATUS_RETRY, ERROR_NO_BROKER, "%s: not known just now", what);
-    }
-    if (status == STATUS_OK || status == STATUS_NOT_FOUND) {
-        return kafka_error_set(error, RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, what, NULL);
-    }
-    return status;
-}
-
 static int64_t entry_integer(const char *text, int64_t otherwise)
 {
     ensure(text != NULL);
