@@ -110,8 +110,9 @@ class Process:
 class Broker:
     """The log that both sides work on: own Kafka, or a directory of the embedded one."""
 
-    def __init__(self, kind, directory, programs, port):
+    def __init__(self, kind, directory, programs, port, nodes=1):
         self.kind = kind
+        self.nodes = nodes
         self.directory = Path(directory)
         self.load = programs / "bench_load"
         self.port = port
@@ -124,7 +125,7 @@ class Broker:
 
     def kafka(self, command, *more):
         environment = dict(os.environ)
-        environment.setdefault("KAFKA_HEAP_OPTS", "-Xms1g -Xmx1g")
+        environment.setdefault("KAFKA_HEAP_OPTS", "-Xms1g -Xmx1g" if self.nodes == 1 else "")
         argv = [ROOT / "scripts/kafka", command, "--directory", self.directory / "kafka", *more]
         done = subprocess.run([str(a) for a in argv], env=environment, text=True,
                               capture_output=True)
@@ -133,9 +134,10 @@ class Broker:
         return done.stdout.strip()
 
     def up(self):
-        self.address = self.kafka("up", "--port", str(self.port)).splitlines()[-1]
+        self.address = self.kafka("up", "--port", self.port, "--nodes", self.nodes).splitlines()[-1]
         self.place = f"kafka:{self.address}"
-        self.pid = int((self.directory / "kafka/pid").read_text())
+        if self.nodes == 1:
+            self.pid = int((self.directory / "kafka/pid").read_text())
 
     def down(self):
         for name in list(self.live):
