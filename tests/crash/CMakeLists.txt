@@ -31,6 +31,8 @@ leat_add_script_test(crash_kafka LABEL crash prove TIMEOUT 1200
     COMMAND ${crash} --broker kafka --kills 46 --zombies 7 --cuts 8 --broker-kills 2 --parallel 2)
 leat_add_script_test(crash_cluster LABEL crash prove TIMEOUT 600
     COMMAND ${crash} --broker cluster --topology count --kills 5 --broker-kills 2)
+leat_add_script_test(crash_distant_cluster LABEL crash prove TIMEOUT 1500
+    COMMAND ${crash} --broker cluster --topology regroup --instances 3 --delay 20 --session 6 --kills 10 --cuts 4)
 leat_add_script_test(faults_local LABEL crash prove TIMEOUT 600 COMMAND ${faults} all)
 leat_add_script_test(faults_kafka LABEL crash prove TIMEOUT 900 COMMAND ${faults} --broker kafka all)
 leat_add_script_test(deliveries LABEL crash prove TIMEOUT 300

@@ -3,7 +3,7 @@
 """Kills the real binary at random and proves that nothing was lost or done twice.
 
     tests/crash/crash.py [--broker local|kafka|cluster|kafka:HOST:PORT] [--topology all|copy|count|regroup|...]
-                         [--kills N] [--zombies N] [--cuts N] [--broker-kills N] [--instances K]
+                         [--kills N] [--zombies N] [--cuts N] [--broker-kills N] [--instances K] [--delay MS]
                          [--minutes M] [--parallel N] [--seed S] [--trial I] [--keep]
 
 A campaign is a row of trials, N at a time. In each, instances are killed with SIGKILL (anywhere; in a state of
@@ -100,7 +100,7 @@ class Campaign:
             if inside() == "yes":
                 Network.run("ip", "link", "set", "lo", "up")
             if self.options.broker in OWN:
-                network = Network() if inside() == "yes" else None
+                network = Network(self.options.delay) if inside() == "yes" else None
                 kafka = Kafka(host=BROKER_ADDRESS if network else "127.0.0.1", cluster=self.options.broker == "cluster")
             while True:
                 with counter.get_lock():
@@ -161,6 +161,7 @@ def main(campaign=Campaign, text=__doc__):
     for name, default in campaign.defaults.items():
         parser.add_argument(f"--{name.replace('_', '-')}", type=int, help=f"{name} in all ({default})")
     parser.add_argument("--instances", type=int, default=3, choices=range(1, 9), metavar="1-8", help="at most")
+    parser.add_argument("--delay", type=int, default=0, metavar="MS", help="each way to the brokers; all instances run")
     parser.add_argument("--minutes", type=float, default=0, help="no new trial after that")
     parser.add_argument("--parallel", type=int, default=1, help="trials at a time")
     parser.add_argument("--session", type=float, default=0, metavar="SECONDS", help="the shortest session timeout")
@@ -171,8 +172,8 @@ def main(campaign=Campaign, text=__doc__):
     options = parser.parse_args()
     if options.broker not in ("local", *OWN) and not options.broker.startswith("kafka:"):
         parser.error(f"--broker is local, kafka, cluster or kafka:HOST:PORT, not {options.broker}")
-    if options.broker not in OWN and (options.cuts or options.broker_kills):
-        parser.error("--cuts and --broker-kills need a Kafka of its own: --broker kafka or cluster")
+    if options.broker not in OWN and (options.cuts or options.broker_kills or options.delay):
+        parser.error("--cuts, --delay and --broker-kills need a Kafka of its own: --broker kafka or cluster")
     if options.seed is None:
         options.seed = random.SystemRandom().randrange(1 << 31)
     if not inside():
@@ -182,7 +183,7 @@ def main(campaign=Campaign, text=__doc__):
         argv = [word for word in sys.argv[1:]] + ["--seed", str(options.seed)]
         os.environ["LEAT_BUILD"] = str(build_directory())
         if options.broker in ("local", *OWN):
-            return confine([sys.executable, os.path.abspath(sys.argv[0]), *argv], options.keep, bool(options.cuts))
+            return confine([sys.executable, os.path.abspath(sys.argv[0]), *argv], options.keep, bool(options.cuts or options.delay))
     return campaign(options).run()
 
 

@@ -3,17 +3,19 @@
 
 `confine` runs a program again in new mount, pid and network namespaces: when it ends, however it ends, every
 process in them ends and every interface is gone; ports on its loopback are its alone. A Network gives an
-instance a network namespace within, joined by a veth pair, and drops what comes in or goes out by iptables.
+instance a network namespace within, joined by a veth pair or by delay.py, and drops what comes in or goes out by iptables.
 Works for root and, where users may make namespaces, for users.
 """
 import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 
 from application import Failure
 
+DELAY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "delay.py")
 INSIDE = "LEAT_CRASH_INSIDE"
 BROKER_ADDRESS = "10.77.255.1"  # on the loopback of the campaign's own network
 
@@ -66,8 +68,9 @@ def confine(argv, keep, cuts):
 class Network:
     """Cables between instances and the broker, of which each can be cut in either direction."""
 
-    def __init__(self):
+    def __init__(self, delay_ms=0):
         self.cables = {}  # instance: the process that holds its namespace
+        self.delay_ms, self.delays = delay_ms, []  # each way; the processes that delay
         self.run("ip", "link", "set", "lo", "up")
         addresses = subprocess.run(["ip", "-o", "address", "show", "dev", "lo"], capture_output=True, text=True,
                                    check=True).stdout
@@ -96,7 +99,15 @@ class Network:
         near, far = f"n{number}", f"f{number}"
         base = f"10.{78 + number // 16384 % 100}.{number // 64 % 256}"
         one, two = (f"{base}.{number % 64 * 4 + end}" for end in (1, 2))
-        self.run("ip", "link", "add", near, "type", "veth", "peer", "name", far, "netns", str(holder.pid))
+        if self.delay_ms:
+            self.delays.append(subprocess.Popen([sys.executable, DELAY, near, far, str(self.delay_ms)],
+                                                stdout=subprocess.PIPE, stdin=subprocess.DEVNULL))
+            if not self.delays[-1].stdout.readline():
+                raise Failure("a delay needs /dev/net/tun")
+            self.run("ip", "link", "set", near, "mtu", "32000")
+            self.run("ip", "link", "set", far, "mtu", "32000", "netns", str(holder.pid))
+        else:
+            self.run("ip", "link", "add", near, "type", "veth", "peer", "name", far, "netns", str(holder.pid))
         self.run("ip", "address", "add", f"{one}/30", "dev", near)
         self.run("ip", "link", "set", near, "up")
         for argv in (["ip", "link", "set", "lo", "up"], ["ip", "address", "add", f"{two}/30", "dev", far],
@@ -112,6 +123,6 @@ class Network:
         self.run(*self.enter(name), "iptables", "-w", "-F")
 
     def close(self):
-        for holder in self.cables.values():
+        for holder in [*self.delays, *self.cables.values()]:
             holder.kill()
             holder.wait()

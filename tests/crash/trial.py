@@ -45,6 +45,8 @@ class Trial:
         self.session_s = self.random.choice([2, 3, 4] if self.on_kafka else [0.4, 0.7, 1])
         self.session_s = max(self.session_s, options.session)
         self.names = NAMES[:self.random.randint(min(2, options.instances), options.instances)]
+        if options.delay:
+            self.names = NAMES[:options.instances]
         self.application = Application(self.config(), kafka.spec if kafka else options.broker, f"crash-{kind}")
         if kafka:
             self.application.outsider = kafka.properties("admin")
@@ -67,6 +69,7 @@ class Trial:
         choose = self.random.choice
         session = f"{int(self.session_s * 1000)}ms"
         least = 10 if self.options.broker != "cluster" else 100  # there a commit waits for replicas, several times
+        least *= 10 if self.options.delay else 1
         return {
             **self.topology.config(),
             "broker": {"kind": "local", "directory": "data", "session_timeout": session,
@@ -396,6 +399,9 @@ class Trial:
             self.start_absent(0.8)
             if not self.later and self.random.random() < 0.5:  # else most die young: on Kafka a member needs its time
                 self.first_seen(WORKING, 2 * self.session_s if self.options.broker != "cluster" else 15)
+            if self.options.delay:  # All takes longer there, and most faults should meet open transactions.
+                self.first_seen(["open", "flushed", "offered"], 15)
+                time.sleep(self.random.uniform(0, 3))
             time.sleep(self.random.choice([0, 0.02, 0.1, 0.3]))
             self.check_alive()
             able = [name for name, (_, budget) in possible.items() if self.budget[budget] > 0 or
