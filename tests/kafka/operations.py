@@ -7,10 +7,14 @@
 Every case starts from a broker of this test. Without a NAME all of them run.
 """
 import base64
+import contextlib
 import json
 import pathlib
+import socket
+import ssl
 import subprocess
 import sys
+import threading
 import time
 
 sys.dont_write_bytecode = True  # the clone stays as it is
@@ -152,6 +156,38 @@ def quota(kafka):
     expect(len(application.consume("quota-out")) == 1300, "records are missing")
 
 
+def until_end(kafka):
+    """A worker that is done must not leave its sibling waiting in the group for the session timeout."""
+    application = Application({**COPY, "workers": 2, "broker": {"session_timeout": "50s"}}, kafka.spec, "end")
+    OPENED.append(application)
+    application.create_topic("in", 2)
+    application.create_topic("out", 2)
+    application.produce("in", [f"{n}\t1" for n in range(100)])
+    for n in range(24):
+        application.drain(("a",), 40, "--set", f"application=end-{n}")
+
+
+def certificate(_):
+    """An unknown authority and a wrong name are refused without waiting for broker.connect_timeout."""
+    listener = socket.create_server(("127.0.0.1", 0))
+    application = Application({**COPY, "broker": {"connect_timeout": "10m", "properties": {"security.protocol": "ssl"}}},
+                              f"kafka:127.0.0.1:{listener.getsockname()[1]}", "certificate")
+    OPENED.append(application)
+    pem, key = application.directory / "certificate.pem", application.directory / "key.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
+                    "/CN=another.example", "-keyout", key, "-out", pem], check=True, capture_output=True)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(pem, key)
+
+    def serve():
+        while True:
+            with contextlib.suppress(OSError):
+                context.wrap_socket(listener.accept()[0], server_side=True).recv(1)
+    threading.Thread(target=serve, daemon=True).start()
+    for trust in ([], ["--set", f'broker.properties."ssl.ca.location"={pem}']):
+        expect_words(application.run_command("run", *trust, code=1), "refuses the connection", "certificate")
+
+
 def one_node(_):
     kafka = Kafka(["transaction.state.log.replication.factor=3"])
     try:
@@ -164,7 +200,8 @@ def one_node(_):
 
 
 def main():
-    cases = {case.__name__: case for case in (premade, damaged, token_file, token_command, quota, one_node)}
+    cases = {case.__name__: case for case in (premade, damaged, token_file, token_command, quota, until_end, certificate,
+                                              one_node)}
     names = sys.argv[1:] or list(cases)
     if not set(names) <= set(cases):
         print(__doc__, "NAME:", *cases, file=sys.stderr)
