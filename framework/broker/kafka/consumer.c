@@ -26,16 +26,14 @@ static struct kafka_consumer *of(struct consumer *base)
 
 /* ---- Records ---- */
 
-enum { KAFKA_VALUE_IN_BATCH_VERSION = 0x020002ff };
-
 /* Whether the record has no headers, seen without rd_kafka_message_headers(), which allocates 512
-   bytes to learn that (a tenth of a pass-through's CPU). In librdkafka 2.0.2 a non-empty value
+   bytes to learn that. In librdkafka 2.0.2 a non-empty value
    points into the fetched batch, and in record format v2 the number of headers follows it there:
    docs/architecture.md. */
 static bool surely_no_headers(const rd_kafka_message_t *from)
 {
-    return rd_kafka_version() == KAFKA_VALUE_IN_BATCH_VERSION && from->payload != NULL &&
-           from->len > 0 && ((const uint8_t *)from->payload)[from->len] == 0;
+    return rd_kafka_version() == KAFKA_MEASURED_VERSION && from->payload != NULL && from->len > 0 &&
+           ((const uint8_t *)from->payload)[from->len] == 0;
 }
 
 static void fill_headers(const rd_kafka_message_t *from, struct broker_record *record)
@@ -87,9 +85,7 @@ static void kafka_release(struct consumer *base, struct broker_record *record)
 {
     ensure(record->handle != NULL && of(base)->records > 0);
     free((void *)(uintptr_t)record->headers);
-    rd_kafka_message_t *from = record->handle;
-    struct kafka_handle *fetcher = rd_kafka_topic_opaque(from->rkt);
-    kafka_used_add(&fetcher->used, from);
+    rd_kafka_message_destroy(record->handle);
     of(base)->records--;
     record->handle = NULL;
     record->headers = NULL;

@@ -358,7 +358,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
                                        size_t size, int64_t rtt, rd_kafka_resp_err_t code,
                                        void *opaque)
 {
-    (void)rk, (void)fd, (void)name, (void)version, (void)correlation;
+    (void)rk, (void)fd, (void)name, (void)id, (void)version, (void)correlation;
     struct kafka_handle *handle = opaque;
     ensure(handle != NULL);
     enum {
@@ -380,9 +380,9 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         note_round_trip(handle->broker, rtt);
     } else if (key == ADD_PARTITIONS) {
         note_partitions(handle);
-    } else if (key == FETCH && code == RD_KAFKA_RESP_ERR_NO_ERROR) {
+    } else if (key == FETCH && code == RD_KAFKA_RESP_ERR_NO_ERROR &&
+               rd_kafka_version() == KAFKA_MEASURED_VERSION) {
         hold_fetch(handle, size);
-        kafka_used_answered(&handle->used, id);
     }
     return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
@@ -407,11 +407,6 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
     rd_kafka_conf_set_log_cb(conf, on_log);
     rd_kafka_resp_err_t code = rd_kafka_conf_interceptor_add_on_new(conf, "leat", on_new, handle);
     ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
-    if (role != KAFKA_PRODUCER) {
-        rd_kafka_topic_conf_t *topics = rd_kafka_conf_get_default_topic_conf(conf);
-        ensure(topics != NULL); /* auto.offset.reset has made it */
-        rd_kafka_topic_conf_set_opaque(topics, handle);
-    }
     if (role == KAFKA_PRODUCER || role == KAFKA_MEMBER) { /* Nobody polls the others. */
         rd_kafka_conf_set_throttle_cb(conf, on_throttle);
     }
@@ -419,13 +414,11 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
         rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, on_token);
         rd_kafka_conf_enable_sasl_queue(conf, 1);
     }
-    kafka_used_init(&handle->used);
     char words[256];
     rd_kafka_type_t type = role == KAFKA_PRODUCER ? RD_KAFKA_PRODUCER : RD_KAFKA_CONSUMER;
     handle->rk = rd_kafka_new(type, conf, words, sizeof words);
     if (handle->rk == NULL) {
         rd_kafka_conf_destroy(conf);
-        kafka_used_finish(&handle->used);
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                          "librdkafka %s refuses the settings together: %s", rd_kafka_version_str(),
                          words);
@@ -491,9 +484,7 @@ void kafka_handle_close(struct kafka_handle *handle)
     pthread_t thread;
     bool watched = pthread_create(&thread, NULL, watch, &watchdog) == 0;
 
-    kafka_used_free(&handle->used);
     rd_kafka_destroy(handle->rk); /* closes a member too */
-    kafka_used_finish(&handle->used);
     handle->rk = NULL;
 
     if (watched) {

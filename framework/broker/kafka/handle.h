@@ -9,7 +9,6 @@
 #define LEAT_BROKER_KAFKA_HANDLE_H
 
 #include "broker/broker.h"
-#include "broker/kafka/used.h"
 
 #include <librdkafka/rdkafka.h>
 #include <pthread.h>
@@ -19,7 +18,10 @@ enum {
     KAFKA_REQUEST_MS = 10000,  /* how long a question to the cluster may take */
     KAFKA_FIGURES_MS = 1000,   /* the same, when only a figure waits for the answer */
     KAFKA_BACK_OFF_US = 20000, /* of librdkafka, after the broker has refused partitions */
-    KAFKA_RECORD_MAX = 17825792
+    KAFKA_RECORD_MAX = 17825792,
+    /* Two shortcuts leave librdkafka's documented contract (docs/architecture.md). They were tried
+       and measured with 2.0.2, and are off with every other version. */
+    KAFKA_MEASURED_VERSION = 0x020002ff
 };
 
 enum kafka_role {
@@ -36,8 +38,7 @@ struct kafka_token;
 
 typedef void kafka_report(rd_kafka_t *rk, const rd_kafka_message_t *record, void *opaque);
 
-/** The opaque of its librdkafka handle, and of the topics that it reads. It must not move while it
- * is open. */
+/** The opaque of its librdkafka handle. It must not move while it is open. */
 struct kafka_handle {
     rd_kafka_t *rk; /* NULL = closed */
     struct broker_kafka *broker;
@@ -49,7 +50,6 @@ struct kafka_handle {
        yet), and whether it refused them. */
     atomic_llong added_us;
     atomic_bool refused;
-    struct kafka_used used; /* of a member or a reader */
 };
 
 struct kafka_property_list {
