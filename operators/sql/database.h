@@ -77,6 +77,8 @@ int escapes_add(struct database *database);
 leat_bytes record_table_keep(leat_context *ctx, const void *data, size_t size);
 /** Bytes as SQL sees them: TEXT if they are UTF-8 without NUL, else BLOB; null = NULL. */
 void record_table_result(sqlite3_context *context, leat_bytes bytes);
+/** Reads a JSON number that has neither fraction nor exponent, and fits 64 bits. */
+bool record_table_integer(leat_bytes text, int64_t *integer);
 /** Reads a field of the row. `*found` is NULL if it is absent or null. Returns NULL, or a message
  *  if the column that holds it is no JSON. */
 const char *record_table_field(struct database *database, int field,

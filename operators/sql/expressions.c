@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "../base/decimal.h"
+#include "shortcut.h"
 #include "statement.h"
 #include "tokens.h"
 
@@ -151,6 +153,17 @@ leat_status expressions_get(struct expressions *expressions, size_t index, leat_
     record_fields_observe(database->fields, ctx, database->row.record, index);
     if (item->statement.field >= 0) {
         return get_field(database, item, result);
+    }
+    int64_t integer;
+    bool is_null;
+    if (shortcut_compute(item->statement.shortcut, database, &integer, &is_null)) {
+        if (item->form == EXPRESSION_TRUTH) {
+            *result = integer == 0 ? *result : (leat_bytes){"1", 1};
+        } else if (!is_null) {
+            char *text = leat_scratch(ctx, DECIMAL_SIZE);
+            *result = (leat_bytes){text, decimal_write(integer, 0, text)};
+        }
+        return LEAT_OK;
     }
     leat_status status = statement_next(&item->statement, ctx);
     if (status == LEAT_OK) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Prepares statements. statement.c runs them. */
 #include "columns.h"
+#include "shortcut.h"
 #include "statement.h"
 
 #include <stdlib.h>
@@ -147,6 +148,46 @@ static int field_alone(const struct draft *draft)
     return token[1].at >= draft->end ? draft_mark(draft, token)->field : -1;
 }
 
+/* The condition of `SELECT ... FROM record WHERE ...`, if there is no row unless it is true. */
+static const struct token *find_filter(struct draft *draft)
+{
+    const struct token *start = draft->tokens + 2, *end = start;
+    if (!token_is(start - 1, "select")) {
+        return NULL;
+    }
+    for (; end->kind != TOKEN_END && (end->bracket != NULL || !token_is(end, "from")); end++) {
+        if (token_is(end, "select")) {
+            return NULL;
+        }
+    }
+    if (end->kind == TOKEN_END || !token_is(end + 1, "record") || !token_is(end + 2, "where")) {
+        return NULL;
+    }
+    /* An aggregate function gives a row in any case. SQLite refuses one in a condition. */
+    for (const struct token *behind; start < end; start = behind + 1) {
+        behind = token_column_end(start);
+        const struct token *last = behind - (token_is(behind - 2, "as") ? 2 : 0);
+        if (memchr(start->at, '(', (size_t)(last->at - start->at)) != NULL &&
+            draft_prepare_condition(draft, start, last) != SQLITE_OK) {
+            return NULL;
+        }
+    }
+    return end + 3;
+}
+
+/* The first token of what the statement's shortcut computes, or NULL. */
+static const struct token *find_shortcut(struct draft *draft, enum draft_kind kind)
+{
+    if (kind == DRAFT_SELECT || kind == DRAFT_COLUMNS) {
+        return find_filter(draft);
+    }
+    const struct token *token = draft->tokens + 1;
+    while (token->at < draft->begin) {
+        token++;
+    }
+    return token;
+}
+
 /* `scalar` refuses aggregate functions. */
 static leat_status prepare(struct statement *statement, struct database *database,
                            leat_context *ctx, const char *text, enum draft_kind kind, bool scalar)
@@ -171,6 +212,8 @@ static leat_status prepare(struct statement *statement, struct database *databas
     }
     if (status == LEAT_OK) {
         statement->field = kind == DRAFT_EXPRESSION ? field_alone(&draft) : -1;
+        const struct token *start = find_shortcut(&draft, kind);
+        statement->shortcut = start == NULL ? NULL : shortcut_compile(&draft, start);
         status = compile(statement, &draft);
     }
     (void)sqlite3_finalize(resolved);
@@ -221,6 +264,7 @@ void statement_finish(struct statement *statement)
     (void)sqlite3_finalize(statement->plain);
     columns_free(statement->columns, statement->column_count);
     free(statement->json.data);
+    free(statement->shortcut);
 }
 
 bool statement_assigns_time(const struct statement *statement)

@@ -99,8 +99,7 @@ const char *record_table_field(struct database *database, int field,
     return wrong;
 }
 
-/* Reads a JSON number that has neither fraction nor exponent, and fits 64 bits. */
-static bool read_integer(leat_bytes text, int64_t *integer)
+bool record_table_integer(leat_bytes text, int64_t *integer)
 {
     const char *at = text.data, *end = at + text.size;
     bool negative = *at == '-';
@@ -123,7 +122,7 @@ static bool read_integer(leat_bytes text, int64_t *integer)
 static void result_number(sqlite3_context *context, struct database *database, leat_bytes text)
 {
     int64_t integer = 0;
-    if (read_integer(text, &integer)) {
+    if (record_table_integer(text, &integer)) {
         sqlite3_result_int64(context, integer);
         return;
     }

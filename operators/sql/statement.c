@@ -2,6 +2,7 @@
 #include "statement.h"
 
 #include "columns.h"
+#include "shortcut.h"
 
 #include <math.h>
 #include <string.h>
@@ -199,13 +200,19 @@ static leat_status read_row(struct statement *statement, leat_context *ctx, leat
 leat_status statement_forward(struct statement *statement, leat_context *ctx,
                               const leat_record *own, uint64_t *count)
 {
+    int64_t truth;
+    bool is_null;
+    *count = 0;
+    if (shortcut_compute(statement->shortcut, statement->database, &truth, &is_null) &&
+        truth == 0) {
+        return LEAT_OK;
+    }
     leat_header *headers = NULL;
     if (statement->header_count > 0) {
         size_t most = own->header_count + (size_t)statement->header_count;
         headers = leat_scratch(ctx, most * sizeof *headers);
     }
     leat_status status;
-    *count = 0;
     while ((status = statement_next(statement, ctx)) == LEAT_OK) {
         leat_record out = *own;
         status = statement->one_row && *count > 0

@@ -21,6 +21,7 @@ struct statement {
     int key, value, timestamp; /* Where a row has them, -1 = not at all. */
     bool names_key;            /* The column key is not just that of `record.*`. */
     int field;                 /* the field that an expression is alone, or -1 */
+    struct shortcut *shortcut; /* an expression, or the WHERE of a SELECT, if it is plain */
     bool one_row;              /* Its owner sets this to make a second row a bad record. */
     struct json_text json;     /* the value of the present row */
 };

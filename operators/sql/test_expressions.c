@@ -126,6 +126,97 @@ Test(sql_expressions, refuse_aggregate_functions_and_all_but_an_expression)
     expect_mistake(&columns, JSON, "a FROM record", "expected only result columns");
 }
 
+static unsigned roll(uint64_t *dice, unsigned sides)
+{
+    *dice = *dice * UINT64_C(6364136223846793005) + 1;
+    return (unsigned)(*dice >> 33) % sides;
+}
+
+#define PICK(dice, list) (list)[roll(dice, sizeof(list) / sizeof *(list))]
+
+/* Operators mostly stand without brackets, so that their precedence counts. */
+static void write_expression(uint64_t *dice, sqlite3_str *text, unsigned depth)
+{
+    static const char *const operands[] = {"a", "b", "a", "b", "0", "1", "-3", "7", "NULL", "'x'"};
+    static const char *const infixes[] = {" OR ", " AND ", " AND NOT ", " IS ", " IS NOT ", "=",
+                                          "==",   "!=",    "<>",        "<",    "<=",       ">",
+                                          ">=",   "+",     " - ",       "*",    "/",        "%"};
+    static const char *const lists[] = {" IN (1, 7)", " NOT IN (b, NULL)", " IN ('x', 'xy')"};
+    unsigned shape = depth == 0 ? 0 : roll(dice, 8);
+    if (shape == 0) {
+        sqlite3_str_appendall(text, PICK(dice, operands));
+        return;
+    }
+    sqlite3_str_appendall(text, shape == 1 ? "(NOT " : shape == 2 ? "(" : "");
+    write_expression(dice, text, depth - 1);
+    sqlite3_str_appendall(text, shape == 3 ? PICK(dice, lists) : PICK(dice, infixes));
+    if (shape != 3) {
+        write_expression(dice, text, depth - 1);
+    }
+    sqlite3_str_appendall(text, shape <= 2 ? ")" : "");
+}
+
+/* An operator that computes its text as it is, and inside a function, which has no shortcut. */
+static leat_status both_init(leat_context *ctx, void **self)
+{
+    const char *text = leat_param_string(ctx, "text");
+    char *wrapped = sqlite3_mprintf("coalesce(%s, NULL)", text);
+    const struct expression list[] = {{"label", text, EXPRESSION_KEY},
+                                      {"label", wrapped, EXPRESSION_KEY},
+                                      {"label", text, EXPRESSION_TRUTH},
+                                      {"label", wrapped, EXPRESSION_TRUTH}};
+    struct expressions *expressions = NULL;
+    leat_status status = expressions_compile(ctx, list, 4, &expressions);
+    sqlite3_free(wrapped);
+    *self = expressions;
+    return status;
+}
+
+static leat_status both_process(void *self, leat_context *ctx, const leat_record *record)
+{
+    leat_status status = LEAT_OK;
+    expressions_bind(self, ctx, record);
+    for (size_t i = 0; status == LEAT_OK && i < 4; i += 2) {
+        leat_bytes plain = {0}, wrapped = {0};
+        status = expressions_get(self, i, &plain);
+        status = status == LEAT_OK ? expressions_get(self, i + 1, &wrapped) : status;
+        cr_assert(status != LEAT_OK ||
+                      ((plain.data == NULL) == (wrapped.data == NULL) &&
+                       plain.size == wrapped.size &&
+                       (plain.size == 0 || memcmp(plain.data, wrapped.data, plain.size) == 0)),
+                  "%s of %.*s", leat_param_string(ctx, "text"), (int)record->value.size,
+                  (const char *)record->value.data);
+    }
+    return LEAT_OK;
+}
+
+Test(sql_expressions, give_with_a_shortcut_what_sqlite_gives)
+{
+    static const leat_operator both = {
+        LEAT_OPERATOR_SIZES, .name = "both",    .version = "1",          .summary = "both",
+        .params = params,    .init = both_init, .process = both_process, .close = probe_close};
+    static const char *const values[] = {
+        "0",   "1",  "7",    "-7",    "2",     "null",   "true",        "false",
+        "1.0", "[]", "\"\"", "\"x\"", "\"7\"", "\"xy\"", "\"\\u0078\"", "4611686018427387904"};
+    uint64_t dice = 1;
+    for (int i = 0; i < 150; i++) {
+        sqlite3_str *text = sqlite3_str_new(NULL);
+        sqlite3_str_appendall(text, "("); /* A field alone would keep its text. */
+        write_expression(&dice, text, 1 + roll(&dice, 3));
+        sqlite3_str_appendall(text, ")");
+        leat_driver *driver = leat_driver_create(&both, PARAMS("text", sqlite3_str_value(text)));
+        cr_assert_str_empty(leat_driver_error(driver));
+        for (int j = 0; j < 30; j++) {
+            char value[80];
+            const char *a = PICK(&dice, values);
+            (void)snprintf(value, sizeof value, "{\"a\":%s,\"b\":%s}", a, PICK(&dice, values));
+            send_text(driver, "k", value);
+        }
+        leat_driver_destroy(driver);
+        sqlite3_free(sqlite3_str_finish(text));
+    }
+}
+
 Test(sql_expressions, tell_sql_from_names_and_split_lists)
 {
     const char *const sql[] = {"a", "km/h", "order.items[0].sku * 2", "f(a, b)", "NOT a", "2024"};

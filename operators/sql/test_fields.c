@@ -192,3 +192,11 @@ Test(sql_fields, warns_of_a_missing_field_and_of_a_column_that_hides_one)
     expect_warning(driver, "column:value", "write value.value for the field");
     leat_driver_destroy(driver);
 }
+
+Test(sql_fields, give_a_row_without_the_record_although_a_plain_condition_fails)
+{
+    expect_row("SELECT count(*) AS n FROM record WHERE a = 2", "{\"a\":1}", "k1", "{\"n\":0}");
+    expect_row("SELECT 1 AS value FROM record WHERE a = 2 UNION ALL SELECT 2", "{\"a\":1}", "k1",
+               "2");
+    expect_bad("SELECT a FROM record WHERE a = 2", "{\"a\":1", "not JSON");
+}

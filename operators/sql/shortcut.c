@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "shortcut.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { INSTRUCTION_LIMIT = 64, TEXT_LIMIT = 1024 * 1024 };
+
+/* TYPE_OTHER is a value of which only this is known: it is not NULL. */
+enum type { TYPE_NULL, TYPE_INTEGER, TYPE_TEXT, TYPE_OTHER };
+
+struct operand {
+    enum type type;
+    int64_t integer; /* or the size of the text */
+    const char *text;
+};
+
+enum operation {
+    OP_FIELD,
+    OP_CONSTANT,
+    OP_NOT,
+    OP_IN,
+    OP_OR,
+    OP_AND,
+    OP_IS,
+    OP_EQUAL,
+    OP_UNEQUAL,
+    OP_LESS,
+    OP_AT_MOST,
+    OP_GREATER,
+    OP_AT_LEAST,
+    OP_ADD,
+    OP_SUBTRACT,
+    OP_MULTIPLY,
+    OP_DIVIDE,
+    OP_REMAINDER
+};
+
+struct instruction {
+    enum operation operation;
+    int number; /* the field, or the length of the list of IN */
+    struct operand constant;
+};
+
+/* A program for a stack of operands. */
+struct shortcut {
+    int count;
+    struct instruction program[INSTRUCTION_LIMIT];
+    char text[]; /* A copy of the draft's text, which holds the strings. */
+};
+
+/* ---- Compiling. SQLite has accepted the text, so false only means that it is not plain. ---- */
+
+/* SQLite's order of precedence. */
+enum level { LEVEL_OR, LEVEL_AND, LEVEL_EQUAL, LEVEL_ORDER, LEVEL_SUM, LEVEL_PRODUCT, LEVELS };
+
+static const struct infix {
+    const char *text;
+    enum level level;
+    enum operation operation;
+} infixes[] = {
+    {"or", LEVEL_OR, OP_OR},
+    {"and", LEVEL_AND, OP_AND},
+    {"is", LEVEL_EQUAL, OP_IS},
+    {"in", LEVEL_EQUAL, OP_IN},
+    {"==", LEVEL_EQUAL, OP_EQUAL},
+    {"=", LEVEL_EQUAL, OP_EQUAL},
+    {"!=", LEVEL_EQUAL, OP_UNEQUAL},
+    {"<>", LEVEL_EQUAL, OP_UNEQUAL},
+    {"<=", LEVEL_ORDER, OP_AT_MOST},
+    {"<", LEVEL_ORDER, OP_LESS},
+    {">=", LEVEL_ORDER, OP_AT_LEAST},
+    {">", LEVEL_ORDER, OP_GREATER},
+    {"+", LEVEL_SUM, OP_ADD},
+    {"-", LEVEL_SUM, OP_SUBTRACT},
+    {"*", LEVEL_PRODUCT, OP_MULTIPLY},
+    {"/", LEVEL_PRODUCT, OP_DIVIDE},
+    {"%", LEVEL_PRODUCT, OP_REMAINDER},
+};
+
+struct parser {
+    const struct draft *draft;
+    const struct token *token;
+    struct shortcut *shortcut;
+};
+
+static bool parse(struct parser *parser, enum level level);
+
+static bool emit(struct parser *parser, struct instruction instruction)
+{
+    struct shortcut *shortcut = parser->shortcut;
+    if (shortcut->count == INSTRUCTION_LIMIT) {
+        return false;
+    }
+    shortcut->program[shortcut->count++] = instruction;
+    return true;
+}
+
+static bool take(struct parser *parser, const char *text)
+{
+    bool found = token_is(parser->token, text);
+    parser->token += found;
+    return found;
+}
+
+/* An operator of two characters may be two tokens. */
+static const struct infix *infix_at(const struct token *token)
+{
+    for (size_t i = 0; i < sizeof infixes / sizeof *infixes; i++) {
+        const char *text = infixes[i].text;
+        if (token->kind == TOKEN_OTHER ? strncmp(token->at, text, strlen(text)) == 0
+                                       : token_is(token, text)) {
+            return &infixes[i];
+        }
+    }
+    return NULL;
+}
+
+static bool parse_operand(struct parser *parser)
+{
+    if (take(parser, "(")) {
+        return parse(parser, LEVEL_OR) && take(parser, ")");
+    }
+    bool negative = take(parser, "-");
+    const struct token *token = parser->token;
+    int field = draft_mark(parser->draft, token)->field;
+    struct operand constant = {TYPE_NULL};
+    if (token->kind == TOKEN_END || (negative && token->kind != TOKEN_NUMBER)) {
+        return false;
+    }
+    parser->token++;
+    if (field >= 0) {
+        return emit(parser, (struct instruction){OP_FIELD, field});
+    }
+    if (token->kind == TOKEN_NUMBER &&
+        record_table_integer((leat_bytes){token->at, (size_t)token->size}, &constant.integer)) {
+        constant.type = TYPE_INTEGER;
+        constant.integer *= negative ? -1 : 1;
+    } else if (token->kind == TOKEN_STRING && *token->at == '\'' &&
+               memchr(token->at + 1, '\'', (size_t)token->size - 2) == NULL) {
+        constant = (struct operand){TYPE_TEXT, token->size - 2,
+                                    parser->shortcut->text + (token->at + 1 - parser->draft->text)};
+    } else if (!token_is(token, "null")) {
+        return false;
+    }
+    return emit(parser, (struct instruction){OP_CONSTANT, .constant = constant});
+}
+
+static bool parse_list(struct parser *parser, int *length)
+{
+    for (bool more = take(parser, "("); more; more = take(parser, ",")) {
+        if (!parse(parser, LEVEL_OR)) {
+            return false;
+        }
+        ++*length;
+    }
+    return *length > 0 && take(parser, ")");
+}
+
+static bool parse(struct parser *parser, enum level level)
+{
+    if (level == LEVELS) {
+        return parse_operand(parser);
+    }
+    if (level == LEVEL_EQUAL && take(parser, "not")) {
+        return parse(parser, level) && emit(parser, (struct instruction){OP_NOT});
+    }
+    for (bool plain = parse(parser, level + 1); plain;) {
+        bool negated = token_is(parser->token, "not") && token_is(parser->token + 1, "in");
+        const struct infix *infix = infix_at(parser->token + negated);
+        if (infix == NULL || infix->level != level) {
+            return true;
+        }
+        parser->token += negated;
+        for (const char *end = parser->token->at + strlen(infix->text); parser->token->at < end;) {
+            parser->token++;
+        }
+        negated = negated || (infix->operation == OP_IS && take(parser, "not"));
+        struct instruction instruction = {infix->operation};
+        plain = (infix->operation == OP_IN ? parse_list(parser, &instruction.number)
+                                           : parse(parser, level + 1)) &&
+                emit(parser, instruction) &&
+                (!negated || emit(parser, (struct instruction){OP_NOT}));
+    }
+    return false;
+}
+
+struct shortcut *shortcut_compile(const struct draft *draft, const struct token *start)
+{
+    size_t size = strlen(draft->text) + 1;
+    struct parser parser = {draft, start, calloc(1, sizeof *parser.shortcut + size)};
+    if (parser.shortcut == NULL) {
+        return NULL;
+    }
+    memcpy(parser.shortcut->text, draft->text, size);
+    if (parse(&parser, LEVEL_OR) && parser.token->at >= draft->end) {
+        return parser.shortcut;
+    }
+    free(parser.shortcut);
+    return NULL;
+}
+
+/* ---- Computing. False means that there is no answer. ---- */
+
+static struct operand integer_of(int64_t integer)
+{
+    return (struct operand){TYPE_INTEGER, integer, ""};
+}
+
+static bool read_field(struct database *database, int field, struct operand *operand)
+{
+    const struct leat_json_pick *pick = NULL;
+    if (record_table_field(database, field, &pick) != NULL) {
+        return false;
+    }
+    *operand = (struct operand){pick == NULL ? TYPE_NULL : TYPE_OTHER};
+    if (pick == NULL) {
+        return true;
+    }
+    const leat_json_field *value = &pick->value;
+    if (value->kind == LEAT_JSON_NUMBER && record_table_integer(value->text, &operand->integer)) {
+        operand->type = TYPE_INTEGER;
+    } else if (value->kind == LEAT_JSON_STRING && !value->escaped) {
+        *operand = (struct operand){TYPE_TEXT, (int64_t)value->text.size, value->text.data};
+    } else if (value->kind == LEAT_JSON_TRUE || value->kind == LEAT_JSON_FALSE) {
+        *operand = integer_of(value->kind == LEAT_JSON_TRUE);
+    }
+    return value->text.size < TEXT_LIMIT; /* SQLite refuses a text from some size on. */
+}
+
+/* Neither is NULL. */
+static bool compare(const struct operand *a, const struct operand *b, int *order)
+{
+    if (a->type != b->type || a->type == TYPE_OTHER) {
+        return false;
+    }
+    size_t shared = (size_t)(a->integer < b->integer ? a->integer : b->integer);
+    *order = a->type == TYPE_TEXT ? memcmp(a->text, b->text, shared) : 0;
+    if (*order == 0) {
+        *order = (a->integer > b->integer) - (a->integer < b->integer);
+    }
+    return true;
+}
+
+/* The list lies behind `a`. Here and below the result replaces `a`. */
+static bool apply_in(struct operand *a, int length)
+{
+    struct operand result = integer_of(0);
+    if (a->type == TYPE_NULL) {
+        return true;
+    }
+    for (int i = 1; i <= length; i++) {
+        int order = 1;
+        if (a[i].type == TYPE_NULL) {
+            result.type = TYPE_NULL;
+        } else if (!compare(a, &a[i], &order)) {
+            return false;
+        } else if (order == 0) {
+            result = integer_of(1);
+            break;
+        }
+    }
+    *a = result;
+    return true;
+}
+
+static bool apply_logic(struct operand *a, const struct operand *b, bool decisive)
+{
+    if (a->type > TYPE_INTEGER || b->type > TYPE_INTEGER) {
+        return false;
+    }
+    if ((a->type == TYPE_INTEGER && (a->integer != 0) == decisive) ||
+        (b->type == TYPE_INTEGER && (b->integer != 0) == decisive)) {
+        *a = integer_of(decisive);
+    } else if (a->type == TYPE_NULL || b->type == TYPE_NULL) {
+        *a = (struct operand){TYPE_NULL};
+    } else {
+        *a = integer_of(!decisive);
+    }
+    return true;
+}
+
+static bool apply_arithmetic(enum operation operation, int64_t *a, int64_t b)
+{
+    switch (operation) {
+    case OP_ADD:
+        return !__builtin_add_overflow(*a, b, a);
+    case OP_SUBTRACT:
+        return !__builtin_sub_overflow(*a, b, a);
+    case OP_MULTIPLY:
+        return !__builtin_mul_overflow(*a, b, a);
+    default:
+        if (b <= 0) {
+            return false;
+        }
+        *a = operation == OP_DIVIDE ? *a / b : *a % b;
+        return true;
+    }
+}
+
+static bool apply(enum operation operation, struct operand *a, const struct operand *b)
+{
+    if (operation == OP_OR || operation == OP_AND) {
+        return apply_logic(a, b, operation == OP_OR);
+    }
+    if (a->type == TYPE_NULL || b->type == TYPE_NULL) {
+        *a = operation == OP_IS ? integer_of(a->type == b->type) : (struct operand){TYPE_NULL};
+        return true;
+    }
+    if (operation >= OP_ADD) {
+        return a->type == TYPE_INTEGER && b->type == TYPE_INTEGER &&
+               apply_arithmetic(operation, &a->integer, b->integer);
+    }
+    /* What each comparison gives for less, equal and greater. */
+    static const bool truths[][3] = {
+        [OP_IS] = {0, 1, 0},      [OP_EQUAL] = {0, 1, 0},   [OP_UNEQUAL] = {1, 0, 1},
+        [OP_LESS] = {1, 0, 0},    [OP_AT_MOST] = {1, 1, 0}, [OP_GREATER] = {0, 0, 1},
+        [OP_AT_LEAST] = {0, 1, 1}};
+    int order = 0;
+    if (!compare(a, b, &order)) {
+        return false;
+    }
+    *a = integer_of(truths[operation][(order >= 0) + (order > 0)]);
+    return true;
+}
+
+/* All operands are computed. So whatever SQLite would fail on, in any order, gives no answer. */
+bool shortcut_compute(const struct shortcut *shortcut, struct database *database, int64_t *integer,
+                      bool *is_null)
+{
+    struct operand stack[1 + INSTRUCTION_LIMIT], *top = stack;
+    bool known = shortcut != NULL;
+    *top = (struct operand){TYPE_OTHER};
+    for (int i = 0; known && i < shortcut->count; i++) {
+        const struct instruction *instruction = &shortcut->program[i];
+        if (instruction->operation == OP_FIELD) {
+            known = read_field(database, instruction->number, ++top);
+        } else if (instruction->operation == OP_CONSTANT) {
+            *++top = instruction->constant;
+        } else if (instruction->operation == OP_NOT) {
+            known = top->type <= TYPE_INTEGER;
+            top->integer = top->type == TYPE_INTEGER && top->integer == 0;
+        } else if (instruction->operation == OP_IN) {
+            top -= instruction->number;
+            known = apply_in(top, instruction->number);
+        } else {
+            top--;
+            known = apply(instruction->operation, top, top + 1);
+        }
+    }
+    *integer = top->integer;
+    *is_null = top->type == TYPE_NULL;
+    return known && top->type <= TYPE_INTEGER;
+}
