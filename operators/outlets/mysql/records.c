@@ -69,6 +69,41 @@ static leat_status describe_statements(struct records *records, struct session *
     return status;
 }
 
+/* The description of a result does not tell which columns are generated, but the catalogue does. */
+static leat_status mark_generated(struct upsert_table *table, struct session *session,
+                                  leat_context *ctx, const MYSQL_FIELD *first)
+{
+    static const char question[] =
+        "SELECT LEFT(GROUP_CONCAT(column_name SEPARATOR 0x00), 1000) FROM "
+        "information_schema.columns WHERE table_schema = ? AND table_name = ? AND "
+        "generation_expression <> ''";
+    enum { NAMES_SIZE = 4096 };
+    MYSQL_BIND place[2];
+    for (int i = 0; i < 2; i++) { /* The next question frees `first`. */
+        const char *name = i == 0 ? first->db : first->org_table;
+        size_t size = strlen(name);
+        place[i] = (MYSQL_BIND){.buffer_type = MYSQL_TYPE_STRING,
+                                .buffer = memcpy(leat_scratch(ctx, size + 1), name, size + 1),
+                                .buffer_length = size};
+    }
+    leat_status status = session_prepare(session, ctx, SESSION_QUESTION, question, NULL);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    char *names = memset(leat_scratch(ctx, NAMES_SIZE + 2), 0, NAMES_SIZE + 2);
+    MYSQL_BIND answer = {
+        .buffer_type = MYSQL_TYPE_STRING, .buffer = names, .buffer_length = NAMES_SIZE};
+    bool found = false;
+    (void)mysql_stmt_bind_param(session->statements[SESSION_QUESTION], place);
+    status = session_ask(session, ctx, SESSION_QUESTION, &answer, &found);
+    for (const char *name = names; *name != 0; name += strlen(name) + 1) {
+        for (size_t i = 0; i < table->count; i++) {
+            table->columns[i].generated |= strcmp(table->columns[i].name, name) == 0;
+        }
+    }
+    return status;
+}
+
 static leat_status describe_table(struct records *records, struct session *session,
                                   leat_context *ctx)
 {
@@ -93,7 +128,8 @@ static leat_status describe_table(struct records *records, struct session *sessi
                                    .binary = place.column == COLUMN_BINARY,
                                    .json = place.column == COLUMN_JSON};
     }
-    return upsert_check(table, ctx);
+    status = upsert_check(table, ctx);
+    return status != LEAT_OK ? status : mark_generated(table, session, ctx, &columns[0]);
 }
 
 /* The server takes 0 in an AUTO_INCREMENT column as the request for a new number. That is kept for

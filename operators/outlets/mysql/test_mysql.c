@@ -206,6 +206,8 @@ Test(mysql, a_number_is_one_beside_numbers_and_a_text_beside_texts)
     cases_expect_rows(&db, "UPDATE t SET total = total + :value.n WHERE id = :value.id",
                       "a {\"id\":7,\"n\":\"0.01\"}\na {\"id\":7,\"n\":1e-2}",
                       "SELECT total FROM t ORDER BY id", "0.00 12345678901234567.02");
+    cases_expect_rows(&db, "DELETE FROM t WHERE CAST(id AS CHAR) = :value.id", "a {\"id\":7}",
+                      "SELECT id FROM t", "007");
 }
 
 Test(mysql, the_server_changes_no_value_in_silence)
@@ -237,6 +239,8 @@ Test(mysql, a_text_that_is_no_number_finds_no_row_by_its_first_digits)
         cases_expect(&db, PARAMS("write", "DELETE FROM numbered WHERE id = :key"), keys[i],
                      "failed at 0: is no number");
     }
+    cases_expect(&db, PARAMS("write", "DELETE FROM numbered WHERE id = :key AND EXISTS (SELECT 1)"),
+                 "5x {}", "failed at 0: is no number");
     cases_expect_rows(&db, "DELETE FROM numbered WHERE id = :key", "006 {}\n+0.7e1 {}",
                       "SELECT id FROM numbered ORDER BY id", "0 5");
 }
@@ -275,6 +279,16 @@ Test(mysql, upserts_rows_by_their_fields)
         "written");
     cases_expect_answer(&db, "SELECT concat_ws('|', id, `a``b`, unix_timestamp(at), j) FROM t",
                         "0|12345678901234567.01|1714564800.123456|\"x\"");
+}
+
+Test(mysql, upsert_ignores_the_fields_of_generated_columns)
+{
+    (void)ask("CREATE TABLE t (id int PRIMARY KEY, a int, twice int AS (2 * a) STORED, "
+              "thrice int AS (3 * a) VIRTUAL)");
+    cases_expect(&db, PARAMS("upsert", "t"),
+                 "1 {\"a\":1,\"twice\":0,\"thrice\":0}\n1 {\"a\":2,\"twice\":0,\"thrice\":0}",
+                 "written");
+    cases_expect_answer(&db, "SELECT concat_ws('|', id, a, twice, thrice) FROM t", "1|2|4|6");
 }
 
 Test(mysql, a_batch_gives_the_same_tables_as_single_rows)

@@ -77,7 +77,7 @@ leat_status values_describe(struct session *session, leat_context *ctx,
     }
     for (size_t i = 0; i < usage->count; i++) {
         const struct usage_parameter *use = &usage->parameters[i];
-        bool ours = use->role == USAGE_STORED || !usage->nested;
+        bool ours = use->role == USAGE_STORED || use->outer || !usage->nested;
         const MYSQL_FIELD *column = ours ? find_column(use, columns, count) : NULL;
         bool numeric = places[i].numeric;
         /* MySQL compares a subquery's text with a number as doubles, which confuses long ids. */

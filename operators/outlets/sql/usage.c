@@ -290,18 +290,26 @@ static bool widen(const struct syntax *s, struct span *span)
     return true;
 }
 
+/* Whether the call of the function at the node gives a text. */
+static bool returns_text(const struct syntax *s, size_t i)
+{
+    size_t sign = find(s, i + 2, i + 1, "AS USING ,");
+    bool to_text = is(s, sign, "USING") || is(s, sign + 1, "TEXT CHAR VARCHAR");
+    return is(s, i, TEXT_FUNCTIONS) || (is(s, i, "CAST CONVERT") && to_text);
+}
+
 /* The column that the operand from this node on is, or 0. It may be wrapped in what keeps a text a
    text, or be the result of a subquery. A function that returns text counts as a column. */
 static size_t column_at(const struct syntax *s, size_t i)
 {
     while (is(s, i, "( SELECT DISTINCT BINARY") ||
-           (is(s, i, "VALUES LOWER UPPER TRIM COALESCE IFNULL ANY") && is(s, i + 1, "("))) {
+           (is(s, i, "VALUES LOWER UPPER TRIM COALESCE IFNULL NULLIF ANY") && is(s, i + 1, "("))) {
         i++;
     }
     if (!is_name(s, i) || is(s, i, "NULL TRUE FALSE CASE INTERVAL NOT CURRENT_TIMESTAMP")) {
         return 0;
     }
-    if (is(s, i, TEXT_FUNCTIONS) && is(s, i + 1, "(")) {
+    if (is(s, i + 1, "(") && returns_text(s, i)) {
         return is(s, next(s, i + 1), ":: " ARITHMETIC) ? 0 : i;
     }
     i = last_part(s, i);
@@ -353,14 +361,17 @@ static struct comparison compare_item(const struct syntax *s, struct span span, 
     }
     size_t outer = at(s, bracket)->parent;
     size_t sign = is(s, outer - 1, "IN") ? outer - 1 : operator_before(s, bracket);
-    if (is_call(s, bracket) || !is(s, sign - 1, ")")) {
+    size_t behind = next(s, bracket);
+    bool left = is(s, behind, EQUALITY " " ORDER) && is(s, behind + 1, "(");
+    if (is_call(s, bracket) || (!left && !is(s, sign - 1, ")"))) {
         return (struct comparison){0};
     }
     int number = 0;
     for (size_t i = bracket + 1; i < span.first; i = next(s, i)) {
         number += is(s, i, ",");
     }
-    return (struct comparison){sign, column_at(s, nth_item(s, previous(s, sign), number))};
+    size_t other = left ? behind + 1 : previous(s, sign);
+    return (struct comparison){left ? behind : sign, column_at(s, nth_item(s, other, number))};
 }
 
 static struct comparison compare(const struct syntax *s, struct span span)
@@ -373,6 +384,9 @@ static struct comparison compare(const struct syntax *s, struct span span)
     if (is(s, span.first - 1, "WHEN") && is(s, span.last + 1, "THEN")) {
         return (struct comparison){parent,
                                    is(s, parent + 1, "WHEN") ? 0 : column_at(s, parent + 1)};
+    }
+    if (is(s, span.first - 1, "CASE") && is(s, span.last + 1, "WHEN")) {
+        return (struct comparison){parent, column_at(s, span.last + 2)};
     }
     size_t sign = span.last + 1 + is(s, span.last + 1, "NOT");
     if (is(s, sign, EQUALITY " " ORDER)) {
@@ -414,6 +428,14 @@ static bool is_in_condition(const struct syntax *s, size_t i)
         i = level;
     }
     return false;
+}
+
+static bool is_outer(const struct syntax *s, size_t i)
+{
+    while (i != 0 && !is(s, at(s, i)->parent + 1, "SELECT WITH")) {
+        i = at(s, i)->parent;
+    }
+    return i == 0 && is(s, 1, "UPDATE DELETE");
 }
 
 static bool is_same_name(const struct syntax *s, size_t i, size_t j)
@@ -460,7 +482,8 @@ static struct comparison compare_alias(const struct syntax *s, size_t alias)
 
 static struct usage_parameter classify(const struct syntax *s, const char *text, size_t node)
 {
-    struct usage_parameter use = {.position = -1, .condition = is_in_condition(s, node)};
+    struct usage_parameter use = {
+        .position = -1, .condition = is_in_condition(s, node), .outer = is_outer(s, node)};
     size_t item = node;
     while (item != 0 && at(s, item)->item_end <= node) {
         item--;

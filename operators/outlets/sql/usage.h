@@ -24,6 +24,7 @@ struct usage_parameter {
     enum usage_role role;
     bool bare;      /* Nothing stands between the parameter and its role. */
     bool derived;   /* It reaches its comparison as the result of a subquery. */
+    bool outer;     /* It stands in UPDATE or DELETE, outside every subquery. */
     bool ordered;   /* It is compared for order, not only for equality. */
     bool condition; /* It is part of a comparison, or of WHERE, WHEN, ON or HAVING. */
     char *column;   /* that it is stored in or compared with, without quotes; NULL: none is named */
