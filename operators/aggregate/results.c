@@ -14,15 +14,14 @@ struct results {
     leat_store *entries;        /* NULL unless `having` is applied to a table. */
 };
 
-static leat_status check_window_key(leat_context *ctx, bool having, bool updates)
+static leat_status check_window_key(leat_context *ctx, bool windowed, bool withdraws)
 {
-    bool windowed = strcmp(leat_param_string(ctx, "window"), "none") != 0;
     bool window_key = leat_param_bool(ctx, "window_key");
     if (window_key && !windowed) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "`window_key` has no effect without a window; remove it, or set `window`");
     }
-    if (having && windowed && updates && !window_key) {
+    if (withdraws && windowed && !window_key) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "`having` with a window and emit \"update\" needs \"window_key\": true, "
                          "so that a tombstone can name its window; set it, or use emit \"close\"");
@@ -32,11 +31,13 @@ static leat_status check_window_key(leat_context *ctx, bool having, bool updates
 
 leat_status results_open(leat_context *ctx, struct results **made)
 {
-    const struct expression having = {"having", leat_param_string(ctx, "having"), EXPRESSION_TRUTH};
+    bool windowed = strcmp(leat_param_string(ctx, "window"), "none") != 0;
+    const struct expression having = {"having", leat_param_string(ctx, "having"), EXPRESSION_TRUTH,
+                                      .numeric_value =
+                                          !windowed && leat_param_count(ctx, "columns") == 0};
     bool filters = having.text[0] != 0;
-    bool updates = strcmp(leat_param_string(ctx, "window"), "none") == 0 ||
-                   strcmp(leat_param_string(ctx, "emit"), "update") == 0;
-    leat_status status = check_window_key(ctx, filters, updates);
+    bool updates = !windowed || strcmp(leat_param_string(ctx, "emit"), "update") == 0;
+    leat_status status = check_window_key(ctx, windowed, filters && updates);
     if (status != LEAT_OK || !(filters || leat_param_bool(ctx, "window_key"))) {
         return status;
     }

@@ -157,6 +157,15 @@ Test(arguments, count_only_where_the_filter_holds)
     finish(driver);
 }
 
+Test(groups, of_a_list_do_not_merge_ids_that_have_lost_digits)
+{
+    leat_driver *driver = open_node("'by':['value->>`a`','b'],", "");
+    step(driver, "", "{'a':1.5,'b':12345678901234567890123}", 1,
+         "[1.5,12345678901234567890123] 1;");
+    bad(driver, "", "{'a':12345678901234567890123}", "digits were lost");
+    finish(driver);
+}
+
 Test(columns, with_a_mistake_are_refused)
 {
 #define HOPPING ",'window':'hopping','size':'2s','advance':'1s'"
@@ -427,6 +436,15 @@ Test(having, gives_a_tombstone_only_after_a_result_that_passed)
     step(driver, "a", "", 1, "");
     step(driver, "a", "", 1, "a 2;");
     step(driver, "a", "", 1, "a;");
+    finish(driver);
+}
+
+Test(having, compares_a_plain_result_as_a_number)
+{
+    leat_driver *driver = open_node("'having':'value > 9 AND value <> `11`',", "'function':'sum'");
+    step(driver, "a", "2", 1, "");
+    step(driver, "a", "8.5", 1, "a 10.5;");
+    step(driver, "a", "0.5", 1, "a;");
     finish(driver);
 }
 

@@ -67,7 +67,7 @@ static leat_status open_expressions(struct clause *clause, leat_context *ctx)
     }
     for (size_t i = 0; i < count; i++) {
         list[i] = (struct expression){"by", leat_param_item(ctx, "by", i),
-                                      count == 1 ? EXPRESSION_KEY : EXPRESSION_JSON};
+                                      count == 1 ? EXPRESSION_KEY : EXPRESSION_ITEM};
     }
     list[count] = (struct expression){label, leat_param_string(ctx, label), EXPRESSION_TRUTH};
     leat_status status =

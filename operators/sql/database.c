@@ -187,6 +187,17 @@ void database_bind(struct database *database, leat_context *ctx, const leat_reco
     record_fields_observe(database->fields, ctx, record, 0);
 }
 
+static bool declare_again(struct database *database)
+{
+    database->unguarded = true;
+    int code = record_table_add(database);
+    if (code == SQLITE_OK) {
+        code = sqlite3_exec(database->connection, "SELECT 1 FROM record", NULL, NULL, NULL);
+    }
+    database->unguarded = false;
+    return code == SQLITE_OK;
+}
+
 /* To declare all that a node may name would take longer than the rest of its start. So the table is
  * replaced by a wider one, and SQLite prepares the older statements again. */
 bool database_declare_field(struct database *database, int field)
@@ -195,13 +206,13 @@ bool database_declare_field(struct database *database, int field)
         return true;
     }
     database->field_room = 2 * field + 8 < FIELD_LIMIT ? 2 * field + 8 : FIELD_LIMIT;
-    database->unguarded = true;
-    int code = record_table_add(database);
-    if (code == SQLITE_OK) {
-        code = sqlite3_exec(database->connection, "SELECT 1 FROM record", NULL, NULL, NULL);
-    }
-    database->unguarded = false;
-    return code == SQLITE_OK;
+    return declare_again(database);
+}
+
+bool database_declare_numeric(struct database *database)
+{
+    database->numeric_value = true;
+    return declare_again(database);
 }
 
 char *database_nearest(struct database *database, const char *name, bool function)

@@ -42,8 +42,9 @@ struct database {
     struct database_row row;
     bool keyed;      /* `record` has the columns `state` and `before` too */
     bool clock_read; /* a statement has asked for the present time; whoever looks at it resets it */
-    bool state_alone; /* what is prepared now may read `key` and `state` only */
-    bool unguarded;   /* The authorizer lets all pass, for Leat's own statements. */
+    bool state_alone;   /* what is prepared now may read `key` and `state` only */
+    bool unguarded;     /* The authorizer lets all pass, for Leat's own statements. */
+    bool numeric_value; /* `value` is compared as a number. */
     struct record_fields *fields;
     int field_room;     /* `record` has hidden columns for so many fields. */
     sqlite3_stmt *real; /* Reads a REAL, to the same bits as SQLite reads it in a statement. */
@@ -65,6 +66,8 @@ void database_show(struct database *database, leat_context *ctx, const leat_reco
 void database_bind(struct database *database, leat_context *ctx, const leat_record *record);
 /** Gives `record` the hidden columns of this field. False if memory is short. */
 bool database_declare_field(struct database *database, int field);
+/** Has `value` compared as a number from now on. False if memory is short. */
+bool database_declare_numeric(struct database *database);
 /** The column or function that a user may have meant. Free it with
  *  sqlite3_free. NULL if none is near. */
 char *database_nearest(struct database *database, const char *name, bool function);

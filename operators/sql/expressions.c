@@ -58,6 +58,10 @@ leat_status expressions_compile(leat_context *ctx, const struct expression *list
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     leat_status status = database_open(&expressions->database, ctx, false);
+    if (status == LEAT_OK && count > 0 && list->numeric_value &&
+        !database_declare_numeric(&expressions->database)) {
+        status = leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
     for (size_t i = 0; status == LEAT_OK && i < count; i++) {
         status = compile(expressions, ctx, list[i]);
     }
@@ -130,6 +134,13 @@ static leat_status read_row(struct compiled *item, leat_context *ctx, leat_bytes
         leat_status status = statement_read_key(statement, ctx, 0, &key);
         *result = record_table_keep(ctx, key.data, key.size);
         return status;
+    }
+    if (item->form == EXPRESSION_ITEM && sqlite3_value_type(value) == SQLITE_FLOAT) {
+        leat_bytes digits;
+        leat_status status = statement_read_key(statement, ctx, 0, &digits);
+        if (status != LEAT_OK) {
+            return status;
+        }
     }
     statement->json.size = 0;
     const char *wrong = json_text_add_result(&statement->json, value);

@@ -15,6 +15,7 @@ enum expression_form {
     EXPRESSION_JSON,
     EXPRESSION_KEY,   /* The bytes that it gives `AS key`. */
     EXPRESSION_TRUTH, /* Data that is not null if WHERE would let the record pass. */
+    EXPRESSION_ITEM,  /* As JSON, but in a key: a REAL that has lost digits is a bad record. */
     /* The next two are no SQL. They join the scan, and are read by expressions_field. */
     EXPRESSION_FIELD, /* a name as leat_json_find takes it */
     EXPRESSION_MEMBER /* the member of exactly this name */
@@ -24,6 +25,7 @@ struct expression {
     const char *label; /* Messages begin with it, as in "where: ...". */
     const char *text;
     enum expression_form form;
+    bool numeric_value; /* The values are plain numbers. The first of a list says so for all. */
 };
 
 struct expressions;

@@ -184,8 +184,9 @@ static int declare(sqlite3 *connection, const struct database *database)
 {
     sqlite3_str *text = sqlite3_str_new(NULL);
     sqlite3_str_appendf(text,
-                        "CREATE TABLE record(key BLOB, value, timestamp INTEGER, topic HIDDEN, "
+                        "CREATE TABLE record(key BLOB, value%s, timestamp INTEGER, topic HIDDEN, "
                         "partition HIDDEN, offset HIDDEN%s",
+                        database->numeric_value ? " NUMERIC" : "",
                         database->keyed ? ", state HIDDEN, before HIDDEN" : "");
     for (int i = 0; i < database->field_room; i++) {
         sqlite3_str_appendf(
