@@ -190,6 +190,9 @@ static int run_check(const struct command_line *line)
     if (status == STATUS_OK && mistakes.count == 0) { /* A refused secret has no value. */
         status = online_check_parameters(program, &error);
     }
+    if (status == STATUS_OK && mistakes.count == 0) {
+        warn_of_sessions(program);
+    }
     if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
         program_plan_time(program);
         status = online_check(program, &mistakes, warnings, &error);
@@ -203,7 +206,6 @@ static int run_check(const struct command_line *line)
     } else if (status != STATUS_OK) {
         code = command_failed(&error);
     } else {
-        warn_of_sessions(program);
         print_good(line, program, json_incref(warnings));
     }
     json_decref(warnings);
