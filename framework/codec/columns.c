@@ -176,8 +176,28 @@ enum status regex_compile(const char *pattern, regex_t *regex, struct error *err
     return schema_error(error, "%s", reason);
 }
 
-bool regex_decode(struct walk *walk, const struct type *columns, const regex_t *regex,
-                  leat_bytes line)
+/* The C library tries a pattern at each position, which takes quadratic time for a long line that
+   does not match. Behind "^.*" the pattern needs one pass, though its groups would differ. */
+static bool may_match(const char *pattern, const char *text, size_t size)
+{
+    enum { LONG_LINE = 4096 };
+    if (size < LONG_LINE || strlen(text) < size ||
+        (*pattern == '^' && strchr(pattern, '|') == NULL)) {
+        return true;
+    }
+    char *anchored = memory_format("^.*(%s)", pattern);
+    regex_t regex;
+    bool compiled = regcomp(&regex, anchored, REG_EXTENDED | REG_NOSUB) == 0;
+    free(anchored);
+    bool may = !compiled || regexec(&regex, text, 0, NULL, 0) != REG_NOMATCH;
+    if (compiled) {
+        regfree(&regex);
+    }
+    return may;
+}
+
+bool regex_decode(struct walk *walk, const struct type *columns, const char *pattern,
+                  const regex_t *regex, leat_bytes line)
 {
     size_t count = regex->re_nsub + 1;
     regmatch_t *groups = (void *)extend(&walk->stack, count * sizeof *groups);
@@ -186,7 +206,8 @@ bool regex_decode(struct walk *walk, const struct type *columns, const regex_t *
     walk->binary.size = 0;
     buffer_append(&walk->binary, line.data, line.size);
     const char *text = buffer_text(&walk->binary);
-    if (regexec(regex, text, count, groups, REG_STARTEND) != 0) {
+    if (!may_match(pattern, text, line.size) ||
+        regexec(regex, text, count, groups, REG_STARTEND) != 0) {
         return walk_fail(walk, "the line does not match the pattern; it begins with \"%s\"",
                          leat_utf8_excerpt(line.data, line.size).text);
     }

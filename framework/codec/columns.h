@@ -18,7 +18,7 @@ bool csv_encode(struct walk *walk, const struct type *columns, char separator,
 /** Returns STATUS_BAD_CONFIG with the reason. After success the caller calls regfree. */
 enum status regex_compile(const char *pattern, regex_t *regex, struct error *error);
 /** The number of each column is its group. */
-bool regex_decode(struct walk *walk, const struct type *columns, const regex_t *regex,
-                  leat_bytes line);
+bool regex_decode(struct walk *walk, const struct type *columns, const char *pattern,
+                  const regex_t *regex, leat_bytes line);
 
 #endif

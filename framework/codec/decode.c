@@ -201,7 +201,8 @@ static bool decode_line(struct codec *codec, const struct format *format, leat_b
     }
     return csv ? csv_decode(&codec->walk, format->type, format->options.separator, &reader->rows,
                             line)
-               : regex_decode(&codec->walk, format->type, &reader->regex, line);
+               : regex_decode(&codec->walk, format->type, format->options.pattern, &reader->regex,
+                              line);
 }
 
 static bool decode_data(struct codec *codec, const struct format *format, const struct type *type,

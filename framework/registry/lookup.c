@@ -16,6 +16,7 @@ enum {
     FIRST_PAUSE_MS = 100,
     LONGEST_PAUSE_MS = 5000,
     CONFIRM_MS = 1000, /* A new schema may not have reached each server of the registry yet. */
+    SLOW_MS = 2000,    /* A request without an answer is logged before its timeout. */
     REMIND_MS = 60000,
     CODE_NO_SCHEMA = 40403
 };
@@ -35,13 +36,14 @@ struct lookup {
     enum lookup_kind kind;
     enum schema_language language;
     struct arena arena;
+    const char *subject;
     const char *wanted; /* For messages, such as "schema 7". */
     const char *body;
     struct document documents[1 + SCHEMA_REFERENCE_LIMIT];
     size_t count, fetched, size;
     struct lookup_result result;
     struct transport_request *request;
-    int64_t next_ms, pause_ms, remind_ms;
+    int64_t asked_ms, next_ms, pause_ms, remind_ms;
     bool missed;
     char problem[240]; /* Why the last request got no answer; empty if it got one. */
 };
@@ -114,6 +116,7 @@ struct lookup *lookup_start(struct transport *transport, struct clock *clock, co
     lookup->language = question->language;
     arena_init(&lookup->arena, 0);
     lookup->documents[lookup->count++].path = question_path(lookup, question);
+    lookup->subject = arena_copy(&lookup->arena, question->subject, strlen(question->subject) + 1);
     struct buffer text = {0};
     if (question->kind == LOOKUP_ID) {
         buffer_format(&text, "schema %s", schema_id_text(&question->id).text);
@@ -157,6 +160,15 @@ static enum status fail(const struct lookup *lookup, struct error *error)
                      lookup->wanted, cause.text);
 }
 
+static void log_wait(struct lookup *lookup, int64_t now_ms, const char *problem)
+{
+    if (now_ms >= lookup->remind_ms) {
+        lookup->remind_ms = now_ms + REMIND_MS;
+        log_warn("registry", "waiting for %s from the registry %s: %s subject=%s", lookup->wanted,
+                 lookup->url, problem, lookup->subject);
+    }
+}
+
 static enum status try_later(struct lookup *lookup, int64_t asked_ms, const char *problem)
 {
     int64_t now_ms = clock_monotonic_ms(lookup->clock);
@@ -166,11 +178,7 @@ static enum status try_later(struct lookup *lookup, int64_t asked_ms, const char
     }
     lookup->next_ms = now_ms + (asked_ms > 0 ? asked_ms : lookup->pause_ms);
     (void)snprintf(lookup->problem, sizeof lookup->problem, "%s", problem);
-    if (now_ms >= lookup->remind_ms) {
-        lookup->remind_ms = now_ms + REMIND_MS;
-        log_warn("registry", "waiting for %s from the registry %s: %s", lookup->wanted, lookup->url,
-                 problem);
-    }
+    log_wait(lookup, now_ms, problem);
     return STATUS_RETRY;
 }
 
@@ -379,16 +387,21 @@ static enum status finish(struct lookup *lookup, struct lookup_result *result, s
 static enum status fetch(struct lookup *lookup, struct error *error)
 {
     struct transport *transport = lookup->transport;
+    int64_t now_ms = clock_monotonic_ms(lookup->clock);
     if (lookup->request == NULL) {
-        if (clock_monotonic_ms(lookup->clock) < lookup->next_ms) {
+        if (now_ms < lookup->next_ms) {
             return STATUS_RETRY;
         }
+        lookup->asked_ms = now_ms;
         lookup->request =
             transport->start(transport, lookup->documents[lookup->fetched].path, lookup->body);
     }
     struct transport_response response = {0};
     enum transport_outcome outcome = transport->poll(transport, lookup->request, &response);
     if (outcome == TRANSPORT_PENDING) {
+        if (now_ms - lookup->asked_ms >= SLOW_MS) {
+            log_wait(lookup, now_ms, "it has not answered yet");
+        }
         return STATUS_RETRY;
     }
     *lookup->problem = 0;

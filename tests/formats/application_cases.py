@@ -216,6 +216,14 @@ class Lines(Case):
         self.assertEqual([each["value"] for each in self.read("out", "--raw")], [',1.5,"x,""y"""', "é,007,", ",1,p;q"])
         self.assertIn("2 cells", self.errors()[0]["leat.error.text"])
 
+    def test_regex(self):
+        pattern = {"type": "regex", "pattern": "([a-z]+) (x|([0-9]+))", "columns": ["word", "", "number"]}
+        self.create({"format": pattern}, on_error="dead_letter")
+        self.send(b"- ab 12", b"a" * 500000, b"a" * 5000 + b" x")
+        self.drain()
+        self.assertEqual(self.values(), ['{"word":"ab","number":12}', f'{{"word":"{"a" * 5000}","number":null}}'])
+        self.assertIn("does not match", self.errors()[0]["leat.error.text"])
+
     def test_debezium(self):
         self.create({"format": {"unwrap": "debezium"}}, on_error="dead_letter")
         self.send(
@@ -246,6 +254,25 @@ class Sinks(Case):
         self.drain()
         self.assertEqual([raw(each, "value") for each in self.read("out", "--raw")], [order(b"\0\0\0\0\1", 1, 2)])
         self.assertEqual(len(self.registry.schemas), 1)
+
+    def test_a_misfit_undoes_the_state_of_a_record_and_fails_a_timer(self):
+        sink = {"from": "sum", "format": {"type": "avro", "framing": "none", "schema": "o.avsc"}}
+        for window, results, letter in [
+            ({}, ['{"n":1}', '{"n":3}'], str(2**31).encode()),
+            ({"window": "tumbling", "size": "1d"}, [], b'"n":2147483651}'),
+        ]:
+            self.create(
+                {"format": {"type": "csv", "columns": ["x"]}},
+                sink,
+                {"o.avsc": record(n="int")},
+                on_error="dead_letter",
+                operators={"sum": {"use": "aggregate", "from": "in", "params": {"columns": ["sum(x) AS n"], **window}}},
+            )
+            self.send(b"1", str(2**31).encode(), b"2", key=b"k", timestamp_ms=1714564800000)
+            self.drain("--close-windows")
+            self.assertEqual(self.values(), results)
+            self.assertEqual([each["leat.error.node"] for each in self.errors()], ["out"])
+            self.assertTrue(raw(self.read("dead", "--raw")[0], "value").endswith(letter))
 
     def test_a_registry_that_is_away_at_the_start(self):
         self.create(sink={"format": "json_schema"})
