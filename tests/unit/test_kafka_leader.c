@@ -110,3 +110,37 @@ Test(kafka_leader, limits_of_time_grow_with_the_distance_to_the_cluster)
     cr_assert_eq(broker_take_over(cluster.broker, "id", &error), STATUS_OK, "%s", error.text);
     end(&cluster);
 }
+
+/* A task with two inputs pauses the one that is ahead, again and again. */
+Test(timed_kafka_leader, a_resumed_partition_is_fetched_at_once)
+{
+    struct cluster cluster = {0};
+    begin(&cluster);
+    rd_kafka_brokers_add(cluster.host, cluster.servers.value);
+    for (int i = 0; i < 10; i++) {
+        cr_assert_eq(rd_kafka_producev(cluster.host, RD_KAFKA_V_TOPIC("pair"),
+                                       RD_KAFKA_V_PARTITION(0), RD_KAFKA_V_END),
+                     0);
+    }
+    cr_assert_eq(rd_kafka_flush(cluster.host, 60000), 0);
+    struct consumer *reader = NULL;
+    cr_assert_eq(consumer_open(cluster.broker, &(struct consumer_options){0}, &reader, &error),
+                 STATUS_OK);
+    cr_assert_eq(consumer_assign(reader, &(struct consumer_assignment){"pair", 0}, 1, &error),
+                 STATUS_OK);
+    int64_t waited_ms = 0;
+    for (int i = 0; i < 5; i++) {
+        int64_t began_ms = clock_monotonic_ms(clock_system());
+        struct consumer_event event;
+        cr_assert_eq(consumer_poll(reader, 60000, &event, &error), STATUS_OK);
+        waited_ms += i == 0 ? 0 : clock_monotonic_ms(clock_system()) - began_ms;
+        cr_assert(event.kind == CONSUMER_RECORD && event.offset == i);
+        consumer_release(reader, &event.record);
+        cr_assert_eq(consumer_pause(reader, 0, true, &error), STATUS_OK);
+        clock_sleep_ms(clock_system(), 100); /* The fetching thread falls asleep. */
+        cr_assert_eq(consumer_pause(reader, 0, false, &error), STATUS_OK);
+    }
+    assert_faster_than(waited_ms, 1000);
+    consumer_close(reader);
+    end(&cluster);
+}

@@ -352,6 +352,10 @@ static void pause_in_handle(struct kafka_consumer *consumer, const struct kafka_
         rd_kafka_pause_partitions(rk, list);
     } else {
         rd_kafka_resume_partitions(rk, list);
+        /* A thread with nothing to fetch sleeps for a second, and resuming does not wake it. */
+        if (!consumer->closing) {
+            kafka_refill_wake(rk, list);
+        }
     }
     rd_kafka_topic_partition_list_destroy(list);
 }
