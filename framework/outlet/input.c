@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/try.h"
 #include "registry/registry.h"
 #include "topology/source_time.h"
 
@@ -261,10 +262,7 @@ static int64_t position_hash(const struct broker_record *record)
 enum status input_resume(struct input *input, bool leads, int64_t *offset, struct error *error)
 {
     int64_t start = 0;
-    enum status status = positions_resume(input->positions, &input->position, leads, &start, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(positions_resume(input->positions, &input->position, leads, &start, error));
     bool begun = input->position.offset > start;
     input->unproved = begun && input->position.hash != 0;
     /* Unless the group knows better, any earlier record counts as having had a time. */
@@ -342,10 +340,7 @@ enum status input_take(struct input *input, struct consumer_event *event, int64_
 static enum status check_position(struct input *input, struct error *error)
 {
     leat_position found = input->position;
-    enum status status = positions_get(input->positions, &found, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(positions_get(input->positions, &found, error));
     input->asked_us = clock_monotonic_us(input->sink->options.clock);
     size_t passed = count_below(input, found.offset);
     if (passed > 0 && passed < input->count && found.offset > input->position.offset) {
@@ -562,10 +557,7 @@ static enum status locate_failure(struct input *input, const leat_batch *batch, 
     const struct error why = *error;
     if (sink_is_exact(input->sink)) {
         /* A plugin that cannot roll back has moved the position up to the failed record. */
-        enum status status = check_position(input, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(check_position(input, error));
         size_t kept = 0;
         while (kept < batch->count && batch->records[kept].offset < input->position.offset) {
             kept++;
@@ -615,16 +607,13 @@ static enum status write_batch(struct input *input, leat_batch *batch, size_t co
                                struct write_result *result, struct error *error)
 {
     const struct sink *sink = input->sink;
-    enum status status = probe(input, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(probe(input, error));
     const struct broker_record *last = &at(input, covered - 1)->record;
     batch->to.offset = last->offset + 1;
     batch->to.hash = position_hash(last);
     batch->bad = batch->count;
     int64_t began_us = clock_monotonic_us(sink->options.clock);
-    status = deliver(input, batch, error);
+    enum status status = deliver(input, batch, error);
     result->now_us = clock_monotonic_us(sink->options.clock);
     recorder_add(sink->options.recorder, COUNTER_WRITE_US, result->now_us - began_us);
     if (status == STATUS_BAD_RECORD || (status == STATUS_FATAL && batch->bad < batch->count)) {
@@ -653,10 +642,7 @@ static enum status write_batch(struct input *input, leat_batch *batch, size_t co
 static enum status handle_failure(struct input *input, int64_t now_us, struct error *error)
 {
     const leat_record record = view(input, input->failed);
-    enum status status = rejects_handle(input->rejects, &record, &input->failure, now_us, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(rejects_handle(input->rejects, &record, &input->failure, now_us, error));
     at(input, input->failed)->handled = true;
     input->handled_from = input->position.offset;
     input->handled_to = record.offset + 1;

@@ -2,6 +2,7 @@
 #include "outlet/positions.h"
 
 #include "base/bytes.h"
+#include "base/try.h"
 #include "policy/start.h"
 
 #include <inttypes.h>
@@ -117,8 +118,8 @@ static enum status store(struct positions *positions, const leat_position *from,
 static enum status move(struct positions *positions, leat_position *position, int64_t offset,
                         struct error *error)
 {
-    enum status status = store(positions, position, offset, error);
-    return status != STATUS_OK ? status : positions_get(positions, position, error);
+    TRY(store(positions, position, offset, error));
+    return positions_get(positions, position, error);
 }
 
 /* ---- The first position ---- */
@@ -142,8 +143,8 @@ static enum status store_first(struct positions *positions, const leat_position 
     const struct partition_reader reader = {none->topic, none->partition,
                                             added ? NULL : sink->source, sink->config->name};
     int64_t offset = 0;
-    enum status status = start_offset(&reader, sink->options.broker, &offset, error);
-    return status != STATUS_OK ? status : store(positions, none, offset, error);
+    TRY(start_offset(&reader, sink->options.broker, &offset, error));
+    return store(positions, none, offset, error);
 }
 
 /* Stores a first position for each partition of the topic. Partition 0 comes last, so its position
@@ -162,18 +163,17 @@ static enum status begin_topic(struct positions *positions, const struct progres
             "offsets; if they are empty, run --continue-from empty",
             sink->config->name, group->topic);
     }
-    enum status status = STATUS_OK;
-    for (int32_t p = count; p-- > 0 && status == STATUS_OK;) {
+    for (int32_t p = count; p-- > 0;) {
         const leat_position none = {.topic = group->topic, .partition = p, .offset = -1};
         bool kept = group[p].offset != BROKER_NO_OFFSET &&
                     (!sink_is_exact(sink) || (known && go_on == WRITER_FROM_OFFSETS));
         if (!kept) {
-            status = store_first(positions, &none, known && go_on != WRITER_FROM_START, error);
+            TRY(store_first(positions, &none, known && go_on != WRITER_FROM_START, error));
         } else if (sink_is_exact(sink)) {
-            status = store(positions, &none, group[p].position, error);
+            TRY(store(positions, &none, group[p].position, error));
         }
     }
-    return status;
+    return STATUS_OK;
 }
 
 /* Decides by partition 0 whether the topic is new or only this partition. */
@@ -181,11 +181,9 @@ static enum status begin(struct positions *positions, leat_position *position, b
                          struct progress *group, int32_t count, struct error *error)
 {
     /* The group is asked first: whoever committed partition 0 had stored that position before. */
-    enum status status = positions_fetch(positions->sink, group, (size_t)count, error);
+    TRY(positions_fetch(positions->sink, group, (size_t)count, error));
     leat_position zero = {.topic = position->topic};
-    if (status != STATUS_OK || (status = positions_get(positions, &zero, error)) != STATUS_OK) {
-        return status;
-    }
+    TRY(positions_get(positions, &zero, error));
     if (zero.offset < 0) {
         /* The database takes a first position only where none is, but the group takes any. So only
            one writer may commit the first offsets. */
@@ -193,38 +191,35 @@ static enum status begin(struct positions *positions, leat_position *position, b
         return may ? begin_topic(positions, group, count, error) : STATUS_OK;
     }
     /* Both partitions may have got their positions a moment ago. */
-    status = positions_get(positions, position, error);
-    if (status != STATUS_OK || position->offset >= 0) {
-        return status;
-    }
-    return store_first(positions, position, true, error);
+    TRY(positions_get(positions, position, error));
+    return position->offset >= 0 ? STATUS_OK : store_first(positions, position, true, error);
 }
 
 static enum status find_position(struct positions *positions, leat_position *position, bool leads,
                                  struct error *error)
 {
-    enum status status = positions_get(positions, position, error);
-    if (status != STATUS_OK || position->offset >= 0) {
-        return status;
+    TRY(positions_get(positions, position, error));
+    if (position->offset >= 0) {
+        return STATUS_OK;
     }
     struct broker_topic facts;
-    status = broker_topic_get(positions->sink->options.broker, position->topic, &facts, error);
+    enum status status =
+        broker_topic_get(positions->sink->options.broker, position->topic, &facts, error);
     if (status == STATUS_NOT_FOUND) {
         return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC, "topic %s does not exist any more",
                          position->topic);
     }
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(status);
     struct progress *group = memory_allocate((size_t)facts.partition_count * sizeof *group);
     for (int32_t p = 0; p < facts.partition_count; p++) {
         group[p] = (struct progress){position->topic, p};
     }
     status = begin(positions, position, leads, group, facts.partition_count, error);
     free(group);
-    if (status != STATUS_OK || (status = positions_get(positions, position, error)) != STATUS_OK ||
-        position->offset >= 0) {
-        return status;
+    TRY(status);
+    TRY(positions_get(positions, position, error));
+    if (position->offset >= 0) {
+        return STATUS_OK;
     }
     return error_set(error, STATUS_RETRY, ERROR_OTHER,
                      "sink \"%s\": the first position of topic %s is not there yet",
@@ -239,11 +234,9 @@ static enum status pass_markers(struct positions *positions, leat_position *posi
                                 struct error *error)
 {
     struct progress group = {position->topic, position->partition};
-    enum status status = positions_fetch(positions->sink, &group, 1, error);
-    if (status != STATUS_OK || group.offset < start || group.position > position->offset) {
-        return status;
-    }
-    return move(positions, position, start, error);
+    TRY(positions_fetch(positions->sink, &group, 1, error));
+    bool seen = group.offset >= start && group.position <= position->offset;
+    return seen ? move(positions, position, start, error) : STATUS_OK;
 }
 
 static enum status pass_lost(struct positions *positions, leat_position *position, int64_t start,
@@ -258,28 +251,25 @@ static enum status pass_lost(struct positions *positions, leat_position *positio
         "= %" PRId64 ", last_hash = 0 WHERE topic = '%s' AND topic_partition = %" PRId32,
         start, position->topic, position->partition);
     int64_t offset = position->offset;
-    enum status status = start_after_loss(&reader, start, end, remedy, &offset, error);
-    return status != STATUS_OK ? status : move(positions, position, offset, error);
+    TRY(start_after_loss(&reader, start, end, remedy, &offset, error));
+    return move(positions, position, offset, error);
 }
 
 enum status positions_resume(struct positions *positions, leat_position *position, bool leads,
                              int64_t *start, struct error *error)
 {
     int64_t end = 0;
-    enum status status = find_position(positions, position, leads, error);
-    if (status != STATUS_OK) {
-        return status;
+    TRY(find_position(positions, position, leads, error));
+    TRY(broker_log_range(positions->sink->options.broker, position->topic, position->partition,
+                         start, &end, error));
+    if (position->offset < *start) {
+        TRY(pass_markers(positions, position, *start, error));
     }
-    status = broker_log_range(positions->sink->options.broker, position->topic, position->partition,
-                              start, &end, error);
-    if (status == STATUS_OK && position->offset < *start) {
-        status = pass_markers(positions, position, *start, error);
+    if (position->offset < *start || position->offset > end) {
+        TRY(pass_lost(positions, position, *start, end, error));
     }
-    if (status == STATUS_OK && (position->offset < *start || position->offset > end)) {
-        status = pass_lost(positions, position, *start, end, error);
-    }
-    *settled(positions, position->topic) |= status == STATUS_OK;
-    return status;
+    *settled(positions, position->topic) = true;
+    return STATUS_OK;
 }
 
 /* ---- The end ---- */

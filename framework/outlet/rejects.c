@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/try.h"
 #include "policy/errors.h"
 
 #include <inttypes.h>
@@ -32,13 +33,9 @@ void rejects_destroy(struct rejects *rejects)
 static enum status produce(struct rejects *rejects, const leat_record *record, struct error *error)
 {
     const struct sink *sink = rejects->sink;
-    enum status status = STATUS_OK;
-    if (rejects->producer == NULL &&
-        ((status = producer_open(sink->options.broker, NULL, &rejects->producer, error)) !=
-             STATUS_OK ||
-         (status = producer_ready(rejects->producer, sink->config->timeout_ms, error)) !=
-             STATUS_OK)) {
-        return status;
+    if (rejects->producer == NULL) {
+        TRY(producer_open(sink->options.broker, NULL, &rejects->producer, error));
+        TRY(producer_ready(rejects->producer, sink->config->timeout_ms, error));
     }
     struct broker_output output = {.key = {record->key.data, record->key.size},
                                    .value = {record->value.data, record->value.size},
@@ -46,17 +43,13 @@ static enum status produce(struct rejects *rejects, const leat_record *record, s
                                    .header_count = record->header_count,
                                    .timestamp_ms = record->timestamp_ms};
     int32_t partitions = 0;
-    status = producer_topic(rejects->producer, sink->options.graph->config->dead_letter,
-                            &output.topic, &partitions, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(producer_topic(rejects->producer, sink->options.graph->config->dead_letter, &output.topic,
+                       &partitions, error));
     output.partition = output.key.data == NULL
                            ? (int32_t)(record->offset % partitions)
                            : hash_partition(output.key.data, output.key.size, partitions);
-    status = producer_send(rejects->producer, &output, error);
-    return status != STATUS_OK ? status
-                               : producer_flush(rejects->producer, sink->config->timeout_ms, error);
+    TRY(producer_send(rejects->producer, &output, error));
+    return producer_flush(rejects->producer, sink->config->timeout_ms, error);
 }
 
 static enum status send_dead_letter(struct rejects *rejects, const leat_record *record,
@@ -112,15 +105,12 @@ enum status rejects_handle(struct rejects *rejects, const leat_record *record,
             "sink \"%s\": %s: %s (\"on_error\" of the sink can leave such records out)",
             config->name, place, why->text);
     }
-    enum status status = STATUS_OK;
     if (config->on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
-        status = send_dead_letter(rejects, record, why->text, place, error);
+        TRY(send_dead_letter(rejects, record, why->text, place, error));
     }
-    if (status == STATUS_OK) {
-        struct error named = *why;
-        (void)error_prefix(&named, "sink \"%s\"", config->name);
-        error_policy_report(rejects->policy, config->on_error, options->outlet->node, place,
-                            named.text, now_us, clock_wall_ms(options->clock));
-    }
-    return status;
+    struct error named = *why;
+    (void)error_prefix(&named, "sink \"%s\"", config->name);
+    error_policy_report(rejects->policy, config->on_error, options->outlet->node, place, named.text,
+                        now_us, clock_wall_ms(options->clock));
+    return STATUS_OK;
 }

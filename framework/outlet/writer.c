@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/try.h"
 #include "outlet/input.h"
 #include "registry/registry.h"
 
@@ -428,9 +429,7 @@ static enum status write_input(struct writer *writer, struct input *input, struc
     }
     /* A part of the batch is written. The group must know, because the rest may be read again. */
     const struct error why = *error;
-    if ((status = publish(writer, error)) != STATUS_OK) {
-        return status;
-    }
+    TRY(publish(writer, error));
     *error = why;
     if (pause_ms > 0) {
         return STATUS_RETRY;
@@ -448,7 +447,7 @@ static enum status write_input(struct writer *writer, struct input *input, struc
 }
 
 /* W3: writes at most one batch of each input, because the group must be polled too. After a record,
-   the other inputs are looked at once in a millisecond. */
+   the other inputs are checked once per millisecond. */
 static enum status write_due(struct writer *writer, const struct consumer_event *event,
                              struct error *error)
 {
@@ -457,10 +456,8 @@ static enum status write_due(struct writer *writer, const struct consumer_event 
     size_t end = all ? writer->input_count : event->kind == CONSUMER_RECORD ? first + 1 : 0;
     writer->scanned_us = all ? writer->now_us : writer->scanned_us;
     for (size_t i = first; i < end; i++) {
-        bool due = writer->now_us >= input_due_us(writer->inputs[i], writer->ends != NULL);
-        enum status status = due ? write_input(writer, writer->inputs[i], error) : STATUS_OK;
-        if (status != STATUS_OK) {
-            return status;
+        if (writer->now_us >= input_due_us(writer->inputs[i], writer->ends != NULL)) {
+            TRY(write_input(writer, writer->inputs[i], error));
         }
     }
     /* Together the inputs buffer no more than one of them may. */
@@ -528,9 +525,7 @@ static enum status maintain(struct writer *writer, struct error *error)
         writer->buffered -= input_size(input);
         enum status status = input_maintain(input, writer->now_us, error);
         writer->buffered += input_size(input);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(status);
         drained = drained && input_is_drained(input);
     }
     if (writer->write_failed && drained) { /* The write that got no answer had succeeded. */
@@ -647,19 +642,15 @@ static enum status turn(struct writer *writer, struct error *error)
         clock_sleep_ms(sink->options.clock, TURN_MS);
         return STATUS_OK;
     }
-    if ((status = take_event(writer, &event, error)) != STATUS_OK) {
-        return status;
-    }
+    TRY(take_event(writer, &event, error));
     /* This follows the poll, which alone tells that the partitions have gone to another member. */
     if (!writer->reading) {
         bool due = writer->assigned && writer->now_us >= resume_us(writer);
         return due ? start_reading(writer, error) : STATUS_OK;
     }
-    status = write_due(writer, &event, error);
-    if (status != STATUS_OK || writer->now_us - writer->maintained_us < MAINTAIN_US) {
-        return status;
-    }
-    return maintain(writer, error);
+    TRY(write_due(writer, &event, error));
+    return writer->now_us - writer->maintained_us < MAINTAIN_US ? STATUS_OK
+                                                                : maintain(writer, error);
 }
 
 enum status writer_run(struct writer *writer, const atomic_int *stop, const atomic_bool *fed,
