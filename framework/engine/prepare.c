@@ -26,10 +26,10 @@ void prepare_finish(struct prepared_topics *topics)
     *topics = (struct prepared_topics){0};
 }
 
-/* What is asked of a topic by its role. One without a `user` is internal: made when missing. */
+/* What each role demands of a topic. A topic without a `user` is internal, and Leat creates it. */
 static const struct role {
-    const char *user; /* whom the file gives it to: the kind of the node, or a key */
-    const char *why;  /* it has the partitions that it must have */
+    const char *user; /* what names the topic in the file: a kind of node, or a key */
+    const char *why;  /* the reason for its partition count */
     const char *cleanup;
 } roles[] = {
     [TOPIC_SOURCE] = {.user = "source"},
@@ -42,8 +42,8 @@ static const struct role {
                          .cleanup = "compact"},
 };
 
-/* One look at all topics. */
-struct look {
+/* What one call of prepare_topics works with. */
+struct survey {
     const struct program *program;
     const struct graph *graph;
     struct broker *broker;
@@ -58,12 +58,12 @@ static void raise_to(int32_t *largest, int32_t count)
 }
 
 /* How many partitions the largest source above a node has. */
-static int32_t largest_above(const struct look *look, uint32_t node)
+static int32_t largest_above(const struct survey *survey, uint32_t node)
 {
-    const struct graph *graph = look->graph;
+    const struct graph *graph = survey->graph;
     int32_t *above = memory_allocate(graph->node_count * sizeof *above);
     for (uint32_t t = 0; graph->topics[t].role == TOPIC_SOURCE; t++) {
-        raise_to(&above[graph->topics[t].node], look->topics->items[t].partition_count);
+        raise_to(&above[graph->topics[t].node], survey->topics->items[t].partition_count);
     }
     for (uint32_t i = 0; graph->order[i] != node; i++) {
         const struct graph_node *from = &graph->nodes[graph->order[i]];
@@ -79,9 +79,9 @@ static int32_t largest_above(const struct look *look, uint32_t node)
 }
 
 /* The first input of a sub-topology that has the most partitions. */
-static uint32_t largest_input(const struct look *look, const struct graph_sub_topology *part)
+static uint32_t largest_input(const struct survey *survey, const struct graph_sub_topology *part)
 {
-    const struct topic_facts *items = look->topics->items;
+    const struct topic_facts *items = survey->topics->items;
     uint32_t largest = part->inputs[0];
     for (uint32_t i = 1; i < part->input_count; i++) {
         uint32_t input = part->inputs[i];
@@ -90,29 +90,30 @@ static uint32_t largest_input(const struct look *look, const struct graph_sub_to
     return largest;
 }
 
-/* How many partitions a repartition or the topic of an outlet has if the file does not say. Where
-   each gets all records it comes last in the table, so what is read with it is known. */
-static int32_t default_partitions(const struct look *look, const struct graph_topic *topic)
+/* The default partition count of a repartition or of a sink's own topic. A repartition to all
+   partitions comes last in graph->topics, so the topics that are read with it are known. */
+static int32_t default_partitions(const struct survey *survey, const struct graph_topic *topic)
 {
     ensure(topic->role == TOPIC_REPARTITION || topic->role == TOPIC_OUTLET);
-    uint32_t largest = largest_input(look, &look->graph->sub_topologies[topic->sub_topology]);
-    int32_t count =
-        topic->partition == CONFIG_PARTITION_ALL ? look->topics->items[largest].partition_count : 0;
-    for (uint32_t t = 0; t < look->graph->topic_count; t++) {
-        if (graph_sets_partitions(look->graph, &look->graph->topics[t], topic)) {
-            raise_to(&count, look->topics->items[t].partition_count);
+    uint32_t largest = largest_input(survey, &survey->graph->sub_topologies[topic->sub_topology]);
+    int32_t count = topic->partition == CONFIG_PARTITION_ALL
+                        ? survey->topics->items[largest].partition_count
+                        : 0;
+    for (uint32_t t = 0; t < survey->graph->topic_count; t++) {
+        if (graph_sets_partitions(survey->graph, &survey->graph->topics[t], topic)) {
+            raise_to(&count, survey->topics->items[t].partition_count);
         }
     }
-    return count != 0 ? count : largest_above(look, look->graph->nodes[topic->node].owner);
+    return count != 0 ? count : largest_above(survey, survey->graph->nodes[topic->node].owner);
 }
 
-/* A changelog's inputs have one partition count, and so has it. 0: none of them is there. */
-static enum status count_inputs(const struct look *look, const struct graph_sub_topology *part,
+/* A changelog has the partition count that its inputs share. 0: none of them exists. */
+static enum status count_inputs(const struct survey *survey, const struct graph_sub_topology *part,
                                 int32_t *partitions, struct error *error)
 {
     ensure(part->stateful);
-    const struct topic_facts *items = look->topics->items;
-    uint32_t largest = largest_input(look, part);
+    const struct topic_facts *items = survey->topics->items;
+    uint32_t largest = largest_input(survey, part);
     *partitions = items[largest].partition_count;
     for (uint32_t i = 0; i < part->input_count; i++) {
         uint32_t input = part->inputs[i];
@@ -122,8 +123,8 @@ static enum status count_inputs(const struct look *look, const struct graph_sub_
                              "sub-topology \"%s\" keeps state, so the topics it reads must have "
                              "one partition count: %s has %" PRId32 ", %s has %" PRId32
                              "; put a repartition between",
-                             part->name, look->graph->topics[largest].name, *partitions,
-                             look->graph->topics[input].name, count);
+                             part->name, survey->graph->topics[largest].name, *partitions,
+                             survey->graph->topics[input].name, count);
         }
     }
     return STATUS_OK;
@@ -131,17 +132,17 @@ static enum status count_inputs(const struct look *look, const struct graph_sub_
 
 /* ---- One topic ---- */
 
-/* Names the topics behind this one that are missing too: else a user would try again for each. */
-static void name_others(const struct look *look, const struct graph_topic *topic, char *text,
+/* Names the later topics that are missing too, so that the user need not try again for each. */
+static void name_others(const struct survey *survey, const struct graph_topic *topic, char *text,
                         size_t size)
 {
-    const struct graph_topic *end = look->graph->topics + look->graph->topic_count;
+    const struct graph_topic *end = survey->graph->topics + survey->graph->topic_count;
     size_t used = 0;
     for (const struct graph_topic *other = topic + 1; other < end && used + 1 < size; other++) {
         struct broker_topic found;
         struct error error;
         if (roles[other->role].user != NULL &&
-            broker_topic_get(look->broker, other->name, &found, &error) == STATUS_NOT_FOUND) {
+            broker_topic_get(survey->broker, other->name, &found, &error) == STATUS_NOT_FOUND) {
             int more = snprintf(text + used, size - used, "%s%s",
                                 used == 0 ? " (missing too: " : ", ", other->name);
             used = more < 0 || (size_t)more >= size - used ? size - 1 : used + (size_t)more;
@@ -152,19 +153,19 @@ static void name_others(const struct look *look, const struct graph_topic *topic
     }
 }
 
-static enum status missing(const struct look *look, const struct graph_topic *topic,
+static enum status missing(const struct survey *survey, const struct graph_topic *topic,
                            struct error *error)
 {
-    const struct config *config = look->program->config;
+    const struct config *config = survey->program->config;
     ensure(config->file != NULL && config->broker.option != NULL);
     char others[160];
-    name_others(look, topic, others, sizeof others);
+    name_others(survey, topic, others, sizeof others);
     return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC,
                      "topic %s of %s \"%s\" does not exist; create it with: topology topics %s "
                      "create %s --partitions N%s%s",
                      topic->name, roles[topic->role].user,
                      topic->node == GRAPH_NONE ? "dead_letter"
-                                               : look->graph->nodes[topic->node].name,
+                                               : survey->graph->nodes[topic->node].name,
                      config->file, topic->name, config->broker.option, others);
 }
 
@@ -186,12 +187,12 @@ static const char *own_setting(const struct config *config, const char *name)
 enum { SIZE_CHOICES = 3, CREATE_ATTEMPTS = SIZE_CHOICES * 2 * 2 };
 
 /* `changed` gets how this attempt differs from the first. */
-static enum status try_create(const struct look *look, const struct graph_topic *topic,
+static enum status try_create(const struct survey *survey, const struct graph_topic *topic,
                               int32_t partitions, int attempt, struct buffer *changed,
                               struct error *error)
 {
     static const char *const sizes[SIZE_CHOICES] = {"17825792", "8388608", NULL};
-    const struct config *config = look->program->config;
+    const struct config *config = survey->program->config;
     const struct config_properties *own = &config->internal_topics.properties;
     bool changelog = topic->role == TOPIC_CHANGELOG;
     const char *timestamps = attempt / SIZE_CHOICES % 2 == 0 ? UNLIMITED_MS : NULL;
@@ -226,22 +227,22 @@ static enum status try_create(const struct look *look, const struct graph_topic 
                                                 own->items[k].secret};
     }
     enum status status =
-        broker_topic_create(look->broker, topic->name, partitions,
+        broker_topic_create(survey->broker, topic->name, partitions,
                             config->internal_topics.replication_factor, all, count, error);
     free(all);
     return status;
 }
 
-static enum status create(const struct look *look, const struct graph_topic *topic,
+static enum status create(const struct survey *survey, const struct graph_topic *topic,
                           int32_t partitions, struct error *error)
 {
     ensure(partitions > 0);
-    bool kafka = look->program->config->broker.kind == CONFIG_BROKER_KAFKA;
+    bool kafka = survey->program->config->broker.kind == CONFIG_BROKER_KAFKA;
     struct buffer changed = {0};
     enum status status = STATUS_OK;
     bool refused = true;
     for (int attempt = 0; refused && attempt < CREATE_ATTEMPTS; attempt++) {
-        status = try_create(look, topic, partitions, attempt, &changed, error);
+        status = try_create(survey, topic, partitions, attempt, &changed, error);
         refused = kafka && status != STATUS_OK &&
                   (status == STATUS_BAD_CONFIG || error->code == ERROR_LIMIT);
     }
@@ -305,22 +306,22 @@ enum status prepare_check_settings(const struct config *config, const struct gra
     return status;
 }
 
-/* Whether the topic is as it must be; partitions 0 = any count. */
-static enum status compare(const struct look *look, const struct graph_topic *topic,
+/* Checks the partition count and the settings of a topic. `partitions` 0 allows any count. */
+static enum status compare(const struct survey *survey, const struct graph_topic *topic,
                            int32_t partitions, const struct broker_topic *found,
                            struct error *error)
 {
     ensure(found->partition_count > 0);
     const struct role *role = &roles[topic->role];
     if (topic->partition == CONFIG_PARTITION_SOURCE) {
-        uint32_t input = largest_input(look, &look->graph->sub_topologies[topic->sub_topology]);
-        int32_t largest = look->topics->items[input].partition_count;
+        uint32_t input = largest_input(survey, &survey->graph->sub_topologies[topic->sub_topology]);
+        int32_t largest = survey->topics->items[input].partition_count;
         if (found->partition_count < largest) {
             return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                              "sink \"%s\" keeps the source's partition, but topic %s has %" PRId32
                              " partitions and its input %s has %" PRId32,
-                             look->graph->nodes[topic->node].name, topic->name,
-                             found->partition_count, look->graph->topics[input].name, largest);
+                             survey->graph->nodes[topic->node].name, topic->name,
+                             found->partition_count, survey->graph->topics[input].name, largest);
         }
     }
     if (partitions != 0 && found->partition_count != partitions) {
@@ -330,145 +331,143 @@ static enum status compare(const struct look *look, const struct graph_topic *to
                          "together",
                          topic->name, found->partition_count, partitions, role->why);
     }
-    return prepare_check_settings(look->program->config, topic, found, error);
+    return prepare_check_settings(survey->program->config, topic, found, error);
 }
 
-static enum status read_ends(const struct look *look, uint32_t index, struct error *error)
+static enum status read_ends(const struct survey *survey, uint32_t index, struct error *error)
 {
-    struct topic_facts *facts = &look->topics->items[index];
+    struct topic_facts *facts = &survey->topics->items[index];
     ensure(facts->ends == NULL && facts->partition_count > 0);
     int64_t *ends = memory_allocate((size_t)facts->partition_count * sizeof *ends);
     facts->ends = ends;
     size_t count = (size_t)facts->partition_count;
     struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
     for (int32_t p = 0; p < facts->partition_count; p++) {
-        partitions[p] = (struct broker_partition){look->graph->topics[index].name, p};
+        partitions[p] = (struct broker_partition){survey->graph->topics[index].name, p};
     }
-    enum status status = broker_log_ends(look->broker, partitions, count, ends, error);
+    enum status status = broker_log_ends(survey->broker, partitions, count, ends, error);
     free(partitions);
     return status;
 }
 
-/* Those above it in the table are known already. */
-static enum status prepare_topic(const struct look *look, uint32_t index, bool make,
+/* The topics before `index` are prepared already. */
+static enum status prepare_topic(const struct survey *survey, uint32_t index, bool make,
                                  struct error *error)
 {
-    const struct graph_topic *topic = &look->graph->topics[index];
+    const struct graph_topic *topic = &survey->graph->topics[index];
     const char *user = roles[topic->role].user;
     int32_t partitions = topic->partitions;
     if (topic->role == TOPIC_CHANGELOG) {
-        const struct graph_sub_topology *part = &look->graph->sub_topologies[topic->sub_topology];
-        enum status status = count_inputs(look, part, &partitions, error);
+        const struct graph_sub_topology *part = &survey->graph->sub_topologies[topic->sub_topology];
+        enum status status = count_inputs(survey, part, &partitions, error);
         if (status != STATUS_OK || partitions == 0) {
             return status;
         }
     }
     struct broker_topic found;
-    enum status status = broker_topic_get(look->broker, topic->name, &found, error);
+    enum status status = broker_topic_get(survey->broker, topic->name, &found, error);
     if (status == STATUS_NOT_FOUND && user == NULL && make) {
-        status = create(look, topic, partitions != 0 ? partitions : default_partitions(look, topic),
-                        error);
-        status = status == STATUS_OK ? broker_topic_get(look->broker, topic->name, &found, error)
-                                     : status;
+        TRY(create(survey, topic, partitions != 0 ? partitions : default_partitions(survey, topic),
+                   error));
+        status = broker_topic_get(survey->broker, topic->name, &found, error);
     }
     if (status == STATUS_NOT_FOUND && user != NULL) {
-        return missing(look, topic, error);
+        return missing(survey, topic, error);
     }
     if (status == STATUS_NOT_FOUND) {
         return make ? error_set(error, STATUS_RETRY, ERROR_NO_TOPIC,
                                 "internal topic %s was created but is not there", topic->name)
                     : STATUS_OK;
     }
-    status = status == STATUS_OK ? compare(look, topic, partitions, &found, error) : status;
-    if (status == STATUS_OK) {
-        look->topics->items[index].partition_count = found.partition_count;
-        look->topics->items[index].retention_delete_ms = found.delete_retention_ms;
-    }
-    return status;
+    TRY(status);
+    TRY(compare(survey, topic, partitions, &found, error));
+    survey->topics->items[index].partition_count = found.partition_count;
+    survey->topics->items[index].retention_delete_ms = found.delete_retention_ms;
+    return STATUS_OK;
 }
 
 /* ---- The group ---- */
 
 /* Whether a changelog or this instance's folder holds state of the application. */
-static enum status find_state(const struct look *look, struct error *error)
+static enum status find_state(const struct survey *survey, struct error *error)
 {
-    ensure(!look->topics->begun);
-    const struct config *config = look->program->config;
-    for (uint32_t t = 0; t < look->graph->topic_count; t++) {
-        const struct graph_topic *topic = &look->graph->topics[t];
-        int32_t count = topic->role == TOPIC_CHANGELOG ? look->topics->items[t].partition_count : 0;
-        for (int32_t p = 0; p < count && !look->topics->begun; p++) {
+    ensure(!survey->topics->begun);
+    const struct config *config = survey->program->config;
+    for (uint32_t t = 0; t < survey->graph->topic_count; t++) {
+        const struct graph_topic *topic = &survey->graph->topics[t];
+        int32_t count =
+            topic->role == TOPIC_CHANGELOG ? survey->topics->items[t].partition_count : 0;
+        for (int32_t p = 0; p < count && !survey->topics->begun; p++) {
             int64_t start = 0;
             int64_t end = 0;
-            enum status status =
-                broker_log_range(look->broker, topic->name, p, &start, &end, error);
-            if (status != STATUS_OK) {
-                return status;
-            }
+            TRY(broker_log_range(survey->broker, topic->name, p, &start, &end, error));
             char *store = memory_format("%s/%s/%s/%s-%" PRId32 "/data.mdb", config->state.directory,
                                         config->application, config->instance,
-                                        look->graph->sub_topologies[topic->sub_topology].name, p);
-            look->topics->begun = end > 0 || access(store, F_OK) == 0;
+                                        survey->graph->sub_topologies[topic->sub_topology].name, p);
+            survey->topics->begun = end > 0 || access(store, F_OK) == 0;
             free(store);
         }
     }
     return STATUS_OK;
 }
 
-/* Whether a partition ever held a committed record. Its range alone does not tell: aborted ones lie
-   in it too. */
+/* Whether a partition ever held a committed record. Its offset range does not show that, because
+   aborted records have offsets too. */
 static enum status was_written(struct broker *broker, const char *topic, int32_t partition,
                                bool *written, struct error *error)
 {
-    const struct consumer_options plain = {.group = NULL};
     struct consumer_assignment all = {.topic = topic, .partition = partition};
-    struct consumer_event event = {.kind = CONSUMER_END};
-    struct consumer *reader = NULL;
     int64_t end = 0;
-    enum status status = broker_log_range(broker, topic, partition, &all.offset, &end, error);
-    if (status == STATUS_OK && all.offset == 0 && end > 0) {
-        status = consumer_open(broker, &plain, &reader, error);
-        status = status == STATUS_OK ? consumer_assign(reader, &all, 1, error) : status;
-        status = status == STATUS_OK ? consumer_poll(reader, ANSWER_MS, &event, error) : status;
-        if (status == STATUS_OK && event.kind == CONSUMER_RECORD) {
-            consumer_release(reader, &event.record);
-        }
-        consumer_close(reader);
+    TRY(broker_log_range(broker, topic, partition, &all.offset, &end, error));
+    *written = all.offset > 0;
+    if (*written || end == 0) {
+        return STATUS_OK;
     }
-    *written = all.offset > 0 || event.kind == CONSUMER_RECORD;
-    return status == STATUS_OK && event.kind == CONSUMER_NOTHING
+    struct consumer *reader = NULL;
+    struct consumer_event event = {.kind = CONSUMER_END};
+    TRY(consumer_open(broker, &(struct consumer_options){0}, &reader, error));
+    enum status status = consumer_assign(reader, &all, 1, error);
+    if (status == STATUS_OK) {
+        status = consumer_poll(reader, ANSWER_MS, &event, error);
+    }
+    *written = status == STATUS_OK && event.kind == CONSUMER_RECORD;
+    if (*written) {
+        consumer_release(reader, &event.record);
+    }
+    consumer_close(reader);
+    TRY(status);
+    return event.kind == CONSUMER_NOTHING
                ? error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
                            "topic %s partition %" PRId32 " cannot be read now", topic, partition)
-               : status;
+               : STATUS_OK;
 }
 
-/* Who wrote to a repartition has committed offsets with it. So a group that has none of Leat's has
-   lost them. */
-static enum status find_lost_offsets(const struct look *look, struct error *error)
+/* A transaction that wrote to a repartition has committed offsets too. So if the group has none of
+   Leat's offsets, it has lost them. */
+static enum status find_lost_offsets(const struct survey *survey, struct error *error)
 {
-    ensure(!look->topics->begun);
-    enum status status = STATUS_OK;
-    for (uint32_t t = 0; t < look->graph->topic_count; t++) {
-        const struct graph_topic *topic = &look->graph->topics[t];
+    ensure(!survey->topics->begun);
+    for (uint32_t t = 0; t < survey->graph->topic_count; t++) {
+        const struct graph_topic *topic = &survey->graph->topics[t];
         int32_t count =
-            topic->role == TOPIC_REPARTITION ? look->topics->items[t].partition_count : 0;
-        for (int32_t p = 0; p < count && status == STATUS_OK && !look->topics->offsets_lost; p++) {
-            status = was_written(look->broker, topic->name, p, &look->topics->offsets_lost, error);
+            topic->role == TOPIC_REPARTITION ? survey->topics->items[t].partition_count : 0;
+        for (int32_t p = 0; p < count && !survey->topics->offsets_lost; p++) {
+            TRY(was_written(survey->broker, topic->name, p, &survey->topics->offsets_lost, error));
         }
     }
-    return status;
+    return STATUS_OK;
 }
 
-/* A task with state knows from it how far it was. One without would read its input again from the
-   beginning, and all behind it would count twice. */
-static enum status refuse_lost_offsets(const struct look *look, struct error *error)
+/* A task with state finds its offsets in its commit marker. A task without state would read its
+   input again, and every state downstream would count those records twice. */
+static enum status refuse_lost_offsets(const struct survey *survey, struct error *error)
 {
-    ensure(look->topics->offsets_lost);
-    const struct graph *graph = look->graph;
+    ensure(survey->topics->offsets_lost);
+    const struct graph *graph = survey->graph;
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
         const struct graph_sub_topology *sub = &graph->sub_topologies[s];
         uint32_t i = 0;
-        while (i < sub->input_count && look->topics->items[sub->inputs[i]].committed) {
+        while (i < sub->input_count && survey->topics->items[sub->inputs[i]].committed) {
             i++;
         }
         if (i < sub->input_count && !sub->stateful && graph_feeds_state(graph, s)) {
@@ -479,25 +478,25 @@ static enum status refuse_lost_offsets(const struct look *look, struct error *er
                 "that did not run for 7 days: offsets.retention.minutes.) To go on: set them with "
                 "a tool of Kafka, then run --continue-from offsets; or run under another "
                 "\"application\" (all input again)",
-                look->program->config->application, graph->topics[sub->inputs[i]].name);
+                survey->program->config->application, graph->topics[sub->inputs[i]].name);
         }
     }
     return STATUS_OK;
 }
 
-/* Which topics the group has committed offsets of, and whose they are. */
-static enum status read_offsets(const struct look *look, bool *foreign, struct error *error)
+/* Finds which inputs have committed offsets. `foreign`: Leat has not committed some of them. */
+static enum status read_offsets(const struct survey *survey, bool *foreign, struct error *error)
 {
-    struct prepared_topics *topics = look->topics;
+    struct prepared_topics *topics = survey->topics;
     ensure(!topics->begun);
     struct broker_offset *offsets = NULL;
     struct topic_facts **of = NULL;
     size_t count = 0;
-    for (uint32_t s = 0; s < look->graph->sub_topology_count; s++) {
-        const struct graph_sub_topology *sub = &look->graph->sub_topologies[s];
+    for (uint32_t s = 0; s < survey->graph->sub_topology_count; s++) {
+        const struct graph_sub_topology *sub = &survey->graph->sub_topologies[s];
         for (uint32_t i = 0; i < sub->input_count; i++) {
             struct topic_facts *facts = &topics->items[sub->inputs[i]];
-            const char *name = look->graph->topics[sub->inputs[i]].name;
+            const char *name = survey->graph->topics[sub->inputs[i]].name;
             for (int32_t p = 0; p < facts->partition_count; p++) {
                 offsets = memory_resize(offsets, (count + 1) * sizeof *offsets);
                 of = memory_resize(of, (count + 1) * sizeof(struct topic_facts *));
@@ -506,29 +505,29 @@ static enum status read_offsets(const struct look *look, bool *foreign, struct e
             }
         }
     }
-    const char *application = look->program->config->application;
+    const char *application = survey->program->config->application;
     enum status status = STATUS_OK;
-    if (count > 0) { /* else outlets alone read */
-        status =
-            broker_committed_unstable(look->broker, application, offsets, count, ANSWER_MS, error);
+    if (count > 0) { /* Otherwise only database sinks read. */
+        status = broker_committed_unstable(survey->broker, application, offsets, count, ANSWER_MS,
+                                           error);
     }
     *foreign = false;
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
-        struct offset_metadata owner;
+        struct offset_metadata metadata;
         if (offsets[i].offset != BROKER_NO_OFFSET) {
-            metadata_read(&owner, offsets[i].metadata, application);
+            metadata_read(&metadata, offsets[i].metadata, application);
             of[i]->committed = true;
-            topics->begun = topics->begun || owner.known || owner.reset;
-            *foreign = *foreign || !(owner.known || owner.reset);
-            if (owner.known) {
+            topics->begun = topics->begun || metadata.known || metadata.reset;
+            *foreign = *foreign || !(metadata.known || metadata.reset);
+            if (metadata.known) {
                 status =
-                    partitioners_check(look->graph, &look->graph->topics[of[i] - topics->items],
-                                       &offsets[i], look->broker, error);
+                    partitioners_check(survey->graph, &survey->graph->topics[of[i] - topics->items],
+                                       &offsets[i], survey->broker, error);
             }
         }
     }
     if (status == STATUS_OK) {
-        status = groupings_check(look->graph, offsets, count, look->broker, error);
+        status = groupings_check(survey->graph, offsets, count, survey->broker, error);
     }
     free(offsets);
     free(of);
@@ -537,44 +536,48 @@ static enum status read_offsets(const struct look *look, bool *foreign, struct e
 
 /* What the group had committed before any member of this process claims, so that all of its tasks
    get the same answer. */
-static enum status read_group(const struct look *look, struct error *error)
+static enum status read_group(const struct survey *survey, struct error *error)
 {
-    struct prepared_topics *topics = look->topics;
+    struct prepared_topics *topics = survey->topics;
     bool foreign = false;
-    enum status status = read_offsets(look, &foreign, error);
-    if (status == STATUS_OK && !topics->begun) {
-        status = find_lost_offsets(look, error);
+    TRY(read_offsets(survey, &foreign, error));
+    if (!topics->begun) {
+        TRY(find_lost_offsets(survey, error));
     }
-    if (status == STATUS_OK && topics->offsets_lost) {
-        /* Unless another instance has begun just now. */
-        status = read_offsets(look, &foreign, error);
+    if (topics->offsets_lost) {
+        TRY(read_offsets(survey, &foreign, error)); /* Another instance may have just begun. */
         topics->offsets_lost = !topics->begun;
     }
-    if (status == STATUS_OK && topics->offsets_lost) {
-        status = refuse_lost_offsets(look, error);
+    if (topics->offsets_lost) {
+        TRY(refuse_lost_offsets(survey, error));
     }
-    return status == STATUS_OK && foreign && !topics->begun ? find_state(look, error) : status;
+    return foreign && !topics->begun ? find_state(survey, error) : STATUS_OK;
+}
+
+static enum status prepare_all(const struct survey *survey, bool make, bool ends,
+                               struct error *error)
+{
+    for (uint32_t t = 0; t < survey->graph->topic_count; t++) {
+        TRY(prepare_topic(survey, t, make, error));
+        if (ends && survey->graph->topics[t].role == TOPIC_SOURCE) {
+            TRY(read_ends(survey, t, error));
+        }
+    }
+    if (survey->graph->sub_topology_count > 0) { /* Tasks need transactions. */
+        TRY(broker_check_cluster(survey->broker, error));
+    }
+    return read_group(survey, error);
 }
 
 enum status prepare_topics(const struct program *program, struct broker *broker, bool make,
                            bool ends, struct prepared_topics *topics, struct error *error)
 {
     ensure(program->graph != NULL && broker != NULL);
-    const struct look look = {program, program->graph, broker, topics};
+    const struct survey survey = {program, program->graph, broker, topics};
     *topics = (struct prepared_topics){
-        .items = memory_allocate(look.graph->topic_count * sizeof *topics->items),
-        .count = look.graph->topic_count};
-    enum status status = STATUS_OK;
-    for (uint32_t t = 0; t < topics->count && status == STATUS_OK; t++) {
-        status = prepare_topic(&look, t, make, error);
-        if (status == STATUS_OK && ends && look.graph->topics[t].role == TOPIC_SOURCE) {
-            status = read_ends(&look, t, error);
-        }
-    }
-    if (status == STATUS_OK && look.graph->sub_topology_count > 0) { /* Tasks need transactions. */
-        status = broker_check_cluster(broker, error);
-    }
-    status = status == STATUS_OK ? read_group(&look, error) : status;
+        .items = memory_allocate(survey.graph->topic_count * sizeof *topics->items),
+        .count = survey.graph->topic_count};
+    enum status status = prepare_all(&survey, make, ends, error);
     if (status != STATUS_OK) {
         prepare_finish(topics);
     }
