@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Runtime: one process of an application: its instance lock, topics, threads (workers, and
- * companions that write what these made into databases), signals and statistics line.
+ * Runtime: one process of an application. It takes the instance lock, prepares the topics, runs the
+ * workers and the sink writers as threads, and handles signals and the statistics line.
  */
 #ifndef LEAT_ENGINE_RUNTIME_H
 #define LEAT_ENGINE_RUNTIME_H
@@ -9,10 +9,10 @@
 #include "engine/worker.h"
 #include "metrics/metrics.h"
 
-/** A further thread of the run. */
+/** A thread that is no worker: the writer of a database sink. */
 struct companion {
-    /** Until `stop` is not 0 (see worker_options). Once `fed` is set nobody writes any more what it
-     * reads: it ends when it has all. A failure stops the whole run. */
+    /** Runs until `stop` is set (see worker_options). Once `fed` says that the workers have ended,
+     * it returns when it has read all their records. A failure stops the whole run. */
     enum status (*run)(void *self, const atomic_int *stop, const atomic_bool *fed,
                        struct error *error);
     void *self;

@@ -18,9 +18,9 @@ enum {
     FETCH_WAIT_MS = 500,
     FAILED_FACTOR = 10,  /* the pause after a fetch without an answer is so many times as long, */
     FAILED_SHARE = 4,    /* and so many times as long as that fetch took: records need the time */
-    STALLED_MS = 60000,  /* then the log says who holds the others up */
+    STALLED_MS = 60000,  /* after this, the log names the partition that holds a watermark back */
     COUNT_US = 30000000, /* how often the partitions of a source are counted */
-    SLEPT_US = 1000000,  /* a worker that is idle goes round more often */
+    SLEPT_US = 1000000,  /* a longer gap between two turns means that the process was suspended */
     PENDING_LIMIT = 32,
     OWN_ENTRIES_SIZE = 2500 /* of the metadata, if the other nodes are summarized */
 };
@@ -30,7 +30,7 @@ enum {
 
 /* ---- What a worker keeps between fetches ---- */
 
-/* Since when a partition has been as it is. */
+/* Since when the end of a partition has not moved. */
 struct silence {
     int64_t committed, end, since_us;
 };
@@ -156,7 +156,7 @@ static void note_idle(const struct assigned_task *assigned)
     }
 }
 
-/* W4. */
+/* Ends the idleness of an input (T4). */
 static void wake(struct input_watch *watch)
 {
     watch->idle = false;
@@ -233,7 +233,7 @@ int64_t watermark_record_time(const struct input *input)
                         : node_times_clock(input->assigned->task->times, input->position);
 }
 
-/* W1: takes the watermarks whose records have all been read. */
+/* T1: takes the watermarks whose records have all been read. */
 static void take_pending(const struct input *input)
 {
     struct input_watch *watch = watch_of(input);
@@ -317,11 +317,11 @@ void watermark_prepare_commit(struct assigned_task *assigned)
     if (assigned->state == TASK_RUNNING) {
         task_update_time(assigned->task);
     }
-    task_note_fired(assigned->task); /* W2 */
+    task_note_fired(assigned->task); /* T2 */
     node_times_committing(assigned->task->times);
 }
 
-/* What stands for every published time that has no entry of its own. */
+/* The smallest published watermark. It stands for each node without an entry of its own. */
 static int64_t least_fired(const struct task *task)
 {
     int64_t least = INT64_MAX;
@@ -629,7 +629,7 @@ static int64_t end_of(const struct fetch *fetch, uint32_t topic, int32_t partiti
     return targets != NULL ? smaller(end, targets[partition]) : end;
 }
 
-/* W3. */
+/* Whether the partition is idle by the answers of the broker (T3). */
 static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partition)
 {
     struct watermarks *all = fetch->all;
@@ -649,7 +649,7 @@ static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partiti
             fetch->asked_us - silence->since_us >= larger(idle_us, IDLE_US));
 }
 
-/* W1. */
+/* Fetches the committed offsets first, and then the ends of the logs (T1). */
 static enum status ask(struct fetch *fetch, struct error *error)
 {
     ensure(fetch->count > 0 && fetch->partitions == NULL);
@@ -866,7 +866,7 @@ static void warn_stalled(struct fetch *fetch, const struct input *input)
 /* ---- A table that is read first ---- */
 
 /* Notes where a topic ends, as soon as all above it is committed up to the ends that were noted
-   there (W1). Returns whether the topic itself is committed that far. */
+   there (T1). Returns whether the topic itself is committed that far. */
 static bool note_filled(const struct fetch *fetch, uint32_t topic)
 {
     const struct graph *graph = fetch->graph;
@@ -951,7 +951,7 @@ static enum status load_first_end(const struct input *input, struct bytes key, s
     return status;
 }
 
-/* W6. */
+/* The ends are stored in the claim, so that a crash does not move them (T6). */
 enum status watermark_claim_first(struct assigned_task *assigned, struct error *error)
 {
     const struct watermarks *all = assigned->watermark->all;
@@ -1004,7 +1004,7 @@ static bool seems_silent(const struct input *input)
            needs_time(assigned);
 }
 
-/* W3 for the inputs that have the time of their records. */
+/* Applies T3 to the inputs that take their time from their records. */
 static enum status find_idle_sources(struct watermarks *all, struct error *error)
 {
     struct broker_partition *partitions = NULL;
@@ -1078,7 +1078,7 @@ static void take_found(struct fetch *fetch, const struct input *input)
         note_pending(input, (struct pending){end, found->time, found->idle});
         warn_stalled(fetch, input);
         if (fetch->graph->topics[input->index].awaited &&
-            table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) { /* W7 */
+            table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) { /* T7 */
             inputs_set_table_time(input, found->idle ? INT64_MAX : found->time, end);
         }
     }

@@ -10,20 +10,20 @@
  * stop.
  *
  * Invariants
- *  W1. No committed record that a reader has still to read has a record time before the watermark
+ *  T1. No committed record that a reader has still to read has a record time before the watermark
  *      that it has taken. So a fetch asks for the committed offsets first and for the ends of the
  *      logs after that, and the reader takes the watermark when it has read up to that end.
- *  W2. A published time is a promise: no record that the task writes to that repartition from now
+ *  T2. A published time is a promise: no record that the task writes to that repartition from now
  *      on is earlier. So it stays behind the timers that are due.
- *  W3. A partition is idle when the broker has said twice, 2 s apart, that it ends where it was
+ *  T3. A partition is idle when the broker has said twice, 2 s apart, that it ends where it was
  *      committed or read. That no record came here proves nothing: the process may have slept.
- *  W4. An input stops being idle at once: when a fetch finds a busy writer, or when the task takes
+ *  T4. An input stops being idle at once: when a fetch finds a busy writer, or when the task takes
  *      a record of a source above it.
- *  W5. With `--close-windows` a writer is idle only when it has also marked itself closed.
- *  W6. Where a source ended that is read first is noted in the transaction that claims the new
+ *  T5. With `--close-windows` a writer is idle only when it has also marked itself closed.
+ *  T6. Where a source ended that is read first is noted in the transaction that claims the new
  *      task, in the table of formats: "=first/TOPIC" -> 8 bytes. So a crash does not cut it short.
  *      The end of such a repartition is found again until the task has taken another record.
- *  W7. The watermark of an awaited table (inputs.h) is replaced only while a record needs a newer
+ *  T7. The watermark of an awaited table (inputs.h) is replaced only while a record needs a newer
  *      one. Else the end that goes with it could run away from the reader.
  */
 #ifndef LEAT_ENGINE_WATERMARK_H

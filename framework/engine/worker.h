@@ -8,6 +8,9 @@
  * random source, and only calls of these may block. It shares nothing mutable with other workers
  * except the stop flag, the key guard and the warnings. So the simulator can run each worker on a
  * stack of its own, and switch between them inside those calls.
+ *
+ * Comments in the engine cite docs/protocol.md by label: `step N` of a commit (transaction.c), `RN`
+ * of a recovery (recovery/recovery.h), `rule N`, and the invariant `IN`.
  */
 #ifndef LEAT_ENGINE_WORKER_H
 #define LEAT_ENGINE_WORKER_H

@@ -19,6 +19,7 @@
  *   READY      Assign the inputs, and *claim* the task: commit its offsets and a commit marker in a
  *              transaction without any record.
  *   SUSPENDED  Revoked, but store, lock and memory are kept, because most tasks come back at once.
+ *              If the committed offsets are still its own, it needs neither restore nor claim.
  *
  * recovery.c alone changes a task's state. The rest of the engine includes only this header.
  */
