@@ -24,13 +24,15 @@ static struct consumer *consumer; /* the real ones */
 static struct producer *producer;
 
 static struct {
-    int assignments, commits, range_requests, records, errors, polls;
+    int assignments, commits, range_requests, records, errors, polls, warnings;
+    int64_t first_range_ms;
 } seen;
 static struct {
     int after;          /* so many records, */
     enum status status; /* every poll fails with this; STATUS_OK: none does */
     enum error_code code;
-    bool unassigned; /* the group never answers */
+    bool unassigned;       /* the group never answers */
+    int64_t leaderless_ms; /* how long the requests for log ranges fail */
 } fault;
 
 /* Defines forward_NAME, which calls the real object. */
@@ -186,7 +188,12 @@ static enum status log_range(struct broker *self, const char *topic, int32_t par
 static enum status log_bounds(const struct broker_partition *partitions, size_t count, int side,
                               int64_t *offsets, struct error *why)
 {
-    seen.range_requests += 1;
+    int64_t now_ms = clock_monotonic_ms(clock_system());
+    seen.first_range_ms = seen.range_requests++ == 0 ? now_ms : seen.first_range_ms;
+    if (now_ms - seen.first_range_ms < fault.leaderless_ms) {
+        seen.errors += 1;
+        return error_set(why, STATUS_RETRY, ERROR_NO_BROKER, "no leader");
+    }
     for (size_t i = 0; i < count; i++) {
         int64_t range[2];
         TRY(broker_log_range(broker, partitions[i].topic, partitions[i].partition, &range[0],
@@ -365,6 +372,27 @@ Test(worker, restarts_many_tasks_with_few_requests)
     cr_expect_lt(seen.assignments, 12);
     cr_expect_lt(seen.commits, 12);
     cr_expect_lt(seen.range_requests, 32);
+}
+
+static void count_warning(void *opaque, const char *line)
+{
+    (void)opaque;
+    seen.warnings += strstr(line, "no leader") != NULL;
+}
+
+Test(worker, reports_a_changelog_without_a_leader_and_pauses_between_requests)
+{
+    create("'operators': {'x': {'use': 'x', 'from': ['a', 'b']}}, "
+           "'sinks': {'out': {'topic': 'out', 'from': 'x'}}",
+           1);
+    produce("a", 1, 1000);
+    log_set_level(LOG_WARN);
+    log_set_sink(count_warning, NULL);
+    fault.leaderless_ms = 300;
+    must(run());
+    cr_expect_eq(committed("a"), 1);
+    cr_expect_eq(seen.warnings, 1);
+    cr_expect_leq(seen.errors, 4, "%d requests failed", seen.errors);
 }
 
 /* One task, in which 300 nodes are ahead of the one that follows b. */

@@ -13,6 +13,8 @@
 
 enum {
     ASSIGN_WAIT_US = 30000,
+    TARGET_RETRY_US = 100000,
+    TARGET_LOG_US = 10000000,
     FETCH_ONE_MS = 150,       /* for one task; it doubles while there is no answer, */
     FETCH_ONE_MOST_MS = 1200, /* because a distant coordinator looks like a blocked one */
     RESTORE_ALONE_MS = 25,
@@ -47,6 +49,9 @@ struct recovery {
     int64_t fetch_since_us; /* since when OffsetFetch has had no answer; 0: it has */
     int64_t fetch_timeout_ms, fetch_one_ms, takeover_us;
     size_t takeover_turn; /* which blocked task is examined next */
+
+    int64_t target_retry_us; /* when a failed ListOffsets may be repeated */
+    int64_t target_log_us;   /* when the next failure is logged */
 };
 
 struct recovery *recovery_create(struct environment *env, struct assignment *assignment,
@@ -318,14 +323,15 @@ static enum status begin_restore(struct recovery *recovery, struct assigned_task
     return after_restore(recovery, assigned, error);
 }
 
-/* R5. ListOffsets, for all tasks whose stable offsets have come. Without an answer, the next step
-   asks again. */
+/* R5. ListOffsets, for all tasks whose stable offsets have come. A changelog without a leader fails
+   the request at once, so it is repeated after a pause. The running tasks go on meanwhile. */
 static enum status begin_restores(struct recovery *recovery, struct error *error)
 {
+    struct environment *env = recovery->env;
     struct broker_partition *changelogs = NULL;
     size_t count = 0;
     FOR_EACH_TASK (assigned, recovery->assignment) {
-        if (lacks_target(assigned)) {
+        if (lacks_target(assigned) && env->now_us >= recovery->target_retry_us) {
             changelogs = memory_resize(changelogs, (count + 1) * sizeof *changelogs);
             changelogs[count++] = (struct broker_partition){assigned->task->sub->changelog,
                                                             assigned->task->partition};
@@ -336,11 +342,15 @@ static enum status begin_restores(struct recovery *recovery, struct error *error
     }
     int64_t *starts = memory_allocate(2 * count * sizeof *starts);
     int64_t *ends = starts + count;
-    enum status status =
-        broker_log_ranges(recovery->env->broker, changelogs, count, starts, ends, error);
+    enum status status = broker_log_ranges(env->broker, changelogs, count, starts, ends, error);
+    env_tick(env);
     bool unanswered = status == STATUS_RETRY;
+    recovery->target_retry_us = unanswered ? env->now_us + TARGET_RETRY_US : 0;
+    if (unanswered && env->now_us >= recovery->target_log_us) {
+        recovery->target_log_us = env->now_us + TARGET_LOG_US;
+        log_warn("recovery", "waiting for the end of a changelog: %s", error->text);
+    }
     size_t at = 0;
-    env_tick(recovery->env);
     FOR_EACH_TASK (assigned, recovery->assignment) {
         if (status == STATUS_OK && lacks_target(assigned)) {
             status = begin_restore(recovery, assigned, starts[at], ends[at], error);
@@ -669,8 +679,13 @@ enum status recovery_step(struct recovery *recovery, struct error *error)
 
 bool recovery_use_idle_time(struct recovery *recovery)
 {
-    recovery->next_step_us = has(recovery, TASK_RESTORING) ? 0 : recovery->next_step_us;
-    return has(recovery, TASK_RESTORING);
+    FOR_EACH_TASK (assigned, recovery->assignment) {
+        if (assigned->recovery->restore != NULL) {
+            recovery->next_step_us = 0;
+            return true;
+        }
+    }
+    return false;
 }
 
 bool recovery_is_finished(const struct recovery *recovery)
