@@ -191,6 +191,17 @@ static void check_composite_key(const struct database *database)
     cases_expect_answer(database, "SELECT n FROM pair ORDER BY n", "-3 2");
 }
 
+/* Kafka Connect writes a string key with its quotes. */
+static void check_quoted_key(const struct database *database)
+{
+    (void)database->ask("CREATE TABLE login (name varchar(9) PRIMARY KEY, n int)");
+    cases_expect(database, PARAMS("upsert", "login"),
+                 "\"guest\" {\"name\":\"guest\",\"n\":1}\n\"a\\u006en\" {\"n\":2}\n"
+                 "\"x\"y {\"n\":3}\n\"guest\"",
+                 "written");
+    cases_expect_answer(database, "SELECT name FROM login ORDER BY n", "ann \"x\"y");
+}
+
 void cases_check_upsert(const struct database *database, const char *bytes, const char *hex)
 {
     const char *const *params = PARAMS("upsert", "person");
@@ -219,6 +230,7 @@ void cases_check_upsert(const struct database *database, const char *bytes, cons
     cases_expect(database, params, "1 {\"id\":null}", "failed at 0: needs the field \"id\"");
     cases_expect(database, params, "1 [1]", "failed at 0: not a JSON object");
     check_composite_key(database);
+    check_quoted_key(database);
     (void)database->ask("CREATE TABLE heap (n int)");
     cases_expect(database, PARAMS("upsert", "heap"), "", "refused: heap has no primary key");
     cases_expect(database, PARAMS("upsert", "nowhere"), "", "refused: nowhere");

@@ -148,7 +148,8 @@ static void match_fields(struct upsert_table *table, leat_context *ctx, leat_byt
     }
 }
 
-/* A column of the primary key that the value lacks is a field of the key, or the whole key. */
+/* A column of the primary key that the value lacks is a field of the key, or the whole key.
+   A key that is a JSON string counts without its quotes, as a field does. */
 static struct query_value from_key(struct upsert_table *table, leat_context *ctx, leat_bytes key,
                                    size_t column, bool alone)
 {
@@ -161,13 +162,23 @@ static struct query_value from_key(struct upsert_table *table, leat_context *ctx
         match_fields(table, ctx, key, false, fields);
         return query_field_value(ctx, &fields[column]);
     }
+    if (!alone) {
+        return (struct query_value){0};
+    }
+    bool escaped = false;
+    if (key.size >= 2 && *(const char *)key.data == '"' &&
+        leat_json_string_size(key, &escaped) == key.size) {
+        const leat_json_field string = {.kind = LEAT_JSON_STRING,
+                                        .text = {(const char *)key.data + 1, key.size - 2},
+                                        .escaped = escaped};
+        return query_field_value(ctx, &string);
+    }
     char *text = leat_scratch(ctx, key.size + 1);
     *(char *)mempcpy(text, key.data, key.size) = 0;
     enum query_kind kind = leat_json_is_number(key) ? QUERY_NUMBER
                            : query_is_text(key)     ? QUERY_TEXT
                                                     : QUERY_BYTES;
-    return alone ? (struct query_value){.kind = kind, .bytes = {text, key.size}}
-                 : (struct query_value){0};
+    return (struct query_value){.kind = kind, .bytes = {text, key.size}};
 }
 
 static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
@@ -186,6 +197,15 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
                              "the primary key of %s needs the field \"%s\" in the %s, and not null",
                              table->name, table->columns[i].name,
                              row->deleted ? "key of a tombstone" : "value or the key");
+        }
+        /* The value may lack the field by mistake, and then records with one key share a row. */
+        if (!row->deleted && fields[i].kind == LEAT_JSON_ABSENT && !table->warned_of_key &&
+            leat_json_root(record->key).kind != LEAT_JSON_OBJECT) {
+            table->warned_of_key = true;
+            leat_warn_once(ctx, "key",
+                           "the value has no field \"%s\", so the record's key fills that column "
+                           "of %s, which has one row for each key",
+                           table->columns[i].name, table->name);
         }
         row->columns[row->count] = i;
         row->values[row->count++] = value;

@@ -27,6 +27,7 @@ struct upsert_table {
     size_t count;
     uint64_t warned[UPSERT_WARNINGS]; /* hashes of the fields that had no column */
     size_t warned_count;
+    bool warned_of_key;
 };
 
 /** What a record says of a row. The columns of the primary key come last. */
