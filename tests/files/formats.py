@@ -99,6 +99,8 @@ class Csv(Case):
                    warns=["grouped thousands"])
         self.reads("t.csv", "a,b\nNA,NA\n7,EU\nNA,\n", ['{"a":"NA","b":"NA"}', '{"a":7,"b":"EU"}', '{"a":"NA","b":null}'],
                    warns=['line 2: column "a" has numbers, but "NA" stays text'])
+        self.reads("t.csv", "a,b\n0E8,1e5\nSFO,2\n", ['{"a":0E8,"b":1e5}', '{"a":"SFO","b":2}'],
+                   warns=['line 2: column "a" has text, but a cell like 0E8'])
         self.reads("t.csv", 'a, b, c\n1, 2, "x, y"\n3, , z\n', ['{"a":1,"b":2,"c":"x, y"}', '{"a":3,"b":null,"c":" z"}'],
                    warns=["line 3: the blanks around"])
         self.reads("t.csv", "1,x\n2,y\n", ['{"1":2,"x":"y"}'], warns=["is taken as the header"])

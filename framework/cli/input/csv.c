@@ -22,6 +22,8 @@ struct column {
     const char *missing; /* the first cell like NA; NULL = none */
     uint64_t missing_line;
     bool warned_missing;
+    uint64_t code_line; /* the first with a number like 0E8 */
+    bool has_text, has_plain_number, warned_code;
 };
 
 struct csv {
@@ -202,6 +204,29 @@ static void note_missing(struct csv *csv, struct column *column, struct bytes te
     }
 }
 
+/* Among text, a cell like 0E8 is more likely a code than a number with an exponent. */
+static void note_code(struct csv *csv, struct column *column, struct bytes text, bool number,
+                      uint64_t line)
+{
+    const char *at = text.data;
+    size_t digits = number ? count_digits(at, at + text.size) : 0;
+    bool code = digits > 0 && digits < text.size && tolower(at[digits]) == 'e' &&
+                isdigit((unsigned char)at[digits + 1]) != 0;
+    column->has_text = column->has_text || !number;
+    column->has_plain_number = column->has_plain_number || (number && !code);
+    if (code && column->code_line == 0) {
+        column->code_line = line;
+    }
+    if (column->has_text && !column->has_plain_number && column->code_line != 0 &&
+        !column->warned_code) {
+        column->warned_code = true;
+        warn(csv, column->code_line,
+             "column %.80s has text, but a cell like 0E8 becomes a number; if it is a code, load "
+             "the data as JSON",
+             column->name);
+    }
+}
+
 static void append_value(struct csv *csv, const struct csv_row *row, size_t index)
 {
     const struct csv_cell *cell = &row->cells[index];
@@ -213,6 +238,7 @@ static void append_value(struct csv *csv, const struct csv_row *row, size_t inde
     }
     bool number = append_number(csv, &csv->columns[index], bare, row->line);
     note_grouping(csv, &csv->columns[index], bare, number, row->line);
+    note_code(csv, &csv->columns[index], bare, number, row->line);
     note_missing(csv, &csv->columns[index], number ? (struct bytes){0} : bare, row->line);
     if (number) {
         return;
