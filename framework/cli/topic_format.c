@@ -5,6 +5,7 @@
 #include "cli/stop.h"
 #include "engine/settings.h"
 #include "record/json.h"
+#include "record/utf8.h"
 #include "registry/registry.h"
 
 #include <inttypes.h>
@@ -142,8 +143,11 @@ static enum status prepare(struct topic_format *format, const struct config_form
     if (data.data == NULL) {
         return STATUS_OK;
     }
+    const leat_bytes text = {data.data, data.size};
+    size_t at = 0;
     if (format->sink == NULL && given->options.type == FORMAT_CSV &&
-        leat_json_root((leat_bytes){data.data, data.size}).kind != LEAT_JSON_OBJECT) {
+        (leat_json_root(text).kind != LEAT_JSON_OBJECT ||
+         leat_json_scan(text, NULL, 0, &at) != NULL)) {
         *compiled = NULL; /* It is a row already. */
     }
     bool *bound = given->is_key ? &format->key_bound : &format->value_bound;
@@ -160,6 +164,11 @@ static enum status prepare(struct topic_format *format, const struct config_form
     return registry_bind(format->registry, format->patience, given, format->topic, true, error);
 }
 
+static bool is_text(struct bytes data)
+{
+    return data.size == 0 || leat_utf8_is_text(data.data, data.size);
+}
+
 enum status topic_format_encode(struct topic_format *format, struct record_input *record,
                                 struct error *error)
 {
@@ -171,9 +180,14 @@ enum status topic_format_encode(struct topic_format *format, struct record_input
     leat_record encoded =
         record_of(record->key, record->value, record->headers, record->header_count);
     if (prepare(format, &given->key, record->key, &formats.key, error) != STATUS_OK ||
-        prepare(format, &given->value, record->value, &formats.value, error) != STATUS_OK ||
-        codec_encode(format->codec, formats, format->topic, &encoded, error) != STATUS_OK) {
+        prepare(format, &given->value, record->value, &formats.value, error) != STATUS_OK) {
         return error->status;
+    }
+    if (codec_encode(format->codec, formats, format->topic, &encoded, error) != STATUS_OK) {
+        const struct error cause = *error;
+        bool text = is_text(record->key) && is_text(record->value);
+        return error_set(error, cause.status, cause.code, "%s%s", cause.text,
+                         text ? "" : "; --raw writes bytes that are encoded already");
     }
     record->key = (struct bytes){encoded.key.data, encoded.key.size};
     record->value = (struct bytes){encoded.value.data, encoded.value.size};

@@ -91,8 +91,10 @@ static bool take_frame(struct walk *walk, const struct format *format, const str
     struct schema_id id;
     const char *wrong = take_id(&frame, header != NULL, &id);
     if (wrong != NULL) {
-        return walk_fail(walk, "%s; it begins with \"%s\"", wrong,
-                         leat_utf8_excerpt(framed.data, framed.size).text);
+        bool may_be_bare = header == NULL && format->options.type != FORMAT_JSON_SCHEMA;
+        return walk_fail(walk, "%s; it begins with \"%s\"%s", wrong,
+                         leat_utf8_excerpt(framed.data, framed.size).text,
+                         may_be_bare ? "; bare data needs \"framing\": \"none\"" : "");
     }
     if (format->options.type != FORMAT_JSON_SCHEMA) {
         if (schema == NULL) {
@@ -265,6 +267,19 @@ bool decode_part(struct codec *codec, const struct format *format, const struct 
     return true;
 }
 
+static enum status refuse(const struct codec *codec, const struct format *format, bool key,
+                          leat_bytes data, struct error *error)
+{
+    enum status status = codec_error(codec, format, key, "decoded", error);
+    if (!format->options.bare || data.size < 5 || get_u16(data.data) != 0) {
+        return status;
+    }
+    const struct error cause = *error;
+    return error_set(error, status, cause.code,
+                     "%s; it begins like the frame of a registry, but \"framing\" is \"none\"",
+                     cause.text);
+}
+
 enum status codec_decode(struct codec *codec, struct formats formats, struct writer_schemas schemas,
                          leat_record *record, struct error *error)
 {
@@ -274,12 +289,12 @@ enum status codec_decode(struct codec *codec, struct formats formats, struct wri
     if (formats.key != NULL && key.data != NULL &&
         !decode_part(codec, formats.key, schemas.key, find_id_header(record, true), &codec->key,
                      &key)) {
-        return codec_error(codec, formats.key, true, "decoded", error);
+        return refuse(codec, formats.key, true, record->key, error);
     }
     if (formats.value != NULL && value.data != NULL &&
         !decode_part(codec, formats.value, schemas.value, find_id_header(record, false),
                      &codec->value, &value)) {
-        return codec_error(codec, formats.value, false, "decoded", error);
+        return refuse(codec, formats.value, false, record->value, error);
     }
     record->key = key;
     record->value = value;

@@ -29,6 +29,7 @@ static bool is_new_name(struct format *format, leat_bytes name)
 static void warn_of_dropped(const struct codec *codec, struct format *format, const char *node,
                             bool key)
 {
+    bool message = format->options.type == FORMAT_PROTOBUF; /* It may be the wrong one. */
     const leat_json_field *names = (const void *)codec->walk.dropped.data;
     for (size_t i = 0; i < codec->walk.dropped.size / sizeof *names; i++) {
         if (!is_new_name(format, names[i].text)) {
@@ -36,11 +37,13 @@ static void warn_of_dropped(const struct codec *codec, struct format *format, co
         }
         struct leat_excerpt name = leat_utf8_excerpt(names[i].text.data, names[i].text.size);
         char id[sizeof name + 16];
-        char text[sizeof name + 80];
+        char text[sizeof name + 200];
         (void)snprintf(id, sizeof id, "dropped:%s", name.text);
-        (void)snprintf(text, sizeof text, "the field \"%s\" is dropped, because the %s's %s it",
-                       name.text, key ? "key" : "value",
-                       format->options.type == FORMAT_CSV ? "columns lack" : "schema lacks");
+        (void)snprintf(text, sizeof text,
+                       "the field \"%s\" is dropped, because the %s's %s it%s%.100s", name.text,
+                       key ? "key" : "value",
+                       format->options.type == FORMAT_CSV ? "columns lack" : "schema lacks",
+                       message ? "; the message is " : "", message ? format->type->name : "");
         if (codec->warnings != NULL) {
             warnings_once(codec->warnings, node, id, "%s", text);
         } else {

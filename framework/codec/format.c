@@ -81,6 +81,19 @@ static void append_indexes(struct buffer *out, const struct type *message, int64
     append_zigzag(out, index);
 }
 
+/* The message that `name` means if it lacks the package, or else the first. */
+static const struct type *suggest_message(const struct type *file, const char *name)
+{
+    for (const struct type *message = file->first_child; name != NULL && message != NULL;
+         message = message->sibling) {
+        const char *dot = strrchr(message->name, '.');
+        if (dot != NULL && strcmp(dot + 1, name) == 0) {
+            return message;
+        }
+    }
+    return file->first_child;
+}
+
 static enum status find_message(struct format *format, struct error *error)
 {
     const struct type *file = format->schema->root;
@@ -101,7 +114,7 @@ static enum status find_message(struct format *format, struct error *error)
     return schema_error(error,
                         "expected in \"message\" the full name of a message of the schema, such "
                         "as \"%.100s\", found \"%.100s\"",
-                        file->first_child->name, name);
+                        suggest_message(file, name)->name, name);
 }
 
 enum status format_bind(struct format *format, int32_t id, struct schema *schema,

@@ -385,6 +385,25 @@ static bool print_fields(const struct decoder *decoder, const struct type *messa
     return true;
 }
 
+/* The first field of a Value stands for null. Its numbers are all doubles, so a whole one loses
+   its ".0", as in Google's JSON. */
+static bool print_value(const struct decoder *decoder, const struct type *message,
+                        const struct slot *slots)
+{
+    struct buffer *out = &decoder->walk->out;
+    for (size_t i = 1; i < message->count; i++) {
+        if (slots[i].first != 0) {
+            bool good = print_field(decoder, message->fields[i].type, slots[i].first);
+            if (good && out->size > 2 && memcmp(out->data + out->size - 2, ".0", 2) == 0) {
+                out->size -= 2;
+            }
+            return good;
+        }
+    }
+    put_text(decoder->walk, "null");
+    return true;
+}
+
 static bool print_special(const struct decoder *decoder, const struct type *message, uint32_t frame)
 {
     const struct slot *slots = slot_at(decoder, frame);
@@ -400,14 +419,7 @@ static bool print_special(const struct decoder *decoder, const struct type *mess
     case LOGICAL_WRAPPER:
         return print_field(decoder, message->fields[0].type, slots[0].first);
     default:
-        /* The first field of a Value stands for null. */
-        for (size_t i = 1; i < message->count; i++) {
-            if (slots[i].first != 0) {
-                return print_field(decoder, message->fields[i].type, slots[i].first);
-            }
-        }
-        put_text(decoder->walk, "null");
-        return true;
+        return print_value(decoder, message, slots);
     }
 }
 

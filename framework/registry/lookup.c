@@ -18,6 +18,7 @@ enum {
     CONFIRM_MS = 1000, /* A new schema may not have reached each server of the registry yet. */
     SLOW_MS = 2000,    /* A request without an answer is logged before its timeout. */
     REMIND_MS = 60000,
+    CODE_NO_SUBJECT = 40401,
     CODE_NO_SCHEMA = 40403
 };
 
@@ -190,6 +191,30 @@ static leat_bytes keep_string(struct lookup *lookup, const leat_json_field *stri
     return (leat_bytes){text, size};
 }
 
+struct quotation {
+    char text[161];
+};
+
+/* The beginning of an answer, for a message. A server may repeat the credentials, so they are
+   hidden before the cut could split them. */
+static struct quotation quote(leat_bytes answer)
+{
+    struct buffer copy = {0};
+    buffer_append(&copy, answer.data, answer.size);
+    (void)buffer_text(&copy);
+    char *text = (char *)copy.data;
+    log_clean(text);
+    struct quotation result;
+    size_t size = leat_utf8_prefix(text, strnlen(text, sizeof result.text - 1));
+    *(char *)mempcpy(result.text, text, size) = 0;
+    buffer_finish(&copy);
+    for (char *at = result.text; (at = strstr(at, "Basic ")) != NULL;) {
+        at += strlen("Basic ");
+        memset(at, '*', strcspn(at, " \"'<,"));
+    }
+    return result;
+}
+
 /* Returns STATUS_RETRY if the reference is malformed. */
 static enum status add_reference(struct lookup *lookup, const leat_json_field *reference,
                                  struct error *error)
@@ -281,8 +306,11 @@ static enum status take_document(struct lookup *lookup, struct bytes body, struc
                            "with its references it is larger than the limit of 4 MiB");
 }
 
-static const char *advice_for(int status, int32_t code)
+static const char *advice_for(const struct lookup *lookup, int status, int32_t code)
 {
+    if (code == CODE_NO_SUBJECT && lookup->kind == LOOKUP_VERSION && lookup->fetched == 0) {
+        return "; a sink with a \"schema\" and \"register\": true adds the subject";
+    }
     if (status == 401 || status == 403) {
         return "; check registry.user, registry.password or registry.token";
     }
@@ -298,7 +326,7 @@ static enum status take_refusal(struct lookup *lookup, const struct transport_re
     leat_bytes message = {response->body.data, response->body.size};
     if (leat_json_scan(message, members, 2, &at) == NULL) {
         (void)read_id(&members[0], &code);
-        message = members[1].kind == LEAT_JSON_STRING ? members[1].text : message;
+        message = members[1].kind == LEAT_JSON_STRING ? keep_string(lookup, &members[1]) : message;
     }
     bool absent = response->status == 404 && lookup->fetched == 0;
     if (absent && lookup->kind == LOOKUP_TEXT && code / 100 == 404) {
@@ -310,11 +338,10 @@ static enum status take_refusal(struct lookup *lookup, const struct transport_re
         lookup->next_ms = clock_monotonic_ms(lookup->clock) + CONFIRM_MS;
         return again ? STATUS_NOT_FOUND : STATUS_RETRY;
     }
-    size_t shown = leat_utf8_prefix(message.data, message.size < 160 ? message.size : 160);
-    return error_set(error, STATUS_FATAL, ERROR_OTHER, "it answers %s %.100s with %d (%.*s)%s",
+    return error_set(error, STATUS_FATAL, ERROR_OTHER, "it answers %s %.100s with %d (%s)%s",
                      lookup->body == NULL ? "GET" : "POST", lookup->documents[lookup->fetched].path,
-                     response->status, (int)shown, (const char *)message.data,
-                     advice_for(response->status, code));
+                     response->status, quote(message).text,
+                     advice_for(lookup, response->status, code));
 }
 
 /* Returns STATUS_OK when one more document is there. */
@@ -340,7 +367,7 @@ static enum status take_response(struct lookup *lookup, enum transport_outcome o
         return status;
     }
     (void)snprintf(problem, sizeof problem, "its answer is no schema, and begins with \"%s\"",
-                   leat_utf8_excerpt(response->body.data, response->body.size).text);
+                   quote((leat_bytes){response->body.data, response->body.size}).text);
     return try_later(lookup, 0, problem);
 }
 

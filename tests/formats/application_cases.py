@@ -211,9 +211,9 @@ class Lines(Case):
             {"format": {"type": "csv", "columns": ["c", "a", "b"]}},
             on_error="dead_letter",
         )
-        self.app.produce("in", ['1,5;"x,""y""";', "007;;é\r", '{"a":1,"b":"p;q"}', "too;few"], "value")
+        self.app.produce("in", ['1,5;"x,""y""";', "007;;é\r", '{"a":1,"b":"p;q"}', "too;few", "{x};2;3"], "value")
         self.drain()
-        self.assertEqual([each["value"] for each in self.read("out", "--raw")], [',1.5,"x,""y"""', "é,007,", ",1,p;q"])
+        self.assertEqual([each["value"] for each in self.read("out", "--raw")], [',1.5,"x,""y"""', "é,007,", ",1,p;q", "3,{x},2"])
         self.assertIn("2 cells", self.errors()[0]["leat.error.text"])
 
     def test_regex(self):
@@ -369,6 +369,19 @@ class Outages(Case):
         self.drain("--set", "registry.token.env=REGISTRY_SECRET")
         self.assertEqual(self.values(), ['{"id":1,"amount":1}'])
 
+    def test_a_secret_that_the_registry_repeats_is_not_shown(self):
+        self.create({"format": "avro"})
+        self.send(order(self.registry.add("in-value", ORDER), 1))
+        secret = os.environ["REGISTRY_SECRET"] = "sesame" * 50
+        basic = base64.b64encode(f"leat:{secret}".encode()).decode()
+        token = "--set", "registry.token.env=REGISTRY_SECRET"
+        login = "--set", "registry.user=leat", "--set", "registry.password.env=REGISTRY_SECRET"
+        for options, header, status in (token, f"Bearer {secret}", 401), (login, f"Basic {basic}", 400), (token, f"Bearer {secret}", 200):
+            self.registry.authorization, self.registry.trouble = header, (status, {"message": f"bad {header}"})
+            shown = self.app.run_command("consume", "in", "--until-end", "--set", "broker.connect_timeout=1s", *options, code=1)
+            self.assertRegex(shown, r"bad B\w+ \*\*\*")
+            self.assertNotRegex(shown, f"sesame|{basic[:12]}")
+
     def test_certificates_are_verified_on_both_sides(self):
         self.create({"format": "avro"}, on_error="skip")
         pem, key = self.app.directory / "c.pem", self.app.directory / "k.pem"
@@ -451,6 +464,20 @@ class Mistakes(Case):
         self.assertIn('section "registry"', self.app.run_command("check", "--set", source + "avro", code=2))
         self.app.run_command("check", "--set", source + "json_schema")
         self.app.run_command("check", "--set", source + "connect_json", "--set", "sources.in.format.unwrap=debezium")
+
+    def test_data_in_another_form_names_the_cure(self):
+        frame = self.registry.add("in-value", ORDER)
+        bare = {"type": "avro", "framing": "none", "schema": "o.avsc"}
+        self.create({"format": bare}, files={"o.avsc": ORDER, "o.avro": "Obj\1\4", "p.proto": PROTO})
+        line = json.dumps(encoded("value", order(frame, 1000)))
+        self.assertIn("--raw", self.app.run_command("produce", "in", "--json", text=line, code=1))
+        self.assertIn("Avro container", self.app.run_command("produce", "in", str(self.app.directory / "o.avro"), code=1))
+        self.send(order(frame, 1), order(b"", 1))
+        self.assertIn("like the frame of a registry", self.drain(code=1))
+        self.assertIn('"framing": "none"', self.drain("--set", "sources.in.format=avro", code=1))
+        self.assertIn('"register": true', self.drain("--set", "sinks.out.format=avro", code=1))
+        short = {"type": "protobuf", "schema": str(self.app.directory / "p.proto"), "message": "B"}
+        self.assertIn('such as "p.B"', self.app.run_command("check", "--set", f"sinks.out.format={json.dumps(short)}", code=2))
 
     def test_keys_that_feed_one_store_need_one_format(self):
         self.create(

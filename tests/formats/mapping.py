@@ -202,6 +202,10 @@ class Protobuf(Case):
         self.assertEqual(self.probe.encode('{"d":12.5}').hex(), "0a070a017d10031801")
         self.becomes(('{"d":-1e3,"m":{"units":"5"}}', '{"d":-1000,"m":{"currency_code":"","units":5,"nanos":0}}'))
 
+    def test_a_struct_keeps_its_integers(self):
+        self.probe.schema("protobuf", proto("google.protobuf.Struct s = 1;", 'import "google/protobuf/struct.proto";'))
+        self.becomes(('{"s":{"a":[42,0,0.5,"1.0",1e300]}}', '{"s":{"a":[42,0,0.5,"1.0",1e300]}}'))
+
     def test_a_carriage_return_ends_a_comment(self):
         self.probe.schema("protobuf", proto("// a\rint32 a = 1;"))
         self.assertEqual(self.probe.decode(b""), '{"a":0}')

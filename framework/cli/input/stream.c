@@ -49,6 +49,7 @@ static const struct signature signatures[] = {
     {"PK\3\4", 4, NULL, "a zip archive or a spreadsheet; unpack it or save it as CSV"},
     {"\xd0\xcf\x11\xe0", 4, NULL, "a spreadsheet; save it as CSV"},
     {"PAR1\x15", 5, NULL, "a Parquet file; export it as CSV or JSON"},
+    {"Obj\1", 4, NULL, "an Avro container file; export it as JSON"},
     {"\x28\xb5\x2f\xfd", 4, NULL, "compressed with zstd; unpack it"},
     {"\3757zXZ", 5, NULL, "compressed with xz; unpack it"},
     {"BZh91AY&SY", 10, NULL, "compressed with bzip2; unpack it"},
