@@ -253,12 +253,6 @@ void task_abort(struct task *task)
     task_forget_timers(task);
 }
 
-void task_update_time(struct task *task)
-{
-    node_times_update(task->times);
-    task->quiet_until_ms = INT64_MIN;
-}
-
 void task_take_time(struct task *task, uint32_t input, struct record_time time)
 {
     if (node_times_take_record(task->times, input, time)) {

@@ -241,6 +241,12 @@ void task_keep_committed(struct task *task)
     task->writing = false;
 }
 
+void task_update_time(struct task *task)
+{
+    node_times_update(task->times);
+    task->quiet_until_ms = INT64_MIN;
+}
+
 enum status task_finish_unit(struct task *task, struct error *error)
 {
     ensure(!task->failed || task->failure.status != STATUS_OK);
