@@ -2,6 +2,7 @@
 #include "admin/online_check.h"
 
 #include "admin/advice.h"
+#include "base/try.h"
 #include "engine/prepare.h"
 #include "engine/settings.h"
 #include "outlet/outlet.h"
@@ -72,23 +73,23 @@ static enum status check_sinks(const struct program *program, struct error_list 
 enum status online_check(const struct program *program, struct error_list *mistakes,
                          json_t *warnings, struct error *error)
 {
+    TRY(check_sinks(program, mistakes, error));
+    if (mistakes->count > 0) {
+        return STATUS_OK;
+    }
+    struct registry_patience patience = {settings_connect_timeout(program->config, SETTINGS_READ)};
+    TRY(registry_bind_sinks(program->config, patience, false, error));
+    if (mistakes->count > 0) {
+        return STATUS_OK;
+    }
     struct broker *broker = NULL;
     struct prepared_topics topics;
-    enum status status = check_sinks(program, mistakes, error);
-    if (status == STATUS_OK && mistakes->count == 0) {
-        struct registry_patience patience = {
-            settings_connect_timeout(program->config, SETTINGS_READ)};
-        status = registry_bind_sinks(program->config, patience, false, error);
-    }
-    if (status == STATUS_OK && mistakes->count == 0) {
-        status = settings_open_broker(program->config, SETTINGS_READ, &broker, error);
-    }
-    if (status != STATUS_OK || mistakes->count > 0) {
-        return status;
-    }
-    status = prepare_topics(program, broker, false, false, &topics, error);
+    TRY(settings_open_broker(program->config, SETTINGS_READ, &broker, error));
+    enum status status = prepare_topics(program, broker, false, false, &topics, error);
     prepare_finish(&topics);
-    status = status == STATUS_OK ? advice_give(program, broker, warnings, error) : status;
+    if (status == STATUS_OK) {
+        status = advice_give(program, broker, warnings, error);
+    }
     broker_close(broker);
     return status;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/settings.h"
 
+#include "base/try.h"
+
 #include <stdlib.h>
 
 enum { COMMAND_CONNECT_MS = 10000 }; /* a person waits for it */
@@ -120,6 +122,6 @@ enum status settings_check(const struct config *config, struct error *error)
 enum status settings_open_broker(const struct config *config, enum settings_use use,
                                  struct broker **broker, struct error *error)
 {
-    enum status status = check_keys(config, error);
-    return status == STATUS_OK ? apply(config, use, broker, error) : status;
+    TRY(check_keys(config, error));
+    return apply(config, use, broker, error);
 }

@@ -369,7 +369,8 @@ enum status input_maintain(struct input *input, int64_t now_us, struct error *er
     bool stale = sink_is_exact(input->sink) && now_us - input->asked_us >= ASK_US;
     enum status status = stale ? check_position(input, error) : STATUS_OK;
     gauge_set(&input->metrics->committed, input_progress(input).offset);
-    return status == STATUS_OK && input->waiting ? take_held(input, now_us, error) : status;
+    TRY(status);
+    return input->waiting ? take_held(input, now_us, error) : STATUS_OK;
 }
 
 void input_give_back(struct input *input)
