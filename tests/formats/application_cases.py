@@ -376,7 +376,8 @@ class Outages(Case):
         basic = base64.b64encode(f"leat:{secret}".encode()).decode()
         token = "--set", "registry.token.env=REGISTRY_SECRET"
         login = "--set", "registry.user=leat", "--set", "registry.password.env=REGISTRY_SECRET"
-        for options, header, status in (token, f"Bearer {secret}", 401), (login, f"Basic {basic}", 400), (token, f"Bearer {secret}", 200):
+        bearer = f"Bearer {secret}"
+        for options, header, status in (token, bearer, 401), (login, f"Basic {basic}", 400), (token, bearer, 200):
             self.registry.authorization, self.registry.trouble = header, (status, {"message": f"bad {header}"})
             shown = self.app.run_command("consume", "in", "--until-end", "--set", "broker.connect_timeout=1s", *options, code=1)
             self.assertRegex(shown, r"bad B\w+ \*\*\*")
