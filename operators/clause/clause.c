@@ -8,6 +8,7 @@
 #include "../sql/statement.h"
 #include "list_key.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +17,7 @@ struct clause {
     bool passes_tombstones;
     struct expressions *expressions; /* The items of `by`, then the condition. NULL = neither. */
     size_t by_count;                 /* 0 = the key stays. */
+    bool *by_settled;                /* The item had a value, or the node has warned of it. */
     bool has_condition;
     char *columns; /* The text of `select`. NULL = none. */
     struct database database;
@@ -31,6 +33,7 @@ static void clause_close(void *self)
         free(clause->columns);
     }
     expressions_free(clause->expressions);
+    free(clause->by_settled);
     free(clause);
 }
 
@@ -61,7 +64,8 @@ static leat_status open_expressions(struct clause *clause, leat_context *ctx)
     if (count == 0 && !clause->has_condition) {
         return LEAT_OK;
     }
-    struct expression *list = calloc(count + 1, sizeof *list);
+    clause->by_settled = calloc(count + 1, sizeof *clause->by_settled);
+    struct expression *list = clause->by_settled == NULL ? NULL : calloc(count + 1, sizeof *list);
     if (list == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
@@ -142,6 +146,22 @@ static leat_status clause_init(leat_context *ctx, void **self)
     return LEAT_OK;
 }
 
+/* SQL's functions answer input that they cannot read with NULL, which would merge all groups. */
+static void observe_item(const struct clause *clause, leat_context *ctx, size_t index, bool is_null)
+{
+    const char *item = leat_param_item(ctx, "by", index);
+    char id[128];
+    (void)snprintf(id, sizeof id, "by:%.120s", item);
+    if (is_null) {
+        leat_expect_text(ctx, id, "by: \"%.100s\" was NULL for every record, so %s%s", item,
+                         clause->join ? "none can match" : "it tells no groups apart",
+                         strcasestr(item, "date(") != NULL || strcasestr(item, "time(") != NULL
+                             ? "; SQL's date functions read only ISO 8601, such as 2024-05-01"
+                             : "");
+    }
+    clause->by_settled[index] = !leat_expect(ctx, id, !is_null);
+}
+
 /* Leaves `*key` alone if `by` only regroups. */
 static leat_status compute_key(const struct clause *clause, leat_context *ctx, leat_bytes *key)
 {
@@ -154,6 +174,9 @@ static leat_status compute_key(const struct clause *clause, leat_context *ctx, l
         leat_status status = expressions_get(clause->expressions, i, &items[i]);
         if (status != LEAT_OK) {
             return status;
+        }
+        if (!clause->by_settled[i]) {
+            observe_item(clause, ctx, i, items[i].data == NULL);
         }
         has_null = has_null || items[i].data == NULL;
     }

@@ -69,6 +69,15 @@ class Results(Job):
         self.case({**COUNT, "by": "shop"}, to("a", "k", {}), out("null", "1"), to("a", "j", {"shop": None}), out("null", "2"),
                   to("a", "k", None), out("null", "3"))
 
+    def test_an_item_that_is_always_null_warns(self):
+        self.write({**COUNT, "by": ["shop", "date(day)"]})
+        self.call("topics", "create")
+        self.call("produce", "a", given='{"shop":null,"day":"2001/01/01"}\n{"shop":1,"day":"2001/01/02"}\n')
+        done = subprocess.run([BUILD / "topology", "run", "t.json", "--until-end"], cwd=self.folder, text=True,
+                              capture_output=True, timeout=120, check=True)
+        (warning,) = (line for line in done.stderr.splitlines() if "NULL for every record" in line)
+        self.assertRegex(warning, r"date\(day\).*ISO 8601")
+
     def test_a_list_is_compact_and_escaped_in_one_way(self):
         key = '["é/\\"\\n\\u0001",7,null,{"x":["A"]}]'
         self.case({**COUNT, "by": ["s", "n + 1", "absent", "o"]},
