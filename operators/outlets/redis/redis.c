@@ -97,13 +97,26 @@ static bool is_temporary(const char *text)
            strstr(text, "rehashing of slot") != NULL;
 }
 
+/* A method of nil is "attempt to index". One that strings have is missing only where a record has
+   a table in place of a string. */
+static bool is_unknown_method(const char *text)
+{
+    static const char call[] = "attempt to call method '";
+    static const char *const methods[] = {"byte'", "find'",    "format'", "gfind'", "gmatch'",
+                                          "gsub'", "len'",     "lower'",  "match'", "rep'",
+                                          "sub'",  "reverse'", "upper'",  "char'",  NULL};
+    return strncmp(text, call, sizeof call - 1) == 0 &&
+           !begins_with(text + sizeof call - 1, methods);
+}
+
 /* A misspelled name in the Lua itself. With '?' the name came from a record. */
 static bool is_lua_mistake(const char *text)
 {
     static const char *const mistakes[] = {
         "Script attempted to access nonexistent global", "Script attempted to create global",
         "Attempt to modify a readonly table", "attempt to call field", NULL};
-    return begins_with(text, mistakes) && strstr(text, "field '?'") == NULL;
+    return (begins_with(text, mistakes) && strstr(text, "field '?'") == NULL) ||
+           is_unknown_method(text);
 }
 
 /* `usual` is what an error means that neither passes nor lies in the set-up. */

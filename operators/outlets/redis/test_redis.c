@@ -366,6 +366,9 @@ Test(redis, what_is_no_fault_of_the_record_makes_none_bad)
         {"redis.call('SET', key)", STATUS_FATAL},
         {"redis.call('SET', key, valeu)", STATUS_FATAL},
         {"number = 1", STATUS_FATAL},
+        {"redis.call('SET', key:uper(), value)", STATUS_FATAL},
+        {"local absent = :header.none absent:upper()", STATUS_BAD_RECORD},
+        {"cjson.decode('{}'):upper()", STATUS_BAD_RECORD},
         {"error({err = \"OOM command not allowed when used memory > 'maxmemory'.\"})",
          STATUS_RETRY},
         /* The words of Redis 6.2, of Redis 8 and of Valkey. */
