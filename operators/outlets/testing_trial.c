@@ -43,6 +43,7 @@ enum status trial_open(struct trial *trial, const char *const *params)
         .directory = ".",
         .timeout_ms = trial->timeout_ms == 0 ? TIMEOUT_MS : trial->timeout_ms,
         .delivery = trial->delivery,
+        .warnings = trial->warnings,
         .clock = clock_system(),
     };
     trial->at = (leat_position){.topic = "orders", .partition = 3};

@@ -6,6 +6,7 @@
 #ifndef LEAT_OUTLETS_TESTING_TRIAL_H
 #define LEAT_OUTLETS_TESTING_TRIAL_H
 
+#include "base/warnings.h"
 #include "leat/testing.h"
 #include "outlet/outlet.h"
 
@@ -18,6 +19,7 @@ struct trial {
     const char *sink;         /* NULL: "accounts" */
     int64_t timeout_ms;       /* 0: 10 s */
     enum config_delivery delivery;
+    struct warnings *warnings; /* NULL: they are dropped */
     struct plugin *plugin;
     struct parameters *parameters;
     struct outlet *outlet;

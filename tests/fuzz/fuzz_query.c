@@ -50,7 +50,14 @@ static void host_expect_text(leat_context *ctx, const char *id, const char *text
     (void)id;
     (void)snprintf(expectation, sizeof expectation, "%s", text);
 }
-static const leat_host host = {.expect = host_expect,
+static void host_warn_once(leat_context *ctx, const char *id, const char *text)
+{
+    (void)ctx;
+    (void)id;
+    (void)text;
+}
+static const leat_host host = {.warn_once = host_warn_once,
+                               .expect = host_expect,
                                .expect_text = host_expect_text,
                                .param_string = host_param_string,
                                .fail = host_fail,

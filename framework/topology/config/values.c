@@ -116,6 +116,12 @@ static enum status read_param(const struct config_reader *reader, const struct c
                                             [NODE_BOOLEAN] = VALUE_BOOLEAN};
     struct value *value = &param->value;
     if (node->kind == NODE_OBJECT && key->type == KEY_SECRET_PARAMS) {
+        /* Most HTTP clients take headers as an object, which here would be a secret. */
+        if (strcmp(node->key, "headers") == 0 && node->count > 0 &&
+            strcmp(node->first->key, "env") != 0 && strcmp(node->first->key, "file") != 0) {
+            return config_node_error(reader, node, error,
+                                     "expected a list such as [\"Name: value\"], found an object");
+        }
         param->secret = true;
         value->kind = VALUE_STRING;
         return config_read_secret(reader, node, &value->text, error);

@@ -37,6 +37,19 @@ size_t template_origin_size(const char *url)
     return scheme + strcspn(url + scheme, "/?#");
 }
 
+/* Other tools write a parameter as {key}. Outside a path, braces may also be JSON or GraphQL. */
+static void warn_of_braces(leat_context *ctx, const char *label, const char *at, bool in_path)
+{
+    int size = (int)strcspn(at + 1, "{}/?& ");
+    bool known = query_is_parameter(at);
+    if (is_letter(at[1]) && at[1 + size] == '}' && (known || in_path)) {
+        leat_warn_once(ctx, label,
+                       "\"%s\" has {%.*s}, which is sent as it stands; a parameter is written "
+                       ":%s%.*s",
+                       label, size, at + 1, known ? "" : "value.", size, at + 1);
+    }
+}
+
 leat_status template_read(leat_context *ctx, enum template_kind kind, const char *text,
                           struct query *query, struct template **out)
 {
@@ -52,6 +65,9 @@ leat_status template_read(leat_context *ctx, enum template_kind kind, const char
     bool in_path = kind == TEMPLATE_URL;
     for (; text[at] != 0; at++) {
         in_path = in_path && text[at] != '?';
+        if (text[at] == '{') {
+            warn_of_braces(ctx, label, text + at, in_path);
+        }
         if (text[at] != ':' || !is_letter(text[at + 1])) {
             continue;
         }

@@ -214,6 +214,23 @@ Test(http, encodes_parameters_so_that_they_stay_text)
                      "/in/c/a:key/:other?n=&at=3-2 []\n");
 }
 
+Test(http, warns_of_a_parameter_in_braces)
+{
+    static const char *const cases[][2] = {{"/{key}", "is written :key"},
+                                           {"/{{id}}", "is written :value.id"},
+                                           {"/a?n={value.n}", "is written :value.n"},
+                                           {"/a?query={me}", NULL}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct trial other = {.warnings = warnings_create()};
+        cr_assert_eq(trial_open(&other, PARAMS("url", below(cases[i][0]))), STATUS_OK);
+        const char *text = warnings_find(other.warnings, "accounts", "url");
+        cr_expect(cases[i][1] == NULL ? text == NULL : text != NULL && strstr(text, cases[i][1]),
+                  "%s", cases[i][0]);
+        trial_close(&other);
+        warnings_destroy(other.warnings);
+    }
+}
+
 Test(http, a_record_that_would_lead_to_another_address_is_bad)
 {
     static const char *const values[] = {

@@ -15,7 +15,7 @@ _Static_assert((int)POSITION_CREATE == SESSION_QUESTION && POSITION_MOVE + 1 == 
                "statements and session agree");
 
 /* Errors of the server: a key that is there, and a table that is not. */
-enum { KEY_THERE = 1062, NO_TABLE = 1146 };
+enum { KEY_THERE = 1062, NO_COLUMN = 1054, NO_TABLE = 1146 };
 
 struct outlet {
     struct session session;
@@ -110,6 +110,9 @@ static leat_status prepare_positions(struct outlet *outlet, leat_context *ctx)
             }
             status =
                 status == LEAT_OK ? session_prepare(session, ctx, i, text, outlet->table) : status;
+        }
+        if (status == LEAT_ERR_FATAL && session_error(session, i) == NO_COLUMN) {
+            status = position_refuse(ctx, outlet->table, mysql_stmt_error(session->statements[i]));
         }
     }
     if (status != LEAT_OK) { /* some are not prepared */

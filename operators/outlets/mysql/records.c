@@ -334,6 +334,10 @@ static leat_status write_run(struct records *records, struct session *session, l
         *count = 0; /* Nothing was run. */
         return LEAT_OK;
     }
+    if (status == LEAT_OK) {
+        statement_observe(&records->statements.of[kind], ctx, *count,
+                          mysql_stmt_affected_rows(session->statements[slot]) > 0);
+    }
     return status;
 }
 

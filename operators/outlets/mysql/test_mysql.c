@@ -268,6 +268,12 @@ Test(mysql, tombstones_do_not_become_nulls)
     cases_check_tombstones(&db);
 }
 
+Test(mysql, points_out_likely_mistakes)
+{
+    cases_check_warnings(&db);
+    cases_check_position_table(&db);
+}
+
 Test(mysql, upserts_rows_by_their_fields)
 {
     cases_check_upsert(&db, "blob", "hex(raw)");

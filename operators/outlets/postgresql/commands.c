@@ -137,6 +137,7 @@ static leat_status make_upsert(struct commands *commands, leat_context *ctx,
             upsert_text(&commands->table, ctx, &row, row.deleted ? UPSERT_DELETE : UPSERT_MERGE);
     }
     command->text = commands->last_text;
+    command->columns = row.columns;
     struct arrays arrays = make_arrays(ctx, row.count, &command->values);
     for (size_t i = 0; i < row.count && status == LEAT_OK; i++) {
         struct encoded encoded;
@@ -173,4 +174,50 @@ leat_status commands_make(struct commands *commands, struct session *session, le
         batch->bad = status == LEAT_ERR_RECORD ? i : batch->bad;
     }
     return status;
+}
+
+void commands_observe(struct commands *commands, leat_context *ctx, const leat_batch *batch,
+                      bool found)
+{
+    struct statement *write = &commands->statements.of[STATEMENT_WRITE];
+    for (size_t i = 0; i < batch->count && write->watched; i++) {
+        if (statements_choose(&commands->statements, &batch->records[i]) == STATEMENT_WRITE) {
+            statement_observe(write, ctx, 1, found);
+        }
+    }
+}
+
+leat_status commands_blame(const struct commands *commands, const struct session *session,
+                           leat_context *ctx, const struct command *command, leat_status answer)
+{
+    /* The server says which parameter it could not read. */
+    const char *context = PQresultErrorField(session->failure, PG_DIAG_CONTEXT);
+    const char *found = context == NULL ? NULL : strstr(context, "portal parameter $");
+    size_t number = found == NULL ? 0 : strtoul(strchr(found, '$') + 1, NULL, 10);
+    if (number == 0 || number > (size_t)command->values.count) {
+        return answer;
+    }
+    size_t i = number - 1;
+    const char *why = session_failure_text(session, ctx);
+    bool milliseconds =
+        (session_failed_with(session, "22007") || session_failed_with(session, "22008")) &&
+        command->values.texts[i] != NULL &&
+        leat_json_is_number(
+            (leat_bytes){command->values.texts[i], (size_t)command->values.sizes[i]});
+    if (command->query != NULL) {
+        const char *name = command->query->parameters[i].name;
+        return milliseconds ? leat_fail(ctx, answer,
+                                        "%s: a number is no time; for milliseconds write "
+                                        "to_timestamp(%s / 1000.0): %s",
+                                        name, name, why)
+                            : leat_fail(ctx, answer, "%s: %s", name, why);
+    }
+    const char *name = commands->table.columns[command->columns[i]].name;
+    return milliseconds
+               ? leat_fail(ctx, answer,
+                           "column %s: %s is a number, not a time; convert milliseconds in "
+                           "\"select\" of the node before: "
+                           "strftime('%%Y-%%m-%%dT%%H:%%M:%%fZ', %s / 1000.0, 'unixepoch') AS %s",
+                           name, command->values.texts[i], name, name)
+               : leat_fail(ctx, answer, "column %s: %s", name, why);
 }

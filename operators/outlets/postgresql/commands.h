@@ -10,6 +10,7 @@ struct command {
     const char *text; /* The same pointer means the same statement. */
     struct session_values values;
     const struct query *query; /* NULL for a statement that the sink has made */
+    const size_t *columns;     /* of the parameters of such a statement */
     size_t record;             /* its index in the batch */
 };
 
@@ -25,5 +26,11 @@ leat_status commands_describe(struct commands *commands, struct session *session
 /** Makes the list, in scratch memory. LEAT_ERR_RECORD sets batch->bad. */
 leat_status commands_make(struct commands *commands, struct session *session, leat_context *ctx,
                           leat_batch *batch, struct command **list, size_t *count);
+/** Notes that a batch has been committed, and whether an UPDATE in it found a row. */
+void commands_observe(struct commands *commands, leat_context *ctx, const leat_batch *batch,
+                      bool found);
+/** Returns `answer` for a command that failed, with the parameter or column at fault if known. */
+leat_status commands_blame(const struct commands *commands, const struct session *session,
+                           leat_context *ctx, const struct command *command, leat_status answer);
 
 #endif

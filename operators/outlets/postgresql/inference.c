@@ -46,15 +46,6 @@ static const struct query_parameter *marked(const struct query *query, const cha
     return number <= query->count ? &query->parameters[number - 1] : NULL;
 }
 
-const char *inference_blame(const struct session *session, const struct query *query)
-{
-    const char *context = PQresultErrorField(session->failure, PG_DIAG_CONTEXT);
-    const char *found = context == NULL ? NULL : strstr(context, "portal parameter $");
-    const struct query_parameter *parameter =
-        found == NULL ? NULL : marked(query, strchr(found, '$'), NULL);
-    return parameter == NULL ? NULL : parameter->name;
-}
-
 /* The parameter at the place that the server complains of, or the next one. */
 static const struct query_parameter *at_position(const struct session *session,
                                                  const struct query *query)

@@ -25,7 +25,5 @@ void inference_begin(struct inference *inference);
 leat_status inference_choose(struct inference *inference, struct session *session,
                              leat_context *ctx, const struct query_value *values,
                              const struct type **types, const Oid **declared);
-/** The parameter whose value the server could not read in the command that failed, or NULL. */
-const char *inference_blame(const struct session *session, const struct query *query);
 
 #endif

@@ -4,8 +4,8 @@
  * pipeline: BEGIN, the position, a command for each record, COMMIT.
  */
 #include "commands.h"
-#include "inference.h"
 #include "outlets/sql/position.h"
+#include "outlets/sql/statements.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -154,7 +154,11 @@ static leat_status read_position(void *self, leat_context *ctx, leat_position *p
         status = create_table(outlet, ctx);
         status = status == LEAT_OK ? ask_position(outlet, ctx, position) : status;
     }
-    return status;
+    return session_failed_with(&outlet->session, "42703")
+               ? position_refuse(
+                     ctx, outlet->table,
+                     PQresultErrorField(outlet->session.failure, PG_DIAG_MESSAGE_PRIMARY))
+               : status;
 }
 
 /* ---- Records ---- */
@@ -217,9 +221,10 @@ struct sent {
 };
 
 /* What a refused batch means. */
-static leat_status classify(const struct session *session, leat_context *ctx, leat_batch *batch,
+static leat_status classify(const struct outlet *outlet, leat_context *ctx, leat_batch *batch,
                             const struct sent *sent, leat_status answer)
 {
+    const struct session *session = &outlet->session;
     bool of_position = batch->from.offset != LEAT_NOT_KEPT && session->failed + 1 == sent->begin;
     if (of_position && session_failed_with(session, "22012")) {
         return LEAT_MOVED;
@@ -237,11 +242,8 @@ static leat_status classify(const struct session *session, leat_context *ctx, le
         return answer; /* A constraint that is checked at the commit names no record. */
     }
     const struct command *command = &sent->commands[session->failed - sent->begin];
-    const char *name = command->query == NULL ? NULL : inference_blame(session, command->query);
     batch->bad = command->record;
-    return name == NULL
-               ? answer
-               : leat_fail(ctx, answer, "%s: %s", name, session_failure_text(session, ctx));
+    return commands_blame(outlet->commands, session, ctx, command, answer);
 }
 
 static void roll_back(struct session *session)
@@ -278,10 +280,12 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
     leat_status answer = session_end(session, ctx, "");
     bool locked = session_failed_with(session, "55P03");
     if (answer != LEAT_OK) {
-        status = classify(session, ctx, batch, &sent, answer);
+        status = classify(outlet, ctx, batch, &sent, answer);
     } else if (strcmp(PQcmdStatus(session->last), "COMMIT") != 0) {
         status =
             leat_fail(ctx, LEAT_ERR_RETRY, "COMMIT was answered by %s", PQcmdStatus(session->last));
+    } else {
+        commands_observe(outlet->commands, ctx, batch, session->updated);
     }
     roll_back(session);
     if (locked) {

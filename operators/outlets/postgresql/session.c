@@ -328,6 +328,7 @@ void session_begin(struct session *session)
     forget_answers(session);
     session->unpushed = 0;
     session->lost = session->server == NULL;
+    session->updated = false;
 }
 
 static void take_answer(struct session *session, PGresult *answer)
@@ -343,6 +344,8 @@ static void take_answer(struct session *session, PGresult *answer)
     } else {
         PQclear(session->last);
         session->last = answer;
+        session->updated = session->updated || (strncmp(PQcmdStatus(answer), "UPDATE ", 7) == 0 &&
+                                                *PQcmdTuples(answer) != '0');
     }
 }
 

@@ -23,6 +23,7 @@ struct session {
     int64_t timeout_ms, deadline_ms;
     PGconn *server;  /* NULL: not connected */
     bool lost;       /* the connection, within this pipeline */
+    bool updated;    /* An UPDATE of this pipeline has found a row. */
     size_t unpushed; /* about so many bytes wait in memory */
     size_t sent, answered;
     size_t failed;     /* the number of the first command that failed, counted from 0 */

@@ -166,6 +166,25 @@ Test(postgresql, upserts_rows_by_their_fields)
         "\"j\":\"x\",\"raws\":[\"\\\\x00ff\",null],\"twice\":8}");
 }
 
+Test(postgresql, warns_of_statements_that_are_probably_wrong)
+{
+    cases_check_warnings(&db);
+}
+
+Test(postgresql, names_the_column_and_the_cure)
+{
+    (void)database_ask("CREATE TABLE w (id serial PRIMARY KEY, at timestamptz)");
+    cases_expect(&db, PARAMS("upsert", "w"), "ABQ {}", "failed at 0: column id: invalid input");
+    cases_expect(&db, PARAMS("upsert", "w"), "1 {\"at\":978307200000}",
+                 "failed at 0: at / 1000.0, 'unixepoch') AS at");
+    cases_expect(&db, PARAMS("write", "INSERT INTO w VALUES (1, :value.at)"),
+                 "1 {\"at\":978307200000}", "failed at 0: to_timestamp(:value.at / 1000.0)");
+    cases_expect_rows(&db, "INSERT INTO w VALUES (1, to_timestamp(:value.at / 1000.0))",
+                      "1 {\"at\":978307200000}", "SELECT extract(epoch FROM at)::int FROM w",
+                      "978307200");
+    cases_check_position_table(&db);
+}
+
 Test(postgresql, an_upsert_notices_a_new_column_and_reads_the_json_of_a_change_event)
 {
     static const leat_header op = {"leat.op", {"c", 1}};

@@ -60,3 +60,12 @@ const char *position_text(leat_context *ctx, enum position_statement statement,
     (void)stpcpy(end, checked ? check_end : "");
     return whole;
 }
+
+leat_status position_refuse(leat_context *ctx, const char *table, const char *why)
+{
+    return leat_fail(ctx, LEAT_ERR_FATAL,
+                     "\"table\" names where the sink keeps its positions, and %s is no such table "
+                     "(%s); leave \"table\" out, and name the table for records in \"write\" or "
+                     "\"upsert\"",
+                     table, why);
+}

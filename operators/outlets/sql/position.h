@@ -21,5 +21,7 @@ enum position_statement {
  */
 const char *position_text(leat_context *ctx, enum position_statement statement,
                           enum query_dialect dialect, const char *table);
+/** LEAT_ERR_FATAL for a table that lacks the columns of positions; `why` is the database's text. */
+leat_status position_refuse(leat_context *ctx, const char *table, const char *why);
 
 #endif

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 enum { NUMBER_SIZE = 24 };
 
@@ -25,34 +26,33 @@ enum { PART_COUNT = sizeof parts / sizeof *parts };
 
 /* ---- Reading the text ---- */
 
-/* The name that differs least: by length of what both begin with. */
+/* The part that a name misspells, by its end or by the order of its letters; NULL if none. */
 static const char *nearest(const char *name, size_t size)
 {
-    size_t most = 0;
-    const char *found = NULL;
     for (size_t i = 0; i < PART_COUNT; i++) {
-        size_t same = 0;
-        while (same < size && parts[i].name[same] == name[same]) {
-            same++;
-        }
-        if (same > most) {
-            most = same;
-            found = parts[i].name;
+        const char *part = parts[i].name;
+        size_t length = strlen(part);
+        if (size + 1 >= length && size <= length + 1 &&
+            (strncasecmp(part, name, length - 1) == 0 ||
+             (*part == *name && strspn(name, part) >= size))) {
+            return part;
         }
     }
-    return found;
+    return NULL;
 }
 
-static leat_status refuse(leat_context *ctx, const char *name, const char *at, size_t size)
+/* `first` is the size of the name before its path. A name unlike any part is probably a field. */
+static leat_status refuse(leat_context *ctx, const char *name, const char *at, size_t first,
+                          size_t size)
 {
-    const char *hint = nearest(at, size);
+    const char *part = nearest(at, first);
+    int shown = (int)(size > 60 ? 60 : size);
     return leat_fail(ctx, LEAT_ERR_FATAL,
-                     "\"%s\" has the unknown parameter :%.*s%s%s%s%s; there are :key, :value, "
-                     ":value.FIELD, :key.FIELD, :header.NAME, :timestamp, :topic, :partition and "
-                     ":offset",
-                     name, (int)(size > 60 ? 60 : size), at,
-                     hint == NULL ? "" : ", did you mean :", hint == NULL ? "" : hint,
-                     hint != NULL && *hint == 'h' ? ".NAME" : "", hint == NULL ? "" : "?");
+                     "\"%s\" has the unknown parameter :%.*s, did you mean :%s%.*s%s?; there are "
+                     ":key, :value, :value.FIELD, :key.FIELD, :header.NAME, :timestamp, :topic, "
+                     ":partition and :offset",
+                     name, shown, at, part == NULL ? "value." : part, part == NULL ? shown : 0, at,
+                     part != NULL && *part == 'h' ? ".NAME" : "");
 }
 
 /* The size of the step of a path at `at`, or 0: .name, ."name" or [0]. */
@@ -164,7 +164,7 @@ leat_status query_add(struct query *query, leat_context *ctx, const char *name, 
                    ? check_end(ctx, name, &query->parameters[query->count - 1], at + *size)
                    : LEAT_OK;
     }
-    return refuse(ctx, name, at + 1, whole);
+    return refuse(ctx, name, at + 1, first, whole);
 }
 
 bool query_is_field(const struct query_parameter *parameter)
@@ -182,6 +182,25 @@ const struct query_parameter *query_parameter_at(const struct query *query, size
     return NULL;
 }
 
+/* A string may well hold such a text, so this is no mistake. Within a longer one, :timestamp and
+   its like are more often a cast or plain words. */
+static void warn_of_quoted(leat_context *ctx, const char *name, struct token string)
+{
+    for (size_t i = 1; i + 1 < string.size; i++) {
+        const char *at = string.text + i;
+        if (*at == ':' && !token_is_name(at[-1]) && query_is_parameter(at) &&
+            (i == 1 || strchr("kvh", at[1]) != NULL)) {
+            char id[32];
+            (void)snprintf(id, sizeof id, "quoted:%s", name);
+            leat_warn_once(ctx, id,
+                           "\"%s\" has %.*s inside quotes, where it is no parameter but that very "
+                           "text; write it outside the quotes",
+                           name, (int)spelling_size(at + 1) + 1, at);
+            return;
+        }
+    }
+}
+
 /* Copies the text into the query, with the marks of the database in place of the parameters. */
 static leat_status rewrite(struct query *query, enum query_dialect dialect, leat_context *ctx,
                            const char *name, const char *at)
@@ -196,6 +215,9 @@ static leat_status rewrite(struct query *query, enum query_dialect dialect, leat
                              name);
         }
         ended = ended || *at == ';';
+        if (token.kind == TOKEN_STRING) {
+            warn_of_quoted(ctx, name, token);
+        }
         if (token.kind != TOKEN_PARAMETER) {
             out = mempcpy(out, at, ended ? 0 : token.size);
             at += token.size;

@@ -2,6 +2,16 @@
 #include "outlets/sql/statements.h"
 
 #include <string.h>
+#include <strings.h>
+
+static bool is_update(const char *text, enum query_dialect dialect)
+{
+    struct token token = token_read(text, dialect);
+    while (token.kind == TOKEN_SPACE) {
+        token = token_read(token.text + token.size, dialect);
+    }
+    return token.size == strlen("UPDATE") && strncasecmp(token.text, "UPDATE", token.size) == 0;
+}
 
 /* Whether a tombstone would turn into NULLs that the statement cannot tell from absent fields. */
 static bool needs_fields(const struct query *query)
@@ -63,6 +73,8 @@ leat_status statements_read(struct statements *statements, enum query_dialect di
                          writes ? "\"write\" and \"upsert\" exclude each other; leave one out"
                                 : "\"write\" is empty: give a statement, or a table in \"upsert\"");
     }
+    struct statement *write = &statements->of[STATEMENT_WRITE];
+    write->watched = writes && is_update(write->query.text, dialect);
     return choose_for_tombstones(statements, ctx);
 }
 
@@ -80,6 +92,18 @@ leat_status statements_check(enum query_dialect dialect, leat_context *ctx)
     leat_status status = statements_read(&statements, dialect, ctx);
     statements_finish(&statements);
     return status;
+}
+
+void statement_observe(struct statement *statement, leat_context *ctx, size_t count, bool found)
+{
+    if (statement->watched && !found) {
+        leat_expect_text(ctx, "update", "%s",
+                         "the UPDATE in \"write\" has found no row for any record; check its "
+                         "WHERE, or use \"upsert\" or an INSERT if the rows are not there yet");
+    }
+    for (size_t i = 0; i < count && statement->watched; i++) {
+        statement->watched = leat_expect(ctx, "update", found);
+    }
 }
 
 leat_status statements_fail(leat_context *ctx)

@@ -31,6 +31,7 @@ struct statement {
     const char *name;   /* of its parameter */
     struct query query; /* Its text is NULL if the user gave none. */
     struct usage usage;
+    bool watched; /* It is the UPDATE of `write`, and has neither found a row nor warned. */
 };
 
 struct statements {
@@ -53,6 +54,9 @@ static inline enum statement_kind statements_choose(const struct statements *sta
     return record->value.data == NULL ? statements->tombstones : statements->values;
 }
 
+/** Notes whether the statement found a row for any of `count` records; an UPDATE that never does
+ * causes a warning. */
+void statement_observe(struct statement *statement, leat_context *ctx, size_t count, bool found);
 /** LEAT_ERR_RECORD with the reason for STATEMENT_FAIL. */
 leat_status statements_fail(leat_context *ctx);
 /** Refuses a statement in which the database has found `count` parameters, if that is more than

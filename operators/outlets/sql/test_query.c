@@ -53,7 +53,14 @@ static void host_expect_text(leat_context *ctx, const char *id, const char *text
     (void)id;
     (void)snprintf(expectation, sizeof expectation, "%s", text);
 }
-static const leat_host host = {.expect = host_expect,
+static void host_warn_once(leat_context *ctx, const char *id, const char *text)
+{
+    (void)ctx;
+    (void)id;
+    (void)text;
+}
+static const leat_host host = {.warn_once = host_warn_once,
+                               .expect = host_expect,
                                .expect_text = host_expect_text,
                                .param_string = host_param_string,
                                .fail = host_fail,
@@ -195,10 +202,12 @@ Test(query, refuses_unknown_parameters_and_names_the_nearest)
     expect_refused(QUERY_SQLITE, ":vlaue.a",
                    "\"write\" has the unknown parameter :vlaue.a, did you mean :value?; there");
     expect_refused(QUERY_SQLITE, ":keys", "unknown parameter :keys, did you mean :key?;");
-    expect_refused(QUERY_SQLITE, ":Key", "unknown parameter :Key; there are :key, :value, ");
+    expect_refused(QUERY_SQLITE, ":Key",
+                   "unknown parameter :Key, did you mean :key?; there are :key, :value, ");
     expect_refused(QUERY_SQLITE, ":topic.a", "parameter :topic.a, did you mean :topic?");
     expect_refused(QUERY_SQLITE, ":header", "parameter :header, did you mean :header.NAME?");
-    expect_refused(QUERY_SQLITE, ":x", "unknown parameter :x; there are ");
+    expect_refused(QUERY_SQLITE, ":origin", ":origin, did you mean :value.origin?");
+    expect_refused(QUERY_SQLITE, ":order.id", ":order.id, did you mean :value.order.id?");
 }
 
 Test(query, refuses_a_name_that_goes_on_behind_the_parameter)

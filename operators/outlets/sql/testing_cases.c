@@ -146,6 +146,50 @@ void cases_check_numbers(const struct database *database)
                       "123456789.123456789123");
 }
 
+/* ---- Likely mistakes ---- */
+
+/* Writes one record with the key ABQ. `part` is in the warning `id`; NULL: there is none. */
+static void expect_warning(const struct database *database, const char *const *params,
+                           const char *value, const char *id, const char *part)
+{
+    struct trial trial = {.usual = database->usual, .warnings = warnings_create()};
+    cr_assert_eq(trial_open(&trial, params), STATUS_OK, "%s", trial.error.text);
+    trial_add(&trial, "ABQ", value);
+    cr_assert_eq(write_unkept(&trial), STATUS_OK, "%s", trial.error.text);
+    warnings_end(trial.warnings);
+    const char *text = warnings_find(trial.warnings, "accounts", id);
+    cr_expect(part == NULL ? text == NULL : text != NULL && strstr(text, part) != NULL,
+              "%s: found %s", params[1], text == NULL ? "no warning" : text);
+    trial_close(&trial);
+    warnings_destroy(trial.warnings);
+}
+
+void cases_check_warnings(const struct database *database)
+{
+    const char *const *update = PARAMS("write", " update daily SET n = 1 WHERE date = :key");
+    const char *const *upsert = PARAMS("upsert", "daily");
+    (void)database->ask("CREATE TABLE daily (date varchar(30) PRIMARY KEY, n int)");
+    expect_warning(database, update, "{}", "update", "has found no row");
+    expect_warning(database, upsert, "{\"date\":\"x\"}", "primary_key", NULL);
+    expect_warning(database, upsert, NULL, "primary_key", NULL);
+    expect_warning(database, upsert, "{}", "primary_key", "no field \"date\"");
+    expect_warning(database, update, "{}", "update", NULL);
+    expect_warning(database, PARAMS("write", "INSERT INTO daily VALUES (':value.a', 1)"), "{}",
+                   "quoted:write", "has :value.a inside quotes");
+    expect_warning(database, PARAMS("write", "INSERT INTO daily VALUES ('urn:key :keys', 1)"), "{}",
+                   "quoted:write", NULL);
+}
+
+void cases_check_position_table(const struct database *database)
+{
+    struct trial trial = {.usual = database->usual};
+    (void)database->ask("CREATE TABLE mine (k int PRIMARY KEY)");
+    cr_assert_eq(trial_open(&trial, PARAMS("upsert", "mine", "table", "mine")), STATUS_OK);
+    cr_expect_eq(outlet_position(trial.outlet, &trial.at, &trial.error), STATUS_FATAL);
+    trial_expect_text(&trial, "leave \"table\" out");
+    trial_close(&trial);
+}
+
 /* ---- Tombstones ---- */
 
 void cases_check_tombstones(const struct database *database)

@@ -25,6 +25,10 @@ void cases_expect_answer(const struct database *database, const char *question, 
 
 /** A number is a number beside numbers, and its text beside a text column. */
 void cases_check_numbers(const struct database *database);
+/** A parameter in quotes, an UPDATE that finds no row, and a key that fills a column unasked. */
+void cases_check_warnings(const struct database *database);
+/** The table for records is refused as `table`. */
+void cases_check_position_table(const struct database *database);
 void cases_check_tombstones(const struct database *database);
 /** `bytes` is the column type for bytes, and `hex` shows the column raw of that type. */
 void cases_check_upsert(const struct database *database, const char *bytes, const char *hex);

@@ -181,6 +181,22 @@ static struct query_value from_key(struct upsert_table *table, leat_context *ctx
     return (struct query_value){.kind = kind, .bytes = {text, key.size}};
 }
 
+/* A plain key has no name, so that it belongs in this column is a guess. */
+static void warn_of_key(struct upsert_table *table, leat_context *ctx, leat_bytes key,
+                        const char *column)
+{
+    if (leat_json_root(key).kind == LEAT_JSON_OBJECT || strcasecmp(column, "key") == 0) {
+        return;
+    }
+    table->warned_of_key = true;
+    leat_warn_once(ctx, "primary_key",
+                   "the value has no field \"%s\", so this column, the primary key of %s, gets the "
+                   "record's key \"%s\", and records with one key share a row. If that is meant, "
+                   "add the field by \"select\" in the node before; if the database generates the "
+                   "column, give an INSERT in \"write\"",
+                   column, table->name, leat_utf8_excerpt(key.data, key.size).text);
+}
+
 static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
                              const leat_record *record, const leat_json_field *fields,
                              struct upsert_row *row)
@@ -198,14 +214,8 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
                              table->name, table->columns[i].name,
                              row->deleted ? "key of a tombstone" : "value or the key");
         }
-        /* The value may lack the field by mistake, and then records with one key share a row. */
-        if (!row->deleted && fields[i].kind == LEAT_JSON_ABSENT && !table->warned_of_key &&
-            leat_json_root(record->key).kind != LEAT_JSON_OBJECT) {
-            table->warned_of_key = true;
-            leat_warn_once(ctx, "key",
-                           "the value has no field \"%s\", so the record's key fills that column "
-                           "of %s, which has one row for each key",
-                           table->columns[i].name, table->name);
+        if (fields[i].kind == LEAT_JSON_ABSENT && !row->deleted && !table->warned_of_key) {
+            warn_of_key(table, ctx, record->key, table->columns[i].name);
         }
         row->columns[row->count] = i;
         row->values[row->count++] = value;

@@ -218,8 +218,9 @@ static leat_status connect_file(struct outlet *outlet, leat_context *ctx)
                                SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
     if (code != SQLITE_OK) {
         return leat_fail(ctx, LEAT_ERR_RETRY,
-                         "%s: %s; the file with your tables must be there before the start", path,
-                         sqlite3_errmsg(outlet->connection));
+                         "%s: %s; the sink makes no database, and waits for this one. Correct "
+                         "\"file\", or create it with your tables",
+                         path, sqlite3_errmsg(outlet->connection));
     }
     (void)sqlite3_extended_result_codes(outlet->connection, 1);
     (void)sqlite3_busy_timeout(outlet->connection, (int)(outlet->timeout_ms / 2));
@@ -313,7 +314,10 @@ static leat_status prepare_positions(struct outlet *outlet, leat_context *ctx)
     for (int i = POSITION_READ; i <= POSITION_MOVE && status == LEAT_OK; i++) {
         status = prepare_own(outlet, ctx, i);
     }
-    return status;
+    const char *why = sqlite3_errmsg(outlet->connection);
+    return status == LEAT_ERR_FATAL && strstr(why, "no such column") != NULL
+               ? position_refuse(ctx, outlet->table, why)
+               : status;
 }
 
 static leat_status read_position(void *self, leat_context *ctx, leat_position *position)
@@ -361,6 +365,12 @@ static leat_status write_row(struct outlet *outlet, leat_context *ctx, const lea
         return status;
     }
     int code = table_write(&outlet->target, outlet->connection, ctx, &row);
+    if (code == SQLITE_MISMATCH) { /* Only an INTEGER PRIMARY KEY gives this code. */
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "column %s: %s; this primary key takes only integers",
+                         outlet->target.table.columns[row.columns[row.count - 1]].name,
+                         sqlite3_errmsg(outlet->connection));
+    }
     return code == SQLITE_OK ? LEAT_OK : record_failed(outlet, ctx, code);
 }
 
@@ -381,8 +391,15 @@ static leat_status write_record(struct outlet *outlet, leat_context *ctx, const 
         values_bind(ctx, outlet->compiled[kind], (int)i + 1, query->parameters[i].name,
                     &outlet->values[i], outlet->forms[kind][i]);
     }
+    /* The total also counts what the trigger of a view changes. */
+    sqlite3_int64 before = sqlite3_total_changes64(outlet->connection);
     int code = run(outlet->compiled[kind]);
-    return code == SQLITE_OK ? LEAT_OK : record_failed(outlet, ctx, code);
+    if (code != SQLITE_OK) {
+        return record_failed(outlet, ctx, code);
+    }
+    statement_observe(&outlet->statements.of[kind], ctx, 1,
+                      sqlite3_total_changes64(outlet->connection) != before);
+    return LEAT_OK;
 }
 
 static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)

@@ -243,6 +243,22 @@ Test(sqlite, a_file_that_may_not_be_written_stops_the_run)
     cases_expect(&db, PARAMS("write", "DELETE FROM latest"), "a 1", "refused: must be writable");
 }
 
+Test(sqlite, warns_of_statements_that_are_probably_wrong)
+{
+    cases_check_warnings(&db);
+}
+
+Test(sqlite, names_the_cure_for_a_wrong_table_or_file)
+{
+    cases_expect(&db, PARAMS("upsert", "written"), "ABQ {}", "failed at 0: column number: ");
+    cases_check_position_table(&db);
+    struct trial trial = {.usual = db.usual};
+    cr_expect_eq(trial_open(&trial, PARAMS("file", "/nonexistent/a.db", "upsert", "t")),
+                 STATUS_RETRY);
+    trial_expect_text(&trial, "waits for this one. Correct \"file\"");
+    trial_close(&trial);
+}
+
 Test(sqlite, enforces_foreign_keys_if_asked_and_warns_if_not_told)
 {
     static const char write[] = "INSERT INTO child VALUES (:key)";
