@@ -52,7 +52,8 @@ void arena_reset(struct arena *arena)
     arena->total = 0;
 }
 
-static void arena_add_block(struct arena *arena, size_t size)
+/* Inlined, it would make each arena_take save registers. */
+__attribute__((noinline)) static void arena_add_block(struct arena *arena, size_t size)
 {
     struct arena_block *next = arena->current == NULL ? arena->first : arena->current->next;
     if (next == NULL || next->size < size) {

@@ -7,19 +7,28 @@ enum { HALF_DIGITS = 19 };
 
 static const uint64_t half_limit = UINT64_C(10000000000000000000); /* 10^19 */
 
+/* Writes the digits in front of `end`, and returns where they begin. */
+static size_t write_digits(char *digits, size_t end, uint64_t number)
+{
+    for (; number > 0; number /= 10) {
+        digits[--end] = (char)('0' + number % 10);
+    }
+    return end;
+}
+
 size_t decimal_write(decimal number, int places, char text[DECIMAL_SIZE])
 {
     char digits[2 * HALF_DIGITS];
     decimal positive = number < 0 ? -number : number;
-    uint64_t high = (uint64_t)(positive / half_limit), low = (uint64_t)(positive % half_limit);
-    for (int i = HALF_DIGITS - 1; i >= 0; i--, high /= 10, low /= 10) {
-        digits[i] = (char)('0' + high % 10);
-        digits[HALF_DIGITS + i] = (char)('0' + low % 10);
+    memset(digits, '0', sizeof digits);
+    size_t from = write_digits(digits, sizeof digits, (uint64_t)(positive % half_limit));
+    if (positive >= half_limit) {
+        from = write_digits(digits, HALF_DIGITS, (uint64_t)(positive / half_limit));
     }
     size_t whole = sizeof digits - (size_t)places;
-    size_t from = 0, to = sizeof digits, size = 0;
-    while (from < whole - 1 && digits[from] == '0') {
-        from++;
+    size_t to = sizeof digits, size = 0;
+    if (from >= whole) {
+        from = whole - 1;
     }
     while (to > whole && digits[to - 1] == '0') {
         to--;

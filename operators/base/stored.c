@@ -5,27 +5,6 @@
 
 enum { NULL_SIZE = -1 /* as 32 bits: ffffffff */ };
 
-void stored_put(unsigned char *to, uint64_t number, int size)
-{
-    for (int i = size - 1; i >= 0; i--, number >>= 8) {
-        to[i] = (unsigned char)(number & 0xff);
-    }
-}
-
-bool stored_take(leat_bytes *from, uint64_t *number, size_t size)
-{
-    const unsigned char *at = from->data;
-    if (from->size < size) {
-        return false;
-    }
-    *number = 0;
-    for (size_t i = 0; i < size; i++) {
-        *number = *number << 8 | at[i];
-    }
-    *from = (leat_bytes){at + size, from->size - size};
-    return true;
-}
-
 /* ---- Keys ---- */
 
 leat_status stored_check_key(leat_context *ctx, leat_bytes key, const char *need)

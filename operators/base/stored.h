@@ -15,10 +15,33 @@
 
 #include "leat/operator.h"
 
+#include <string.h>
+
+/** Converts between the machine's byte order and big-endian. */
+static inline uint64_t stored_swap(uint64_t number)
+{
+    return __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? number : __builtin_bswap64(number);
+}
+
 /** Writes a number of 1 to 8 bytes. */
-void stored_put(unsigned char *to, uint64_t number, int size);
+static inline void stored_put(unsigned char *to, uint64_t number, int size)
+{
+    number = stored_swap(number);
+    memcpy(to, (const char *)&number + 8 - size, (size_t)size);
+}
+
 /** Reads one from the begin of `from` and moves on. False: too short. */
-bool stored_take(leat_bytes *from, uint64_t *number, size_t size);
+static inline bool stored_take(leat_bytes *from, uint64_t *number, size_t size)
+{
+    uint64_t big_endian = 0;
+    if (from->size < size) {
+        return false;
+    }
+    memcpy((char *)&big_endian + 8 - size, from->data, size);
+    *number = stored_swap(big_endian);
+    *from = (leat_bytes){(const char *)from->data + size, from->size - size};
+    return true;
+}
 
 enum { STORED_KEY_LIMIT = 64 * 1024 }; /* bytes that a store takes as a key */
 

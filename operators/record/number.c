@@ -155,11 +155,35 @@ static bool rounds_up(__int128 whole, struct number fraction)
     return first > 5 || (first == 5 && (more || whole % 2 != 0));
 }
 
+/* Most numbers are a few digits and nothing else. Then both factors fit 64 bits. */
+static bool scale_digits(leat_bytes text, int places, __int128 *scaled)
+{
+    const unsigned char *digits = text.data;
+    uint64_t value = 0, scale = 1;
+    if (text.size == 0 || text.size > 18 || places < 0 || places > 18) {
+        return false;
+    }
+    for (size_t i = 0; i < text.size; i++) {
+        if (digits[i] < '0' || digits[i] > '9') {
+            return false;
+        }
+        value = value * 10 + (uint64_t)(digits[i] - '0');
+    }
+    for (int i = 0; i < places; i++) {
+        scale *= 10;
+    }
+    *scaled = (__int128)value * scale;
+    return true;
+}
+
 enum leat_number_result leat_number_round(leat_bytes text, int places, __int128 *scaled)
 {
     const uint64_t half = UINT64_C(10000000000000000000); /* 10^19 */
     struct number number;
     __int128 whole = 0;
+    if (scale_digits(text, places, scaled)) {
+        return LEAT_NUMBER_EXACT;
+    }
     if (!parse(text, &number)) {
         return LEAT_NUMBER_MALFORMED;
     }

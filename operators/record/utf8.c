@@ -51,9 +51,14 @@ size_t leat_utf8_prefix(const void *data, size_t size)
     const uint8_t *bytes = data;
     size_t at = 0;
     while (at < size) {
-        if (size - at >= 8 && eight_are_ascii(bytes + at)) {
+        while (size - at >= 8 && eight_are_ascii(bytes + at)) {
             at += 8;
-            continue;
+        }
+        while (at < size && bytes[at] < 0x80 && size - at < 8) {
+            at++;
+        }
+        if (at == size) {
+            break;
         }
         uint32_t point = 0;
         size_t length = leat_utf8_decode(bytes + at, size - at, &point);
