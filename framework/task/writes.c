@@ -126,6 +126,9 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
     if (old.data == NULL && value.data == NULL) {
         return STATUS_OK;
     }
+    if (table == TIMER_TABLE && old.data != NULL && value.data != NULL && bytes_equal(old, value)) {
+        return STATUS_OK; /* The timer is set already. */
+    }
     if (task->unflushed > 0 && !change->dirty && old.data != NULL) {
         change->before =
             (struct bytes){arena_copy(&task->changes.arena, old.data, old.size), old.size};

@@ -5,6 +5,8 @@
  *
  * Invariants
  *  - A record is held from its arrival to its deadline, and joined with what is held then.
+ *  - A record that may be reported has its own timer. The others of one key and slice of time share
+ *    one, so they stay in the store a little longer than they are held.
  *  - It is reported without a partner only when it leaves, so never before or beside a match.
  */
 #include "../base/joined.h"
@@ -13,6 +15,11 @@
 #include <string.h>
 
 enum { OUT, LATE, LATE_LEFT, LATE_RIGHT };
+
+/* A timer's key is the input and the place of a record. With SLICE_FLAG added to the input, the
+ * place is the key, the start of a slice and its length. */
+enum { SLICE_FLAG = 2, REMOVALS_PER_TIMER = 1000 };
+enum { SLICES_PER_WAIT = 8, SLICE_LEAST_MS = 1000, SLICE_LIMIT_MS = 8000 };
 
 struct side {
     leat_store *held;
@@ -109,7 +116,11 @@ static leat_status join_all(const struct join_streams *join, leat_context *ctx,
     int64_t time = record->timestamp_ms;
     struct stored_key from = stored_key_begin(ctx, record->key, sizeof time);
     struct stored_key to = stored_key_begin(ctx, record->key, sizeof time);
-    stored_key_add_time(&from, time > side->back ? time - side->back : 0);
+    int64_t earliest = time > side->back ? time - side->back : 0;
+    if (!other->reported && leat_stream_time(ctx) > earliest + other->ahead + join->grace) {
+        earliest = leat_stream_time(ctx) - other->ahead - join->grace;
+    }
+    stored_key_add_time(&from, earliest);
     stored_key_add_time(&to, time + side->ahead + 1);
     leat_cursor *cursor = NULL;
     leat_bytes place, stored;
@@ -123,20 +134,40 @@ static leat_status join_all(const struct join_streams *join, leat_context *ctx,
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
+/* Sets the timer of the record's slice, at the deadline of the last record that it may get. */
+static leat_status set_slice_timer(const struct join_streams *join, leat_context *ctx,
+                                   const leat_record *record, int64_t length)
+{
+    unsigned char head = (unsigned char)(SLICE_FLAG + record->input);
+    int64_t within = record->timestamp_ms % length;
+    struct stored_key slice = stored_key_begin(ctx, record->key, sizeof length + sizeof(uint32_t));
+    stored_key_add_time(&slice, record->timestamp_ms - within);
+    stored_key_add_number(&slice, (uint32_t)length);
+    return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, deadline(join, record) + (length - 1 - within),
+                          joined_bytes(ctx, (leat_bytes){&head, 1}, stored_key_bytes(&slice)));
+}
+
 /* Holds a record until its deadline, for partners that come later. */
 static leat_status wait_for_partners(const struct join_streams *join, leat_context *ctx,
                                      const leat_record *record, bool joined)
 {
-    leat_store *held = join->sides[record->input].held;
+    const struct side *side = &join->sides[record->input];
+    leat_store *held = side->held;
     unsigned char input = (unsigned char)record->input;
     leat_bytes place;
     leat_status status = joined_place(ctx, held, record, &place);
     if (status == LEAT_OK) {
         status = hold(ctx, held, place, joined, stored_record(ctx, record, 0));
     }
-    return status == LEAT_OK ? leat_timer_set(ctx, LEAT_STREAM_TIME, 0, deadline(join, record),
-                                              joined_bytes(ctx, (leat_bytes){&input, 1}, place))
-                             : status;
+    if (status != LEAT_OK) {
+        return status;
+    }
+    int64_t slice = side->reported ? 0 : (side->ahead + join->grace) / SLICES_PER_WAIT;
+    if (slice >= SLICE_LEAST_MS) {
+        return set_slice_timer(join, ctx, record, slice < SLICE_LIMIT_MS ? slice : SLICE_LIMIT_MS);
+    }
+    return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, deadline(join, record),
+                          joined_bytes(ctx, (leat_bytes){&input, 1}, place));
 }
 
 static leat_status forward_alone(leat_context *ctx, const leat_record *record, bool is_left)
@@ -210,22 +241,13 @@ static leat_status streams_process(void *self, leat_context *ctx, const leat_rec
     return take_keyed(join, ctx, record);
 }
 
-static leat_status streams_timer(void *self, leat_context *ctx, const leat_timer *timer)
+static leat_status expire(struct join_streams *join, leat_context *ctx, uint32_t input,
+                          leat_bytes place, leat_bytes stored)
 {
-    struct join_streams *join = self;
-    const unsigned char *input = timer->key.data;
-    if (timer->key.size == 0 || *input > JOINED_RIGHT) {
-        return LEAT_OK; /* one of an operator that the node had before */
-    }
-    const struct side *side = &join->sides[*input];
-    leat_bytes place = {input + 1, timer->key.size - 1}, stored;
+    const struct side *side = &join->sides[input];
     leat_record record;
-    bool joined = false, is_left = *input == JOINED_LEFT;
-    leat_status status = leat_get(side->held, place, &stored);
-    if (status != LEAT_OK) {
-        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
-    }
-    status = take_held(ctx, place, &stored, &joined, &record);
+    bool joined = false, is_left = input == JOINED_LEFT;
+    leat_status status = take_held(ctx, place, &stored, &joined, &record);
     if (is_left) {
         matching_give_up(&join->matching, ctx);
     }
@@ -233,6 +255,58 @@ static leat_status streams_timer(void *self, leat_context *ctx, const leat_timer
         status = forward_alone(ctx, &record, is_left);
     }
     return status == LEAT_OK ? leat_remove(side->held, place) : status;
+}
+
+static leat_status expire_slice(struct join_streams *join, leat_context *ctx, uint32_t input,
+                                const leat_timer *timer)
+{
+    leat_bytes from = {(const char *)timer->key.data + 1, timer->key.size - 1}, rest = from;
+    leat_record last = {.input = input};
+    uint32_t length = 0;
+    if (!stored_key_take(ctx, &rest, &last.key) || !stored_take_time(&rest, &last.timestamp_ms) ||
+        !stored_take_number(&rest, &length)) {
+        return LEAT_OK; /* one of an operator that the node had before */
+    }
+    last.timestamp_ms += (int64_t)length - 1;
+    if (deadline(join, &last) > timer->time_ms) { /* The parameters have grown since it was set. */
+        return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, deadline(join, &last), timer->key);
+    }
+    struct stored_key to = stored_key_begin(ctx, last.key, sizeof last.timestamp_ms);
+    stored_key_add_time(&to, last.timestamp_ms + 1);
+    from.size -= sizeof length;
+    leat_cursor *cursor = NULL;
+    leat_bytes place, stored;
+    leat_status status =
+        leat_scan(join->sides[input].held, from, stored_key_bytes(&to), 0, &cursor);
+    for (int count = 0; status == LEAT_OK && count < REMOVALS_PER_TIMER; count++) {
+        status = leat_next(cursor, &place, &stored);
+        if (status == LEAT_OK) {
+            status = expire(join, ctx, input, place, stored);
+        }
+    }
+    leat_cursor_close(cursor);
+    if (status == LEAT_OK) { /* One callback must fit a transaction, so the next one goes on. */
+        return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, timer->time_ms + 1, timer->key);
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+static leat_status streams_timer(void *self, leat_context *ctx, const leat_timer *timer)
+{
+    struct join_streams *join = self;
+    const unsigned char *head = timer->key.data;
+    if (timer->key.size == 0 || *head > SLICE_FLAG + JOINED_RIGHT) {
+        return LEAT_OK; /* one of an operator that the node had before */
+    }
+    if (*head >= SLICE_FLAG) {
+        return expire_slice(join, ctx, *head - SLICE_FLAG, timer);
+    }
+    leat_bytes place = {head + 1, timer->key.size - 1}, stored;
+    leat_status status = leat_get(join->sides[*head].held, place, &stored);
+    if (status != LEAT_OK) {
+        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    }
+    return expire(join, ctx, *head, place, stored);
 }
 
 static const leat_param params[] = {

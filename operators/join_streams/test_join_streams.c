@@ -362,3 +362,36 @@ Test(join_streams, gives_late_records_by_their_side_too)
     cr_assert_eq(leat_driver_counted(driver, "test", "late"), 2);
     leat_driver_destroy(driver);
 }
+
+Test(join_streams, shares_a_timer_in_a_slice_and_keeps_each_deadline)
+{
+    leat_driver *driver = open_driver(PARAMS("after", "80s")); /* slices of 8 s */
+    for (int i = 0; i < 2500; i++) {
+        send_at(driver, "left", 8000, "a", "1");
+    }
+    send_at(driver, "left", 8001, "a", "2");
+    send_at(driver, "left", 16000, "a", "3");
+    cr_assert_eq(leat_driver_timer_count(driver), 2);
+    send_at(driver, "left", 88001, "z", "0"); /* The first ones are over, and still stored. */
+    expect_count(driver, "left", 2503);
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    send_at(driver, "right", 88001, "a", "4");
+    expect_at(driver, 88001, "a", "{\"left\":2,\"right\":4}");
+    expect_at(driver, 88001, "a", "{\"left\":3,\"right\":4}");
+    send_at(driver, "left", 96010, "z", "0");
+    expect_nothing(driver);
+    expect_count(driver, "left", 3);
+    leat_driver_destroy(driver);
+}
+
+Test(join_streams, does_not_join_with_what_only_waits_for_its_slice)
+{
+    leat_driver *driver = open_driver(PARAMS("before", "80s", "after", "80s"));
+    send_at(driver, "left", 8000, "a", "1");
+    send_at(driver, "left", 8001, "a", "2");
+    send_at(driver, "left", 88001, "z", "0");
+    send_at(driver, "right", 50000, "a", "3");
+    expect_at(driver, 50000, "a", "{\"left\":2,\"right\":3}");
+    expect_nothing(driver);
+    leat_driver_destroy(driver);
+}
