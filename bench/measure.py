@@ -51,7 +51,7 @@ class Process:
     def __init__(self, argv, log):
         self.log = Path(log)
         self.argv = [str(a) for a in argv]
-        self.peak_mib = 0.0
+        self.peak_mib = self.anonymous_mib = 0.0
         self.cpu = None
         self.code = None
         with open(self.log, "w") as out:
@@ -70,6 +70,7 @@ class Process:
             return True
         try:
             self.peak_mib = max(self.peak_mib, memory_mib(self.pid, "VmHWM"))
+            self.anonymous_mib = max(self.anonymous_mib, memory_mib(self.pid, "RssAnon"))
         except OSError:
             pass
         pid, status, usage = os.wait4(self.pid, os.WNOHANG)

@@ -4,6 +4,7 @@
 
     bench/nexmark.py                runs all queries on the stored sample and compares their results
     bench/nexmark.py --kills 10     the same, and ends each run that often by SIGKILL
+    bench/nexmark.py --events N     the same on N new events, which needs cargo and pip
     bench/nexmark.py --make-sample  makes that sample again, from the generator and DuckDB
 """
 
@@ -31,7 +32,14 @@ QUERIES = sorted((file.stem for file in FOLDER.glob("q*.json")), key=lambda name
 SIDE_ROWS = 10000
 RUN_LIMIT_S = 300
 EVENTS_A_SECOND = 1000  # of event time
-KILLED_COMMIT = {"local": 5, "kafka": 20}  # records a transaction, in a run that is killed
+KILLED_COMMIT = {"local": 5, "kafka": 20}  # records a transaction for each SAMPLE_EVENTS, in a run that is killed
+SAMPLE_EVENTS = 2500
+
+
+def generate(number, rate):
+    """The events, one a line."""
+    return command("cargo", "run", "--release", "--quiet", "--target-dir", ROOT / "build/nexmark/cargo",
+                   "--manifest-path", FOLDER / "events/Cargo.toml", "--", number, rate)
 
 
 def make_events(directory, number, rate):
@@ -41,10 +49,8 @@ def make_events(directory, number, rate):
     if not python.exists():
         command(sys.executable, "-m", "venv", build / "venv")
         command(python, "-m", "pip", "install", "duckdb==2.0.1")
-    generator = ["cargo", "run", "--release", "--quiet", "--target-dir", build / "cargo",
-                 "--manifest-path", FOLDER / "events/Cargo.toml", "--"]
     events, rows = Path(directory) / "events.jsonl", Path(directory) / "rows.jsonl"
-    events.write_text(command(*generator, number, rate))
+    events.write_text(generate(number, rate))
     rows.write_text(command(python, FOLDER / "batch.py", events))
     return events, rows
 
@@ -112,7 +118,7 @@ class Nexmark:
         """The same, but each process before the last one is killed after some of its transactions: at any moment of
         the next one. Together they have done about half of the work then."""
         self.create(name)
-        records = KILLED_COMMIT[self.place.partition(":")[0]]
+        records = KILLED_COMMIT[self.place.partition(":")[0]] * max(1, self.events // SAMPLE_EVENTS)
         for kill in range(kills):
             process = self.start(query, name, "--set", f"commit.records={records}", "--debug", "transaction")
             commits = dice.randrange(1, self.events // records // kills)
@@ -182,7 +188,7 @@ def measure(bench, place):
 
 def make_sample():
     with tempfile.TemporaryDirectory(prefix="leat-nexmark.") as work:
-        files = make_events(work, 2500, 50)
+        files = make_events(work, SAMPLE_EVENTS, 50)
         with tarfile.open(SAMPLE, "w:xz", preset=9) as archive:
             for file in files:
                 entry = tarfile.TarInfo(file.name)
@@ -193,6 +199,7 @@ def make_sample():
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--make-sample", action="store_true")
+    parser.add_argument("--events", type=int, help="so many new events in place of the stored sample")
     parser.add_argument("--kills", type=int, default=0, help="of each query, by SIGKILL")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="of the kills")
     parser.add_argument("--broker", choices=["local", "kafka"], default="local")
@@ -206,9 +213,12 @@ def main():
     build = Path(os.environ.get("LEAT_BUILD", ROOT / "build/dev")).resolve()
     with tempfile.TemporaryDirectory(prefix="leat-nexmark.") as work:
         events, rows = Path(work) / "events.jsonl", Path(work) / "rows.jsonl"
-        with tarfile.open(SAMPLE) as archive:
-            for file in events, rows:
-                file.write_bytes(archive.extractfile(file.name).read())
+        if options.events:
+            make_events(work, options.events, EVENTS_A_SECOND)
+        else:
+            with tarfile.open(SAMPLE) as archive:
+                for file in events, rows:
+                    file.write_bytes(archive.extractfile(file.name).read())
         broker = Broker(options.broker, work, build, 20000 + os.getpid() % 5000 * 2)
         try:
             if options.kills:

@@ -5,11 +5,11 @@ import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
 
-/** Every record of a topic to another one, exactly once: what raw_pass_through does, in Kafka Streams. */
-public class PassThrough {
+/** What raw_pass_through and raw_count do, in Kafka Streams, exactly once. */
+public class Streams {
     public static void main(String[] arguments) {
-        if (arguments.length != 6) {
-            System.err.println("usage: PassThrough BROKERS INPUT OUTPUT APPLICATION STATE_DIRECTORY COMMIT_MS");
+        if (arguments.length != 7) {
+            System.err.println("usage: Streams BROKERS INPUT OUTPUT APPLICATION STATE_DIRECTORY COMMIT_MS pass_through|count");
             System.exit(2);
         }
         Properties properties = new Properties();
@@ -22,7 +22,14 @@ public class PassThrough {
         properties.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.ByteArraySerde.class);
         properties.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.ByteArraySerde.class);
         StreamsBuilder builder = new StreamsBuilder();
-        builder.stream(arguments[1]).to(arguments[2]);
+        if (arguments[6].equals("count")) {
+            // Without the cache each record gives a result, as in Leat and in the loop.
+            properties.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0);
+            builder.stream(arguments[1]).groupByKey().count().toStream()
+                    .mapValues(count -> count.toString().getBytes()).to(arguments[2]);
+        } else {
+            builder.stream(arguments[1]).to(arguments[2]);
+        }
         KafkaStreams streams = new KafkaStreams(builder.build(), properties);
         Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
         streams.start();

@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`bench/run nexmark --peers`: Leat and Flink SQL in turns, from Kafka to Kafka. bench/nexmark/README.md has the rules."""
+
+import argparse
+import collections
+import json
+import select
+import shutil
+import statistics
+import string
+import subprocess
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import nexmark
+from measure import ROOT, Failure, memory_mib, now
+
+SCRIPTS = ROOT / "bench/flink/queries"
+QUERIES = [query for query in nexmark.QUERIES if (SCRIPTS / f"{query}.sql").exists()]
+SYSTEMS = ("leat", "flink", "leat-w2")
+WARM_UP = ("q20", "q17")
+PARTITIONS = 2
+STEADY_FROM = 0.3  # of the input
+OPENED = ("lang", "net", "nio", "time", "util", "util.concurrent", "util.concurrent.atomic")
+
+Figures = dict[str, float]
+
+
+def write_events(file: Path, number: int) -> None:
+    """Deals the events to the partitions in turn. Each ends with a bid a minute later, which closes all windows."""
+    lines = nexmark.generate(number, nexmark.EVENTS_A_SECOND).splitlines()
+    end = json.loads(lines[-1])["timestamp_ms"] + 60000
+    bid = {"auction": 1, "bidder": 1, "price": 1, "channel": "", "url": "", "date_time": end, "extra": ""}
+    for partition in range(PARTITIONS):
+        closing = json.dumps({"Bid": {**bid, "price": 1 + partition}})
+        lines.append(json.dumps({"timestamp_ms": end, "value": closing}))
+    with open(file, "w") as out:
+        out.writelines(f'{{"partition": {i % PARTITIONS}, {line[1:]}\n' for i, line in enumerate(lines))
+
+
+def with_options(options: dict[str, object]) -> str:
+    return ", ".join(f"'{name}' = '{value}'" for name, value in options.items())
+
+
+class Flink:
+    """One JVM for all jobs."""
+
+    def __init__(self, work: Path, address: str, events: int) -> None:
+        self.work, self.address, self.events, self.log = work, address, events, work / "flink.log"
+        jars = ROOT / "build/flink"
+        with open(self.log, "w") as log:
+            self.jvm = subprocess.Popen(
+                ["java", "-Xmx2g", *(f"--add-opens=java.base/java.{name}=ALL-UNNAMED" for name in OPENED),
+                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", f"-Djava.io.tmpdir={work}",
+                 "-cp", f"{jars}/classes:{jars}/dependency/*", "Jobs", str(work / "checkpoints"), str(events)],
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
+
+    def close(self) -> None:
+        self.jvm.kill()
+        self.jvm.wait()
+
+    def script(self, query: str, name: str) -> str:
+        kafka = {"properties.bootstrap.servers": self.address}
+        source = {**kafka, "connector": "kafka", "topic": "events", "format": "json",
+                  "scan.startup.mode": "earliest-offset", "properties.group.id": name,
+                  "properties.isolation.level": "read_committed", "properties.max.poll.records": 5000}
+        sink = {**kafka, "topic": name, "sink.delivery-guarantee": "exactly-once", "sink.transactional-id-prefix": name,
+                "properties.transaction.timeout.ms": 600000, "properties.linger.ms": 20, "properties.batch.size": 131072}
+        return string.Template((SCRIPTS / f"{query}.sql").read_text()).substitute(
+            time="ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' VIRTUAL, WATERMARK FOR ts AS ts - INTERVAL '0.001' SECOND",
+            source=with_options(source),
+            sink=with_options({**sink, "connector": "kafka", "format": "json", "json.encode.decimal-as-plain-number": "true"}),
+            table_sink=with_options({**sink, "connector": "upsert-kafka", "key.format": "json", "value.format": "json"}))
+
+    def run(self, query: str, name: str) -> Figures:
+        assert self.jvm.stdin is not None and self.jvm.stdout is not None
+        file = self.work / f"{name}.sql"
+        file.write_text(self.script(query, name))
+        Path(f"/proc/{self.jvm.pid}/clear_refs").write_text("5")  # The peak starts anew.
+        print(file, file=self.jvm.stdin, flush=True)
+        answered = select.select([self.jvm.stdout], [], [], nexmark.RUN_LIMIT_S)[0]
+        line = self.jvm.stdout.readline() if answered else ""
+        if not line.startswith("[["):
+            causes = [line[:400] for line in self.log.read_text().splitlines() if not line.startswith("\t")]
+            raise Failure("\n".join([f"Flink did not finish {query}:", *causes[-10:]]))
+        samples = json.loads(line)
+        steady = [sample for sample in samples if STEADY_FROM * self.events <= sample[2] < self.events]
+        if len(steady) < 3 or steady[0][2] == steady[-1][2]:
+            print(f"# {query} is too short for a steady part in Flink; its whole run counts", flush=True)
+            steady = samples
+        seconds, cpu, records = (last - first for first, last in zip(steady[0], steady[-1], strict=True))
+        return {"rate": records / seconds, "cpu": cpu / records * 1e6, "seconds": samples[-1][0] - samples[0][0],
+                "peak_mib": memory_mib(self.jvm.pid, "VmHWM")}
+
+
+class Comparison:
+    def __init__(self, bench: Any) -> None:
+        self.bench, self.broker = bench, bench.broker("kafka")
+        events = bench.work / "events.jsonl"
+        write_events(events, bench.options.records)
+        self.leat = nexmark.Nexmark(bench.programs / "topology", self.broker.place, bench.work, events, PARTITIONS)
+        self.flink = Flink(bench.work, self.broker.address, self.leat.events)
+
+    def run_leat(self, query: str, name: str, *settings: str) -> Figures:
+        process = self.leat.start(query, name, *settings)
+        limit = now() + nexmark.RUN_LIMIT_S
+        while "task running" not in process.log.read_text() and not process.poll() and now() < limit:
+            time.sleep(0.005)
+        began = now()
+        process.expect(nexmark.RUN_LIMIT_S)
+        seconds = process.ended - began
+        return {"rate": self.leat.events / seconds, "cpu": process.cpu / self.leat.events * 1e6, "seconds": seconds,
+                "peak_mib": process.peak_mib}
+
+    def run(self, query: str, system: str, read: bool) -> tuple[Figures, collections.Counter[str] | None]:
+        """The figures of one run, and its rows if they are to be read."""
+        name = self.bench.fresh(f"{query}-{system}").replace("-", "_")
+        self.leat.create(name)
+        before = self.broker.cpu()
+        if system == "flink":
+            figures = self.flink.run(query, name)
+        else:
+            figures = self.run_leat(query, name, *(("--set", "workers=2") if system == "leat-w2" else ()))
+        figures["broker_cpu"] = (self.broker.cpu() - before) / self.leat.events * 1e6
+        rows = self.leat.rows(query, name) if read else None
+        topics = [json.loads(line)["topic"] for line in self.leat.call("topics", "q0", "list", "--json").splitlines()]
+        for topic in topics:
+            if topic == name or topic.startswith(f"nexmark_{name}-"):
+                self.broker.call("delete", topic)
+        shutil.rmtree(self.bench.work / "state", ignore_errors=True)
+        return figures, rows
+
+    def compare(self, query: str, repetitions: int) -> dict[str, list[Figures]]:
+        """The rows of the first repetition are compared, since reading them takes longer than the runs."""
+        runs: dict[str, list[Figures]] = {system: [] for system in SYSTEMS}
+        rows = {}
+        for repetition in range(repetitions):
+            for system in SYSTEMS:
+                figures, found = self.run(query, system, read=repetition == 0)
+                runs[system].append(figures)
+                if found is not None:
+                    rows[system] = found
+        for system, found in rows.items():
+            if not found or found != rows["flink"]:
+                self.bench.exact = False
+                print(f"NOT EXACT: {query}: {system} wrote {found.total()} rows, Flink {rows['flink'].total()}; "
+                      f"only {system}: {list(found - rows['flink'])[:2]}; only Flink: {list(rows['flink'] - found)[:2]}")
+        for system in SYSTEMS:
+            print(f"{query:5}{system:9}{median(runs[system], 'rate') / 1e3:12.0f}" +
+                  "".join(f"{median(runs[system], name):12.2f}" for name in ("seconds", "cpu", "broker_cpu")) +
+                  f"{median(runs[system], 'peak_mib'):12.0f}{rows[system].total():12}", flush=True)
+        return runs
+
+
+def median(runs: list[Figures], name: str) -> float:
+    return statistics.median(run[name] for run in runs)
+
+
+def summary(results: dict[str, dict[str, list[Figures]]]) -> Iterator[str]:
+    for system, name, title in (("leat", "cpu", "CPU an event"), ("leat-w2", "rate", "events/s"),
+                                ("leat-w2", "peak_mib", "peak memory")):
+        ratios = {query: median(runs[system], name) / median(runs["flink"], name) for query, runs in results.items()}
+        yield (f"{system} / flink, {title}: geometric mean {statistics.geometric_mean(ratios.values()):.2f}; " +
+               ", ".join(f"{query} {ratio:.2f}" for query, ratio in ratios.items()))
+
+
+def measure(bench: Any) -> None:
+    options: argparse.Namespace = bench.options
+    queries = options.only or QUERIES
+    if not set(queries) <= set(QUERIES):
+        raise Failure(f"--peers has the queries {', '.join(QUERIES)}")
+    comparison = Comparison(bench)
+    try:
+        for query in WARM_UP * options.warm_up:
+            for system in ("flink", "leat"):
+                comparison.run(query, system, read=False)
+        print(f"nexmark on kafka: {options.records} events in {PARTITIONS} partitions; median of {options.repetitions}\n{'':14}" +
+              "".join(f"{title:>12}" for title in ("k events/s", "whole run s", "CPU s/M", "broker s/M", "peak MiB", "rows")),
+              flush=True)
+        results = bench.results["nexmark peers"] = {}
+        for query in queries:
+            results[query] = comparison.compare(query, options.repetitions)
+    finally:
+        comparison.flink.close()
+    print("\n".join(summary(results)))
