@@ -201,12 +201,12 @@ static struct outlet *create(const struct outlet_options *options)
 
 enum status outlet_check(const struct outlet_options *options, struct error *error)
 {
-    if (options->plugin->outlet.check == NULL) {
+    if ((options->plugin->outlet.flags & LEAT_OUTLET_CHECKS) == 0) {
         return STATUS_OK;
     }
     struct outlet *outlet = create(options);
     enum status status =
-        answer(outlet, options->plugin->outlet.check(begin(outlet)), "check", NULL, error);
+        answer(outlet, options->plugin->outlet.open(begin(outlet), NULL), "open", NULL, error);
     outlet_close(outlet);
     return status;
 }

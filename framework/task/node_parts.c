@@ -18,6 +18,11 @@ static bool has_param(const struct plugin *plugin, const char *name, leat_param_
     return false;
 }
 
+static bool is_table(const leat_port *port)
+{
+    return port->summary != NULL && strncmp(port->summary, LEAT_TABLE, strlen(LEAT_TABLE)) == 0;
+}
+
 static bool is_table_port(const struct config_operator *part, const struct plugin *plugin,
                           const struct parameters *parameters)
 {
@@ -30,7 +35,7 @@ static bool is_table_port(const struct config_operator *part, const struct plugi
     if (part->part == CONFIG_PART_BEFORE) {
         for (uint32_t i = 0; i < plugin->input_count; i++) {
             if (part->port == NULL || strcmp(plugin->inputs[i].name, part->port) == 0) {
-                return plugin->inputs[i].table;
+                return is_table(&plugin->inputs[i]);
             }
         }
         return false;
@@ -40,7 +45,7 @@ static bool is_table_port(const struct config_operator *part, const struct plugi
         return strcmp(parameters_string(parameters, "window"), "none") == 0 ||
                strcmp(parameters_string(parameters, "emit"), "update") == 0;
     }
-    return plugin->outputs[0].table;
+    return is_table(&plugin->outputs[0]);
 }
 
 /* The form of `by` decides what NULL means and what the repartition is called, so it must fit the

@@ -224,14 +224,14 @@ typedef struct leat_param {
 /** An input or output. `first` is for an input that is a table: a new task reads it to the end that
  *  it has then, before it takes the first record of another input. It needs a store or a timer.
  *
- *  `table` says that the key names a row and a null value deletes it. A row that fails the node's
- *  `where` or `having` then becomes a null value, `by` may read only the key, and `select` may not
- *  change the key. */
+ *  A summary that begins with LEAT_TABLE says that the key names a row and a null value deletes it.
+ *  A row that fails the node's `where` or `having` then becomes a null value, `by` may read only
+ *  the key, and `select` may not change the key. */
 typedef struct leat_port {
     const char *name, *summary;
     bool first;
-    bool table; /**< since 0.3 */
 } leat_port;
+#define LEAT_TABLE "a table: "
 
 /** `format` numbers the layout of keys and values, and is kept with them. The run stops if a store
  *  holds data of another number than the operator declares (docs/writing-operators.md). */
@@ -545,6 +545,6 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        no longer a bad record. leat_store_spec has `format`, leat_port `first`.
  *        leat_stream_time in a timer is the time just before it, no longer the largest timestamp.
  *   0.3  leat_warn_once, leat_expect, leat_expect_text, leat_declare_keys, leat_report_key,
- *        leat_param_given, leat_declare_time, leat_report_late. leat_port has `table`.
+ *        leat_param_given, leat_declare_time, leat_report_late. LEAT_TABLE.
  */
 #endif

@@ -23,7 +23,7 @@
  * A fault of the set-up (a password, a right, an address) is LEAT_ERR_FATAL and never
  * LEAT_ERR_RECORD, with which `on_error` could drop every record.
  *
- * **What of leat/operator.h works here:** leat_param_* (in open and check), leat_fail, leat_log,
+ * **What of leat/operator.h works here:** leat_param_* (in open only), leat_fail, leat_log,
  * leat_count, leat_warn_once, leat_expect, leat_expect_text, leat_scratch, leat_wall_time and
  * leat_node, which is the name of the sink. Four parameters come from the host: `application` (a
  * string), `directory` (a string: that of the topology file, where relative paths begin), `timeout`
@@ -45,6 +45,9 @@ extern "C" {
 enum { LEAT_MOVED = 2 };
 /** A flag: the outlet keeps positions, so it is exactly once. */
 enum { LEAT_OUTLET_POSITIONS = 1 };
+/** A flag, since ABI 0.3: `topology check` and `run` first call `open` with NULL for `self`. It then
+ *  only refuses parameters that cannot work, without connecting, and no `close` follows. */
+enum { LEAT_OUTLET_CHECKS = 2 };
 /** The offset in `from` of a batch whose position the host keeps itself: store none. */
 enum { LEAT_NOT_KEPT = -2 };
 /** A parameter's type: a string that is never printed. Read with leat_param_string. */
@@ -94,9 +97,6 @@ typedef struct leat_outlet {
     leat_status (*write)(void *self, leat_context *, leat_batch *);
     /** Frees what open made. NULL = nothing to do. */
     void (*close)(void *self);
-    /** Refuses parameters that cannot work, without connecting: `topology check` and `run` call it
-     *  first, and report a failure as a mistake of the file. May be NULL. Since ABI 0.3. */
-    leat_status (*check)(leat_context *);
 } leat_outlet;
 
 /** Fills the first three members of a leat_outlet, as positional initialisers, in C and C++. */

@@ -222,8 +222,7 @@ static const leat_param params[] = {
 
 static const leat_port inputs[] = {
     {"left", "a stream of JSON values"},
-    {"right", "a table: the newest JSON value of each key; null removes the row", .first = true,
-     .table = true},
+    {"right", LEAT_TABLE "the newest JSON value of each key; null removes the row", .first = true},
     {0},
 };
 

@@ -315,14 +315,13 @@ static const leat_param params[] = {
 };
 
 static const leat_port inputs[] = {
-    {"left", "a table: the newest JSON value of each key; null removes the row", .table = true},
-    {"right", "a table, the same", .table = true},
+    {"left", LEAT_TABLE "the newest JSON value of each key; null removes the row"},
+    {"right", LEAT_TABLE "the same"},
     {0},
 };
 
 static const leat_port outputs[] = {
-    {"out", "a table of {\"left\":...,\"right\":...}; null when a result ceases to exist",
-     .table = true},
+    {"out", LEAT_TABLE "{\"left\":...,\"right\":...}; null when a result ceases to exist"},
     {0},
 };
 

@@ -404,7 +404,7 @@ static leat_status configure(struct outlet *outlet, leat_context *ctx)
     return read_verdicts(outlet, ctx);
 }
 
-static leat_status open_outlet(leat_context *ctx, void **self)
+static leat_status create_outlet(leat_context *ctx, void **self)
 {
     struct outlet *outlet = calloc(1, sizeof *outlet);
     if (outlet == NULL || (outlet->curl = curl_easy_init()) == NULL) {
@@ -426,11 +426,16 @@ static leat_status check_outlet(leat_context *ctx)
 {
     void *outlet = NULL;
     bool placeholder = strstr(leat_param_string(ctx, "url"), "://") == NULL;
-    leat_status status = placeholder ? LEAT_OK : open_outlet(ctx, &outlet);
+    leat_status status = placeholder ? LEAT_OK : create_outlet(ctx, &outlet);
     if (outlet != NULL) {
         close_outlet(outlet);
     }
     return status;
+}
+
+static leat_status open_outlet(leat_context *ctx, void **self)
+{
+    return self == NULL ? check_outlet(ctx) : create_outlet(ctx, self);
 }
 
 /* ---- Records ---- */
@@ -581,6 +586,7 @@ static const leat_param params[] = {
 
 static const leat_outlet descriptor = {
     LEAT_OUTLET_SIZES,
+    .flags = LEAT_OUTLET_CHECKS,
     .name = "http",
     .version = "1.1",
     .summary = "Posts each record to an address, at least once or at most once",
@@ -588,7 +594,6 @@ static const leat_outlet descriptor = {
     .open = open_outlet,
     .write = write_batch,
     .close = close_outlet,
-    .check = check_outlet,
 };
 
 const leat_outlet *leat_outlet_entry(void)

@@ -330,6 +330,9 @@ static leat_status check_outlet(leat_context *ctx)
 
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
+    if (self == NULL) {
+        return check_outlet(ctx);
+    }
     struct outlet *outlet = calloc(1, sizeof *outlet);
     if (outlet == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
@@ -566,7 +569,7 @@ static const leat_param params[] = {
 
 static const leat_outlet descriptor = {
     LEAT_OUTLET_SIZES,
-    .flags = LEAT_OUTLET_POSITIONS,
+    .flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS,
     .name = "redis",
     .version = "1.1",
     .summary = "Writes records into Redis, each exactly once",
@@ -575,7 +578,6 @@ static const leat_outlet descriptor = {
     .position = read_position,
     .write = write_batch,
     .close = close_outlet,
-    .check = check_outlet,
 };
 
 const leat_outlet *leat_outlet_entry(void)

@@ -246,13 +246,11 @@ static void close_outlet(void *self)
     free(outlet);
 }
 
-static leat_status check_outlet(leat_context *ctx)
-{
-    return statements_check(QUERY_SQLITE, ctx);
-}
-
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
+    if (self == NULL) {
+        return statements_check(QUERY_SQLITE, ctx);
+    }
     struct outlet *outlet = calloc(1, sizeof *outlet);
     if (outlet == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
@@ -440,7 +438,7 @@ static const leat_param params[] = {
 
 static const leat_outlet descriptor = {
     LEAT_OUTLET_SIZES,
-    .flags = LEAT_OUTLET_POSITIONS,
+    .flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS,
     .name = "sqlite",
     .version = "1.0",
     .summary = "Writes records into an SQLite database, each exactly once",
@@ -449,7 +447,6 @@ static const leat_outlet descriptor = {
     .position = read_position,
     .write = write_batch,
     .close = close_outlet,
-    .check = check_outlet,
 };
 
 const leat_outlet *leat_outlet_entry(void)
