@@ -11,5 +11,8 @@ void histogram_add(struct histogram *histogram, int64_t us, int64_t weight)
         bucket++;
     }
     atomic_fetch_add_explicit(&histogram->buckets[bucket], weight, memory_order_relaxed);
-    atomic_fetch_add_explicit(&histogram->sum_us, us * weight, memory_order_relaxed);
+    double added = (double)us * (double)weight;
+    double sum = atomic_load_explicit(&histogram->sum_us, memory_order_relaxed);
+    while (!atomic_compare_exchange_weak(&histogram->sum_us, &sum, sum + added)) {
+    }
 }

@@ -12,7 +12,8 @@ enum { HISTOGRAM_BUCKETS = 15 };
 extern const int64_t histogram_bounds_ms[HISTOGRAM_BUCKETS - 1];
 
 struct histogram {
-    atomic_llong buckets[HISTOGRAM_BUCKETS], sum_us;
+    atomic_llong buckets[HISTOGRAM_BUCKETS];
+    _Atomic double sum_us; /* The delays of a backlog of old records would overflow an integer. */
 };
 
 /** Adds `weight` times `us`. */

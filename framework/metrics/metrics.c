@@ -489,7 +489,7 @@ static int64_t add_histogram(struct histogram_sum *sum, const struct histogram *
         sum->buckets[b] += observed;
         count += observed;
     }
-    sum->sum_us += gauge_get(&histogram->sum_us);
+    sum->sum_us += atomic_load_explicit(&histogram->sum_us, memory_order_relaxed);
     return count;
 }
 

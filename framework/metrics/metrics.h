@@ -193,7 +193,8 @@ struct thread_status {
 };
 
 struct histogram_sum {
-    int64_t buckets[HISTOGRAM_BUCKETS], sum_us;
+    int64_t buckets[HISTOGRAM_BUCKETS];
+    double sum_us;
 };
 
 /** Sums over all threads since the start. */

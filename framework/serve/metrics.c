@@ -188,7 +188,7 @@ static void print_histogram(const struct page *page, const char *label, const ch
         buffer_format(page->out, "} %" PRId64 "\n", count);
     }
     series(page, "_sum", label, value);
-    buffer_format(page->out, "} %.6f\n", (double)sums.sum_us / 1e6);
+    buffer_format(page->out, "} %.6f\n", sums.sum_us / 1e6);
     series(page, "_count", label, value);
     buffer_format(page->out, "} %" PRId64 "\n", count);
 }
