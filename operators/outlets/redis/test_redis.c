@@ -495,6 +495,8 @@ static void start_server(const char *option, const char *value)
         clock_sleep_ms(clock_system(), 10);
     }
     own[own_count++].client = server;
+    /* The port listens before the Unix socket exists. An answer shows that the start is over. */
+    (void)ask("PING");
 }
 
 static void end_servers(void)
