@@ -22,6 +22,9 @@ function(leat_add_test name)
     if(LEAT_SANITIZE STREQUAL "address")
         # Optimising the tests' own code takes longer than it saves. Only gcc defines the macro by itself.
         target_compile_options(test_${name} PRIVATE -O0 $<$<C_COMPILER_ID:Clang>:-D__SANITIZE_ADDRESS__>)
+    elseif(NOT T_PLAIN)
+        # Criterion's macros take most of the compiler's time. The code under test stays optimised.
+        set_source_files_properties(test_${name}.c PROPERTIES COMPILE_OPTIONS "-O0;-U_FORTIFY_SOURCE")
     endif()
     if(NOT T_PLAIN)
         target_link_libraries(test_${name} PRIVATE Criterion::Criterion)
