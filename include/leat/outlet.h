@@ -45,8 +45,8 @@ extern "C" {
 enum { LEAT_MOVED = 2 };
 /** A flag: the outlet keeps positions, so it is exactly once. */
 enum { LEAT_OUTLET_POSITIONS = 1 };
-/** A flag, since ABI 0.3: `topology check` and `run` first call `open` with NULL for `self`. It then
- *  only refuses parameters that cannot work, without connecting, and no `close` follows. */
+/** A flag, since ABI 0.3: `topology check` and `run` first call `open` with NULL for `self`. It
+ *  then only refuses parameters that cannot work, without connecting, and no `close` follows. */
 enum { LEAT_OUTLET_CHECKS = 2 };
 /** The offset in `from` of a batch whose position the host keeps itself: store none. */
 enum { LEAT_NOT_KEPT = -2 };

@@ -183,7 +183,7 @@ static leat_status both_process(void *self, leat_context *ctx, const leat_record
         cr_assert(status != LEAT_OK ||
                       ((plain.data == NULL) == (wrapped.data == NULL) &&
                        plain.size == wrapped.size &&
-                       (plain.size == 0 || memcmp(plain.data, wrapped.data, plain.size) == 0)),
+                       (plain.data == NULL || memcmp(plain.data, wrapped.data, plain.size) == 0)),
                   "%s of %.*s", leat_param_string(ctx, "text"), (int)record->value.size,
                   (const char *)record->value.data);
     }
