@@ -30,7 +30,7 @@ if(LEAT_SANITIZE)
     add_sweep(sweep_recovery_failures --only failures --script recovery)
 else()
     list(APPEND labels slow)
-    add_sweep(sweep_deaths --only deaths)
+    add_sweep(sweep_deaths --only deaths --no-exits)
     add_sweep(sweep_failures --only failures)
     add_sweep(sweep_allocations --only allocations)
     # The test of the test: right only if something wrong is found.

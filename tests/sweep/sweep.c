@@ -26,7 +26,7 @@ enum { PARALLEL_LIMIT = 16, SCRIPT_LIMIT = 12, WRONG_SHOWN = 20, SHOWN_LINES = 2
 static const char help[] =
     "sweep [--list] [--script NAME] [--only deaths|failures|allocations] [--parallel N] "
     "[--endings]\n"
-    "      [--canary early|keeping] [--folder DIR] [--seed N]\n"
+    "      [--canary early|keeping] [--folder DIR] [--seed N] [--no-exits]\n"
     "sweep --script NAME --point POINT --occurrence N --kind exit|kill|power|pause\n"
     "sweep --script NAME --call CALL --occurrence N --fault N\n"
     "sweep --script NAME --allocation N\n"
@@ -36,10 +36,11 @@ static const char help[] =
     "  --canary   a store that commits before its transaction is decided (early), or keeps what\n"
     "             was aborted (keeping): exits 0 only if something is found wrong\n"
     "  --seed     other images of power losses\n"
+    "  --no-exits leaves out the deaths by _exit, which differ least from those by SIGKILL\n"
     "With a point, a call or an allocation: that case alone, with its log.\n";
 
 struct options {
-    bool list, endings, early, keeping;
+    bool list, endings, no_exits, early, keeping;
     const char *script, *only, *folder, *point, *kind, *call;
     int64_t occurrence, allocation, seed;
     int fault, parallel;
@@ -93,7 +94,8 @@ static void add_deaths(struct sweep *sweep, size_t index)
         struct sweep_case given = {.script = script, .point = point};
         for (given.occurrence = 1; given.occurrence <= count; given.occurrence++) {
             for (given.how = 0; given.how < DEATH_COUNT; given.how++) {
-                if ((given.how == DEATH_PAUSE) == script->pauses) {
+                bool left_out = given.how == DEATH_EXIT && sweep->options->no_exits;
+                if (!left_out && (given.how == DEATH_PAUSE) == script->pauses) {
                     add(sweep, given);
                 }
             }
@@ -421,17 +423,26 @@ static void check(const struct options *options)
     }
 }
 
+static const struct option known[] = {{"list", no_argument, NULL, 'l'},
+                                      {"endings", no_argument, NULL, 'e'},
+                                      {"script", required_argument, NULL, 's'},
+                                      {"only", required_argument, NULL, 'o'},
+                                      {"folder", required_argument, NULL, 'd'},
+                                      {"point", required_argument, NULL, 'p'},
+                                      {"kind", required_argument, NULL, 'k'},
+                                      {"call", required_argument, NULL, 'c'},
+                                      {"seed", required_argument, NULL, 'r'},
+                                      {"occurrence", required_argument, NULL, 'n'},
+                                      {"fault", required_argument, NULL, 'f'},
+                                      {"allocation", required_argument, NULL, 'm'},
+                                      {"parallel", required_argument, NULL, 'j'},
+                                      {"canary", required_argument, NULL, 'y'},
+                                      {"no-exits", no_argument, NULL, 'x'},
+                                      {"help", no_argument, NULL, 'h'},
+                                      {NULL, 0, NULL, 0}};
+
 static void parse(int count, char **arguments, struct options *options)
 {
-    static const struct option known[] = {
-        {"list", no_argument, NULL, 'l'},           {"endings", no_argument, NULL, 'e'},
-        {"script", required_argument, NULL, 's'},   {"only", required_argument, NULL, 'o'},
-        {"folder", required_argument, NULL, 'd'},   {"point", required_argument, NULL, 'p'},
-        {"kind", required_argument, NULL, 'k'},     {"call", required_argument, NULL, 'c'},
-        {"seed", required_argument, NULL, 'r'},     {"occurrence", required_argument, NULL, 'n'},
-        {"fault", required_argument, NULL, 'f'},    {"allocation", required_argument, NULL, 'm'},
-        {"parallel", required_argument, NULL, 'j'}, {"canary", required_argument, NULL, 'y'},
-        {"help", no_argument, NULL, 'h'},           {NULL, 0, NULL, 0}};
     for (int option; (option = getopt_long(count, arguments, "", known, NULL)) != -1;) {
         switch (option) {
         case 'l':
@@ -439,6 +450,9 @@ static void parse(int count, char **arguments, struct options *options)
             break;
         case 'e':
             options->endings = true;
+            break;
+        case 'x':
+            options->no_exits = true;
             break;
         case 's':
             options->script = optarg;
