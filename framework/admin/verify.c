@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "engine/checkpoint.h"
 #include "engine/prepare.h"
 
 #include <inttypes.h>
@@ -119,13 +120,10 @@ static enum status snapshot_store(struct verify_task *task, struct error *error)
         return STATUS_OK;
     }
     store->state = VERIFY_STORE_BUILDING;
-    TRY(store_meta_get(store->store, "position", &value, error));
-    value.data = arena_copy(&task->arena, value.data, value.size);
-    TRY(position_decode(value, &store->position, error));
+    TRY(checkpoint_read(store->store, &task->arena, &store->position, &store->marker, error));
     if (store->position.marker.data == NULL) {
         return STATUS_NOT_FOUND;
     }
-    TRY(marker_decode(store->position.marker, &task->arena, &store->marker, error));
     TRY(store_meta_get(store->store, "sequence", &value, error));
     /* The sequence is 0 during a replay (checkpoint_save). */
     if (value.size == 8 && get_u64(value.data) == store->marker.sequence) {

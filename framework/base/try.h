@@ -4,6 +4,8 @@
 
 #include "base/status.h"
 
+#include <stdlib.h>
+
 /** Evaluates a status, and returns it from the calling function unless it is STATUS_OK. */
 #define TRY(call)                                                                                  \
     do {                                                                                           \
@@ -12,5 +14,16 @@
             return tried;                                                                          \
         }                                                                                          \
     } while (0)
+
+/** Before a declaration: `finish` gets the variable's address when its scope ends, also if TRY
+ * leaves it. The variable must have an initializer. */
+#define AUTO(finish) __attribute__((cleanup(finish)))
+/** The same for a pointer that is to be freed. */
+#define AUTO_FREE AUTO(free_pointer_at)
+
+static inline void free_pointer_at(void *address)
+{
+    free(*(void **)address);
+}
 
 #endif

@@ -24,7 +24,8 @@
 
 #include "base/arena.h"
 #include "base/bytes.h"
-#include "base/status.h"
+#include "base/try.h"
+#include "leat/operator.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -81,6 +82,26 @@ struct broker_record {
     uint32_t slot; /* as given to consumer_assign */
     void *handle;  /* the broker's own; consumer_release frees it */
 };
+
+/* Headers pass from the broker to the plugins and back without a copy. */
+_Static_assert(sizeof(struct header) == sizeof(leat_header) &&
+                   offsetof(struct header, value) == offsetof(leat_header, value) &&
+                   offsetof(struct bytes, size) == offsetof(leat_bytes, size),
+               "a header is a leat_header");
+
+/** The record as plugins and codecs see it. Nothing is copied. */
+static inline leat_record record_view(const struct broker_record *read, const char *topic,
+                                      int32_t partition)
+{
+    return (leat_record){.key = {read->key.data, read->key.size},
+                         .value = {read->value.data, read->value.size},
+                         .headers = (const leat_header *)(const void *)read->headers,
+                         .header_count = read->header_count,
+                         .timestamp_ms = read->timestamp_ms,
+                         .topic = topic,
+                         .partition = partition,
+                         .offset = read->offset};
+}
 
 /** A record to be written; all views are copied before producer_send returns. */
 struct broker_output {
@@ -247,13 +268,12 @@ static inline enum status broker_log_ends(struct broker *broker,
     if (broker->ops->log_ends != NULL) {
         return broker->ops->log_ends(broker, partitions, count, ends, error);
     }
-    enum status status = STATUS_OK;
-    for (size_t i = 0; i < count && status == STATUS_OK; i++) {
+    for (size_t i = 0; i < count; i++) {
         int64_t start = 0;
-        status = broker_log_range(broker, partitions[i].topic, partitions[i].partition, &start,
-                                  &ends[i], error);
+        TRY(broker_log_range(broker, partitions[i].topic, partitions[i].partition, &start, &ends[i],
+                             error));
     }
-    return status;
+    return STATUS_OK;
 }
 /** The starts and read_uncommitted ends of many partitions, asked for after the call. On Kafka
  *  that takes two round trips in all, where broker_log_range takes two for each partition. */
@@ -262,16 +282,12 @@ static inline enum status broker_log_ranges(struct broker *broker,
                                             int64_t *starts, int64_t *ends, struct error *error)
 {
     if (broker->ops->log_starts != NULL && count > 0) {
-        enum status status = broker->ops->log_starts(broker, partitions, count, starts, error);
-        return status == STATUS_OK ? broker_log_ends(broker, partitions, count, ends, error)
-                                   : status;
+        TRY(broker->ops->log_starts(broker, partitions, count, starts, error));
+        return broker_log_ends(broker, partitions, count, ends, error);
     }
     for (size_t i = 0; i < count; i++) {
-        enum status status = broker_log_range(broker, partitions[i].topic, partitions[i].partition,
-                                              &starts[i], &ends[i], error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(broker_log_range(broker, partitions[i].topic, partitions[i].partition, &starts[i],
+                             &ends[i], error));
     }
     return STATUS_OK;
 }
@@ -302,11 +318,8 @@ static inline enum status broker_purge(struct broker *broker,
         return broker->ops->purge(broker, positions, count, error);
     }
     for (size_t i = 0; i < count; i++) {
-        enum status status = broker_delete_records(
-            broker, positions[i].topic, positions[i].partition, positions[i].offset, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(broker_delete_records(broker, positions[i].topic, positions[i].partition,
+                                  positions[i].offset, error));
     }
     return STATUS_OK;
 }

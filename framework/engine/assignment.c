@@ -59,8 +59,9 @@ enum status assignment_join(struct assignment *assignment, struct error *error)
     assignment->consumer = NULL;
     assignment_set_membership(assignment, MEMBERSHIP_NONE);
 
-    const char **topics = memory_allocate(env->graph->topic_count * sizeof *topics);
-    char *instance_id = memory_format("%s-%" PRIu32, env->config->instance, env->options.index);
+    AUTO_FREE const char **topics = memory_allocate(env->graph->topic_count * sizeof *topics);
+    AUTO_FREE char *instance_id =
+        memory_format("%s-%" PRIu32, env->config->instance, env->options.index);
     struct consumer_options options = {
         .group = env->config->application,
         .instance_id = env->config->broker.static_membership ? instance_id : NULL,
@@ -72,10 +73,7 @@ enum status assignment_join(struct assignment *assignment, struct error *error)
             topics[options.topic_count++] = env->graph->topics[sub->inputs[i]].name;
         }
     }
-    enum status status = consumer_open(env->broker, &options, &assignment->consumer, error);
-    free(instance_id);
-    free((void *)topics);
-    return status;
+    return consumer_open(env->broker, &options, &assignment->consumer, error);
 }
 
 struct consumer *assignment_consumer(const struct assignment *assignment)
@@ -99,20 +97,16 @@ enum status assignment_accept(struct assignment *assignment,
                               struct error *error)
 {
     ensure(assignment->membership != MEMBERSHIP_LOST);
-    enum status status = consumer_assign(assignment->consumer, partitions, count, error);
-    if (status == STATUS_OK) {
-        assignment_set_membership(assignment, MEMBERSHIP_OWNED);
-    }
-    return status;
+    TRY(consumer_assign(assignment->consumer, partitions, count, error));
+    assignment_set_membership(assignment, MEMBERSHIP_OWNED);
+    return STATUS_OK;
 }
 
 enum status assignment_release(struct assignment *assignment, struct error *error)
 {
-    enum status status = consumer_unassign(assignment->consumer, error);
-    if (status == STATUS_OK) {
-        assignment_set_membership(assignment, MEMBERSHIP_NONE);
-    }
-    return status;
+    TRY(consumer_unassign(assignment->consumer, error));
+    assignment_set_membership(assignment, MEMBERSHIP_NONE);
+    return STATUS_OK;
 }
 
 void assignment_mark_stale(struct assignment *assignment)

@@ -89,8 +89,8 @@ void checkpoint_load_watermarks(struct task *task, const struct commit_marker *m
     }
 }
 
-/* The smallest watermark stands for every node that has no entry of its own. */
-static void save_watermarks(struct task *task, struct commit_marker *marker)
+/* In a marker, the smallest watermark stands for every node that has no entry of its own. */
+static int64_t least_watermark(const struct task *task)
 {
     int64_t least = INT64_MAX;
     for (size_t i = 0; i < task->instance_count; i++) {
@@ -98,20 +98,21 @@ static void save_watermarks(struct task *task, struct commit_marker *marker)
             least = smaller(least, node_times_watermark(task->times, task->instances[i].node));
         }
     }
-    least = least == INT64_MAX ? node_times_least_input(task->times) : least;
-    struct marker_watermark *list = arena_take(&task->arena, task->instance_count * sizeof *list);
-    marker->stream_time = least == NO_TIME ? INT64_MIN : least;
-    marker->watermarks = list;
-    for (size_t i = 0; i < task->instance_count; i++) {
-        const struct graph_node *node = task->instances[i].graph_node;
-        int64_t watermark = node_times_watermark(task->times, task->instances[i].node);
-        if (node_times_is_saved(node) && watermark != least) {
-            list[marker->watermark_count++] = (struct marker_watermark){node->name_hash, watermark};
-        }
-    }
+    return least == INT64_MAX ? node_times_least_input(task->times) : least;
 }
 
 /* ---- In the store: "position" is offset and marker; "sequence" is 0 unless complete ---- */
+
+enum status checkpoint_read(struct store *store, struct arena *arena, struct position *position,
+                            struct commit_marker *marker, struct error *error)
+{
+    struct bytes value;
+    TRY(store_meta_get(store, "position", &value, error));
+    value.data = arena_copy(arena, value.data, value.size);
+    TRY(position_decode(value, position, error));
+    return position->marker.data == NULL ? STATUS_OK
+                                         : marker_decode(position->marker, arena, marker, error);
+}
 
 enum status checkpoint_load(struct checkpoint *checkpoint, struct error *error)
 {
@@ -124,19 +125,17 @@ enum status checkpoint_load(struct checkpoint *checkpoint, struct error *error)
 
     struct bytes value;
     struct position position;
-    enum status status = store_meta_get(task->store, "position", &value, error);
+    struct commit_marker marker;
+    enum status status = checkpoint_read(task->store, &task->arena, &position, &marker, error);
     if (status != STATUS_OK) {
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     }
-    TRY(position_decode(value, &position, error));
     checkpoint->offset = position.next;
     checkpoint->head_ms = position.head_ms;
     checkpoint->content = position.next == 0 ? CONTENT_HALF_BUILT : CONTENT_REPLAYING;
     if (position.marker.data == NULL) {
         return STATUS_OK;
     }
-    struct commit_marker marker;
-    TRY(marker_decode(position.marker, &task->arena, &marker, error));
     move_to(checkpoint, position.next, position.marker, marker.sequence);
     checkpoint_load_watermarks(task, &marker);
     status = store_meta_get(task->store, "sequence", &value, error);
@@ -154,11 +153,9 @@ enum status checkpoint_save(struct checkpoint *checkpoint, enum store_content co
     struct task *task = checkpoint->task;
     TRY(task_begin_writing(task, error));
     const struct position reached = {checkpoint->offset, head_ms, view(&checkpoint->marker)};
-    struct buffer value = {0};
+    AUTO(buffer_finish) struct buffer value = {0};
     position_encode(&value, content == CONTENT_HALF_BUILT ? &(struct position){0} : &reached);
-    enum status status = store_meta_put(task->store, "position", view(&value), error);
-    buffer_finish(&value);
-    TRY(status);
+    TRY(store_meta_put(task->store, "position", view(&value), error));
     uint8_t sequence[8];
     put_u64(sequence, content == CONTENT_COMPLETE ? checkpoint->sequence : 0);
     TRY(store_meta_put(task->store, "sequence", (struct bytes){sequence, 8}, error));
@@ -175,19 +172,39 @@ void checkpoint_replay(struct checkpoint *checkpoint, const struct broker_record
 
 /* ---- A commit ---- */
 
-struct bytes checkpoint_stage(struct checkpoint *checkpoint, struct commit_marker *marker)
+struct bytes checkpoint_stage(struct checkpoint *checkpoint, const struct marker_offset *offsets,
+                              uint32_t offset_count, uint32_t record_count, uint32_t checksum)
 {
+    struct task *task = checkpoint->task;
+    int64_t least = least_watermark(task);
+    struct marker_watermark *list = arena_take(&task->arena, task->instance_count * sizeof *list);
+    uint32_t listed = 0;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct graph_node *node = task->instances[i].graph_node;
+        int64_t watermark = node_times_watermark(task->times, task->instances[i].node);
+        if (node_times_is_saved(node) && watermark != least) {
+            list[listed++] = (struct marker_watermark){node->name_hash, watermark};
+        }
+    }
+    struct commit_marker marker = {.application = checkpoint->env->config->application,
+                                   .transactional_id = checkpoint->env->transactional_id,
+                                   .sequence = checkpoint->sequence + 1,
+                                   .stream_time = least == NO_TIME ? INT64_MIN : least,
+                                   .watermarks = list,
+                                   .watermark_count = listed,
+                                   .record_count = record_count,
+                                   .checksum = checksum,
+                                   .offsets = offsets,
+                                   .offset_count = offset_count};
     const struct commit_marker *last = checkpoint_marker(checkpoint);
     if (last == NULL) {
-        random_uuid(&checkpoint->env->random, marker->incarnation);
+        random_uuid(&checkpoint->env->random, marker.incarnation);
     } else {
-        memcpy(marker->incarnation, last->incarnation, sizeof marker->incarnation);
+        memcpy(marker.incarnation, last->incarnation, sizeof marker.incarnation);
     }
-    marker->sequence = checkpoint->sequence + 1;
-    save_watermarks(checkpoint->task, marker);
-    checkpoint->staged_changes = marker->record_count;
+    checkpoint->staged_changes = record_count;
     checkpoint->staged.size = 0;
-    marker_encode(&checkpoint->staged, marker);
+    marker_encode(&checkpoint->staged, &marker);
     return view(&checkpoint->staged);
 }
 

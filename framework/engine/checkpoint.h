@@ -30,6 +30,10 @@ struct checkpoint;
 struct checkpoint *checkpoint_create(struct environment *env, struct task *task);
 void checkpoint_destroy(struct checkpoint *checkpoint);
 
+/** Reads the checkpoint of any store. `marker` and the texts in it are valid unless
+ * `position->marker` is null. STATUS_NOT_FOUND: the store has no checkpoint. */
+enum status checkpoint_read(struct store *store, struct arena *arena, struct position *position,
+                            struct commit_marker *marker, struct error *error);
 /** Reads the checkpoint from the store, and gives the task the watermarks of its marker. */
 enum status checkpoint_load(struct checkpoint *checkpoint, struct error *error);
 /** Writes the checkpoint into the store's transaction. `head_ms` is when the store was last known
@@ -54,8 +58,10 @@ void checkpoint_load_watermarks(struct task *task, const struct commit_marker *m
 
 /* ---- A commit ---- */
 
-/** Adds sequence, incarnation and watermarks to the next marker, and returns it encoded. */
-struct bytes checkpoint_stage(struct checkpoint *checkpoint, struct commit_marker *marker);
+/** Makes the next marker, and returns it encoded. `record_count` and `checksum` are those of the
+ * changelog records before it. */
+struct bytes checkpoint_stage(struct checkpoint *checkpoint, const struct marker_offset *offsets,
+                              uint32_t offset_count, uint32_t record_count, uint32_t checksum);
 /** Before the commit: checks that the staged marker's `offset` continues the changelog. */
 enum status checkpoint_verify(const struct checkpoint *checkpoint, int64_t offset,
                               struct error *error);

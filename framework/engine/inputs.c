@@ -290,7 +290,7 @@ static bool admit_restore(struct inputs *inputs)
    because an offset is only right together with the state that recovery has checked against it. */
 enum status inputs_assign(struct inputs *inputs, struct error *error)
 {
-    struct consumer_assignment *list = NULL;
+    AUTO_FREE struct consumer_assignment *list = NULL;
     size_t count = 0;
     while (admit_restore(inputs)) {
     }
@@ -315,7 +315,6 @@ enum status inputs_assign(struct inputs *inputs, struct error *error)
         }
     }
     enum status status = assignment_accept(inputs->assignment, list, count, error);
-    free(list);
     env_tick(inputs->env);
     return status;
 }
@@ -604,7 +603,7 @@ void inputs_commit(struct assigned_task *assigned)
    answer is not waited for: on a cluster it takes until every replica has moved its log start. */
 void inputs_purge(struct inputs *inputs)
 {
-    struct broker_position *positions = NULL;
+    AUTO_FREE struct broker_position *positions = NULL;
     size_t count = 0;
     FOR_EACH_TASK (assigned, inputs->assignment) {
         EACH_INPUT (input, assigned) {
@@ -619,7 +618,6 @@ void inputs_purge(struct inputs *inputs)
     if (broker_purge(inputs->env->broker, positions, count, &error) != STATUS_OK) {
         log_warn("task", "records of a repartition are not deleted: %s", error.text);
     }
-    free(positions);
     env_tick(inputs->env);
 }
 

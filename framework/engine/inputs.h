@@ -61,6 +61,12 @@ struct input {
     struct input_private *private;
 };
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared here */
+#define FOR_EACH_INPUT(name, assigned)                                                             \
+    for (const struct input *name = (assigned)->inputs;                                            \
+         name < (assigned)->inputs + (assigned)->input_count; name++)
+/* NOLINTEND(bugprone-macro-parentheses) */
+
 /** A record in the buffer of an input, and the time by which it is ordered. */
 struct buffered_record {
     struct broker_record record;

@@ -2,6 +2,7 @@
 #include "engine/key_guard.h"
 
 #include "base/hash.h"
+#include "base/try.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -56,7 +57,7 @@ static void find_sampled(struct key_guard *guard)
 {
     const struct program *program = guard->program;
     const struct graph *graph = program->graph;
-    bool *copies = memory_allocate(graph->node_count * sizeof *copies);
+    AUTO_FREE bool *copies = memory_allocate(graph->node_count * sizeof *copies);
     for (uint32_t i = 0; i < graph->node_count; i++) {
         uint32_t index = graph->order[i];
         const struct graph_node *node = &graph->nodes[index];
@@ -77,7 +78,6 @@ static void find_sampled(struct key_guard *guard)
             }
         }
     }
-    free(copies);
 }
 
 static void find_merged_later(struct key_guard *guard)
@@ -311,17 +311,15 @@ static bool find_shared(struct guarded_node *node, enum comparison comparison, i
     while (size <= most + most / 4) {
         size *= 2;
     }
-    struct holders holders = {memory_allocate(size * sizeof *holders.slots), size - 1};
-    bool found = false;
-    for (int32_t p = 0; p < node->task_count && !found; p++) {
-        found = node->tasks[p].sample != NULL && add_holders(node, p, &holders, shared);
+    AUTO_FREE struct holder *slots = memory_allocate(size * sizeof *slots);
+    struct holders holders = {slots, size - 1};
+    for (int32_t p = 0; p < node->task_count; p++) {
+        if (node->tasks[p].sample != NULL && add_holders(node, p, &holders, shared)) {
+            return true;
+        }
     }
-    if (!found) {
-        found = comparison == COMPARE_RUNNING ? find_lasting_miss(node, &holders, now_us, shared)
-                                              : find_final_miss(node, &holders, comparison, shared);
-    }
-    free(holders.slots);
-    return found;
+    return comparison == COMPARE_RUNNING ? find_lasting_miss(node, &holders, now_us, shared)
+                                         : find_final_miss(node, &holders, comparison, shared);
 }
 
 /* ---- The message ---- */
@@ -403,7 +401,7 @@ static void describe(const struct guarded_node *node, const struct shared_key *s
 static void report(struct key_guard *guard, struct guarded_node *node,
                    const struct shared_key *shared)
 {
-    struct buffer text = {0};
+    AUTO(buffer_finish) struct buffer text = {0};
     describe(node, shared, &text);
     if (only_warns(node)) {
         node->warned = true;
@@ -413,7 +411,6 @@ static void report(struct key_guard *guard, struct guarded_node *node,
         (void)error_set(&guard->failure, STATUS_FATAL, ERROR_MISMATCH, "node \"%s\": %s",
                         node->graph_node->name, buffer_text(&text));
     }
-    buffer_finish(&text);
 }
 
 /* ---- Comparing ---- */

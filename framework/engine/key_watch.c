@@ -2,6 +2,7 @@
 #include "engine/key_watch.h"
 
 #include "base/hash.h"
+#include "base/try.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -100,7 +101,7 @@ static void load(struct watched_node *node, uint64_t sequence)
     if (file < 0) {
         return;
     }
-    uint8_t *content = memory_allocate(FILE_LIMIT);
+    AUTO_FREE uint8_t *content = memory_allocate(FILE_LIMIT);
     ssize_t size = read(file, content, FILE_LIMIT);
     (void)close(file);
     struct file_header header;
@@ -110,13 +111,12 @@ static void load(struct watched_node *node, uint64_t sequence)
         struct bytes encoded = {content + sizeof header, (size_t)size - sizeof header};
         (void)key_sample_decode(node->sample, encoded, header.sequence == sequence);
     }
-    free(content);
 }
 
 /* Returns 0 or an errno. Nothing is synced, since the checksum tells a torn file. */
 static int replace_file(const char *path, const struct buffer *content)
 {
-    char *temporary = memory_format("%s~", path);
+    AUTO_FREE char *temporary = memory_format("%s~", path);
     int file = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     int code = file < 0 ? errno : 0;
     if (file >= 0) {
@@ -130,14 +130,13 @@ static int replace_file(const char *path, const struct buffer *content)
     if (code != 0) {
         (void)unlink(temporary);
     }
-    free(temporary);
     return code;
 }
 
 static void save(struct watched_node *node, uint64_t sequence)
 {
     struct file_header header = {0, FILE_FORMAT, node->generation, sequence};
-    struct buffer content = {0};
+    AUTO(buffer_finish) struct buffer content = {0};
     buffer_append(&content, &header, sizeof header);
     key_sample_encode(node->sample, &content);
     header.checksum = checksum_of(content.data, content.size);
@@ -150,7 +149,6 @@ static void save(struct watched_node *node, uint64_t sequence)
                       "writing %s: %s; after a restart, a key in two partitions may go unnoticed",
                       node->path, strerror(code));
     }
-    buffer_finish(&content);
 }
 
 void key_watch_step(struct key_watch *watch, uint64_t sequence, bool caught_up, int64_t now_us)
@@ -191,12 +189,7 @@ static enum status get_mark(const struct watched_node *node, struct bytes *mark,
 
 static enum status put_mark(const struct watched_node *node, struct bytes mark, struct error *error)
 {
-    struct task *task = node->instance->task;
-    enum status status = task_write(task, FORMAT_TABLE, bytes_of(node->mark_key), mark);
-    if (status != STATUS_OK) {
-        *error = task->failure;
-    }
-    return status;
+    return task_put(node->instance->task, FORMAT_TABLE, bytes_of(node->mark_key), mark, error);
 }
 
 /* Reads the node's mark, or makes the one that its first commit will write. */
@@ -205,9 +198,7 @@ static enum status find_mark(struct watched_node *node, struct error *error)
     const struct instance *instance = node->instance;
     struct bytes mark;
     enum status status = get_mark(node, &mark, error);
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-        return status;
-    }
+    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
     node->unmarked = status == STATUS_NOT_FOUND || mark.size != MARK_SIZE;
     if (!node->unmarked) {
         node->generation = get_u64(mark.data);
@@ -218,11 +209,7 @@ static enum status find_mark(struct watched_node *node, struct error *error)
     node->old_state = false;
     for (uint32_t s = 0; s < instance->plugin->store_count; s++) {
         uint64_t count = 0;
-        status =
-            store_count(instance->task->tables[instance->stores[s].table].table, &count, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(store_count(instance->task->tables[instance->stores[s].table].table, &count, error));
         node->old_state = node->old_state || count > 0;
     }
     return STATUS_OK;
@@ -238,10 +225,7 @@ enum status key_watch_mark(struct key_watch *watch, struct error *error)
         uint8_t mark[MARK_SIZE];
         put_u64(mark, node->generation);
         mark[8] = node->old_state;
-        enum status status = put_mark(node, (struct bytes){mark, sizeof mark}, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(put_mark(node, (struct bytes){mark, sizeof mark}, error));
         node->unmarked = false; /* After an abort the task starts again, and finds no mark. */
     }
     return STATUS_OK;
@@ -280,10 +264,7 @@ enum status key_watch_start(struct key_watch *watch, const char *directory, uint
 {
     for (size_t i = 0; watch != NULL && i < watch->node_count; i++) {
         set_path(&watch->nodes[i], directory);
-        enum status status = start_node(watch, &watch->nodes[i], sequence, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(start_node(watch, &watch->nodes[i], sequence, error));
     }
     return STATUS_OK;
 }
@@ -306,10 +287,7 @@ enum status key_watch_forget(struct key_watch *watch, const char *directory, str
         if (status != STATUS_OK) {
             return task_store_failed(watch->task, error);
         }
-        status = put_mark(node, (struct bytes){0}, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(put_mark(node, (struct bytes){0}, error));
     }
     return STATUS_OK;
 }

@@ -34,10 +34,9 @@ enum status partitioners_check(const struct graph *graph, const struct graph_top
     }
     int64_t start = 0;
     int64_t end = 0;
-    enum status status =
-        broker_log_range(broker, topic->name, offset->partition, &start, &end, error);
-    if (status != STATUS_OK || end == 0) {
-        return status;
+    TRY(broker_log_range(broker, topic->name, offset->partition, &start, &end, error));
+    if (end == 0) {
+        return STATUS_OK;
     }
     return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                      "repartition \"%s\" was written with \"partitioner\": \"%.*s\" and now has "

@@ -7,12 +7,11 @@
 #include "engine/partitioners.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { ANSWER_MS = 5000 };
+enum { ANSWER_MS = 5000, OTHERS_SIZE = 159 };
 
 #define UNLIMITED_MS "9223372036854775807"
 
@@ -61,7 +60,7 @@ static void raise_to(int32_t *largest, int32_t count)
 static int32_t largest_above(const struct survey *survey, uint32_t node)
 {
     const struct graph *graph = survey->graph;
-    int32_t *above = memory_allocate(graph->node_count * sizeof *above);
+    AUTO_FREE int32_t *above = memory_allocate(graph->node_count * sizeof *above);
     for (uint32_t t = 0; graph->topics[t].role == TOPIC_SOURCE; t++) {
         raise_to(&above[graph->topics[t].node], survey->topics->items[t].partition_count);
     }
@@ -73,15 +72,12 @@ static int32_t largest_above(const struct survey *survey, uint32_t node)
             }
         }
     }
-    int32_t largest = above[node];
-    free(above);
-    return largest;
+    return above[node];
 }
 
-/* The first input of a sub-topology that has the most partitions. */
-static uint32_t largest_input(const struct survey *survey, const struct graph_sub_topology *part)
+uint32_t prepare_largest_input(const struct topic_facts *items,
+                               const struct graph_sub_topology *part)
 {
-    const struct topic_facts *items = survey->topics->items;
     uint32_t largest = part->inputs[0];
     for (uint32_t i = 1; i < part->input_count; i++) {
         uint32_t input = part->inputs[i];
@@ -95,7 +91,8 @@ static uint32_t largest_input(const struct survey *survey, const struct graph_su
 static int32_t default_partitions(const struct survey *survey, const struct graph_topic *topic)
 {
     ensure(topic->role == TOPIC_REPARTITION || topic->role == TOPIC_OUTLET);
-    uint32_t largest = largest_input(survey, &survey->graph->sub_topologies[topic->sub_topology]);
+    uint32_t largest = prepare_largest_input(survey->topics->items,
+                                             &survey->graph->sub_topologies[topic->sub_topology]);
     int32_t count = topic->partition == CONFIG_PARTITION_ALL
                         ? survey->topics->items[largest].partition_count
                         : 0;
@@ -113,7 +110,7 @@ static enum status count_inputs(const struct survey *survey, const struct graph_
 {
     ensure(part->stateful);
     const struct topic_facts *items = survey->topics->items;
-    uint32_t largest = largest_input(survey, part);
+    uint32_t largest = prepare_largest_input(survey->topics->items, part);
     *partitions = items[largest].partition_count;
     for (uint32_t i = 0; i < part->input_count; i++) {
         uint32_t input = part->inputs[i];
@@ -133,40 +130,30 @@ static enum status count_inputs(const struct survey *survey, const struct graph_
 /* ---- One topic ---- */
 
 /* Names the later topics that are missing too, so that the user need not try again for each. */
-static void name_others(const struct survey *survey, const struct graph_topic *topic, char *text,
-                        size_t size)
-{
-    const struct graph_topic *end = survey->graph->topics + survey->graph->topic_count;
-    size_t used = 0;
-    for (const struct graph_topic *other = topic + 1; other < end && used + 1 < size; other++) {
-        struct broker_topic found;
-        struct error error;
-        if (roles[other->role].user != NULL &&
-            broker_topic_get(survey->broker, other->name, &found, &error) == STATUS_NOT_FOUND) {
-            int more = snprintf(text + used, size - used, "%s%s",
-                                used == 0 ? " (missing too: " : ", ", other->name);
-            used = more < 0 || (size_t)more >= size - used ? size - 1 : used + (size_t)more;
-        }
-    }
-    if (used + 1 < size) {
-        (void)snprintf(text + used, size - used, "%s", used == 0 ? "" : ")");
-    }
-}
-
 static enum status missing(const struct survey *survey, const struct graph_topic *topic,
                            struct error *error)
 {
     const struct config *config = survey->program->config;
     ensure(config->file != NULL && config->broker.option != NULL);
-    char others[160];
-    name_others(survey, topic, others, sizeof others);
-    return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC,
-                     "topic %s of %s \"%s\" does not exist; create it with: topology topics %s "
-                     "create %s --partitions N%s%s",
-                     topic->name, roles[topic->role].user,
-                     topic->node == GRAPH_NONE ? "dead_letter"
-                                               : survey->graph->nodes[topic->node].name,
-                     config->file, topic->name, config->broker.option, others);
+    const struct graph_topic *end = survey->graph->topics + survey->graph->topic_count;
+    AUTO(buffer_finish) struct buffer others = {0};
+    for (const struct graph_topic *other = topic + 1; other < end && others.size < OTHERS_SIZE;
+         other++) {
+        struct broker_topic found;
+        if (roles[other->role].user != NULL &&
+            broker_topic_get(survey->broker, other->name, &found, error) == STATUS_NOT_FOUND) {
+            buffer_format(&others, "%s%s", others.size == 0 ? " (missing too: " : ", ",
+                          other->name);
+        }
+    }
+    buffer_append_text(&others, others.size == 0 ? "" : ")");
+    return error_set(
+        error, STATUS_FATAL, ERROR_NO_TOPIC,
+        "topic %s of %s \"%s\" does not exist; create it with: topology topics %s "
+        "create %s --partitions N%s%.*s",
+        topic->name, roles[topic->role].user,
+        topic->node == GRAPH_NONE ? "dead_letter" : survey->graph->nodes[topic->node].name,
+        config->file, topic->name, config->broker.option, OTHERS_SIZE, buffer_text(&others));
 }
 
 /* The value that `internal_topics.properties` gives a setting, or NULL. */
@@ -207,7 +194,8 @@ static enum status try_create(const struct survey *survey, const struct graph_to
         {"retention.bytes", "-1", false},
     };
     size_t fixed_count = sizeof fixed / sizeof *fixed;
-    struct broker_property *all = memory_allocate((fixed_count + own->count) * sizeof *all);
+    AUTO_FREE struct broker_property *all =
+        memory_allocate((fixed_count + own->count) * sizeof *all);
     size_t count = 0;
     changed->size = 0;
     for (size_t i = 0; i < fixed_count; i++) {
@@ -226,11 +214,8 @@ static enum status try_create(const struct survey *survey, const struct graph_to
         all[count++] = (struct broker_property){own->items[k].name, own->items[k].value.text,
                                                 own->items[k].secret};
     }
-    enum status status =
-        broker_topic_create(survey->broker, topic->name, partitions,
-                            config->internal_topics.replication_factor, all, count, error);
-    free(all);
-    return status;
+    return broker_topic_create(survey->broker, topic->name, partitions,
+                               config->internal_topics.replication_factor, all, count, error);
 }
 
 static enum status create(const struct survey *survey, const struct graph_topic *topic,
@@ -238,7 +223,7 @@ static enum status create(const struct survey *survey, const struct graph_topic 
 {
     ensure(partitions > 0);
     bool kafka = survey->program->config->broker.kind == CONFIG_BROKER_KAFKA;
-    struct buffer changed = {0};
+    AUTO(buffer_finish) struct buffer changed = {0};
     enum status status = STATUS_OK;
     bool refused = true;
     for (int attempt = 0; refused && attempt < CREATE_ATTEMPTS; attempt++) {
@@ -252,7 +237,6 @@ static enum status create(const struct survey *survey, const struct graph_topic 
                   changed.size == 0 ? "" : " within the limits of this cluster", topic->name,
                   partitions, buffer_text(&changed));
     }
-    buffer_finish(&changed);
     if (refused) {
         return error_prefix(error, "the cluster refuses an internal topic; set what it allows in "
                                    "internal_topics.properties or "
@@ -284,26 +268,23 @@ enum status prepare_check_settings(const struct config *config, const struct gra
         {!changelog && found->refuses_past, true, "message.timestamp.before.max.ms", UNLIMITED_MS,
          "the broker refuses records with an old event time"},
     };
-    struct buffer text = {0};
+    AUTO(buffer_finish) struct buffer text = {0};
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
         const char *own = own_setting(config, needs[i].name);
         bool chosen = needs[i].negotiable && own != NULL && strcmp(own, needs[i].value) != 0;
         if (needs[i].wrong && !chosen) {
-            buffer_format(&text, "%s %s=%s", text.size == 0 ? "" : ",", needs[i].name,
-                          needs[i].value);
-            buffer_format(&text, " (or else %s)", needs[i].harm);
+            buffer_format(&text, "%s %s=%s (or else %s)", text.size == 0 ? "" : ",", needs[i].name,
+                          needs[i].value, needs[i].harm);
         }
     }
-    enum status status = STATUS_OK;
     if (text.size > 0) {
-        status = error_set(error, STATUS_FATAL, ERROR_MISMATCH, "internal topic %s needs%s. %s",
-                           topic->name, buffer_text(&text),
-                           config->broker.kind == CONFIG_BROKER_KAFKA
-                               ? "Change it with kafka-configs.sh --alter (docs/kafka.md)"
-                               : "Create it that way, or leave that to Leat");
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH, "internal topic %s needs%s. %s",
+                         topic->name, buffer_text(&text),
+                         config->broker.kind == CONFIG_BROKER_KAFKA
+                             ? "Change it with kafka-configs.sh --alter (docs/kafka.md)"
+                             : "Create it that way, or leave that to Leat");
     }
-    buffer_finish(&text);
-    return status;
+    return STATUS_OK;
 }
 
 /* Checks the partition count and the settings of a topic. `partitions` 0 allows any count. */
@@ -314,7 +295,8 @@ static enum status compare(const struct survey *survey, const struct graph_topic
     ensure(found->partition_count > 0);
     const struct role *role = &roles[topic->role];
     if (topic->partition == CONFIG_PARTITION_SOURCE) {
-        uint32_t input = largest_input(survey, &survey->graph->sub_topologies[topic->sub_topology]);
+        uint32_t input = prepare_largest_input(survey->topics->items,
+                                               &survey->graph->sub_topologies[topic->sub_topology]);
         int32_t largest = survey->topics->items[input].partition_count;
         if (found->partition_count < largest) {
             return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
@@ -341,13 +323,11 @@ static enum status read_ends(const struct survey *survey, uint32_t index, struct
     int64_t *ends = memory_allocate((size_t)facts->partition_count * sizeof *ends);
     facts->ends = ends;
     size_t count = (size_t)facts->partition_count;
-    struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
+    AUTO_FREE struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
     for (int32_t p = 0; p < facts->partition_count; p++) {
         partitions[p] = (struct broker_partition){survey->graph->topics[index].name, p};
     }
-    enum status status = broker_log_ends(survey->broker, partitions, count, ends, error);
-    free(partitions);
-    return status;
+    return broker_log_ends(survey->broker, partitions, count, ends, error);
 }
 
 /* The topics before `index` are prepared already. */
@@ -401,11 +381,10 @@ static enum status find_state(const struct survey *survey, struct error *error)
             int64_t start = 0;
             int64_t end = 0;
             TRY(broker_log_range(survey->broker, topic->name, p, &start, &end, error));
-            char *store = memory_format("%s/%s/%s/%s-%" PRId32 "/data.mdb", config->state.directory,
-                                        config->application, config->instance,
-                                        survey->graph->sub_topologies[topic->sub_topology].name, p);
+            AUTO_FREE char *store = memory_format(
+                "%s/%s/%s/%s-%" PRId32 "/data.mdb", config->state.directory, config->application,
+                config->instance, survey->graph->sub_topologies[topic->sub_topology].name, p);
             survey->topics->begun = end > 0 || access(store, F_OK) == 0;
-            free(store);
         }
     }
     return STATUS_OK;
@@ -489,49 +468,40 @@ static enum status read_offsets(const struct survey *survey, bool *foreign, stru
 {
     struct prepared_topics *topics = survey->topics;
     ensure(!topics->begun);
-    struct broker_offset *offsets = NULL;
-    struct topic_facts **of = NULL;
+    AUTO_FREE struct broker_offset *offsets = NULL;
     size_t count = 0;
     for (uint32_t s = 0; s < survey->graph->sub_topology_count; s++) {
         const struct graph_sub_topology *sub = &survey->graph->sub_topologies[s];
         for (uint32_t i = 0; i < sub->input_count; i++) {
-            struct topic_facts *facts = &topics->items[sub->inputs[i]];
             const char *name = survey->graph->topics[sub->inputs[i]].name;
-            for (int32_t p = 0; p < facts->partition_count; p++) {
+            for (int32_t p = 0; p < topics->items[sub->inputs[i]].partition_count; p++) {
                 offsets = memory_resize(offsets, (count + 1) * sizeof *offsets);
-                of = memory_resize(of, (count + 1) * sizeof(struct topic_facts *));
-                of[count] = facts;
                 offsets[count++] = (struct broker_offset){name, p, BROKER_NO_OFFSET, ""};
             }
         }
     }
     const char *application = survey->program->config->application;
-    enum status status = STATUS_OK;
     if (count > 0) { /* Otherwise only database sinks read. */
-        status = broker_committed_unstable(survey->broker, application, offsets, count, ANSWER_MS,
-                                           error);
+        TRY(broker_committed_unstable(survey->broker, application, offsets, count, ANSWER_MS,
+                                      error));
     }
     *foreign = false;
-    for (size_t i = 0; i < count && status == STATUS_OK; i++) {
+    for (size_t i = 0; i < count; i++) {
+        if (offsets[i].offset == BROKER_NO_OFFSET) {
+            continue;
+        }
+        uint32_t topic = graph_find_input(survey->graph, offsets[i].topic);
         struct offset_metadata metadata;
-        if (offsets[i].offset != BROKER_NO_OFFSET) {
-            metadata_read(&metadata, offsets[i].metadata, application);
-            of[i]->committed = true;
-            topics->begun = topics->begun || metadata.known || metadata.reset;
-            *foreign = *foreign || !(metadata.known || metadata.reset);
-            if (metadata.known) {
-                status =
-                    partitioners_check(survey->graph, &survey->graph->topics[of[i] - topics->items],
-                                       &offsets[i], survey->broker, error);
-            }
+        metadata_read(&metadata, offsets[i].metadata, application);
+        topics->items[topic].committed = true;
+        topics->begun = topics->begun || metadata.known || metadata.reset;
+        *foreign = *foreign || !(metadata.known || metadata.reset);
+        if (metadata.known) {
+            TRY(partitioners_check(survey->graph, &survey->graph->topics[topic], &offsets[i],
+                                   survey->broker, error));
         }
     }
-    if (status == STATUS_OK) {
-        status = groupings_check(survey->graph, offsets, count, survey->broker, error);
-    }
-    free(offsets);
-    free(of);
-    return status;
+    return groupings_check(survey->graph, offsets, count, survey->broker, error);
 }
 
 /* What the group had committed before any member of this process claims, so that all of its tasks

@@ -22,6 +22,10 @@ enum status prepare_topics(const struct program *program, struct broker *broker,
                            bool ends, struct prepared_topics *topics, struct error *error);
 void prepare_finish(struct prepared_topics *topics);
 
+/** The first input of a sub-topology that has the most partitions, and so one for each task. */
+uint32_t prepare_largest_input(const struct topic_facts *items,
+                               const struct graph_sub_topology *part);
+
 /** Whether an internal topic has the settings that it needs, else STATUS_FATAL/ERROR_MISMATCH. Any
  *  other topic passes. prepare_topics includes this check. */
 enum status prepare_check_settings(const struct config *config, const struct graph_topic *topic,

@@ -256,20 +256,6 @@ static enum status run_timers(struct process *process, struct assigned_task *ass
 
 /* ---- Records ---- */
 
-static inline leat_record record_of(const struct input *input, const struct broker_record *read)
-{
-    return (leat_record){
-        .key = {read->key.data, read->key.size},
-        .value = {read->value.data, read->value.size},
-        .headers = (const leat_header *)(const void *)read->headers,
-        .header_count = read->header_count,
-        .timestamp_ms = read->timestamp_ms,
-        .topic = input->topic,
-        .partition = input->partition,
-        .offset = read->offset,
-    };
-}
-
 /* Applies the formats of the source. `schemas` is NULL if it has none. */
 static inline bool decode(const struct process *process, const struct input *input,
                           const struct writer_schemas *schemas, leat_record *record,
@@ -351,7 +337,7 @@ static enum status run_record(struct process *process, const struct input *input
     const struct origin origin = {assigned, input, read->offset, {0}};
     ensure(assigned->state == TASK_RUNNING && read->offset >= input->next);
     (void)meters_turn_to(env->meters, (int)input->node);
-    leat_record record = record_of(input, read);
+    leat_record record = record_view(read, input->topic, input->partition);
     struct error invalid;
     bool valid = decode(process, input, schemas, &record, &invalid) &&
                  take_time(process, input, &record, time_ms, &invalid);
@@ -377,7 +363,7 @@ static enum status run_record(struct process *process, const struct input *input
     bool failed = status == STATUS_BAD_RECORD;
     if (failed) {
         /* The offset moves on in a transaction, together with the dead letter if there is one. */
-        leat_record original = record_of(input, read);
+        leat_record original = record_view(read, input->topic, input->partition);
         original.timestamp_ms = record.timestamp_ms;
         TRY(apply_error_policy(process, &origin, &original, refused, error));
         status = transaction_join(process->transaction, assigned, error);
@@ -420,7 +406,7 @@ static int64_t time_for_order(const struct process *process, const struct input 
                               const struct broker_record *read,
                               const struct writer_schemas *schemas)
 {
-    leat_record record = record_of(input, read);
+    leat_record record = record_view(read, input->topic, input->partition);
     struct error ignored;
     /* A record that is buffered before this one may yet give the partition a time. */
     bool has_time = watermark_record_time(input) != NO_TIME || input->buffered > 0;
@@ -453,7 +439,7 @@ static enum status ask_registry(const struct process *process, const struct inpu
                                 const struct broker_record *read, struct writer_schemas *schemas,
                                 struct error *error)
 {
-    const leat_record record = record_of(input, read);
+    const leat_record record = record_view(read, input->topic, input->partition);
     return registry_schemas(process->registry, input->formats, input->topic, &record, schemas,
                             error);
 }
@@ -530,9 +516,9 @@ enum status process_advance(struct process *process, struct consumer *consumer,
            task_close_next(assigned->task)) {
         TRY(run_timers(process, assigned, error));
     }
-    for (size_t i = 0; i < assigned->input_count; i++) {
-        if (assigned->inputs[i].held != NULL) {
-            TRY(take_held(process, consumer, &assigned->inputs[i], error));
+    FOR_EACH_INPUT (input, assigned) {
+        if (input->held != NULL) {
+            TRY(take_held(process, consumer, input, error));
         }
     }
     return run_buffered(process, consumer, assigned, error);

@@ -54,7 +54,7 @@ static enum status lock_instance(const struct config *config, struct directory *
                                  struct error *error)
 {
     ensure(*lock == NULL);
-    char *path =
+    AUTO_FREE char *path =
         memory_format("%s/%s/%s", config->state.directory, config->application, config->instance);
     struct clock *clock = clock_system();
     int64_t deadline_us = clock_monotonic_us(clock) + RUNTIME_LOCK_WAIT_MS * 1000;
@@ -65,13 +65,12 @@ static enum status lock_instance(const struct config *config, struct directory *
         status = directory_lock(path, lock, &holder, error);
     }
     if (status == STATUS_RETRY) {
-        status =
-            error_set(error, STATUS_FATAL, ERROR_LOCKED,
-                      "process %ld already runs instance \"%s\" of application \"%s\" on %s; give "
-                      "this one another \"instance\", or stop that process",
-                      (long)holder, config->instance, config->application, config->state.directory);
+        return error_set(
+            error, STATUS_FATAL, ERROR_LOCKED,
+            "process %ld already runs instance \"%s\" of application \"%s\" on %s; give "
+            "this one another \"instance\", or stop that process",
+            (long)holder, config->instance, config->application, config->state.directory);
     }
-    free(path);
     return status;
 }
 
@@ -134,7 +133,7 @@ static void print_count(void *line, const char *node, const char *name, int64_t 
 static void print_statistics(const struct metrics *metrics, long long lag)
 {
     struct metrics_totals sums = metrics_totals(metrics);
-    struct buffer rest = {0};
+    AUTO(buffer_finish) struct buffer rest = {0};
     if (lag >= 0) {
         buffer_format(&rest, " lag=%lld", lag);
     }
@@ -144,7 +143,6 @@ static void print_statistics(const struct metrics *metrics, long long lag)
              " restores=%" PRId64 " skipped=%" PRId64 " dead_letters=%" PRId64 "%s",
              sums.records_in, sums.records_out, sums.commits, sums.counters[COUNTER_ABORTS],
              sums.counters[COUNTER_RESTORES], sums.skipped, sums.dead_letters, buffer_text(&rest));
-    buffer_finish(&rest);
 }
 
 static void warn_late(const struct program *program, const struct metrics *metrics, bool end)
@@ -188,10 +186,7 @@ static void supervise(struct thread *threads, size_t count, size_t workers,
     int64_t wait_ms = 5; /* short runs end at once */
     while (!all_ended(threads, count)) {
         struct timespec wait = {.tv_nsec = wait_ms * 1000000};
-        wait_ms = wait_ms * 2 < RUNTIME_WAIT_MS ? wait_ms * 2 : RUNTIME_WAIT_MS;
-        if (options->until_end) {
-            wait_ms = wait_ms < 20 ? wait_ms : 20;
-        }
+        wait_ms = smaller(2 * wait_ms, options->until_end ? 20 : RUNTIME_WAIT_MS);
         atomic_store(fed, options->until_end && all_ended(threads, workers));
         int signal = sigtimedwait(signals, NULL, &wait);
         if (signal > 0) {
@@ -216,7 +211,7 @@ static enum status run_threads(const struct program *program, struct broker *bro
     size_t workers = metrics_worker_count(options->metrics);
     size_t count = workers + options->companion_count;
     ensure(count > 0);
-    struct thread *threads = memory_allocate(count * sizeof *threads);
+    AUTO_FREE struct thread *threads = memory_allocate(count * sizeof *threads);
     atomic_int stop = 0;
     atomic_bool fed = false;
     atomic_bool ended = false;
@@ -269,7 +264,6 @@ static enum status run_threads(const struct program *program, struct broker *bro
     }
     print_statistics(options->metrics, -1);
     key_guard_destroy(worker.key_guard);
-    free(threads);
     return status;
 }
 
@@ -298,12 +292,7 @@ static int32_t count_tasks(const struct graph *graph, const struct topic_facts *
 {
     int32_t total = 0;
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
-        int32_t tasks = 0;
-        for (uint32_t i = 0; i < graph->sub_topologies[s].input_count; i++) {
-            int32_t partitions = topics[graph->sub_topologies[s].inputs[i]].partition_count;
-            tasks = partitions > tasks ? partitions : tasks;
-        }
-        total += tasks;
+        total += topics[prepare_largest_input(topics, &graph->sub_topologies[s])].partition_count;
     }
     return total;
 }
@@ -313,7 +302,7 @@ enum status runtime_run(const struct program *program, struct broker *broker,
 {
     ensure(program->graph != NULL && broker != NULL);
     struct directory *lock = NULL;
-    struct prepared_topics topics = {0};
+    AUTO(prepare_finish) struct prepared_topics topics = {0};
     sigset_t signals; /* from here on they wait for supervise */
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
@@ -332,7 +321,6 @@ enum status runtime_run(const struct program *program, struct broker *broker,
         metrics_set_phase(options->metrics, PROCESS_RUNNING);
         status = run_threads(program, broker, options, &signals, &topics, error);
     }
-    prepare_finish(&topics);
     directory_unlock(lock);
     return status == STATUS_RETRY && error->code == ERROR_STOPPED ? STATUS_OK : status;
 }

@@ -1,26 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/settings.h"
 
-#include "base/try.h"
-
-#include <stdlib.h>
-
 enum { COMMAND_CONNECT_MS = 10000 }; /* a person waits for it */
 
 static enum status check_scope(const struct config *config, const char *scope,
                                const struct config_properties *properties, struct error *error)
 {
-    enum status status = STATUS_OK;
     ensure(properties->count == 0 || properties->items != NULL);
-    for (size_t i = 0; i < properties->count && status == STATUS_OK; i++) {
+    for (size_t i = 0; i < properties->count; i++) {
         const struct named_value *item = &properties->items[i];
         const char *refusal = kafka_property_refusal(scope, item->name);
         if (refusal != NULL) {
-            status = place_error(item->place, error, "%s", refusal);
-            status = error_collect(config->mistakes, status, error);
+            TRY(error_collect(config->mistakes, place_error(item->place, error, "%s", refusal),
+                              error));
         }
     }
-    return status;
+    return STATUS_OK;
 }
 
 static enum status check_keys(const struct config *config, struct error *error)
@@ -34,14 +29,9 @@ static enum status check_keys(const struct config *config, struct error *error)
                          "%s: expected broker.token_file or broker.token_command, found both",
                          config->file);
     }
-    enum status status = check_scope(config, "properties", &config->broker.common, error);
-    if (status == STATUS_OK) {
-        status = check_scope(config, "consumer", &config->broker.consumer, error);
-    }
-    if (status == STATUS_OK) {
-        status = check_scope(config, "producer", &config->broker.producer, error);
-    }
-    return status;
+    TRY(check_scope(config, "properties", &config->broker.common, error));
+    TRY(check_scope(config, "consumer", &config->broker.consumer, error));
+    return check_scope(config, "producer", &config->broker.producer, error);
 }
 
 static struct broker_property *copy_properties(const struct config_properties *properties)
@@ -75,9 +65,9 @@ static enum status apply(const struct config *config, enum settings_use use, str
                                    config->directory,
                                    given->token_command,
                                    NULL};
-    struct broker_property *common = copy_properties(&given->common);
-    struct broker_property *consumer = copy_properties(&given->consumer);
-    struct broker_property *producer = copy_properties(&given->producer);
+    AUTO_FREE struct broker_property *common = copy_properties(&given->common);
+    AUTO_FREE struct broker_property *consumer = copy_properties(&given->consumer);
+    AUTO_FREE struct broker_property *producer = copy_properties(&given->producer);
     struct broker_settings settings = {
         .directory = given->directory,
         .read_only = use == SETTINGS_READ,
@@ -96,24 +86,16 @@ static enum status apply(const struct config *config, enum settings_use use, str
         .token_command = given->token_command == NULL ? NULL : command,
     };
     ensure(given->kind == CONFIG_BROKER_KAFKA || given->directory != NULL);
-    enum status status = broker == NULL ? broker_kafka_check(&settings, error)
-                         : given->kind == CONFIG_BROKER_KAFKA
-                             ? broker_kafka_open(&settings, broker, error)
-                             : broker_local_open(&settings, broker, error);
-    free(common);
-    free(consumer);
-    free(producer);
-    return status;
+    return broker == NULL                       ? broker_kafka_check(&settings, error)
+           : given->kind == CONFIG_BROKER_KAFKA ? broker_kafka_open(&settings, broker, error)
+                                                : broker_local_open(&settings, broker, error);
 }
 
 enum status settings_check(const struct config *config, struct error *error)
 {
-    enum status status = check_keys(config, error);
-    if (status != STATUS_OK || config->broker.kind != CONFIG_BROKER_KAFKA ||
-        error_count(config->mistakes) > 0) {
-        return status;
-    }
-    if (apply(config, SETTINGS_READ, NULL, error) == STATUS_OK) {
+    TRY(check_keys(config, error));
+    if (config->broker.kind != CONFIG_BROKER_KAFKA || error_count(config->mistakes) > 0 ||
+        apply(config, SETTINGS_READ, NULL, error) == STATUS_OK) {
         return STATUS_OK;
     }
     return error_collect(config->mistakes, error_prefix(error, "%s", config->file), error);

@@ -314,12 +314,6 @@ static enum status produce(struct transaction *transaction, const struct broker_
                                        : status;
 }
 
-/* Headers pass from the broker to the operators and back without a copy. */
-_Static_assert(sizeof(struct header) == sizeof(leat_header) &&
-                   offsetof(struct header, value) == offsetof(leat_header, value) &&
-                   offsetof(struct bytes, size) == offsetof(leat_bytes, size),
-               "a header is a leat_header");
-
 static enum status send_output(struct transaction *transaction, const struct task_output *output,
                                uint64_t tag, struct error *error)
 {
@@ -447,9 +441,9 @@ static enum status send_changelog(struct transaction *transaction, const struct 
 }
 
 /* Sends the last value of each changed key, and then the commit marker. The marker is sent even if
-   no key has changed, because it ties the state to the new offsets. `key` is scratch space. */
+   no key has changed, because it ties the state to the new offsets. */
 static enum status send_changes(struct transaction *transaction, struct assigned_task *assigned,
-                                struct buffer *key, struct error *error)
+                                struct error *error)
 {
     struct task *task = assigned->task;
     ensure(task->doom == STATUS_OK);
@@ -462,29 +456,25 @@ static enum status send_changes(struct transaction *transaction, struct assigned
         const struct input *input = &assigned->inputs[i];
         offsets[i] = (struct marker_offset){input->topic, input->partition, input->next};
     }
-    struct commit_marker marker = {
-        .application = transaction->env->config->application,
-        .transactional_id = transaction->env->transactional_id,
-        .offsets = offsets,
-        .offset_count = assigned->override.partial ? 0 : (uint32_t)assigned->input_count,
-    };
+    AUTO(buffer_finish) struct buffer key = {0};
+    uint32_t sent = 0;
+    uint32_t checksum = 0;
     for (size_t i = 0; i < task->changes.count; i++) {
         const struct change *change = &task->changes.items[i];
         if (!change->dirty) {
             continue;
         }
-        key->size = 0;
-        changelog_key(key, task->tables[change->table].name, change->key);
-        TRY(send_changelog(transaction, task, key, change->value, marker.record_count == 0, false,
-                           error));
-        marker.checksum = changelog_checksum(marker.checksum, (struct bytes){key->data, key->size},
-                                             change->value);
-        marker.record_count += 1;
+        key.size = 0;
+        changelog_key(&key, task->tables[change->table].name, change->key);
+        TRY(send_changelog(transaction, task, &key, change->value, sent == 0, false, error));
+        checksum = changelog_checksum(checksum, (struct bytes){key.data, key.size}, change->value);
+        sent += 1;
     }
-    struct bytes encoded = checkpoint_stage(assigned->checkpoint, &marker);
-    key->size = 0;
-    marker_key(key, marker.sequence);
-    return send_changelog(transaction, task, key, encoded, marker.record_count == 0,
+    uint32_t named = assigned->override.partial ? 0 : (uint32_t)assigned->input_count;
+    struct bytes encoded = checkpoint_stage(assigned->checkpoint, offsets, named, sent, checksum);
+    key.size = 0;
+    marker_key(&key, checkpoint_sequence(assigned->checkpoint) + 1);
+    return send_changelog(transaction, task, &key, encoded, sent == 0,
                           assigned->override.chosen || assigned->override.replacing, error);
 }
 
@@ -545,16 +535,13 @@ static enum status send_offsets(struct transaction *transaction, struct error *e
 {
     struct environment *env = transaction->env;
     struct consumer *consumer = assignment_consumer(transaction->assignment);
-    struct broker_offset *offsets = NULL;
+    AUTO_FREE struct broker_offset *offsets = NULL;
     size_t count = 0;
     FOR_EACH_TASK (assigned, transaction->assignment) {
         size_t first = count;
         offsets = assigned->in_transaction ? inputs_list(assigned, offsets, &count) : offsets;
         for (size_t i = first; i < count; i++) {
-            if (describe_offset(&assigned->inputs[i - first], &offsets[i], error) != STATUS_OK) {
-                free(offsets);
-                return error->status;
-            }
+            TRY(describe_offset(&assigned->inputs[i - first], &offsets[i], error));
         }
     }
     ensure(count > 0);
@@ -567,7 +554,6 @@ static enum status send_offsets(struct transaction *transaction, struct error *e
         }
         env_sleep(env, 5);
     } while (env_stop(env) < 2);
-    free(offsets);
     return status;
 }
 
@@ -611,10 +597,7 @@ static enum status commit_at_broker(struct transaction *transaction, struct erro
             watermark_prepare_commit(assigned);
         }
         if (assigned->in_transaction && assigned->task->stateful) {
-            struct buffer key = {0};
-            enum status status = send_changes(transaction, assigned, &key, error);
-            buffer_finish(&key);
-            TRY(status);
+            TRY(send_changes(transaction, assigned, error));
         }
     }
     TRY(flush(transaction, error));

@@ -1,35 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/until_end.h"
 
-#include <stdlib.h>
-
 static enum status check_topic(const struct environment *env, struct consumer *consumer,
                                uint32_t index, bool *done, struct error *error)
 {
     const char *topic = env->graph->topics[index].name;
     const struct topic_facts *facts = &env->options.topics[index];
     size_t count = (size_t)facts->partition_count;
-    struct broker_offset *offsets = memory_allocate(count * sizeof *offsets);
-    struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
-    int64_t *ends = memory_allocate(count * sizeof *ends);
+    AUTO_FREE struct broker_offset *offsets = memory_allocate(count * sizeof *offsets);
+    AUTO_FREE struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
+    AUTO_FREE int64_t *ends = memory_allocate(count * sizeof *ends);
     for (int32_t p = 0; p < facts->partition_count; p++) {
         offsets[p] = (struct broker_offset){topic, p, BROKER_NO_OFFSET, ""};
         partitions[p] = (struct broker_partition){topic, p};
         ends[p] = facts->ends == NULL ? 0 : facts->ends[p];
     }
-    enum status status = facts->ends == NULL
-                             ? broker_log_ends(env->broker, partitions, count, ends, error)
-                             : STATUS_OK;
-    if (status == STATUS_OK) {
-        status = consumer_committed(consumer, offsets, count, 1000, error);
-    }
+    TRY(facts->ends == NULL ? broker_log_ends(env->broker, partitions, count, ends, error)
+                            : STATUS_OK);
+    TRY(consumer_committed(consumer, offsets, count, 1000, error));
     for (size_t p = 0; p < count; p++) {
         *done = *done && offsets[p].offset >= larger(ends[p], 0);
     }
-    free(offsets);
-    free(partitions);
-    free(ends);
-    return status;
+    return STATUS_OK;
 }
 
 /* A task that was revoked at the very end still counts. */
@@ -43,10 +35,9 @@ static enum status count_open_timers(struct assigned_task *assigned, struct erro
     if (!wanted || task->store == NULL) {
         return STATUS_OK;
     }
-    int64_t *counts = memory_allocate(task->program->graph->node_count * sizeof *counts);
+    AUTO_FREE int64_t *counts = memory_allocate(task->program->graph->node_count * sizeof *counts);
     enum status status = task_count_timers(task, counts, error);
     recorder_open_timers(assigned->metrics, counts, assigned->state == TASK_RUNNING);
-    free(counts);
     return status;
 }
 

@@ -122,11 +122,6 @@ struct watermark *watermark_create(const struct watermarks *all, const struct ta
     return watermark;
 }
 
-void watermark_destroy(struct watermark *watermark)
-{
-    free(watermark);
-}
-
 /* ---- The time of a task's inputs ---- */
 
 /* A record that is about to run is still to be read. */
@@ -150,8 +145,7 @@ static bool is_idle(const struct input *input)
 
 static void note_idle(const struct assigned_task *assigned)
 {
-    for (size_t i = 0; i < assigned->input_count; i++) {
-        const struct input *input = &assigned->inputs[i];
+    FOR_EACH_INPUT (input, assigned) {
         node_times_set_idle(assigned->task->times, input->position, is_idle(input));
     }
 }
@@ -261,8 +255,7 @@ static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
         watermark->awake_us = now_us; /* records may have come, and are on their way */
     }
     watermark->turned_us = now_us;
-    for (size_t i = 0; i < assigned->input_count; i++) {
-        const struct input *input = &assigned->inputs[i];
+    FOR_EACH_INPUT (input, assigned) {
         const struct input_watch *watch = watch_of(input);
         bool quiet = input->end >= 0 && input->buffered == 0 && (!watch->timed || watch->idle);
         node_times_set_quiet(task->times, input->position,
@@ -658,16 +651,18 @@ static enum status ask(struct fetch *fetch, struct error *error)
     fetch->asked_us = fetch->all->env->now_us;
     TRY(broker_committed_unstable(broker, application, fetch->offsets, fetch->count, FETCH_WAIT_MS,
                                   error));
-    struct broker_partition *partitions = memory_allocate(fetch->count * sizeof *partitions);
-    int64_t *ends = memory_allocate(fetch->count * sizeof *ends);
+    AUTO_FREE struct broker_partition *partitions =
+        memory_allocate(fetch->count * sizeof *partitions);
+    AUTO_FREE int64_t *ends = memory_allocate(fetch->count * sizeof *ends);
     for (size_t i = 0; i < fetch->count; i++) {
         partitions[i] =
             (struct broker_partition){fetch->offsets[i].topic, fetch->offsets[i].partition};
     }
     enum status status = broker_log_ends(broker, partitions, fetch->count, ends, error);
     env_tick(fetch->all->env);
+    TRY(status);
     fetch->partitions = memory_allocate(fetch->count * sizeof *fetch->partitions);
-    for (uint32_t t = 0; t < fetch->graph->topic_count && status == STATUS_OK; t++) {
+    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
         for (int32_t p = 0; fetch->topics[t].asked && p < partitions_of(fetch, t); p++) {
             size_t at = place_of(fetch, t, p);
             metadata_read(&fetch->partitions[at].parsed, fetch->offsets[at].metadata, application);
@@ -675,9 +670,7 @@ static enum status ask(struct fetch *fetch, struct error *error)
             fetch->partitions[at].silent = is_silent(fetch, t, p);
         }
     }
-    free(partitions);
-    free(ends);
-    return status;
+    return STATUS_OK;
 }
 
 /* ---- How far the tasks of a node are ---- */
@@ -795,18 +788,17 @@ static const struct found *find_time(struct fetch *fetch, uint32_t node)
 enum status watermarks_done(struct watermarks *all, bool *done, struct error *error)
 {
     const struct graph *graph = all->graph;
-    struct fetch fetch = fetch_begin(all);
+    AUTO(fetch_end) struct fetch fetch = fetch_begin(all);
     for (uint32_t n = 0; n < graph->node_count; n++) {
         if (graph->nodes[n].timed) {
             add_above(&fetch, n);
         }
     }
-    enum status status = fetch.count == 0 ? STATUS_OK : ask(&fetch, error);
-    for (uint32_t n = 0; n < graph->node_count && status == STATUS_OK && *done; n++) {
+    TRY(fetch.count == 0 ? STATUS_OK : ask(&fetch, error));
+    for (uint32_t n = 0; n < graph->node_count && *done; n++) {
         *done = !graph->nodes[n].timed || find_time(&fetch, n)->idle;
     }
-    fetch_end(&fetch);
-    return status;
+    return STATUS_OK;
 }
 
 /* ---- Who holds the others up ---- */
@@ -956,8 +948,7 @@ enum status watermark_claim_first(struct assigned_task *assigned, struct error *
 {
     const struct watermarks *all = assigned->watermark->all;
     ensure(assigned->state == TASK_READY && assigned->in_transaction);
-    for (size_t i = 0; i < assigned->input_count; i++) {
-        const struct input *input = &assigned->inputs[i];
+    FOR_EACH_INPUT (input, assigned) {
         const struct graph_topic *topic = &all->graph->topics[input->index];
         if (!assigned->task->stateful || !topic->first) {
             continue;
@@ -966,11 +957,9 @@ enum status watermark_claim_first(struct assigned_task *assigned, struct error *
             inputs_set_first_end(input, is_before_first(assigned) ? FIRST_END_UNKNOWN : 0);
             continue;
         }
-        char *key = memory_format("=first/%s", input->topic);
-        enum status status = is_new(assigned) ? note_first_end(input, bytes_of(key), error)
-                                              : load_first_end(input, bytes_of(key), error);
-        free(key);
-        TRY(status);
+        AUTO_FREE char *key = memory_format("=first/%s", input->topic);
+        TRY(is_new(assigned) ? note_first_end(input, bytes_of(key), error)
+                             : load_first_end(input, bytes_of(key), error));
     }
     return STATUS_OK;
 }
@@ -1007,11 +996,10 @@ static bool seems_silent(const struct input *input)
 /* Applies T3 to the inputs that take their time from their records. */
 static enum status find_idle_sources(struct watermarks *all, struct error *error)
 {
-    struct broker_partition *partitions = NULL;
+    AUTO_FREE struct broker_partition *partitions = NULL;
     size_t count = 0;
     FOR_EACH_TASK (assigned, all->assignment) {
-        for (const struct input *in = assigned->inputs;
-             in < assigned->inputs + assigned->input_count; in++) {
+        FOR_EACH_INPUT (in, assigned) {
             if (seems_silent(in)) {
                 partitions = memory_resize(partitions, (count + 1) * sizeof *partitions);
                 partitions[count++] = (struct broker_partition){in->topic, in->partition};
@@ -1021,20 +1009,17 @@ static enum status find_idle_sources(struct watermarks *all, struct error *error
     if (count == 0) {
         return STATUS_OK;
     }
-    int64_t *ends = memory_allocate(count * sizeof *ends);
-    enum status status = broker_log_ends(all->options->broker, partitions, count, ends, error);
+    AUTO_FREE int64_t *ends = memory_allocate(count * sizeof *ends);
+    TRY(broker_log_ends(all->options->broker, partitions, count, ends, error));
     size_t at = 0; /* no time has passed for the worker, so the same inputs are found again */
     FOR_EACH_TASK (assigned, all->assignment) {
-        for (const struct input *in = assigned->inputs;
-             in < assigned->inputs + assigned->input_count; in++) {
-            if (status == STATUS_OK && seems_silent(in)) {
+        FOR_EACH_INPUT (in, assigned) {
+            if (seems_silent(in)) {
                 watch_of(in)->idle_end = ends[at++] == in->end ? in->end : -1;
             }
         }
     }
-    free(partitions);
-    free(ends);
-    return status;
+    return STATUS_OK;
 }
 
 static void note_pending(const struct input *input, struct pending fresh)
@@ -1094,8 +1079,7 @@ static void take_found(struct fetch *fetch, const struct input *input)
    are noted last, and count from the next fetch on. */
 static void note_log_ends(const struct fetch *fetch, const struct assigned_task *assigned)
 {
-    for (size_t i = 0; i < assigned->input_count; i++) {
-        const struct input *input = &assigned->inputs[i];
+    FOR_EACH_INPUT (input, assigned) {
         if (input->partition < partitions_of(fetch, input->index)) {
             inputs_set_log_end(
                 input, fetch->partitions[place_of(fetch, input->index, input->partition)].end);
@@ -1134,8 +1118,7 @@ static enum status fetch_for(struct fetch *fetch, int64_t *wait_ms, struct error
     int64_t own = 0;
     int64_t partitions = 0;
     FOR_EACH_TASK (assigned, fetch->all->assignment) {
-        for (size_t i = 0; i < assigned->input_count; i++) {
-            const struct input *input = &assigned->inputs[i];
+        FOR_EACH_INPUT (input, assigned) {
             if (needs_fetch(input)) {
                 add_topic(fetch, input->index);
                 add_above(fetch, input->node);
@@ -1188,9 +1171,8 @@ void watermarks_fetch(struct watermarks *all)
         return;
     }
     bool answered = until_end || find_idle_sources(all, &error) == STATUS_OK;
-    struct fetch fetch = fetch_begin(all);
+    AUTO(fetch_end) struct fetch fetch = fetch_begin(all);
     answered = fetch_for(&fetch, &least_ms, &error) == STATUS_OK && answered;
-    fetch_end(&fetch);
     env_tick(all->env);
     int64_t wait_ms = until_end ? least_ms : larger(least_ms, FETCH_MS);
     if (!answered) { /* the watermarks stand */

@@ -49,8 +49,8 @@ enum status watermarks_done(struct watermarks *all, bool *done, struct error *er
 
 /* ---- Of a task ---- */
 
+/** Release it with free. */
 struct watermark *watermark_create(const struct watermarks *all, const struct task *task);
-void watermark_destroy(struct watermark *watermark);
 
 /** Takes the time of the record that runs next. Operators do not see its header. */
 void watermark_take_record(const struct input *input, leat_record *record);

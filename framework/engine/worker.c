@@ -111,8 +111,7 @@ static int64_t poll_timeout_ms(const struct worker *worker)
         int64_t wall_ms = env_wall_ms(env);
         int64_t timer_ms = larger(task_next_wall(assigned->task, wall_ms), wall_ms);
         wait_us = smaller(wait_us, smaller(timer_ms - wall_ms, POLL_US) * 1000);
-        for (size_t i = 0; i < assigned->input_count; i++) {
-            const struct input *input = &assigned->inputs[i];
+        FOR_EACH_INPUT (input, assigned) {
             bool soon = input->held != NULL || (assigned->input_count > 1 && input->end >= 0);
             wait_us = soon ? smaller(wait_us, 5000) : wait_us;
         }

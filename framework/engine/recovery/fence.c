@@ -6,7 +6,6 @@
 #include "engine/changelog.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum {
@@ -35,11 +34,6 @@ struct fence *fence_create(struct environment *env, struct assignment *assignmen
     struct fence *fence = memory_allocate(sizeof *fence);
     *fence = (struct fence){env, assignment, inputs, transaction};
     return fence;
-}
-
-void fence_destroy(struct fence *fence)
-{
-    free(fence);
 }
 
 void fence_clear_blockage(struct blockage *blockage)
@@ -83,16 +77,15 @@ static enum status find_blocker(const struct environment *env, const struct assi
                                       CHANGELOG_HEADER, id, TRANSACTIONAL_ID_SIZE, error);
     }
     size_t count = 0;
-    struct broker_offset *offsets = inputs_list(assigned, NULL, &count);
-    enum status status = broker_committed_unstable(env->broker, env->config->application, offsets,
-                                                   count, 1000, error);
-    for (size_t i = 0; i < count && status == STATUS_OK && id[0] == 0; i++) {
+    AUTO_FREE struct broker_offset *offsets = inputs_list(assigned, NULL, &count);
+    TRY(broker_committed_unstable(env->broker, env->config->application, offsets, count, 1000,
+                                  error));
+    for (size_t i = 0; i < count && id[0] == 0; i++) {
         struct offset_metadata metadata;
         metadata_read(&metadata, offsets[i].metadata, env->config->application);
         memcpy(id, metadata.id, TRANSACTIONAL_ID_SIZE);
     }
-    free(offsets);
-    return status;
+    return STATUS_OK;
 }
 
 static bool is_other_worker(const struct environment *env, const char *id)
@@ -176,11 +169,9 @@ enum status fence_prove_ownership(struct fence *fence, const struct assigned_tas
     }
     TRY(transaction_commit(fence->transaction, error));
     size_t count = 0;
-    struct broker_offset *offsets = inputs_list(assigned, NULL, &count);
+    AUTO_FREE struct broker_offset *offsets = inputs_list(assigned, NULL, &count);
     for (size_t i = 0; i < count; i++) {
         offsets[i].offset = larger(assigned->inputs[i].committed, 0);
     }
-    enum status status = transaction_probe(fence->transaction, offsets, count, error);
-    free(offsets);
-    return status;
+    return transaction_probe(fence->transaction, offsets, count, error);
 }

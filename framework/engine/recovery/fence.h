@@ -27,9 +27,9 @@ struct blockage {
 
 struct fence;
 
+/** Release it with free. */
 struct fence *fence_create(struct environment *env, struct assignment *assignment,
                            struct inputs *inputs, struct transaction *transaction);
-void fence_destroy(struct fence *fence);
 
 /** Ends the transaction that blocks a task, if another worker of this application has opened it,
  * and that worker was not taken over just before. STATUS_OK also if nothing was done. */

@@ -63,11 +63,10 @@ static enum status lock_directory(struct local_store *local, struct error *error
     if (env->now_us < local->next_lock_us) {
         return STATUS_RETRY;
     }
-    char *path = memory_format("%s/%s/%s/%s", config->state.directory, config->application,
-                               config->instance, local->task->name);
+    AUTO_FREE char *path = memory_format("%s/%s/%s/%s", config->state.directory,
+                                         config->application, config->instance, local->task->name);
     pid_t holder = 0;
     enum status status = directory_lock(path, &local->directory, &holder, error);
-    free(path);
     if (status != STATUS_RETRY) {
         return status;
     }
@@ -191,19 +190,17 @@ static enum status put_layout(struct task *task, const struct buffer *layout, st
 
 static enum status update_layout(struct task *task, struct error *error)
 {
-    struct buffer layout = {0};
+    AUTO(buffer_finish) struct buffer layout = {0};
     describe_layout(task, &layout);
     enum status status = compare_layout(task, &layout, error);
-    if (status == STATUS_NOT_FOUND) {
-        status = put_layout(task, &layout, error);
-        if (status == STATUS_OK) {
-            status = store_commit(task->store, error);
-        } else {
-            store_abort(task->store);
-        }
+    if (status != STATUS_NOT_FOUND) {
+        return status;
     }
-    buffer_finish(&layout);
-    return status;
+    if (put_layout(task, &layout, error) != STATUS_OK) {
+        store_abort(task->store);
+        return error->status;
+    }
+    return store_commit(task->store, error);
 }
 
 /* ---- Opening ---- */

@@ -339,12 +339,11 @@ enum status reconciler_check_state(struct reconciler *reconciler, const char *co
     } else if (check.present != NULL && (kept == NULL || reaches(check.present, kept))) {
         delete_aside(reconciler);
     } else if (kept != NULL) {
-        char *path = directory_kept(directory);
+        AUTO_FREE char *path = directory_kept(directory);
         log_warn("recovery",
                  "this broker knows nothing of the state that is in %s: it stays there, and is not "
                  "used task=%s",
                  path, task->name);
-        free(path);
     }
     replacement_destroy(check.kept);
     return status;

@@ -72,7 +72,7 @@ struct recovery *recovery_create(struct environment *env, struct assignment *ass
 void recovery_destroy(struct recovery *recovery)
 {
     recovery_close_tasks(recovery);
-    fence_destroy(recovery->fence);
+    free(recovery->fence);
     free(recovery);
 }
 
@@ -142,7 +142,7 @@ static void close_task(struct recovery *recovery, struct assigned_task *assigned
     reconciler_destroy(assigned->recovery->reconciler);
     local_store_destroy(assigned->recovery->store);
     free(assigned->recovery);
-    watermark_destroy(assigned->watermark);
+    free(assigned->watermark);
     checkpoint_destroy(assigned->checkpoint);
     inputs_remove(assigned);
     assignment_remove(recovery->assignment, assigned);
@@ -328,7 +328,7 @@ static enum status begin_restore(struct recovery *recovery, struct assigned_task
 static enum status begin_restores(struct recovery *recovery, struct error *error)
 {
     struct environment *env = recovery->env;
-    struct broker_partition *changelogs = NULL;
+    AUTO_FREE struct broker_partition *changelogs = NULL;
     size_t count = 0;
     FOR_EACH_TASK (assigned, recovery->assignment) {
         if (lacks_target(assigned) && env->now_us >= recovery->target_retry_us) {
@@ -340,7 +340,7 @@ static enum status begin_restores(struct recovery *recovery, struct error *error
     if (count == 0) {
         return STATUS_OK;
     }
-    int64_t *starts = memory_allocate(2 * count * sizeof *starts);
+    AUTO_FREE int64_t *starts = memory_allocate(2 * count * sizeof *starts);
     int64_t *ends = starts + count;
     enum status status = broker_log_ranges(env->broker, changelogs, count, starts, ends, error);
     env_tick(env);
@@ -350,16 +350,17 @@ static enum status begin_restores(struct recovery *recovery, struct error *error
         recovery->target_log_us = env->now_us + TARGET_LOG_US;
         log_warn("recovery", "waiting for the end of a changelog: %s", error->text);
     }
+    if (status != STATUS_OK) {
+        return unanswered ? STATUS_OK : status;
+    }
     size_t at = 0;
     FOR_EACH_TASK (assigned, recovery->assignment) {
-        if (status == STATUS_OK && lacks_target(assigned)) {
-            status = begin_restore(recovery, assigned, starts[at], ends[at], error);
+        if (lacks_target(assigned)) {
+            TRY(begin_restore(recovery, assigned, starts[at], ends[at], error));
             at += 1;
         }
     }
-    free(changelogs);
-    free(starts);
-    return unanswered ? STATUS_OK : status;
+    return STATUS_OK;
 }
 
 /* Beside running tasks, a restore takes as long as they have just had, but never so long that their
@@ -442,7 +443,7 @@ static enum status take_offsets(struct recovery *recovery, struct assigned_task 
 /* One request for all tasks that resume, or for all others. */
 static enum status fetch_together(struct recovery *recovery, bool resuming, struct error *error)
 {
-    struct broker_offset *offsets = NULL;
+    AUTO_FREE struct broker_offset *offsets = NULL;
     size_t count = 0;
     FOR_EACH_TASK (assigned, recovery->assignment) {
         if (assigned->state == TASK_FETCHING && assigned->recovery->resuming == resuming) {
@@ -455,23 +456,22 @@ static enum status fetch_together(struct recovery *recovery, bool resuming, stru
     enum status status = consumer_committed(assignment_consumer(recovery->assignment), offsets,
                                             count, recovery->fetch_timeout_ms, error);
     env_tick(recovery->env);
+    TRY(status);
     size_t at = 0;
     FOR_EACH_TASK (assigned, recovery->assignment) {
-        if (status == STATUS_OK && assigned->state == TASK_FETCHING &&
-            assigned->recovery->resuming == resuming) {
-            status = take_offsets(recovery, assigned, offsets + at, error);
+        if (assigned->state == TASK_FETCHING && assigned->recovery->resuming == resuming) {
+            TRY(take_offsets(recovery, assigned, offsets + at, error));
             at += assigned->input_count;
         }
     }
-    free(offsets);
-    return status;
+    return STATUS_OK;
 }
 
 /* Asks task by task, so that the free ones go on. The first blocked one gets a takeover. There is
    only one per step, because the poll in between may show that the assignment is lost (rule 13). */
 static enum status fetch_singly(struct recovery *recovery, struct error *error)
 {
-    struct assigned_task **tasks = NULL;
+    AUTO_FREE struct assigned_task **tasks = NULL;
     size_t fetching = 0;
     FOR_EACH_TASK (assigned, recovery->assignment) {
         if (assigned->state == TASK_FETCHING) {
@@ -484,7 +484,7 @@ static enum status fetch_singly(struct recovery *recovery, struct error *error)
     for (size_t i = 0; i < fetching && status == STATUS_OK; i++) {
         size_t at = (recovery->takeover_turn + i) % fetching;
         size_t count = 0;
-        struct broker_offset *offsets = inputs_list(tasks[at], NULL, &count);
+        AUTO_FREE struct broker_offset *offsets = inputs_list(tasks[at], NULL, &count);
         status = consumer_committed(assignment_consumer(recovery->assignment), offsets, count,
                                     recovery->fetch_one_ms, error);
         if (status == STATUS_OK) {
@@ -494,10 +494,8 @@ static enum status fetch_singly(struct recovery *recovery, struct error *error)
             recovery->takeover_turn = at + 1;
             recovery->fetch_one_ms = smaller(2 * recovery->fetch_one_ms, FETCH_ONE_MOST_MS);
         }
-        free(offsets);
         env_tick(recovery->env);
     }
-    free(tasks);
     return blocked == NULL
                ? status
                : fence_take_over(recovery->fence, blocked, &blocked->recovery->blockage, error);

@@ -49,15 +49,13 @@ static enum status open_kept(const struct environment *env, struct replacement *
                              const char *path, struct error *error)
 {
     const struct store_options options = {.read_only = true};
-    struct bytes value;
     struct position position;
     TRY(env->options.store_open(path, &options, &replacement->kept, error));
-    TRY(store_meta_get(replacement->kept, "position", &value, error));
-    TRY(position_decode(value, &position, error));
+    TRY(checkpoint_read(replacement->kept, &replacement->arena, &position, &replacement->marker,
+                        error));
     if (position.marker.data == NULL) {
         return STATUS_NOT_FOUND;
     }
-    TRY(marker_decode(position.marker, &replacement->arena, &replacement->marker, error));
     for (uint32_t t = 0; t < replacement->task->table_count; t++) {
         enum status status = store_table_open(replacement->kept, replacement->task->tables[t].name,
                                               &replacement->tables[t], error);
@@ -70,11 +68,10 @@ enum status replacement_open(const struct environment *env, struct task *task,
                              struct directory *directory, struct replacement **replacement,
                              struct error *error)
 {
-    char *path = directory_kept(directory);
+    AUTO_FREE char *path = directory_kept(directory);
     *replacement = replacement_empty(env, task);
     enum status status =
         path == NULL ? STATUS_NOT_FOUND : open_kept(env, *replacement, path, error);
-    free(path);
     if (status != STATUS_OK) {
         replacement_destroy(*replacement);
         *replacement = NULL;
@@ -164,13 +161,12 @@ enum status replacement_step(struct replacement *replacement, bool *done, struct
         if (replacement->kept == NULL && replacement->table == FORMAT_TABLE) {
             continue; /* the data of removed nodes stay, and so must their formats */
         }
-        struct buffer copy = {0};
+        AUTO(buffer_finish) struct buffer copy = {0};
         struct side kept = {0};
         struct side own = {.copy = &copy};
         enum status status = merge(replacement, &kept, &own, error);
         store_cursor_close(kept.cursor);
         store_cursor_close(own.cursor);
-        buffer_finish(&copy);
         if (status != STATUS_OK || replacement->from.size > 0) {
             return status;
         }
