@@ -16,8 +16,9 @@
  *    "read to the end" is the CONSUMER_END event, never arithmetic.
  *  - Consumers see committed records only, unless opened `uncommitted`.
  *  - Errors: status and code are set here, where the broker answers, once. STATUS_RETRY: the same
- *    call again. STATUS_ABORT: abort the transaction, the handles live on. STATUS_FATAL: the handle
- *    is dead (ERROR_FENCED, ERROR_FENCED_INSTANCE, ...): close it, open another.
+ *    call again. STATUS_ABORT: abort the transaction, the handles live on. STATUS_REOPEN: the
+ *    handle is dead (ERROR_FENCED, ERROR_FENCED_INSTANCE, ...): close it, open another.
+ *    STATUS_FATAL: another handle would fail in the same way.
  */
 #ifndef LEAT_BROKER_BROKER_H
 #define LEAT_BROKER_BROKER_H
@@ -448,10 +449,10 @@ static inline enum status consumer_open(struct broker *broker,
 {
     return broker->ops->consumer_open(broker, options, consumer, error);
 }
-/** The next event of the inputs and of the group. STATUS_FATAL/ERROR_FENCED_INSTANCE and others:
- * the consumer is dead. STATUS_RETRY: a passing trouble, poll on (already logged at most once a
- * second by the caller). After ASSIGNED, REVOKED or LOST no record comes before the answer; what
- * was fetched before is dropped by the answer. Never delivers below an assigned offset. */
+/** The next event of the inputs and of the group. STATUS_REOPEN/ERROR_FENCED_INSTANCE: the consumer
+ * is dead. STATUS_RETRY: a passing error, poll on (the caller logs it at most once a second). After
+ * ASSIGNED, REVOKED or LOST no record comes before the answer; what was fetched before is dropped
+ * by the answer. Never delivers below an assigned offset. */
 static inline enum status consumer_poll(struct consumer *consumer, int64_t timeout_ms,
                                         struct consumer_event *event, struct error *error)
 {
@@ -612,13 +613,13 @@ static inline enum status producer_send_offsets(struct producer *producer,
     return producer->ops->send_offsets(producer, consumer, offsets, count, error);
 }
 /** STATUS_OK is the only definite yes. STATUS_RETRY/ERROR_TIMED_OUT: the outcome is open, make the
- * same call again. STATUS_ABORT: definitely not committed. STATUS_FATAL: not known, or fenced. */
+ * same call again. STATUS_ABORT: definitely not committed. STATUS_REOPEN: not known, or fenced. */
 static inline enum status producer_commit(struct producer *producer, int64_t timeout_ms,
                                           struct error *error)
 {
     return producer->ops->commit(producer, timeout_ms, error);
 }
-/** STATUS_RETRY: call again. STATUS_FATAL: close the producer. */
+/** STATUS_RETRY: call again. After any other error, close the producer. */
 static inline enum status producer_abort(struct producer *producer, int64_t timeout_ms,
                                          struct error *error)
 {

@@ -274,24 +274,14 @@ static bool has_store_to_mend(const struct worker *worker)
 }
 
 /* What a failure calls for: STATUS_ABORT, STATUS_REOPEN to replace the producer too, or
-   STATUS_FATAL to end the run. Brokers and stores cannot tell the last two apart. Their
-   STATUS_FATAL says only that a handle is dead, and the code says whether a new one would fare
-   better. */
+   STATUS_FATAL to end the run. The status says that, but for the causes named here: the worker
+   can mend the first two, and would meet the others again after any recovery. */
 static enum status classify(const struct worker *worker, const struct error *cause)
 {
-    bool dead = cause->status == STATUS_FATAL || cause->status == STATUS_REOPEN;
     switch (cause->code) {
     case ERROR_CORRUPT:
     case ERROR_MAP_FULL: /* recovery mends a task's store, but no file of the embedded broker */
         return has_store_to_mend(worker) ? STATUS_ABORT : STATUS_FATAL;
-    case ERROR_FENCED:
-        return STATUS_REOPEN;
-    case ERROR_FENCED_INSTANCE:
-    case ERROR_NOT_OWNER:
-    case ERROR_TIMED_OUT:
-    case ERROR_NO_BROKER:
-    case ERROR_SLOW:
-        return dead ? STATUS_REOPEN : STATUS_ABORT;
     case ERROR_DENIED:
     case ERROR_NO_TOPIC:
     case ERROR_LIMIT:

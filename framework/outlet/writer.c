@@ -145,7 +145,7 @@ static void leave(struct writer *writer)
    this process's predecessor, or a second process with this name. Returns whether to join again. */
 static bool is_fenced(struct writer *writer, const struct error *error)
 {
-    if (error->status != STATUS_FATAL || error->code != ERROR_FENCED_INSTANCE) {
+    if (error->status != STATUS_REOPEN || error->code != ERROR_FENCED_INSTANCE) {
         return false;
     }
     if (writer->fenced == 0 || writer->now_us - writer->fenced_us > FENCED_US) {

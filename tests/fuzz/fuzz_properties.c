@@ -122,12 +122,12 @@ static void check_role(struct broker_kafka *broker, enum kafka_role role)
     if (plain[role] == NULL) {
         struct broker_kafka none = *broker;
         none.common.count = none.consumer.count = none.producer.count = 0;
-        plain[role] = kafka_conf(&none, role, false, &error);
+        plain[role] = kafka_conf(&none, (struct kafka_use){role}, &error);
         ensure(plain[role] != NULL);
         /* A topic's property, as it is anyhow: with the first of them the others are there too. */
         ensure(kafka_conf_set(plain[role], "compression.level", "-1", &error) == STATUS_OK);
     }
-    rd_kafka_conf_t *conf = kafka_conf(broker, role, false, &error);
+    rd_kafka_conf_t *conf = kafka_conf(broker, (struct kafka_use){role}, &error);
     if (conf == NULL) {
         fuzz_check_refusal(STATUS_BAD_CONFIG, &error);
         ensure(strstr(error.text, "librdkafka") != NULL);

@@ -110,7 +110,7 @@ Test(kafka_group, stable_offsets_wait_for_an_open_transaction_until_it_is_taken_
     cr_assert_eq(consumer_committed(member, &asked, 1, 2000, &error), STATUS_OK, "%s", error.text);
     assert_faster_than(cluster_now_ms() - begin, 400);
     cr_assert_eq(asked.offset, BROKER_NO_OFFSET);
-    cr_assert_eq(producer_commit(producer, 5000, &error), STATUS_FATAL);
+    cr_assert_eq(producer_commit(producer, 5000, &error), STATUS_REOPEN);
     cr_assert_eq(error.code, ERROR_FENCED, "%s", error.text);
     producer_close(producer);
     consumer_close(member);
@@ -317,10 +317,10 @@ Test(kafka_group, a_second_process_with_the_same_instance_fences_the_first)
     cr_assert_eq(producer_abort(producer, 5000, &error), STATUS_OK, "%s", error.text);
     enum status status = STATUS_OK;
     for (int64_t end = cluster_now_ms() + 10000;
-         status != STATUS_FATAL && cluster_now_ms() < end;) {
+         status != STATUS_REOPEN && cluster_now_ms() < end;) {
         status = consumer_poll(first, 100, &event, &error);
     }
-    cr_assert_eq(status, STATUS_FATAL);
+    cr_assert_eq(status, STATUS_REOPEN);
     cr_assert_eq(error.code, ERROR_FENCED_INSTANCE, "%s", error.text);
     cr_assert_eq(producer_begin(producer, &error), STATUS_OK, "the producer lives on");
     producer_close(producer);

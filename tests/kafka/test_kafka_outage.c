@@ -99,7 +99,7 @@ Test(kafka_outage, a_commit_into_a_hanging_broker_stays_open_and_then_is_definit
     for (begin = cluster_now_ms(); status == STATUS_RETRY && cluster_now_ms() - begin < 40000;) {
         status = producer_commit(producer, 1000, &error);
     }
-    cr_assert(status == STATUS_OK || status == STATUS_FATAL, "%d %s", (int)status, error.text);
+    cr_assert(status == STATUS_OK || status == STATUS_REOPEN, "%d %s", (int)status, error.text);
     producer_close(producer);
     /* Whatever it says, the offsets tell, once a successor has fenced. */
     producer = cluster_producer(outage.broker, outage.id);
@@ -124,7 +124,7 @@ static struct consumer_event next_record(const struct outage *outage, struct con
     struct consumer_event event = {0};
     for (int64_t end = cluster_now_ms() + 60000; cluster_now_ms() < end;) {
         enum status status = consumer_poll(*member, 100, &event, &error);
-        if (status == STATUS_FATAL) {
+        if (status == STATUS_REOPEN) {
             cr_assert_eq(error.code, ERROR_FENCED_INSTANCE, "%s", error.text);
             consumer_close(*member);
             *member = cluster_member(outage->broker, outage->group, "a-0", outage->topic);

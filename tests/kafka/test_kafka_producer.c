@@ -145,9 +145,9 @@ Test(kafka_producer, a_newer_producer_of_the_same_id_fences_the_older)
     struct producer *newer = cluster_producer(broker, id);
     cluster_send(older, topic, 0, "late", 0);
     enum status status = producer_flush(older, 5000, &error);
-    cr_assert_eq(status, STATUS_FATAL, "%d %s", (int)status, error.text);
+    cr_assert_eq(status, STATUS_REOPEN, "%d %s", (int)status, error.text);
     cr_assert_eq(error.code, ERROR_FENCED, "%s", error.text);
-    cr_assert_eq(producer_commit(older, 5000, &error), STATUS_FATAL);
+    cr_assert_eq(producer_commit(older, 5000, &error), STATUS_REOPEN);
     cr_assert_eq(error.code, ERROR_FENCED);
     cr_assert_eq(producer_begin(newer, &error), STATUS_OK);
     cluster_send(newer, topic, 0, "newer", 0);

@@ -186,7 +186,7 @@ static int64_t next_fetch_us(const struct sim_consumer *self, bool restore, int6
 static enum status trouble(struct sim_consumer *self, struct error *error)
 {
     if (self->fenced) {
-        return error_set(error, STATUS_FATAL, ERROR_FENCED_INSTANCE,
+        return error_set(error, STATUS_REOPEN, ERROR_FENCED_INSTANCE,
                          "another member took instance %s", self->instance);
     }
     if (sim_chance(self->client.sim, self->client.cluster->faults.broken / 16)) {

@@ -44,7 +44,7 @@ void sim_producer_fence(struct sim_producer *self)
 enum status sim_producer_fatal(const struct sim_producer *self, struct error *error)
 {
     if (self->fenced) {
-        return error_set(error, STATUS_FATAL, ERROR_FENCED,
+        return error_set(error, STATUS_REOPEN, ERROR_FENCED,
                          "a newer producer of %s exists, or its transaction took too long",
                          self->transaction->id);
     }

@@ -177,7 +177,7 @@ Test(sim_broker, a_second_producer_of_the_same_id_aborts_and_fences_the_first)
     send(first, topic, 0, "a");
     cr_assert_eq(producer_flush(first, 1000, &error), STATUS_OK);
     struct producer *second = open_producer("t", &topic);
-    cr_assert_eq(producer_commit(first, 1000, &error), STATUS_FATAL);
+    cr_assert_eq(producer_commit(first, 1000, &error), STATUS_REOPEN);
     cr_assert_eq(error.code, ERROR_FENCED);
     cr_assert_eq(sim_log_stable(cluster, "out", 0), 2);
     cr_assert_eq(sim_cluster_statistics(cluster)->aborted, 1);
@@ -200,7 +200,7 @@ Test(sim_broker, a_takeover_names_the_blocker_by_its_header_and_ends_its_transac
     cr_assert_str_eq(value, "me");
     cr_assert_eq(broker_take_over(broker, "t", &error), STATUS_OK);
     cr_assert_eq(sim_log_stable(cluster, "out", 0), 2);
-    cr_assert_eq(producer_commit(producer, 1000, &error), STATUS_FATAL);
+    cr_assert_eq(producer_commit(producer, 1000, &error), STATUS_REOPEN);
     producer_close(producer);
 }
 
@@ -215,7 +215,7 @@ Test(sim_broker, the_coordinator_gives_up_a_transaction_that_is_too_old)
     cr_assert_eq(sim_log_stable(cluster, "out", 0), 0, "not before its time-out");
     sim_wait_us(sim, 16 * 1000000);
     cr_assert_eq(sim_log_stable(cluster, "out", 0), 2);
-    cr_assert_eq(producer_commit(producer, 1000, &error), STATUS_FATAL);
+    cr_assert_eq(producer_commit(producer, 1000, &error), STATUS_REOPEN);
     cr_assert_eq(error.code, ERROR_FENCED);
     producer_close(producer);
 }
@@ -288,7 +288,7 @@ Test(sim_broker, a_static_member_that_comes_back_takes_its_partitions_and_fences
     do {
         status = consumer_poll(first, 1000, &event, &error);
     } while (status == STATUS_OK);
-    cr_assert_eq(status, STATUS_FATAL);
+    cr_assert_eq(status, STATUS_REOPEN);
     cr_assert_eq(error.code, ERROR_FENCED_INSTANCE);
     consumer_close(first);
     consumer_close(second);

@@ -158,7 +158,7 @@ void contract_a_newer_producer_fences_the_older(struct broker_contract *contract
     while (status == STATUS_RETRY) {
         status = producer_commit(old, 1000, &error);
     }
-    must_be(STATUS_FATAL, status);
+    must_be(STATUS_REOPEN, status);
     cr_assert_eq(error.code, ERROR_FENCED, "%s", error.text);
     step_write(new, name, 0, 1, contract->patience_ms);
     struct consumer *reader = step_reader(broker, name, 0, 0);
@@ -189,7 +189,7 @@ void contract_a_takeover_fences(struct broker_contract *contract)
     do {
         status = producer_commit(producer, 1000, &error);
     } while (status == STATUS_RETRY);
-    must_be(STATUS_FATAL, status);
+    must_be(STATUS_REOPEN, status);
     cr_assert_eq(error.code, ERROR_FENCED, "%s", error.text);
     char value[64];
     must_be(STATUS_NOT_FOUND,
@@ -364,10 +364,10 @@ void contract_the_same_instance_fences_the_older_member(struct broker_contract *
     cr_assert_str_eq(text, "0");
     free(text);
     enum status status = STATUS_OK;
-    for (int64_t left = contract->patience_ms; left > 0 && status != STATUS_FATAL; left -= 50) {
+    for (int64_t left = contract->patience_ms; left > 0 && status != STATUS_REOPEN; left -= 50) {
         status = consumer_poll(old, 50, &event, &error);
     }
-    must_be(STATUS_FATAL, status);
+    must_be(STATUS_REOPEN, status);
     cr_assert_eq(error.code, ERROR_FENCED_INSTANCE);
     cr_assert_not(consumer_owns(old));
     consumer_close(old);

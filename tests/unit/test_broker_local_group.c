@@ -237,10 +237,10 @@ Test(broker_local_group, a_transaction_that_is_too_old_is_refused)
     step_send(producer, "t", 0, NULL, "x");
     step_flush(producer, PATIENCE_MS);
     clock_sleep_ms(clock_system(), 60);
-    must_be(STATUS_FATAL, producer_commit(producer, 1000, &error));
+    must_be(STATUS_REOPEN, producer_commit(producer, 1000, &error));
     cr_assert_eq(error.code, ERROR_FENCED);
-    must_be(STATUS_FATAL, producer_abort(producer, 1000, &error));
-    must_be(STATUS_FATAL, producer_begin(producer, &error));
+    must_be(STATUS_REOPEN, producer_abort(producer, 1000, &error));
+    must_be(STATUS_REOPEN, producer_begin(producer, &error));
     producer_close(producer);
     int64_t start = 0;
     int64_t end = -1;

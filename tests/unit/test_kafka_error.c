@@ -6,8 +6,8 @@
 static void judged(int code, enum status status, enum error_code meaning)
 {
     struct error error = {0};
-    cr_expect_eq(kafka_error_set(&error, (rd_kafka_resp_err_t)code, "topic", NULL), status,
-                 "%d: %s", code, error.text);
+    cr_expect_eq(kafka_status(&error, (rd_kafka_resp_err_t)code, NULL, "topic"), status, "%d: %s",
+                 code, error.text);
     cr_expect_eq(error.code, meaning, "%d: %s", code, error.text);
 }
 
@@ -21,4 +21,22 @@ Test(kafka_error, a_lost_connection_is_passing_trouble_under_each_of_its_names)
 Test(kafka_error, a_code_that_nobody_knows_is_final)
 {
     judged(-199, STATUS_FATAL, ERROR_OTHER);
+}
+
+/* What kafka_error_take makes of an error that librdkafka calls neither abortable nor retriable. */
+static void ends(rd_kafka_resp_err_t code, enum status status, enum error_code meaning)
+{
+    struct error error = {0};
+    cr_expect_eq(kafka_error_take(&error, rd_kafka_error_new(code, NULL), "commit"), status, "%d",
+                 code);
+    cr_expect(error.status == status && error.code == meaning, "%d: %s", code, error.text);
+}
+
+Test(kafka_error, a_dead_producer_is_replaced_unless_the_next_one_would_fail_too)
+{
+    ends(RD_KAFKA_RESP_ERR_PRODUCER_FENCED, STATUS_REOPEN, ERROR_FENCED);
+    ends(RD_KAFKA_RESP_ERR_INVALID_TXN_STATE, STATUS_REOPEN, ERROR_FENCED);
+    ends(RD_KAFKA_RESP_ERR__TIMED_OUT, STATUS_REOPEN, ERROR_TIMED_OUT);
+    ends(RD_KAFKA_RESP_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, STATUS_FATAL, ERROR_DENIED);
+    ends(RD_KAFKA_RESP_ERR_INVALID_TRANSACTION_TIMEOUT, STATUS_FATAL, ERROR_LIMIT);
 }

@@ -161,7 +161,8 @@ static enum status check_settings(struct broker_kafka *broker, struct error *err
                          "broker.properties lacks \"bootstrap.servers\" (HOST:PORT[,...])");
     }
     for (int role = KAFKA_PROBE; role <= KAFKA_PRODUCER; role++) {
-        rd_kafka_conf_t *conf = kafka_conf(broker, (enum kafka_role)role, false, error);
+        rd_kafka_conf_t *conf =
+            kafka_conf(broker, (struct kafka_use){(enum kafka_role)role}, error);
         if (conf == NULL) {
             return error->status;
         }
@@ -201,9 +202,15 @@ static void on_probe_error(rd_kafka_t *rk, int code, const char *reason, void *o
     (void)rk, (void)reason;
     struct broker_kafka *broker = ((struct kafka_handle *)opaque)->broker;
     struct error error;
-    (void)kafka_error_set(&error, (rd_kafka_resp_err_t)code, "connecting", NULL);
-    broker->denied = broker->denied || error.code == ERROR_DENIED ||
+    bool failed = kafka_status(&error, code, NULL, "connecting") != STATUS_OK;
+    broker->denied = broker->denied || (failed && error.code == ERROR_DENIED) ||
                      (code == RD_KAFKA_RESP_ERR__SSL && atomic_load(&broker->bad_certificate));
+}
+
+static void set_probe_callbacks(rd_kafka_conf_t *conf)
+{
+    rd_kafka_conf_set_error_cb(conf, on_probe_error);
+    (void)rd_kafka_conf_set_ssl_cert_verify_cb(conf, on_certificate); /* It fails without TLS. */
 }
 
 /* `trouble` is what librdkafka complained about last. */
@@ -268,22 +275,14 @@ static enum status wait_connected(struct broker_kafka *broker, struct error *err
 static enum status connect_probe(struct broker_kafka *broker,
                                  const struct broker_settings *settings, struct error *error)
 {
-    if (check_settings(broker, error) != STATUS_OK) {
-        return error->status;
+    TRY(check_settings(broker, error));
+    if (broker->supplies_token) {
+        const char *extensions =
+            kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.extensions", NULL);
+        TRY(kafka_token_open(settings, extensions, &broker->token, error));
     }
-    const char *extensions =
-        kafka_property(broker, KAFKA_PROBE, "sasl.oauthbearer.extensions", NULL);
-    if (broker->supplies_token &&
-        kafka_token_open(settings, extensions, &broker->token, error) != STATUS_OK) {
-        return error->status;
-    }
-    rd_kafka_conf_t *conf = kafka_conf(broker, KAFKA_PROBE, false, error);
-    ensure(conf != NULL);
-    rd_kafka_conf_set_error_cb(conf, on_probe_error);
-    (void)rd_kafka_conf_set_ssl_cert_verify_cb(conf, on_certificate); /* It fails without TLS. */
-    if (kafka_handle_open(&broker->probe, broker, KAFKA_PROBE, conf, error) != STATUS_OK) {
-        return error->status;
-    }
+    const struct kafka_use use = {KAFKA_PROBE, .set_callbacks = set_probe_callbacks};
+    TRY(kafka_handle_open(&broker->probe, broker, use, error));
     broker->purged = rd_kafka_queue_new(broker->probe.rk);
     return wait_connected(broker, error);
 }

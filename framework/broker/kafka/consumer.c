@@ -91,22 +91,6 @@ static void kafka_release(struct consumer *base, struct broker_record *record)
     record->headers = NULL;
 }
 
-/* A handle that has ended says so once in its queue; the reason is kept apart. */
-static enum status fatal_error(rd_kafka_t *rk, struct error *error)
-{
-    ensure(rk != NULL);
-    char words[256] = "";
-    rd_kafka_resp_err_t code = rd_kafka_fatal_error(rk, words, sizeof words);
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        code = RD_KAFKA_RESP_ERR__FATAL;
-    }
-    enum status status = kafka_error_set(error, code, "consumer", words);
-    if (status != STATUS_FATAL) {
-        error->status = STATUS_FATAL;
-    }
-    return STATUS_FATAL;
-}
-
 /* librdkafka may call a topic missing while its metadata is on the way: the probe decides. */
 static enum status missing_topic(struct kafka_consumer *consumer, const rd_kafka_message_t *from,
                                  struct error *error)
@@ -117,7 +101,7 @@ static enum status missing_topic(struct kafka_consumer *consumer, const rd_kafka
     enum status status =
         topic == NULL ? STATUS_OK : kafka_partition_count(consumer->broker, topic, &count, error);
     if (status == STATUS_NOT_FOUND) {
-        return kafka_error_set(error, RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, topic, NULL);
+        return kafka_status(error, RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, NULL, "%s", topic);
     }
     return error_set(error, STATUS_RETRY, ERROR_NO_TOPIC, "consumer: %s",
                      rd_kafka_message_errstr(from));
@@ -153,8 +137,9 @@ static enum status read_error(struct kafka_consumer *consumer, rd_kafka_t *rk,
         log_warn("broker", "the group gave this member up: no poll within callback_timeout");
         consumer->lost = true; /* CONSUMER_LOST follows */
         return STATUS_OK;
-    case RD_KAFKA_RESP_ERR__FATAL:
-        return fatal_error(rk, error);
+    case RD_KAFKA_RESP_ERR__FATAL: /* The handle says so once, and keeps the reason apart. */
+        TRY(kafka_error_fatal(error, rk));
+        return kafka_status(error, from->err, NULL, "consumer");
     default:
         break;
     }
@@ -171,13 +156,10 @@ static enum status read_error(struct kafka_consumer *consumer, rd_kafka_t *rk,
     if (kafka_error_missing(from->err)) {
         return missing_topic(consumer, from, error);
     }
-    enum status status =
-        kafka_error_set(error, from->err, "consumer", rd_kafka_message_errstr(from));
+    enum status status = kafka_status(error, from->err, rd_kafka_message_errstr(from), "consumer");
+    /* librdkafka goes on by itself after these. */
     bool passing = status == STATUS_ABORT || (status == STATUS_FATAL && error->code == ERROR_OTHER);
-    if (passing) { /* librdkafka goes on by itself */
-        error->status = status = STATUS_RETRY;
-    }
-    return status;
+    return error->status = passing ? STATUS_RETRY : status;
 }
 
 /* One record, end or error from a queue; CONSUMER_NOTHING for what is not wanted. Takes `from`. */
@@ -228,6 +210,7 @@ static void fetch_again(struct kafka_consumer *consumer, rd_kafka_t *rk, struct 
                           kafka_queue_size(consumer->broker, role))) {
         return;
     }
+    AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
     for (size_t i = 0; i < consumer->slots.count; i++) {
         const struct kafka_slot *slot = &consumer->slots.items[i];
@@ -239,7 +222,6 @@ static void fetch_again(struct kafka_consumer *consumer, rd_kafka_t *rk, struct 
     if (list->cnt > 0) {
         kafka_refill_wake(rk, list);
     }
-    rd_kafka_topic_partition_list_destroy(list);
 }
 
 static rd_kafka_message_t *next_message(struct kafka_consumer *consumer, rd_kafka_t *rk,
@@ -346,6 +328,7 @@ static void pause_in_handle(struct kafka_consumer *consumer, const struct kafka_
 {
     rd_kafka_t *rk = through_reader(consumer, slot) ? consumer->reader.rk : consumer->member.rk;
     ensure(rk != NULL);
+    AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
     rd_kafka_topic_partition_list_add(list, rd_kafka_topic_name(slot->topic), slot->partition);
     if (paused) {
@@ -357,7 +340,6 @@ static void pause_in_handle(struct kafka_consumer *consumer, const struct kafka_
             kafka_refill_wake(rk, list);
         }
     }
-    rd_kafka_topic_partition_list_destroy(list);
 }
 
 /* Replaces the slots; what is read through the reader starts and stops here. */
@@ -388,12 +370,8 @@ static enum status replace_slots(struct kafka_consumer *consumer,
         if (slot->restore) {
             slot->queue = kafka_queue_create(consumer->reader.rk);
         }
-        enum status status =
-            kafka_reader_start(slot->topic, slot->partition, slot->next,
-                               slot->restore ? slot->queue->fetched : consumer->queue, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+        TRY(kafka_reader_start(slot->topic, slot->partition, slot->next,
+                               slot->restore ? slot->queue->fetched : consumer->queue, error));
     }
     return STATUS_OK;
 }
@@ -409,13 +387,13 @@ static enum status open_reader(struct kafka_consumer *consumer,
     if (!wanted || consumer->reader.rk != NULL) {
         return STATUS_OK;
     }
-    enum status status =
-        kafka_reader_open(&consumer->reader, consumer->broker, consumer->uncommitted, error);
-    if (status == STATUS_OK && consumer->member.rk == NULL) {
+    const struct kafka_use use = {KAFKA_READER, consumer->uncommitted};
+    TRY(kafka_handle_open(&consumer->reader, consumer->broker, use, error));
+    if (consumer->member.rk == NULL) {
         ensure(consumer->queue == NULL);
         consumer->queue = rd_kafka_queue_new(consumer->reader.rk);
     }
-    return status;
+    return STATUS_OK;
 }
 
 /* A member that restores no more gives the handle back, unless records of it are still out. */
@@ -441,16 +419,9 @@ static enum status kafka_assign(struct consumer *base, const struct consumer_ass
         return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
                          "the assignment was taken back before it was answered");
     }
-    enum status status = open_reader(consumer, assignment, count, error);
-    if (status == STATUS_OK) {
-        status = replace_slots(consumer, assignment, count, error);
-    }
-    if (status == STATUS_OK && consumer->member.rk != NULL) {
-        status = kafka_group_assign(consumer, error);
-    }
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(open_reader(consumer, assignment, count, error));
+    TRY(replace_slots(consumer, assignment, count, error));
+    TRY(consumer->member.rk != NULL ? kafka_group_assign(consumer, error) : STATUS_OK);
     for (size_t i = 0; i < consumer->slots.count; i++) {
         if (consumer->slots.items[i].paused) {
             pause_in_handle(consumer, &consumer->slots.items[i], true);

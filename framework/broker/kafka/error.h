@@ -11,13 +11,20 @@
 #include <librdkafka/rdkafka.h>
 #include <stdbool.h>
 
-/** Fills `error` for `code` (not NO_ERROR): "<what>: <detail or librdkafka's words>: <remedy>". */
-enum status kafka_error_set(struct error *error, rd_kafka_resp_err_t code, const char *what,
-                            const char *detail);
+/** STATUS_OK for NO_ERROR. Otherwise it fills `error` with "<format>: <detail>: <remedy>". Without
+ * a detail, librdkafka's words for the code stand there. */
+enum status kafka_status(struct error *error, rd_kafka_resp_err_t code, const char *detail,
+                         const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/** The same for a call of the transactional API; destroys `answer` (not NULL). Its flags decide the
- *  status, in this order: abort needed, retriable, anything else is fatal. */
+/** The same for a call of the transactional API, whose `answer` is NULL or is destroyed here. Its
+ * flags decide the status, in this order: abort needed, retriable, the producer is dead. */
 enum status kafka_error_take(struct error *error, rd_kafka_error_t *answer, const char *what);
+
+/** Says that the failure in `error` has ended a handle. Returns STATUS_REOPEN if a new one may fare
+ * better, and STATUS_FATAL if not. */
+enum status kafka_error_ends(struct error *error, rd_kafka_type_t handle);
+/** STATUS_OK unless librdkafka has raised a fatal error on the handle. */
+enum status kafka_error_fatal(struct error *error, rd_kafka_t *rk);
 
 /** Whether the broker refused a record for what it is (and not for where or when). */
 bool kafka_error_refuses_record(rd_kafka_resp_err_t code);

@@ -12,8 +12,6 @@
 #include "base/log.h"
 #include "broker/kafka/error.h"
 
-#include <stdio.h>
-
 enum {
     FIRST_SLICE_MS = 40,
     SCRATCH_LIMIT_MS = 1000,
@@ -22,65 +20,26 @@ enum {
     WARN_AGAIN_MS = 30000
 };
 
-enum status kafka_fence_open(struct kafka_handle *handle, struct broker_kafka *broker,
-                             const char *id, struct error *error)
+enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker,
+                        struct kafka_use use, const atomic_bool *stop, struct error *error)
 {
-    ensure(handle->rk == NULL);
-    rd_kafka_conf_t *conf = kafka_conf(broker, KAFKA_PRODUCER, false, error);
-    if (conf == NULL) {
-        return error->status;
-    }
-    /* Without a delivery report callback every commit waits 10 ms. */
-    rd_kafka_conf_set_dr_msg_cb(conf, handle->report);
-    if (id != NULL &&
-        (kafka_conf_set(conf, "transactional.id", id, error) != STATUS_OK ||
-         kafka_conf_set_integer(conf, "transaction.timeout.ms", broker->transaction_timeout_ms,
-                                error) != STATUS_OK)) {
-        rd_kafka_conf_destroy(conf);
-        return error->status;
-    }
-    return kafka_handle_open(handle, broker, KAFKA_PRODUCER, conf, error);
-}
-
-static enum status initialise(struct kafka_handle *handle, const char *id, int64_t timeout_ms,
-                              struct error *error)
-{
-    ensure(handle->rk != NULL && id != NULL);
-    rd_kafka_error_t *answer = rd_kafka_init_transactions(handle->rk, kafka_timeout(timeout_ms));
-    if (answer == NULL) {
-        return STATUS_OK;
-    }
-    char what[320];
-    (void)snprintf(what, sizeof what, "fencing transactional.id %s", id);
-    return kafka_error_take(error, answer, what);
-}
-
-enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker, const char *id,
-                        const atomic_bool *stop, struct error *error)
-{
-    ensure(id != NULL && handle->rk == NULL);
+    ensure(use.transactional_id != NULL && handle->rk == NULL);
+    AUTO_FREE char *what = memory_format("fencing transactional.id %s", use.transactional_id);
     int64_t begin = clock_monotonic_ms(clock_system());
     int64_t slice = kafka_patience(broker, FIRST_SLICE_MS, KAFKA_CONNECT_TRIPS);
     int64_t warn_ms = FIRST_WARNING_MS;
     for (;;) {
-        enum status status = STATUS_OK;
-        if (handle->rk == NULL) {
-            status = kafka_fence_open(handle, broker, id, error);
-        }
-        if (status == STATUS_OK) {
-            status = initialise(handle, id, slice, error);
-        }
+        TRY(handle->rk == NULL ? kafka_handle_open(handle, broker, use, error) : STATUS_OK);
+        enum status status = kafka_error_take(
+            error, rd_kafka_init_transactions(handle->rk, kafka_timeout(slice)), what);
         if (status == STATUS_OK) {
             return STATUS_OK;
         }
-        if (status == STATUS_RETRY && atomic_load(stop)) {
-            status = error_set(error, STATUS_RETRY, ERROR_STOPPED, "fencing was given up");
+        if (status != STATUS_RETRY || atomic_load(stop)) {
             kafka_handle_close(handle);
-            return status;
-        }
-        if (status != STATUS_RETRY) {
-            kafka_handle_close(handle);
-            return status;
+            return status != STATUS_RETRY
+                       ? status
+                       : error_set(error, STATUS_RETRY, ERROR_STOPPED, "fencing was given up");
         }
         int64_t waited_ms = clock_monotonic_ms(clock_system()) - begin;
         if (waited_ms >= warn_ms) {
@@ -103,25 +62,19 @@ enum status kafka_take_over(struct broker *base, const char *id, struct error *e
 {
     ensure(id != NULL);
     struct broker_kafka *broker = (struct broker_kafka *)base;
-    struct kafka_handle handle = {0};
-    enum status status = kafka_fence_open(&handle, broker, id, error);
+    AUTO(kafka_handle_close) struct kafka_handle handle = {0};
+    TRY(kafka_handle_open(&handle, broker,
+                          (struct kafka_use){KAFKA_PRODUCER, .transactional_id = id}, error));
     int64_t end = clock_monotonic_ms(clock_system()) +
                   kafka_patience(broker, TAKE_OVER_MS, KAFKA_CONNECT_TRIPS);
-    while (status == STATUS_OK) {
+    for (;;) {
         rd_kafka_error_t *answer = rd_kafka_init_transactions(handle.rk, FIRST_SLICE_MS);
-        if (answer == NULL) {
-            break;
-        }
-        if (rd_kafka_error_code(answer) == RD_KAFKA_RESP_ERR_CONCURRENT_TRANSACTIONS) {
-            /* The coordinator has fenced the owner and is ending its transaction. */
-            rd_kafka_error_destroy(answer);
-            break;
-        }
-        status = kafka_error_take(error, answer, id);
-        if (status == STATUS_RETRY && clock_monotonic_ms(clock_system()) < end) {
-            status = STATUS_OK;
+        /* With this code, the coordinator has fenced the owner and is ending its transaction. */
+        bool ending = answer != NULL &&
+                      rd_kafka_error_code(answer) == RD_KAFKA_RESP_ERR_CONCURRENT_TRANSACTIONS;
+        enum status status = kafka_error_take(error, answer, id);
+        if (ending || status != STATUS_RETRY || clock_monotonic_ms(clock_system()) >= end) {
+            return ending ? STATUS_OK : status;
         }
     }
-    kafka_handle_close(&handle);
-    return status;
 }

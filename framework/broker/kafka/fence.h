@@ -8,15 +8,10 @@
 
 #include "broker/kafka/handle.h"
 
-/** A transactional producer handle of `id`, not yet initialised; NULL: a plain one. The handle has
- *  its owner and report already. */
-enum status kafka_fence_open(struct kafka_handle *handle, struct broker_kafka *broker,
-                             const char *id, struct error *error);
-
-/** Opens and initialises a handle of `id`, however long the cluster takes, until `stop`
- *  (STATUS_RETRY/ERROR_STOPPED). STATUS_FATAL: denied, a limit, fenced meanwhile. On anything but
- *  STATUS_OK the handle is closed. */
-enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker, const char *id,
-                        const atomic_bool *stop, struct error *error);
+/** Opens and initialises a transactional handle, however long the cluster takes, until `stop`
+ *  (STATUS_RETRY/ERROR_STOPPED). STATUS_FATAL: denied, or a limit. STATUS_REOPEN: fenced meanwhile.
+ *  On anything but STATUS_OK the handle is closed. */
+enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker,
+                        struct kafka_use use, const atomic_bool *stop, struct error *error);
 
 #endif

@@ -15,7 +15,6 @@
 #include "broker/kafka/consumer.h"
 #include "broker/kafka/error.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 static struct kafka_consumer *of(struct consumer *base)
@@ -136,6 +135,7 @@ bool kafka_owns(struct consumer *base)
 enum status kafka_group_assign(struct kafka_consumer *consumer, struct error *error)
 {
     ensure(consumer->member.rk != NULL);
+    AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list =
         rd_kafka_topic_partition_list_new((int)consumer->slots.count);
     for (size_t i = 0; i < consumer->slots.count; i++) {
@@ -148,10 +148,7 @@ enum status kafka_group_assign(struct kafka_consumer *consumer, struct error *er
     }
     /* The assign would clear librdkafka's mark. */
     consumer->lost = consumer->lost || rd_kafka_assignment_lost(consumer->member.rk);
-    rd_kafka_resp_err_t code = rd_kafka_assign(consumer->member.rk, list);
-    rd_kafka_topic_partition_list_destroy(list);
-    return code == RD_KAFKA_RESP_ERR_NO_ERROR ? STATUS_OK
-                                              : kafka_error_set(error, code, "assign", NULL);
+    return kafka_status(error, rd_kafka_assign(consumer->member.rk, list), NULL, "assign");
 }
 
 enum status kafka_group_unassign(struct kafka_consumer *consumer, struct error *error)
@@ -160,9 +157,7 @@ enum status kafka_group_unassign(struct kafka_consumer *consumer, struct error *
     kafka_group_forget(consumer);
     consumer->rebalance = CONSUMER_NOTHING;
     consumer->lost = false;
-    rd_kafka_resp_err_t code = rd_kafka_assign(consumer->member.rk, NULL);
-    return code == RD_KAFKA_RESP_ERR_NO_ERROR ? STATUS_OK
-                                              : kafka_error_set(error, code, "unassign", NULL);
+    return kafka_status(error, rd_kafka_assign(consumer->member.rk, NULL), NULL, "unassign");
 }
 
 enum status kafka_committed(struct consumer *base, struct broker_offset *offsets, size_t count,
@@ -173,16 +168,13 @@ enum status kafka_committed(struct consumer *base, struct broker_offset *offsets
     if (count == 0) {
         return STATUS_OK;
     }
-    char what[160];
-    (void)snprintf(what, sizeof what, "committed offsets of group %s", consumer->group);
+    AUTO_FREE char *what = memory_format("committed offsets of group %s", consumer->group);
+    AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);
     rd_kafka_resp_err_t code = rd_kafka_committed(consumer->member.rk, list,
                                                   kafka_patience(consumer->broker, timeout_ms, 2));
-    enum status status = code == RD_KAFKA_RESP_ERR_NO_ERROR
-                             ? kafka_offsets_read(offsets, count, list, what, error)
-                             : kafka_error_set(error, code, what, NULL);
-    rd_kafka_topic_partition_list_destroy(list);
-    return status;
+    TRY(kafka_status(error, code, NULL, "%s", what));
+    return kafka_offsets_read(offsets, count, list, what, error);
 }
 
 static void on_commit(rd_kafka_t *rk, rd_kafka_resp_err_t code,
@@ -196,16 +188,22 @@ static void on_commit(rd_kafka_t *rk, rd_kafka_resp_err_t code,
     *(rd_kafka_resp_err_t *)opaque = code;
 }
 
+static enum status left_behind(const struct kafka_consumer *consumer, struct error *error)
+{
+    return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
+                     "the group %s has gone on without this member", consumer->group);
+}
+
 enum status kafka_commit_offsets(struct consumer *base, const struct broker_offset *offsets,
                                  size_t count, int64_t timeout_ms, struct error *error)
 {
     struct kafka_consumer *consumer = of(base);
     ensure(consumer->member.rk != NULL && count > 0);
     if (!kafka_owns(base) && consumer->rebalance != CONSUMER_REVOKED) {
-        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
-                         "the group %s has gone on without this member", consumer->group);
+        return left_behind(consumer, error);
     }
     rd_kafka_queue_t *queue = rd_kafka_queue_new(consumer->member.rk);
+    AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);
     rd_kafka_resp_err_t code = RD_KAFKA_RESP_ERR__TIMED_OUT;
     rd_kafka_resp_err_t sent =
@@ -215,23 +213,13 @@ enum status kafka_commit_offsets(struct consumer *base, const struct broker_offs
     } else {
         code = sent;
     }
-    rd_kafka_topic_partition_list_destroy(list);
     rd_kafka_queue_destroy(queue);
-    switch (code) {
-    case RD_KAFKA_RESP_ERR_NO_ERROR:
-        return STATUS_OK;
-    case RD_KAFKA_RESP_ERR_ILLEGAL_GENERATION:
-    case RD_KAFKA_RESP_ERR_UNKNOWN_MEMBER_ID:
-    case RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS:
-    case RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID:
-        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
-                         "the group %s has gone on without this member", consumer->group);
-    default:
-        break;
-    }
-    char what[160];
-    (void)snprintf(what, sizeof what, "commit of group %s", consumer->group);
-    return kafka_error_set(error, code, what, NULL);
+    bool stale = code == RD_KAFKA_RESP_ERR_ILLEGAL_GENERATION ||
+                 code == RD_KAFKA_RESP_ERR_UNKNOWN_MEMBER_ID ||
+                 code == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS ||
+                 code == RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID;
+    return stale ? left_behind(consumer, error)
+                 : kafka_status(error, code, NULL, "commit of group %s", consumer->group);
 }
 
 /* ---- Joining ---- */
@@ -240,50 +228,34 @@ static enum status subscribe(struct kafka_consumer *consumer,
                              const struct consumer_options *options, struct error *error)
 {
     ensure(options->topic_count == 0 || options->topics != NULL);
+    AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list =
         rd_kafka_topic_partition_list_new((int)options->topic_count);
-    enum status status = STATUS_OK;
-    for (size_t i = 0; i < options->topic_count && status == STATUS_OK; i++) {
+    for (size_t i = 0; i < options->topic_count; i++) {
         int32_t count = 0;
-        status = kafka_partition_count(consumer->broker, options->topics[i], &count, error);
-        if (status == STATUS_NOT_FOUND) {
-            status = kafka_error_set(error, RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART,
-                                     options->topics[i], NULL);
-        }
+        TRY(kafka_topic_require(consumer->broker, options->topics[i], &count, error));
         rd_kafka_topic_partition_list_add(list, options->topics[i], RD_KAFKA_PARTITION_UA);
     }
-    if (status == STATUS_OK && list->cnt > 0) {
-        rd_kafka_resp_err_t code = rd_kafka_subscribe(consumer->member.rk, list);
-        if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
-            status = kafka_error_set(error, code, "subscribe", NULL);
-        }
-    }
-    rd_kafka_topic_partition_list_destroy(list);
-    return status;
+    return list->cnt == 0 ? STATUS_OK
+                          : kafka_status(error, rd_kafka_subscribe(consumer->member.rk, list), NULL,
+                                         "subscribe");
+}
+
+static void set_callbacks(rd_kafka_conf_t *conf)
+{
+    rd_kafka_conf_set_rebalance_cb(conf, on_rebalance);
 }
 
 enum status kafka_group_join(struct kafka_consumer *consumer,
                              const struct consumer_options *options, struct error *error)
 {
-    ensure(options->group != NULL && consumer->member.rk == NULL);
-    rd_kafka_conf_t *conf = kafka_conf(consumer->broker, KAFKA_MEMBER, false, error);
-    if (conf == NULL) {
-        return error->status;
-    }
-    if (kafka_conf_set(conf, "group.id", options->group, error) != STATUS_OK ||
-        (options->instance_id != NULL &&
-         kafka_conf_set(conf, "group.instance.id", options->instance_id, error) != STATUS_OK)) {
-        rd_kafka_conf_destroy(conf);
-        return error->status;
-    }
-    rd_kafka_conf_set_rebalance_cb(conf, on_rebalance);
+    ensure(options->group != NULL);
+    const struct kafka_use use = {KAFKA_MEMBER, .group = options->group,
+                                  .instance_id = options->instance_id,
+                                  .set_callbacks = set_callbacks};
     consumer->member.owner = consumer;
-    enum status status =
-        kafka_handle_open(&consumer->member, consumer->broker, KAFKA_MEMBER, conf, error);
-    if (status == STATUS_OK) {
-        rd_kafka_poll_set_consumer(consumer->member.rk);
-        consumer->queue = rd_kafka_queue_get_consumer(consumer->member.rk);
-        status = subscribe(consumer, options, error);
-    }
-    return status;
+    TRY(kafka_handle_open(&consumer->member, consumer->broker, use, error));
+    rd_kafka_poll_set_consumer(consumer->member.rk);
+    consumer->queue = rd_kafka_queue_get_consumer(consumer->member.rk);
+    return subscribe(consumer, options, error);
 }

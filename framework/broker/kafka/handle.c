@@ -7,10 +7,10 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 /* How long a destroy may hang before the process is ended instead. */
@@ -124,8 +124,8 @@ enum status kafka_conf_set(rd_kafka_conf_t *conf, const char *name, const char *
                      rd_kafka_version_str(), name, words);
 }
 
-enum status kafka_conf_set_integer(rd_kafka_conf_t *conf, const char *name, int64_t value,
-                                   struct error *error)
+static enum status set_integer(rd_kafka_conf_t *conf, const char *name, int64_t value,
+                               struct error *error)
 {
     char text[32];
     (void)snprintf(text, sizeof text, "%lld", (long long)value);
@@ -137,11 +137,8 @@ static enum status set_table(rd_kafka_conf_t *conf, const struct setting *table,
 {
     ensure(conf != NULL && table != NULL);
     for (size_t i = 0; i < count; i++) {
-        if ((table[i].roles & role_bit(role)) == 0 || rd_kafka_version() < table[i].since) {
-            continue;
-        }
-        if (kafka_conf_set(conf, table[i].name, table[i].value, error) != STATUS_OK) {
-            return error->status;
+        if ((table[i].roles & role_bit(role)) != 0 && rd_kafka_version() >= table[i].since) {
+            TRY(kafka_conf_set(conf, table[i].name, table[i].value, error));
         }
     }
     return STATUS_OK;
@@ -187,60 +184,61 @@ int64_t kafka_queue_size(const struct broker_kafka *broker, enum kafka_role role
     return role == KAFKA_MEMBER ? broker->prefetch_size : broker->prefetch_size / 4;
 }
 
-/* Sizes and times that come from keys of the topology file. */
+/* A consumer's sizes and times that come from keys of the topology file. */
 static enum status set_derived(rd_kafka_conf_t *conf, struct broker_kafka *broker,
                                enum kafka_role role, struct error *error)
 {
     ensure(broker->prefetch_size >= 0 && broker->session_timeout_ms >= 0);
-    if (role == KAFKA_PRODUCER) {
-        return STATUS_OK;
-    }
     int64_t prefetch = kafka_queue_size(broker, role);
     int64_t fetch = clamp(prefetch, KAFKA_RECORD_MAX + 1024, FETCH_SIZE_MAX);
-    if (kafka_conf_set_integer(conf, "queued.max.messages.kbytes",
-                               clamp(prefetch / 1024, 1, 2097151), error) != STATUS_OK ||
-        kafka_conf_set_integer(conf, "queued.min.messages",
-                               clamp(prefetch / KAFKA_RECORD_OVERHEAD, 1, 10000000),
-                               error) != STATUS_OK ||
-        kafka_conf_set_integer(conf, "fetch.max.bytes", fetch, error) != STATUS_OK) {
-        return error->status;
-    }
+    TRY(set_integer(conf, "queued.max.messages.kbytes", clamp(prefetch / 1024, 1, 2097151), error));
+    TRY(set_integer(conf, "queued.min.messages",
+                    clamp(prefetch / KAFKA_RECORD_OVERHEAD, 1, 10000000), error));
+    TRY(set_integer(conf, "fetch.max.bytes", fetch, error));
     if (role != KAFKA_MEMBER) {
         return STATUS_OK;
     }
     int64_t session = broker->session_timeout_ms;
-    int64_t callback =
-        broker->callback_timeout_ms < session ? session : broker->callback_timeout_ms;
-    if (kafka_conf_set_integer(conf, "session.timeout.ms", session, error) != STATUS_OK ||
-        kafka_conf_set_integer(conf, "heartbeat.interval.ms", clamp(session / 4, 1, 300), error) !=
-            STATUS_OK ||
-        kafka_conf_set_integer(conf, "max.poll.interval.ms", callback, error) != STATUS_OK) {
-        return error->status;
-    }
-    return STATUS_OK;
+    TRY(set_integer(conf, "session.timeout.ms", session, error));
+    TRY(set_integer(conf, "heartbeat.interval.ms", clamp(session / 4, 1, 300), error));
+    return set_integer(conf, "max.poll.interval.ms",
+                       clamp(broker->callback_timeout_ms, session, INT64_MAX), error);
 }
 
-rd_kafka_conf_t *kafka_conf(struct broker_kafka *broker, enum kafka_role role,
-                            bool read_uncommitted, struct error *error)
+static enum status fill_conf(rd_kafka_conf_t *conf, struct broker_kafka *broker,
+                             struct kafka_use use, struct error *error)
+{
+    bool producer = use.role == KAFKA_PRODUCER;
+    TRY(set_table(conf, defaults, sizeof defaults / sizeof *defaults, use.role, error));
+    TRY(set_properties(conf, broker->supplies_token, "properties", &broker->common, error));
+    TRY(set_properties(conf, false, producer ? "producer" : "consumer",
+                       producer ? &broker->producer : &broker->consumer, error));
+    TRY(set_table(conf, fixed, sizeof fixed / sizeof *fixed, use.role, error));
+    if (use.transactional_id != NULL) {
+        TRY(kafka_conf_set(conf, "transactional.id", use.transactional_id, error));
+        TRY(set_integer(conf, "transaction.timeout.ms", broker->transaction_timeout_ms, error));
+    }
+    if (producer) {
+        return STATUS_OK;
+    }
+    TRY(set_derived(conf, broker, use.role, error));
+    TRY(use.group == NULL ? STATUS_OK : kafka_conf_set(conf, "group.id", use.group, error));
+    if (use.instance_id != NULL) {
+        TRY(kafka_conf_set(conf, "group.instance.id", use.instance_id, error));
+    }
+    bool uncommitted = use.role == KAFKA_PROBE || use.uncommitted;
+    return kafka_conf_set(conf, "isolation.level",
+                          uncommitted ? "read_uncommitted" : "read_committed", error);
+}
+
+rd_kafka_conf_t *kafka_conf(struct broker_kafka *broker, struct kafka_use use, struct error *error)
 {
     rd_kafka_conf_t *conf = rd_kafka_conf_new();
-    const struct kafka_property_list *own =
-        role == KAFKA_PRODUCER ? &broker->producer : &broker->consumer;
-    const char *scope = role == KAFKA_PRODUCER ? "producer" : "consumer";
-    bool uncommitted = role == KAFKA_PROBE || read_uncommitted;
-    if (set_table(conf, defaults, sizeof defaults / sizeof *defaults, role, error) == STATUS_OK &&
-        set_properties(conf, broker->supplies_token, "properties", &broker->common, error) ==
-            STATUS_OK &&
-        set_properties(conf, false, scope, own, error) == STATUS_OK &&
-        set_table(conf, fixed, sizeof fixed / sizeof *fixed, role, error) == STATUS_OK &&
-        set_derived(conf, broker, role, error) == STATUS_OK &&
-        (role == KAFKA_PRODUCER ||
-         kafka_conf_set(conf, "isolation.level",
-                        uncommitted ? "read_uncommitted" : "read_committed", error) == STATUS_OK)) {
-        return conf;
+    if (fill_conf(conf, broker, use, error) != STATUS_OK) {
+        rd_kafka_conf_destroy(conf);
+        return NULL;
     }
-    rd_kafka_conf_destroy(conf);
-    return NULL;
+    return conf;
 }
 
 /* ---- Log ---- */
@@ -398,9 +396,17 @@ static rd_kafka_resp_err_t on_new(rd_kafka_t *rk, const rd_kafka_conf_t *conf, v
 /* ---- Life ---- */
 
 enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *broker,
-                              enum kafka_role role, rd_kafka_conf_t *conf, struct error *error)
+                              struct kafka_use use, struct error *error)
 {
     ensure(handle->rk == NULL);
+    enum kafka_role role = use.role;
+    rd_kafka_conf_t *conf = kafka_conf(broker, use, error);
+    if (conf == NULL) {
+        return error->status;
+    }
+    if (use.set_callbacks != NULL) {
+        use.set_callbacks(conf);
+    }
     handle->broker = broker;
     atomic_store(&handle->suspect, false);
     rd_kafka_conf_set_opaque(conf, handle);
@@ -437,32 +443,24 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
 }
 
 struct watchdog {
-    pthread_mutex_t lock;
-    pthread_cond_t ended;
-    bool done;
-    const char *name;
+    struct pollfd closed; /* an eventfd that is written when the handle is closed */
+    char name[64];
 };
 
 static void *watch(void *opaque)
 {
     struct watchdog *watchdog = opaque;
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += DESTROY_LIMIT_MS / 1000;
-    ensure(pthread_mutex_lock(&watchdog->lock) == 0);
-    int code = 0;
-    while (!watchdog->done && code != ETIMEDOUT) {
-        code = pthread_cond_timedwait(&watchdog->ended, &watchdog->lock, &until);
-        ensure(code == 0 || code == ETIMEDOUT);
-    }
-    if (!watchdog->done) {
+    int ready = 0;
+    do {
+        ready = poll(&watchdog->closed, 1, DESTROY_LIMIT_MS);
+    } while (ready < 0 && errno == EINTR);
+    if (ready == 0) {
         log_error("librdkafka",
                   "closing handle %s hangs for %d s: the process ends here; its "
                   "next start recovers",
                   watchdog->name, DESTROY_LIMIT_MS / 1000);
         _exit(1);
     }
-    ensure(pthread_mutex_unlock(&watchdog->lock) == 0);
     return NULL;
 }
 
@@ -471,29 +469,17 @@ void kafka_handle_close(struct kafka_handle *handle)
     if (handle->rk == NULL) {
         return;
     }
-    struct watchdog watchdog = {.lock = PTHREAD_MUTEX_INITIALIZER,
-                                .name = rd_kafka_name(handle->rk)};
-    char name[64];
-    (void)snprintf(name, sizeof name, "%s", watchdog.name);
-    watchdog.name = name;
-    pthread_condattr_t attributes;
-    ensure(pthread_condattr_init(&attributes) == 0);
-    ensure(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
-    ensure(pthread_cond_init(&watchdog.ended, &attributes) == 0);
-    (void)pthread_condattr_destroy(&attributes);
+    int event = eventfd(0, EFD_CLOEXEC);
+    struct watchdog watchdog = {.closed = {.fd = event, .events = POLLIN}};
+    (void)snprintf(watchdog.name, sizeof watchdog.name, "%s", rd_kafka_name(handle->rk));
     pthread_t thread;
-    bool watched = pthread_create(&thread, NULL, watch, &watchdog) == 0;
+    bool watched = event >= 0 && pthread_create(&thread, NULL, watch, &watchdog) == 0;
 
     rd_kafka_destroy(handle->rk); /* closes a member too */
     handle->rk = NULL;
 
-    if (watched) {
-        ensure(pthread_mutex_lock(&watchdog.lock) == 0);
-        watchdog.done = true;
-        ensure(pthread_cond_signal(&watchdog.ended) == 0);
-        ensure(pthread_mutex_unlock(&watchdog.lock) == 0);
-        ensure(pthread_join(thread, NULL) == 0);
+    ensure(!watched || (eventfd_write(event, 1) == 0 && pthread_join(thread, NULL) == 0));
+    if (event >= 0) {
+        (void)close(event);
     }
-    ensure(pthread_cond_destroy(&watchdog.ended) == 0);
-    ensure(pthread_mutex_destroy(&watchdog.lock) == 0);
 }

@@ -36,16 +36,13 @@ struct kafka_limits;
 struct kafka_shared;
 struct kafka_token;
 
-typedef void kafka_report(rd_kafka_t *rk, const rd_kafka_message_t *record, void *opaque);
-
 /** The opaque of its librdkafka handle. It must not move while it is open. */
 struct kafka_handle {
     rd_kafka_t *rk; /* NULL = closed */
     struct broker_kafka *broker;
-    void *owner;          /* of a producer: struct kafka_producer */
-    kafka_report *report; /* of a producer: gets the delivery reports */
-    atomic_bool suspect;  /* producer_suspect */
-    atomic_bool busy;     /* of a member: its owner does something else than wait for records */
+    void *owner;         /* its struct kafka_producer or kafka_consumer */
+    atomic_bool suspect; /* producer_suspect */
+    atomic_bool busy;    /* of a member: its owner does something else than wait for records */
     /* Of the present transaction: when the broker first answered about its partitions (0 = not
        yet), and whether it refused them. */
     atomic_llong added_us;
@@ -77,10 +74,28 @@ struct broker_kafka {
     int64_t trouble_ms; /* when it was last logged */
 };
 
-/** A configuration for `role` with everything that does not depend on its user; NULL on error
- *  (STATUS_BAD_CONFIG). `read_uncommitted` is for readers. */
-rd_kafka_conf_t *kafka_conf(struct broker_kafka *broker, enum kafka_role role,
-                            bool read_uncommitted, struct error *error);
+static inline struct broker_kafka *kafka_of(struct broker *base)
+{
+    ensure(base->ops != NULL && ((struct broker_kafka *)base)->probe.rk != NULL);
+    return (struct broker_kafka *)base;
+}
+
+/** For AUTO. */
+static inline void kafka_list_finish(rd_kafka_topic_partition_list_t **list)
+{
+    rd_kafka_topic_partition_list_destroy(*list);
+}
+
+/** What sets a handle apart from the others of its role. */
+struct kafka_use {
+    enum kafka_role role;
+    bool uncommitted;                                   /* of a reader */
+    const char *group, *instance_id, *transactional_id; /* each may be NULL */
+    void (*set_callbacks)(rd_kafka_conf_t *conf);       /* may be NULL */
+};
+
+/** NULL on error (STATUS_BAD_CONFIG). */
+rd_kafka_conf_t *kafka_conf(struct broker_kafka *broker, struct kafka_use use, struct error *error);
 
 enum { KAFKA_RECORD_OVERHEAD = 256 }; /* of librdkafka, at least, for each fetched record */
 /** The bytes that a reader fetches ahead for each of its queues, a member for all partitions. */
@@ -92,12 +107,9 @@ bool kafka_has_feature(const char *feature);
 /** Sets one property; STATUS_BAD_CONFIG with librdkafka's words. */
 enum status kafka_conf_set(rd_kafka_conf_t *conf, const char *name, const char *value,
                            struct error *error);
-enum status kafka_conf_set_integer(rd_kafka_conf_t *conf, const char *name, int64_t value,
-                                   struct error *error);
 
-/** Takes `conf` in any case. */
 enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *broker,
-                              enum kafka_role role, rd_kafka_conf_t *conf, struct error *error);
+                              struct kafka_use use, struct error *error);
 /** Destroys it (a member leaves its group first); nothing on a closed one. Bounded: see above. */
 void kafka_handle_close(struct kafka_handle *handle);
 
@@ -132,12 +144,17 @@ struct kafka_limits {
     atomic_int search_commits; /* The search ends after so many more commits. */
 };
 
-/** Asks unless asked within `age_ms`; the answer lives as long as the broker. */
+/** Asks unless asked within `age_ms`; `limits` lives as long as the broker, and `settings`
+ * gets a copy of the answer. */
 enum status kafka_limits_get(struct broker_kafka *broker, const char *topic, int64_t age_ms,
-                             struct kafka_limits **limits, struct error *error);
+                             struct kafka_limits **limits, struct kafka_topic_settings *settings,
+                             struct error *error);
 /** Partition count of an existing topic, through the probe; STATUS_NOT_FOUND, never creates it. */
 enum status kafka_partition_count(struct broker_kafka *broker, const char *topic, int32_t *count,
                                   struct error *error);
+/** The same, but a topic that does not exist is ERROR_NO_TOPIC. */
+enum status kafka_topic_require(struct broker_kafka *broker, const char *topic, int32_t *count,
+                                struct error *error);
 /** ListOffsets for `time`, which may be RD_KAFKA_OFFSET_BEGINNING or _END, as the isolation level
  *  of the handle sees the logs. ERROR_NO_TOPIC only if the cluster confirms that one is missing. */
 enum status kafka_list_offsets(struct kafka_handle *handle,

@@ -8,14 +8,7 @@
 #include "broker/kafka/request.h"
 #include "broker/kafka/shared.h"
 
-#include <stdio.h>
 #include <string.h>
-
-static struct broker_kafka *of(struct broker *base)
-{
-    ensure(base->ops != NULL && ((struct broker_kafka *)base)->probe.rk != NULL);
-    return (struct broker_kafka *)base;
-}
 
 /* ---- Logs ---- */
 
@@ -52,9 +45,6 @@ enum status kafka_list_offsets(struct kafka_handle *handle,
     size_t at = 0;
     rd_kafka_resp_err_t code =
         ask_offsets(handle->rk, partitions, count, time, timeout_ms, offsets, &at);
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return STATUS_OK;
-    }
     /* librdkafka also calls a partition missing while its metadata is stale, after an outage. */
     int32_t known = 0;
     for (size_t i = 0; i < count && kafka_error_missing(code); i++) {
@@ -62,9 +52,7 @@ enum status kafka_list_offsets(struct kafka_handle *handle,
             known = 0;
             enum status status =
                 kafka_partition_count(handle->broker, partitions[i].topic, &known, error);
-            if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-                return status;
-            }
+            TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
         }
         if (partitions[i].partition >= known) {
             at = i;
@@ -72,23 +60,21 @@ enum status kafka_list_offsets(struct kafka_handle *handle,
         }
         code = i + 1 == count ? RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE : code;
     }
-    char what[BROKER_TOPIC_SIZE + 32];
-    (void)snprintf(what, sizeof what, "range of %s [%d]", partitions[at].topic,
-                   partitions[at].partition);
-    return kafka_error_set(error, code, what, NULL);
+    return kafka_status(error, code, NULL, "range of %s [%d]", partitions[at].topic,
+                        partitions[at].partition);
 }
 
 enum status kafka_log_starts(struct broker *base, const struct broker_partition *partitions,
                              size_t count, int64_t *starts, struct error *error)
 {
-    return kafka_list_offsets(&of(base)->probe, partitions, count, RD_KAFKA_OFFSET_BEGINNING,
+    return kafka_list_offsets(&kafka_of(base)->probe, partitions, count, RD_KAFKA_OFFSET_BEGINNING,
                               KAFKA_REQUEST_MS / 2, starts, error);
 }
 
 enum status kafka_log_ends(struct broker *base, const struct broker_partition *partitions,
                            size_t count, int64_t *ends, struct error *error)
 {
-    return kafka_list_offsets(&of(base)->probe, partitions, count, RD_KAFKA_OFFSET_END,
+    return kafka_list_offsets(&kafka_of(base)->probe, partitions, count, RD_KAFKA_OFFSET_END,
                               KAFKA_REQUEST_MS / 2, ends, error);
 }
 
@@ -103,16 +89,12 @@ enum status kafka_stable_ends(struct broker *base, const struct broker_partition
                               size_t count, int64_t *ends, struct error *error)
 {
     struct kafka_shared *committed = NULL;
-    if (kafka_shared_get(of(base), NULL, &committed, error) != STATUS_OK) {
-        return error->status;
-    }
+    TRY(kafka_shared_get(kafka_of(base), NULL, &committed, error));
     size_t failed = 0;
     rd_kafka_resp_err_t code =
         ask_offsets(committed->handle.rk, partitions, count, RD_KAFKA_OFFSET_END,
-                    kafka_patience(of(base), KAFKA_FIGURES_MS, 2), ends, &failed);
-    return code == RD_KAFKA_RESP_ERR_NO_ERROR
-               ? STATUS_OK
-               : kafka_error_set(error, code, "ends of partitions", NULL);
+                    kafka_patience(kafka_of(base), KAFKA_FIGURES_MS, 2), ends, &failed);
+    return kafka_status(error, code, NULL, "ends of partitions");
 }
 
 enum status kafka_offset_at(struct broker *base, const char *topic, int32_t partition,
@@ -120,11 +102,10 @@ enum status kafka_offset_at(struct broker *base, const char *topic, int32_t part
 {
     ensure(timestamp_ms >= 0);
     const struct broker_partition one = {topic, partition};
-    enum status status = kafka_list_offsets(&of(base)->probe, &one, 1, timestamp_ms,
-                                            KAFKA_REQUEST_MS, offset, error);
+    TRY(kafka_list_offsets(&kafka_of(base)->probe, &one, 1, timestamp_ms, KAFKA_REQUEST_MS, offset,
+                           error));
     /* A negative offset says that no record is so young. */
-    return status == STATUS_OK && *offset < 0 ? kafka_log_ends(base, &one, 1, offset, error)
-                                              : status;
+    return *offset < 0 ? kafka_log_ends(base, &one, 1, offset, error) : STATUS_OK;
 }
 
 /* ---- Deleting records ---- */
@@ -155,7 +136,7 @@ static enum status take_deleted(rd_kafka_event_t *answer, struct error *error)
     rd_kafka_resp_err_t code = rd_kafka_event_error(answer);
     enum status status =
         code != RD_KAFKA_RESP_ERR_NO_ERROR
-            ? kafka_error_set(error, code, what, rd_kafka_event_error_string(answer))
+            ? kafka_status(error, code, rd_kafka_event_error_string(answer), "%s", what)
             : kafka_offsets_read(NULL, 0,
                                  rd_kafka_DeleteRecords_result_offsets(
                                      rd_kafka_event_DeleteRecords_result(answer)),
@@ -167,8 +148,8 @@ static enum status take_deleted(rd_kafka_event_t *answer, struct error *error)
 enum status kafka_delete_records(struct broker *base, const char *topic, int32_t partition,
                                  int64_t before, struct error *error)
 {
-    rd_kafka_queue_t *queue = rd_kafka_queue_new(of(base)->probe.rk);
-    send_delete(of(base), &(struct broker_position){topic, partition, before}, 1, queue);
+    rd_kafka_queue_t *queue = rd_kafka_queue_new(kafka_of(base)->probe.rk);
+    send_delete(kafka_of(base), &(struct broker_position){topic, partition, before}, 1, queue);
     enum status status = take_deleted(rd_kafka_queue_poll(queue, -1), error);
     rd_kafka_queue_destroy(queue);
     return status;
@@ -178,12 +159,13 @@ enum status kafka_purge(struct broker *base, const struct broker_position *posit
                         struct error *error)
 {
     enum status status = STATUS_OK;
-    for (rd_kafka_event_t *answer; (answer = rd_kafka_queue_poll(of(base)->purged, 0)) != NULL;) {
+    for (rd_kafka_event_t *answer;
+         (answer = rd_kafka_queue_poll(kafka_of(base)->purged, 0)) != NULL;) {
         if (take_deleted(answer, error) != STATUS_OK) {
             status = error->status;
         }
     }
-    send_delete(of(base), positions, count, of(base)->purged);
+    send_delete(kafka_of(base), positions, count, kafka_of(base)->purged);
     return status;
 }
 
@@ -225,12 +207,8 @@ enum status kafka_offsets_read(struct broker_offset *offsets, size_t count,
     ensure(list != NULL && (count == 0 || offsets != NULL));
     for (int i = 0; i < list->cnt; i++) {
         const rd_kafka_topic_partition_t *item = &list->elems[i];
-        if (item->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
-            char place[BROKER_TOPIC_SIZE + 128];
-            (void)snprintf(place, sizeof place, "%s of %s [%d]", what, item->topic,
-                           item->partition);
-            return kafka_error_set(error, item->err, place, NULL);
-        }
+        TRY(kafka_status(error, item->err, NULL, "%s of %s [%d]", what, item->topic,
+                         item->partition));
     }
     for (size_t i = 0; i < count; i++) {
         const rd_kafka_topic_partition_t *item =
@@ -269,23 +247,16 @@ enum status kafka_committed_unstable(struct broker *base, const char *group,
 {
     ensure(group != NULL && count > 0);
     struct kafka_shared *shared = NULL;
-    enum status status = kafka_shared_get(of(base), group, &shared, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(kafka_shared_get(kafka_of(base), group, &shared, error));
+    AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);
     rd_kafka_resp_err_t code =
-        rd_kafka_committed(shared->handle.rk, list, kafka_patience(of(base), timeout_ms, 2));
-    bool refused = is_refused(shared);
-    char what[256];
-    (void)snprintf(what, sizeof what, "committed offsets of group %s", group);
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        atomic_store(&shared->refused, false);
-        status = kafka_offsets_read(offsets, count, list, what, error);
-    } else {
-        status = kafka_error_set(
-            error, refused ? RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED : code, what, NULL);
+        rd_kafka_committed(shared->handle.rk, list, kafka_patience(kafka_of(base), timeout_ms, 2));
+    if (is_refused(shared) && code != RD_KAFKA_RESP_ERR_NO_ERROR) {
+        code = RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED;
     }
-    rd_kafka_topic_partition_list_destroy(list);
-    return status;
+    AUTO_FREE char *what = memory_format("committed offsets of group %s", group);
+    TRY(kafka_status(error, code, NULL, "%s", what));
+    atomic_store(&shared->refused, false);
+    return kafka_offsets_read(offsets, count, list, what, error);
 }

@@ -19,7 +19,6 @@
 #include "broker/kafka/error.h"
 #include "broker/kafka/fence.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -48,17 +47,13 @@ static void note_refusal(struct kafka_producer *producer, const rd_kafka_message
 {
     struct kafka_output_topic *topic = rd_kafka_topic_opaque(record->rkt);
     ensure(topic != NULL);
-    if (producer->refused) {
-        bool same =
-            topic == producer->refused_topic && record->partition == producer->refused_partition;
-        producer->refused_count += same;
-        return;
+    if (producer->refused_count == 0) {
+        producer->refused_topic = topic;
+        producer->refused_partition = record->partition;
+        producer->refused_origin = (uint64_t)(uintptr_t)record->_private;
     }
-    producer->refused = true;
-    producer->refused_topic = topic;
-    producer->refused_partition = record->partition;
-    producer->refused_origin = (uint64_t)(uintptr_t)record->_private;
-    producer->refused_count = 1;
+    producer->refused_count +=
+        topic == producer->refused_topic && record->partition == producer->refused_partition;
 }
 
 static void note_failure(struct kafka_producer *producer, const rd_kafka_message_t *record)
@@ -66,7 +61,7 @@ static void note_failure(struct kafka_producer *producer, const rd_kafka_message
     ensure(record->err != RD_KAFKA_RESP_ERR_NO_ERROR);
     if (record->err == RD_KAFKA_RESP_ERR__PURGE_QUEUE ||
         record->err == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT) {
-        producer->failed = producer->failed || !producer->refused;
+        producer->failed = true;
         return; /* of an abort, or of a fatal error that is told otherwise */
     }
     /* The next transaction of this epoch would meet a gap in the sequence: retire the handle. */
@@ -75,10 +70,8 @@ static void note_failure(struct kafka_producer *producer, const rd_kafka_message
         note_refusal(producer, record);
     }
     if (producer->failure.code == ERROR_NONE) {
-        char what[BROKER_TOPIC_SIZE + 32];
-        (void)snprintf(what, sizeof what, "writing to %s [%d]", rd_kafka_topic_name(record->rkt),
-                       record->partition);
-        (void)kafka_error_set(&producer->failure, record->err, what, NULL);
+        (void)kafka_status(&producer->failure, record->err, NULL, "writing to %s [%d]",
+                           rd_kafka_topic_name(record->rkt), record->partition);
     }
     producer->failed = true;
 }
@@ -102,99 +95,39 @@ static void note_report(rd_kafka_t *rk, const rd_kafka_message_t *record, void *
     }
 }
 
-/* The handle's fatal error as a status, or STATUS_OK. */
-static enum status fatal_error(struct kafka_producer *producer, struct error *error)
+/* Without a delivery report callback every commit would wait 10 ms. */
+static void set_callbacks(rd_kafka_conf_t *conf)
 {
-    ensure(producer->handle.rk != NULL);
-    char words[256] = "";
-    rd_kafka_resp_err_t code = rd_kafka_fatal_error(producer->handle.rk, words, sizeof words);
-    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return STATUS_OK;
-    }
-    (void)kafka_error_set(error, code, "producer", words);
-    error->status = STATUS_FATAL;
-    if (error->code == ERROR_OTHER) {
-        error->code = ERROR_FENCED; /* the handle is dead; another one may go on */
-    }
-    return STATUS_FATAL;
+    rd_kafka_conf_set_dr_msg_cb(conf, note_report);
 }
 
 /* ---- Topics ---- */
 
-static void drop_topic(struct kafka_output_topic *topic)
-{
-    if (topic->handle != NULL) {
-        rd_kafka_topic_destroy(topic->handle);
-    }
-    free(topic->partitions);
-    free(topic->name);
-    free(topic);
-}
-
 /* librdkafka may keep a topic after rd_kafka_topic_destroy, and gives it out again with its first
-   opaque. So `topic` must live as long as the producer once this has succeeded. */
-static enum status open_topic(struct kafka_producer *producer, struct kafka_output_topic *topic,
-                              struct error *error)
+   opaque. So a topic that was added lives as long as the producer. */
+static enum status add_topic(struct kafka_producer *producer, const char *name, struct error *error)
 {
-    ensure(topic->handle == NULL && producer->handle.rk != NULL);
+    struct kafka_output_topic found = {0};
+    TRY(kafka_topic_require(producer->broker, name, &found.partition_count, error));
+    TRY(kafka_limits_get(producer->broker, name, LIMITS_AGE_MS, &found.shared, &found.limits,
+                         error));
+    ensure(found.partition_count > 0);
+    struct kafka_output_topic *topic = memory_copy(&found, sizeof found);
     rd_kafka_topic_conf_t *conf = rd_kafka_default_topic_conf_dup(producer->handle.rk);
     rd_kafka_topic_conf_set_opaque(conf, topic);
-    topic->handle = rd_kafka_topic_new(producer->handle.rk, topic->name, conf);
+    topic->handle = rd_kafka_topic_new(producer->handle.rk, name, conf); /* It always frees conf. */
     if (topic->handle == NULL) {
-        /* rd_kafka_topic_new has freed `conf`, as it does when it succeeds. */
-        return kafka_error_set(error, rd_kafka_last_error(), topic->name, NULL);
+        free(topic);
+        return kafka_status(error, rd_kafka_last_error(), NULL, "%s", name);
     }
-    return STATUS_OK;
-}
-
-/* Fills the cache of the producer's handle. Else the first record of a topic is a second late. */
-static enum status learn_topic(struct kafka_producer *producer, struct kafka_output_topic *topic,
-                               struct error *error)
-{
-    const struct rd_kafka_metadata *metadata = NULL;
-    rd_kafka_resp_err_t code =
-        rd_kafka_metadata(producer->handle.rk, 0, topic->handle, &metadata, KAFKA_REQUEST_MS);
-    if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return kafka_error_set(error, code, topic->name, NULL);
-    }
-    rd_kafka_metadata_destroy(metadata);
-    topic->learned = true;
-    return STATUS_OK;
-}
-
-static enum status make_topic(struct kafka_producer *producer, const char *name,
-                              struct kafka_output_topic **out, struct error *error)
-{
-    int32_t count = 0;
-    enum status status = kafka_partition_count(producer->broker, name, &count, error);
-    if (status == STATUS_NOT_FOUND) {
-        return kafka_error_set(error, RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, name, NULL);
-    }
-    struct kafka_limits *limits = NULL;
-    if (status == STATUS_OK) {
-        status = kafka_limits_get(producer->broker, name, LIMITS_AGE_MS, &limits, error);
-    }
-    if (status != STATUS_OK) {
-        return status;
-    }
-    ensure(count > 0);
-    struct kafka_output_topic *topic = memory_allocate(sizeof *topic);
     topic->name = memory_text(name);
-    topic->partition_count = count;
-    topic->partitions = memory_allocate((size_t)count * sizeof *topic->partitions);
-    for (int32_t i = 0; i < count; i++) {
+    topic->partitions = memory_allocate((size_t)found.partition_count * sizeof *topic->partitions);
+    for (int32_t i = 0; i < found.partition_count; i++) {
         topic->partitions[i].offset = BROKER_NO_OFFSET;
     }
-    ensure(pthread_mutex_lock(&producer->broker->lock) == 0);
-    topic->limits = limits->settings;
-    ensure(pthread_mutex_unlock(&producer->broker->lock) == 0);
-    topic->shared = limits;
-    status = open_topic(producer, topic, error);
-    if (status != STATUS_OK) {
-        drop_topic(topic);
-        return status;
-    }
-    *out = topic;
+    producer->topics = memory_resize(producer->topics, (producer->topic_count + 1) *
+                                                           sizeof(struct kafka_output_topic *));
+    producer->topics[producer->topic_count++] = topic;
     return STATUS_OK;
 }
 
@@ -207,25 +140,18 @@ static enum status kafka_topic(struct producer *base, const char *name, uint32_t
     while (i < producer->topic_count && strcmp(producer->topics[i]->name, name) != 0) {
         i++;
     }
-    if (i == producer->topic_count) {
-        struct kafka_output_topic *topic = NULL;
-        enum status status = make_topic(producer, name, &topic, error);
-        if (status != STATUS_OK) {
-            return status;
-        }
-        ensure(topic != NULL);
-        producer->topics =
-            memory_resize(producer->topics, (i + 1) * sizeof(struct kafka_output_topic *));
-        producer->topics[producer->topic_count++] = topic;
-    }
-    if (!producer->topics[i]->learned) {
-        enum status status = learn_topic(producer, producer->topics[i], error);
-        if (status != STATUS_OK) {
-            return status;
-        }
+    TRY(i == producer->topic_count ? add_topic(producer, name, error) : STATUS_OK);
+    struct kafka_output_topic *topic = producer->topics[i];
+    if (!topic->learned) { /* Without cached metadata, the first record is a second late. */
+        const struct rd_kafka_metadata *metadata = NULL;
+        rd_kafka_resp_err_t code =
+            rd_kafka_metadata(producer->handle.rk, 0, topic->handle, &metadata, KAFKA_REQUEST_MS);
+        TRY(kafka_status(error, code, NULL, "%s", name));
+        rd_kafka_metadata_destroy(metadata);
+        topic->learned = true;
     }
     *number = i;
-    *partition_count = producer->topics[i]->partition_count;
+    *partition_count = topic->partition_count;
     return STATUS_OK;
 }
 
@@ -344,12 +270,12 @@ static enum status not_taken(struct kafka_producer *producer, rd_kafka_error_t *
                              struct error *error)
 {
     ensure(answer != NULL);
-    rd_kafka_resp_err_t code = rd_kafka_error_code(answer);
-    enum status status = fatal_error(producer, error);
+    enum status status = kafka_error_fatal(error, producer->handle.rk);
     if (status == STATUS_OK) {
-        status = kafka_error_set(error, code, "send", rd_kafka_error_string(answer));
-        if (status != STATUS_BAD_RECORD) { /* the transaction takes no more: it failed already */
-            error->status = status = STATUS_ABORT;
+        status =
+            kafka_status(error, rd_kafka_error_code(answer), rd_kafka_error_string(answer), "send");
+        if (status != STATUS_BAD_RECORD && status != STATUS_REOPEN) {
+            error->status = status = STATUS_ABORT; /* The transaction has failed already. */
         }
     }
     rd_kafka_error_destroy(answer);
@@ -399,9 +325,7 @@ static enum status kafka_send(struct producer *base, const struct broker_output 
                          topic->name, output->partition);
     }
     size_t size = wire_size(output);
-    if (check_output(producer, topic, output, size, error) != STATUS_OK) {
-        return STATUS_BAD_RECORD;
-    }
+    TRY(check_output(producer, topic, output, size, error));
     struct kafka_written *written = &topic->partitions[output->partition];
     keep_small(producer, topic, written, size);
     rd_kafka_headers_t *headers = copy_headers(output);
@@ -427,21 +351,18 @@ static enum status kafka_send(struct producer *base, const struct broker_output 
 }
 
 /* A refused batch of several records: which one is not known. Smaller ones next time. */
-static enum status search_refused(struct kafka_producer *producer, struct error *error)
+static void search_refused(struct kafka_producer *producer)
 {
     ensure(producer->refused_count > 1 && producer->refused_topic != NULL);
     int narrow = (int)(producer->refused_count / NARROW_STEP);
     narrow = narrow < 1 ? 1 : narrow;
     atomic_store(&producer->refused_topic->shared->narrow, narrow);
     atomic_store(&producer->refused_topic->shared->search_commits, SEARCH_COMMITS);
-    *error = producer->failure;
     log_warn("broker",
              "the broker refused %zu records together: looking for the one it means "
              "topic=%s partition=%d batch=%d",
              producer->refused_count, producer->refused_topic->name, producer->refused_partition,
              narrow);
-    error->status = STATUS_ABORT;
-    return STATUS_ABORT;
 }
 
 /* A batch may be refused for its size alone. Then no record is ever found. */
@@ -458,7 +379,7 @@ void kafka_producer_committed(struct kafka_producer *producer)
 static bool kafka_refused(struct producer *base, uint64_t *origin, struct error *error)
 {
     struct kafka_producer *producer = of(base);
-    if (!producer->refused || producer->refused_count != 1) {
+    if (producer->refused_count != 1) {
         return false;
     }
     *origin = producer->refused_origin;
@@ -471,29 +392,20 @@ static bool kafka_refused(struct producer *base, uint64_t *origin, struct error 
 static enum status flush_outcome(struct kafka_producer *producer, struct error *error)
 {
     ensure(producer->reported <= producer->queued);
-    enum status status = fatal_error(producer, error);
-    if (status != STATUS_OK) {
-        return status;
+    TRY(kafka_error_fatal(error, producer->handle.rk));
+    if (!producer->failed) { /* A refusal is a failure too. */
+        return STATUS_OK;
     }
-    if (producer->refused && producer->refused_count > 1) {
-        return search_refused(producer, error);
+    if (producer->failure.code == ERROR_NONE) {
+        return error_set(error, STATUS_ABORT, ERROR_OTHER, "records were given up");
     }
-    if (producer->refused) {
-        ensure(producer->refused_count == 1);
+    *error = producer->failure;
+    if (producer->refused_count > 1) {
+        search_refused(producer);
+    } else if (producer->refused_count == 1) {
         atomic_store(&producer->refused_topic->shared->narrow, 0);
-        *error = producer->failure;
-        error->status = STATUS_BAD_RECORD;
-        return STATUS_BAD_RECORD;
     }
-    if (producer->failed) {
-        *error = producer->failure;
-        if (error->code == ERROR_NONE) {
-            return error_set(error, STATUS_ABORT, ERROR_OTHER, "records were given up");
-        }
-        error->status = STATUS_ABORT;
-        return STATUS_ABORT;
-    }
-    return STATUS_OK;
+    return error->status = producer->refused_count == 1 ? STATUS_BAD_RECORD : STATUS_ABORT;
 }
 
 static enum status kafka_flush(struct producer *base, int64_t timeout_ms, struct error *error)
@@ -542,15 +454,14 @@ static void kafka_close(struct producer *base)
     }
     for (uint32_t i = 0; i < producer->topic_count; i++) {
         rd_kafka_topic_destroy(producer->topics[i]->handle);
-        producer->topics[i]->handle = NULL;
     }
     kafka_handle_close(&producer->handle);
     for (uint32_t i = 0; i < producer->topic_count; i++) {
-        drop_topic(producer->topics[i]);
+        free(producer->topics[i]->partitions);
+        free(producer->topics[i]->name);
+        free(producer->topics[i]);
     }
     free(producer->topics);
-    ensure(pthread_cond_destroy(&producer->changed) == 0);
-    ensure(pthread_mutex_destroy(&producer->lock) == 0);
     free(producer->id);
     free(producer);
 }
@@ -585,20 +496,12 @@ enum status kafka_producer_open(struct broker *base, const char *id, struct prod
     producer->compresses = codec != NULL && strcmp(codec, "none") != 0;
     producer->batch_size = batch_size == NULL ? BATCH_SIZE : strtoll(batch_size, NULL, 0);
     producer->handle.owner = producer;
-    producer->handle.report = note_report;
-    ensure(pthread_mutex_init(&producer->lock, NULL) == 0);
-    pthread_condattr_t attributes;
-    ensure(pthread_condattr_init(&attributes) == 0);
-    ensure(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
-    ensure(pthread_cond_init(&producer->changed, &attributes) == 0);
-    (void)pthread_condattr_destroy(&attributes);
-    enum status status = STATUS_OK;
-    if (id != NULL) {
-        status = kafka_producer_fence(producer, error);
-    } else {
-        producer->ready = true;
-        status = kafka_fence_open(&producer->handle, producer->broker, NULL, error);
-    }
+    producer->use = (struct kafka_use){KAFKA_PRODUCER, .transactional_id = producer->id,
+                                       .set_callbacks = set_callbacks};
+    producer->ready = id == NULL;
+    enum status status =
+        id == NULL ? kafka_handle_open(&producer->handle, producer->broker, producer->use, error)
+                   : kafka_producer_fence(producer, error);
     if (status != STATUS_OK) {
         kafka_close(&producer->base);
         return status;

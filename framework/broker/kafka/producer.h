@@ -32,13 +32,12 @@ struct kafka_producer {
     struct producer base;
     struct broker_kafka *broker;
     char *id; /* transactional; NULL = none */
+    struct kafka_use use;
     struct kafka_handle handle;
 
     /* The fencing thread, until ready. */
     pthread_t thread;
-    bool fenced; /* Apart from the flags below, which gcc reads in one load without the lock. */
-    pthread_mutex_t lock; /* guards fenced, fence_status, fence_error while the thread runs */
-    pthread_cond_t changed;
+    atomic_bool fenced; /* The thread has written fence_status and fence_error. */
     bool fencing, ready;
     atomic_bool stop;
     enum status fence_status;
@@ -56,12 +55,12 @@ struct kafka_producer {
     int64_t committed_us;
 
     /* Of the present transaction. */
-    bool failed, refused;
+    bool failed;
     struct error failure; /* the first */
     struct kafka_output_topic *refused_topic;
     int32_t refused_partition;
     uint64_t refused_origin; /* the first of them */
-    size_t refused_count;    /* records refused together with it */
+    size_t refused_count;    /* records refused together with it; 0: none was refused */
 };
 
 /** In its own file: the transactional operations. */

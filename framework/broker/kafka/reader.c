@@ -6,20 +6,9 @@
 #include "broker/kafka/error.h"
 #include "broker/kafka/shared.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { BLOCKING_READ_MS = 1500 };
-
-enum status kafka_reader_open(struct kafka_handle *handle, struct broker_kafka *broker,
-                              bool uncommitted, struct error *error)
-{
-    ensure(handle->rk == NULL);
-    rd_kafka_conf_t *conf = kafka_conf(broker, KAFKA_READER, uncommitted, error);
-    return conf == NULL ? error->status
-                        : kafka_handle_open(handle, broker, KAFKA_READER, conf, error);
-}
 
 enum status kafka_reader_start(rd_kafka_topic_t *topic, int32_t partition, int64_t offset,
                                rd_kafka_queue_t *queue, struct error *error)
@@ -28,9 +17,8 @@ enum status kafka_reader_start(rd_kafka_topic_t *topic, int32_t partition, int64
     if (rd_kafka_consume_start_queue(topic, partition, offset, queue) == 0) {
         return STATUS_OK;
     }
-    char what[BROKER_TOPIC_SIZE + 32];
-    (void)snprintf(what, sizeof what, "reading %s [%d]", rd_kafka_topic_name(topic), partition);
-    return kafka_error_set(error, rd_kafka_last_error(), what, NULL);
+    return kafka_status(error, rd_kafka_last_error(), NULL, "reading %s [%d]",
+                        rd_kafka_topic_name(topic), partition);
 }
 
 void kafka_reader_stop(rd_kafka_topic_t *topic, int32_t partition)
@@ -86,8 +74,8 @@ static enum status read_header(rd_kafka_queue_t *queue, int64_t offset, int time
                 status = copy_header(record, header, value, value_size);
             }
         } else if (record->err != RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-            status = kafka_error_set(error, record->err, "reading what blocks a log",
-                                     rd_kafka_message_errstr(record));
+            status = kafka_status(error, record->err, rd_kafka_message_errstr(record),
+                                  "reading what blocks a log");
             passing = status == STATUS_RETRY;
         }
         rd_kafka_message_destroy(record);
@@ -109,31 +97,25 @@ enum status kafka_blocking_header(struct broker *base, const char *topic, int32_
     struct kafka_shared *committed = NULL;
     int64_t stable = 0;
     int64_t end = 0;
-    if (kafka_shared_get(broker, NULL, &committed, error) != STATUS_OK ||
-        kafka_list_offsets(&committed->handle, &one, 1, RD_KAFKA_OFFSET_END, timeout_ms, &stable,
-                           error) != STATUS_OK ||
-        kafka_log_ends(base, &one, 1, &end, error) != STATUS_OK) {
-        return error->status;
-    }
+    TRY(kafka_shared_get(broker, NULL, &committed, error));
+    TRY(kafka_list_offsets(&committed->handle, &one, 1, RD_KAFKA_OFFSET_END, timeout_ms, &stable,
+                           error));
+    TRY(kafka_log_ends(base, &one, 1, &end, error));
     if (stable >= end) {
         return STATUS_NOT_FOUND;
     }
     /* A handle of its own: two workers may ask about one partition at once. */
-    struct kafka_handle handle = {0};
-    enum status status = kafka_reader_open(&handle, broker, true, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    AUTO(kafka_handle_close) struct kafka_handle handle = {0};
+    TRY(kafka_handle_open(&handle, broker, (struct kafka_use){KAFKA_READER, true}, error));
     rd_kafka_topic_t *of = rd_kafka_topic_new(handle.rk, topic, NULL);
     ensure(of != NULL);
     rd_kafka_queue_t *queue = rd_kafka_queue_new(handle.rk);
-    status = kafka_reader_start(of, partition, stable, queue, error);
+    enum status status = kafka_reader_start(of, partition, stable, queue, error);
     if (status == STATUS_OK) {
         status = read_header(queue, stable, timeout_ms, header, value, value_size, error);
         kafka_reader_stop(of, partition);
     }
     rd_kafka_queue_destroy(queue);
     rd_kafka_topic_destroy(of);
-    kafka_handle_close(&handle);
     return status;
 }

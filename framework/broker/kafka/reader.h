@@ -11,10 +11,6 @@
 
 #include "broker/kafka/handle.h"
 
-/** A handle that reads committed records, or all. */
-enum status kafka_reader_open(struct kafka_handle *handle, struct broker_kafka *broker,
-                              bool uncommitted, struct error *error);
-
 /** Starts reading at `offset`; what arrives goes to `queue`. */
 enum status kafka_reader_start(rd_kafka_topic_t *topic, int32_t partition, int64_t offset,
                                rd_kafka_queue_t *queue, struct error *error);

@@ -14,21 +14,19 @@ rd_kafka_AdminOptions_t *kafka_request_options(struct broker_kafka *broker, rd_k
     return options;
 }
 
-void kafka_request_init(struct kafka_request *request, struct broker_kafka *broker,
-                        rd_kafka_admin_op_t op, int64_t timeout_ms)
+struct kafka_request kafka_request_begin(struct broker_kafka *broker, rd_kafka_admin_op_t op,
+                                         int64_t timeout_ms)
 {
-    *request = (struct kafka_request){.queue = rd_kafka_queue_new(broker->probe.rk),
-                                      .options = kafka_request_options(broker, op, timeout_ms)};
+    return (struct kafka_request){.queue = rd_kafka_queue_new(broker->probe.rk),
+                                  .options = kafka_request_options(broker, op, timeout_ms)};
 }
 
 enum status kafka_request_wait(struct kafka_request *request, const char *what, struct error *error)
 {
     request->answer = rd_kafka_queue_poll(request->queue, -1);
     ensure(request->answer != NULL);
-    rd_kafka_resp_err_t code = rd_kafka_event_error(request->answer);
-    return code == RD_KAFKA_RESP_ERR_NO_ERROR
-               ? STATUS_OK
-               : kafka_error_set(error, code, what, rd_kafka_event_error_string(request->answer));
+    return kafka_status(error, rd_kafka_event_error(request->answer),
+                        rd_kafka_event_error_string(request->answer), "%s", what);
 }
 
 void kafka_request_finish(struct kafka_request *request)

@@ -17,9 +17,10 @@ struct kafka_request {
 /** The options alone, for a request whose answer goes elsewhere; destroy them. */
 rd_kafka_AdminOptions_t *kafka_request_options(struct broker_kafka *broker, rd_kafka_admin_op_t op,
                                                int64_t timeout_ms);
-/** The caller sends it with `options` and `queue`, waits, and finishes it in any case. */
-void kafka_request_init(struct kafka_request *request, struct broker_kafka *broker,
-                        rd_kafka_admin_op_t op, int64_t timeout_ms);
+/** The caller sends it with `options` and `queue`, waits, and finishes it in any case. librdkafka
+ * copies the arguments of a request when it is sent. */
+struct kafka_request kafka_request_begin(struct broker_kafka *broker, rd_kafka_admin_op_t op,
+                                         int64_t timeout_ms);
 /** Waits for the answer, which librdkafka gives at the latest when its time-out has passed. Returns
  * the error of the request as a whole. `what` names it in the error. */
 enum status kafka_request_wait(struct kafka_request *request, const char *what,

@@ -22,45 +22,20 @@ static struct kafka_shared *find(struct broker_kafka *broker, const char *group)
     return shared;
 }
 
-static void drop(struct kafka_shared *shared)
-{
-    kafka_handle_close(&shared->handle);
-    free(shared->group);
-    free(shared);
-}
-
-static enum status make(struct broker_kafka *broker, const char *group, struct kafka_shared **out,
-                        struct error *error)
-{
-    rd_kafka_conf_t *conf = kafka_conf(broker, KAFKA_READER, group != NULL, error);
-    if (conf == NULL) {
-        return error->status;
-    }
-    if (group != NULL && kafka_conf_set(conf, "group.id", group, error) != STATUS_OK) {
-        rd_kafka_conf_destroy(conf);
-        return error->status;
-    }
-    struct kafka_shared *shared = memory_allocate(sizeof *shared);
-    enum status status = kafka_handle_open(&shared->handle, broker, KAFKA_READER, conf, error);
-    if (status != STATUS_OK) {
-        drop(shared);
-        return status;
-    }
-    shared->group = group == NULL ? NULL : memory_text(group);
-    *out = shared;
-    return STATUS_OK;
-}
-
 enum status kafka_shared_get(struct broker_kafka *broker, const char *group,
                              struct kafka_shared **out, struct error *error)
 {
     *out = find(broker, group);
-    struct kafka_shared *fresh = NULL;
-    enum status status = *out != NULL ? STATUS_OK : make(broker, group, &fresh, error);
-    if (fresh == NULL) {
-        return status;
+    if (*out != NULL) {
+        return STATUS_OK;
     }
-    ensure(status == STATUS_OK && fresh->handle.rk != NULL);
+    struct kafka_shared *fresh = memory_allocate(sizeof *fresh);
+    const struct kafka_use use = {KAFKA_READER, .uncommitted = group != NULL, .group = group};
+    if (kafka_handle_open(&fresh->handle, broker, use, error) != STATUS_OK) {
+        free(fresh);
+        return error->status;
+    }
+    fresh->group = memory_text(group);
     ensure(pthread_mutex_lock(&broker->lock) == 0);
     fresh->next = broker->shared; /* if another thread was quicker, there are two: no harm */
     broker->shared = fresh;
@@ -74,7 +49,9 @@ void kafka_shared_close(struct broker_kafka *broker)
     while (broker->shared != NULL) {
         struct kafka_shared *next = broker->shared->next;
         ensure(broker->shared->handle.rk != NULL);
-        drop(broker->shared);
+        kafka_handle_close(&broker->shared->handle);
+        free(broker->shared->group);
+        free(broker->shared);
         broker->shared = next;
     }
 }

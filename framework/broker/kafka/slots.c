@@ -4,36 +4,15 @@
 #include "base/bytes.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-static struct kafka_slot_topic *topic_of(struct kafka_slots *slots, const rd_kafka_topic_t *topic)
+static int compare_slots(const void *a, const void *b)
 {
-    for (size_t i = 0; i < slots->topic_count; i++) {
-        if (slots->topics[i].topic == topic) {
-            return &slots->topics[i];
-        }
+    const struct kafka_slot *left = a;
+    const struct kafka_slot *right = b;
+    if (left->topic != right->topic) {
+        return (uintptr_t)left->topic < (uintptr_t)right->topic ? -1 : 1;
     }
-    return NULL;
-}
-
-static void index_partition(struct kafka_slots *slots, struct kafka_slot *slot)
-{
-    struct kafka_slot_topic *topic = topic_of(slots, slot->topic);
-    if (topic == NULL) {
-        topic = &slots->topics[slots->topic_count++];
-        topic->topic = slot->topic;
-    }
-    if (slot->partition >= topic->partition_count) {
-        int32_t count = slot->partition + 1;
-        topic->by_partition =
-            memory_resize(topic->by_partition, (size_t)count * sizeof(struct kafka_slot *));
-        for (int32_t i = topic->partition_count; i < count; i++) {
-            topic->by_partition[i] = NULL;
-        }
-        topic->partition_count = count;
-    }
-    ensure(topic->by_partition[slot->partition] == NULL);
-    topic->by_partition[slot->partition] = slot;
+    return (left->partition > right->partition) - (left->partition < right->partition);
 }
 
 void kafka_slots_init(struct kafka_slots *slots, const struct consumer_assignment *assignment,
@@ -43,28 +22,26 @@ void kafka_slots_init(struct kafka_slots *slots, const struct consumer_assignmen
     if (count == 0) {
         return;
     }
-    for (size_t i = 0; i < count; i++) {
-        if (assignment[i].slot >= slots->slot_end) {
-            slots->slot_end = (size_t)assignment[i].slot + 1;
-        }
-    }
     slots->items = memory_allocate(count * sizeof *slots->items);
-    slots->topics = memory_allocate(count * sizeof *slots->topics);
-    slots->by_slot = memory_allocate(slots->slot_end * sizeof(struct kafka_slot *));
     for (size_t i = 0; i < count; i++) {
         const struct consumer_assignment *from = &assignment[i];
         rd_kafka_t *handle = from->restore || rk == NULL ? reader : rk;
         ensure(handle != NULL && from->offset >= 0 && from->partition >= 0);
-        struct kafka_slot *slot = &slots->items[i];
-        *slot = (struct kafka_slot){.slot = from->slot,
-                                    .topic = rd_kafka_topic_new(handle, from->topic, NULL),
-                                    .partition = from->partition,
-                                    .next = from->offset,
-                                    .restore = from->restore,
-                                    .paused = from->paused};
+        slots->items[i] =
+            (struct kafka_slot){.slot = from->slot,
+                                .topic = rd_kafka_topic_new(handle, from->topic, NULL),
+                                .partition = from->partition,
+                                .next = from->offset,
+                                .restore = from->restore,
+                                .paused = from->paused};
+        slots->slot_end = from->slot < slots->slot_end ? slots->slot_end : (size_t)from->slot + 1;
+    }
+    qsort(slots->items, count, sizeof *slots->items, compare_slots);
+    slots->by_slot = memory_allocate(slots->slot_end * sizeof(struct kafka_slot *));
+    for (struct kafka_slot *slot = slots->items; slot < slots->items + count; slot++) {
         ensure(slot->topic != NULL && slots->by_slot[slot->slot] == NULL);
+        ensure(slot == slots->items || compare_slots(slot - 1, slot) != 0);
         slots->by_slot[slot->slot] = slot;
-        index_partition(slots, slot);
     }
 }
 
@@ -74,11 +51,7 @@ void kafka_slots_finish(struct kafka_slots *slots)
         ensure(slots->items[i].queue == NULL);
         rd_kafka_topic_destroy(slots->items[i].topic);
     }
-    for (size_t i = 0; i < slots->topic_count; i++) {
-        free(slots->topics[i].by_partition);
-    }
     free(slots->items);
-    free(slots->topics);
     free(slots->by_slot);
     *slots = (struct kafka_slots){0};
 }
@@ -89,17 +62,14 @@ struct kafka_slot *kafka_slots_get(const struct kafka_slots *slots, uint32_t slo
     return slot < slots->slot_end ? slots->by_slot[slot] : NULL;
 }
 
-struct kafka_slot *kafka_slots_find(struct kafka_slots *slots, const rd_kafka_topic_t *topic,
+struct kafka_slot *kafka_slots_find(struct kafka_slots *slots, rd_kafka_topic_t *topic,
                                     int32_t partition)
 {
-    struct kafka_slot *last = slots->last;
-    if (last != NULL && last->partition == partition && last->topic == topic) {
-        return last;
+    const struct kafka_slot *last = slots->last;
+    if (slots->count > 0 &&
+        (last == NULL || last->partition != partition || last->topic != topic)) {
+        const struct kafka_slot wanted = {.topic = topic, .partition = partition};
+        slots->last = bsearch(&wanted, slots->items, slots->count, sizeof wanted, compare_slots);
     }
-    struct kafka_slot_topic *of = topic_of(slots, topic);
-    if (of == NULL || partition < 0 || partition >= of->partition_count) {
-        return NULL;
-    }
-    slots->last = of->by_partition[partition];
     return slots->last;
 }

@@ -19,19 +19,11 @@ struct kafka_slot {
     struct kafka_refill refill;
 };
 
-struct kafka_slot_topic {
-    const rd_kafka_topic_t *topic;
-    struct kafka_slot **by_partition; /* NULL where not assigned */
-    int32_t partition_count;          /* of the array */
-};
-
 struct kafka_slots {
-    struct kafka_slot *items;
+    struct kafka_slot *items; /* sorted by topic handle and partition */
     size_t count;
     struct kafka_slot **by_slot; /* by number; NULL where there is none */
     size_t slot_end;
-    struct kafka_slot_topic *topics;
-    size_t topic_count;
     struct kafka_slot *last; /* hit */
 };
 
@@ -44,7 +36,7 @@ void kafka_slots_finish(struct kafka_slots *slots);
 /** NULL if the slot is not assigned. */
 struct kafka_slot *kafka_slots_get(const struct kafka_slots *slots, uint32_t slot);
 /** NULL if the partition is not assigned. Cheap: records come in runs of one partition. */
-struct kafka_slot *kafka_slots_find(struct kafka_slots *slots, const rd_kafka_topic_t *topic,
+struct kafka_slot *kafka_slots_find(struct kafka_slots *slots, rd_kafka_topic_t *topic,
                                     int32_t partition);
 
 #endif

@@ -145,7 +145,7 @@ static json_t *read_claims(const char *token)
     if (dot == NULL) {
         return NULL;
     }
-    struct buffer decoded = {0};
+    AUTO(buffer_finish) struct buffer decoded = {0};
     unsigned bits = 0;
     unsigned count = 0;
     for (size_t i = 1, end = 1 + strspn(dot + 1, digits); i < end; i++) {
@@ -156,9 +156,7 @@ static json_t *read_claims(const char *token)
             *buffer_extend(&decoded, 1) = (uint8_t)(bits >> count);
         }
     }
-    json_t *claims = json_loads(buffer_text(&decoded), 0, NULL);
-    buffer_finish(&decoded);
-    return claims;
+    return json_loads(buffer_text(&decoded), 0, NULL);
 }
 
 static int64_t life_ms(const char *token, const json_t *answer)

@@ -16,12 +16,6 @@
 
 enum { ANY_NODE = -1, NODE_MS = 3000, CLUSTER_START_MS = 10000 };
 
-static struct broker_kafka *of(struct broker *base)
-{
-    ensure(base->ops != NULL && ((struct broker_kafka *)base)->probe.rk != NULL);
-    return (struct broker_kafka *)base;
-}
-
 /* ---- Facts about topics ---- */
 
 /* STATUS_OK with metadata of that one topic (destroy it), which may say that it does not exist. */
@@ -30,14 +24,12 @@ static enum status ask_metadata(struct broker_kafka *broker, const char *topic,
 {
     rd_kafka_topic_t *handle = rd_kafka_topic_new(broker->probe.rk, topic, NULL);
     if (handle == NULL) {
-        return kafka_error_set(error, rd_kafka_last_error(), topic, NULL);
+        return kafka_status(error, rd_kafka_last_error(), NULL, "%s", topic);
     }
     rd_kafka_resp_err_t code =
         rd_kafka_metadata(broker->probe.rk, 0, handle, metadata, KAFKA_REQUEST_MS);
     rd_kafka_topic_destroy(handle);
-    if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return kafka_error_set(error, code, topic, NULL);
-    }
+    TRY(kafka_status(error, code, NULL, "%s", topic));
     ensure((*metadata)->topic_cnt == 1);
     return STATUS_OK;
 }
@@ -47,10 +39,7 @@ static enum status count_partitions(struct broker_kafka *broker, const char *top
                                     int32_t *replicas, struct error *error)
 {
     const struct rd_kafka_metadata *metadata = NULL;
-    enum status status = ask_metadata(broker, topic, &metadata, error);
-    if (status != STATUS_OK) {
-        return status;
-    }
+    TRY(ask_metadata(broker, topic, &metadata, error));
     ensure(metadata != NULL);
     rd_kafka_resp_err_t code = metadata->topics[0].err;
     *count = metadata->topics[0].partition_cnt;
@@ -66,8 +55,7 @@ static enum status count_partitions(struct broker_kafka *broker, const char *top
     if (code == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE && *count > 0) {
         code = RD_KAFKA_RESP_ERR_NO_ERROR; /* some leader is missing: the count holds */
     }
-    return code == RD_KAFKA_RESP_ERR_NO_ERROR ? STATUS_OK
-                                              : kafka_error_set(error, code, topic, NULL);
+    return kafka_status(error, code, NULL, "%s", topic);
 }
 
 enum status kafka_partition_count(struct broker_kafka *broker, const char *topic, int32_t *count,
@@ -75,6 +63,15 @@ enum status kafka_partition_count(struct broker_kafka *broker, const char *topic
 {
     int32_t replicas = 0;
     return count_partitions(broker, topic, count, &replicas, error);
+}
+
+enum status kafka_topic_require(struct broker_kafka *broker, const char *topic, int32_t *count,
+                                struct error *error)
+{
+    enum status status = kafka_partition_count(broker, topic, count, error);
+    return status != STATUS_NOT_FOUND
+               ? status
+               : kafka_status(error, RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, NULL, "%s", topic);
 }
 
 static int64_t entry_integer(const char *text, int64_t otherwise)
@@ -122,37 +119,30 @@ static enum status describe(struct broker_kafka *broker, rd_kafka_ResourceType_t
                             void (*take)(void *opaque, const char *name, const char *value),
                             void *opaque, struct error *error)
 {
-    struct kafka_request request;
-    kafka_request_init(&request, broker, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS,
-                       node == ANY_NODE ? KAFKA_REQUEST_MS : NODE_MS);
+    AUTO(kafka_request_finish)
+    struct kafka_request request = kafka_request_begin(
+        broker, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS, node == ANY_NODE ? KAFKA_REQUEST_MS : NODE_MS);
     if (node != ANY_NODE) {
         char words[128];
         (void)rd_kafka_AdminOptions_set_broker(request.options, node, words, sizeof words);
     }
     rd_kafka_ConfigResource_t *resource = rd_kafka_ConfigResource_new(type, name);
     rd_kafka_DescribeConfigs(broker->probe.rk, &resource, 1, request.options, request.queue);
-    enum status status = kafka_request_wait(&request, name, error);
-    if (status == STATUS_OK) {
-        size_t count = 0;
-        const rd_kafka_ConfigResource_t *answer = rd_kafka_DescribeConfigs_result_resources(
-            rd_kafka_event_DescribeConfigs_result(request.answer), &count)[0];
-        ensure(count == 1);
-        const rd_kafka_ConfigEntry_t **entries = rd_kafka_ConfigResource_configs(answer, &count);
-        for (size_t i = 0; i < count; i++) {
-            const char *value = rd_kafka_ConfigEntry_value(entries[i]);
-            if (value != NULL) {
-                take(opaque, rd_kafka_ConfigEntry_name(entries[i]), value);
-            }
-        }
-        rd_kafka_resp_err_t code = rd_kafka_ConfigResource_error(answer);
-        if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
-            status =
-                kafka_error_set(error, code, name, rd_kafka_ConfigResource_error_string(answer));
+    rd_kafka_ConfigResource_destroy(resource);
+    TRY(kafka_request_wait(&request, name, error));
+    size_t count = 0;
+    const rd_kafka_ConfigResource_t *answer = rd_kafka_DescribeConfigs_result_resources(
+        rd_kafka_event_DescribeConfigs_result(request.answer), &count)[0];
+    ensure(count == 1);
+    const rd_kafka_ConfigEntry_t **entries = rd_kafka_ConfigResource_configs(answer, &count);
+    for (size_t i = 0; i < count; i++) {
+        const char *value = rd_kafka_ConfigEntry_value(entries[i]);
+        if (value != NULL) {
+            take(opaque, rd_kafka_ConfigEntry_name(entries[i]), value);
         }
     }
-    rd_kafka_ConfigResource_destroy(resource);
-    kafka_request_finish(&request);
-    return status;
+    return kafka_status(error, rd_kafka_ConfigResource_error(answer),
+                        rd_kafka_ConfigResource_error_string(answer), "%s", name);
 }
 
 static struct kafka_limits *find_limits(struct broker_kafka *broker, const char *topic)
@@ -175,13 +165,15 @@ static struct kafka_limits *find_limits(struct broker_kafka *broker, const char 
 }
 
 enum status kafka_limits_get(struct broker_kafka *broker, const char *topic, int64_t age_ms,
-                             struct kafka_limits **out, struct error *error)
+                             struct kafka_limits **out, struct kafka_topic_settings *settings,
+                             struct error *error)
 {
     ensure(age_ms >= 0);
     struct kafka_limits *limits = find_limits(broker, topic);
     int64_t now_us = clock_monotonic_us(clock_system());
     ensure(pthread_mutex_lock(&broker->lock) == 0);
     bool fresh = limits->asked_us != INT64_MIN && now_us - limits->asked_us <= age_ms * 1000;
+    *settings = limits->settings;
     ensure(pthread_mutex_unlock(&broker->lock) == 0);
     *out = limits;
     if (fresh) {
@@ -199,7 +191,7 @@ enum status kafka_limits_get(struct broker_kafka *broker, const char *topic, int
         return status;
     }
     ensure(pthread_mutex_lock(&broker->lock) == 0);
-    limits->settings = answer;
+    *settings = limits->settings = answer;
     limits->asked_us = now_us;
     ensure(pthread_mutex_unlock(&broker->lock) == 0);
     return STATUS_OK;
@@ -211,17 +203,16 @@ enum status kafka_topic_get(struct broker *base, const char *name, struct broker
     ensure(topic != NULL);
     int32_t count = 0;
     int32_t replicas = 0;
-    enum status status = count_partitions(of(base), name, &count, &replicas, error);
+    enum status status = count_partitions(kafka_of(base), name, &count, &replicas, error);
     struct kafka_limits *limits = NULL;
+    struct kafka_topic_settings settings = {0};
     if (status == STATUS_OK) {
-        status = kafka_limits_get(of(base), name, 0, &limits, error);
+        status = kafka_limits_get(kafka_of(base), name, 0, &limits, &settings, error);
     }
     if (status != STATUS_OK) { /* deleted between the two questions: the same answer */
         return status == STATUS_FATAL && error->code == ERROR_NO_TOPIC ? STATUS_NOT_FOUND : status;
     }
-    ensure(pthread_mutex_lock(&of(base)->lock) == 0);
-    *topic = limits->settings.topic;
-    ensure(pthread_mutex_unlock(&of(base)->lock) == 0);
+    *topic = settings.topic;
     topic->partition_count = count;
     topic->replicas = replicas;
     return STATUS_OK;
@@ -236,10 +227,8 @@ enum status kafka_topic_list(struct broker *base, char ***names, size_t *count, 
 {
     const struct rd_kafka_metadata *metadata = NULL;
     rd_kafka_resp_err_t code =
-        rd_kafka_metadata(of(base)->probe.rk, 1, NULL, &metadata, KAFKA_REQUEST_MS);
-    if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return kafka_error_set(error, code, "topics", NULL);
-    }
+        rd_kafka_metadata(kafka_of(base)->probe.rk, 1, NULL, &metadata, KAFKA_REQUEST_MS);
+    TRY(kafka_status(error, code, NULL, "topics"));
     ensure(metadata->topic_cnt >= 0);
     char **list = memory_allocate(((size_t)metadata->topic_cnt + 1) * sizeof *list);
     size_t used = 0;
@@ -335,7 +324,7 @@ static enum status check_coordinator(struct broker_kafka *broker, const char *to
 /* The other brokers of a new cluster may be starting, so they are given a moment. */
 enum status kafka_check_cluster(struct broker *base, struct error *error)
 {
-    struct broker_kafka *broker = of(base);
+    struct broker_kafka *broker = kafka_of(base);
     int64_t wait_ms = broker->connect_timeout_ms < CLUSTER_START_MS ? broker->connect_timeout_ms
                                                                     : CLUSTER_START_MS;
     int64_t until_ms = clock_monotonic_ms(clock_system()) + wait_ms;
@@ -374,28 +363,22 @@ static enum status create_once(struct broker_kafka *broker, const char *name, in
             rd_kafka_NewTopic_set_config(topic, properties[i].name, properties[i].value);
         ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
     }
-    struct kafka_request request;
-    kafka_request_init(&request, broker, RD_KAFKA_ADMIN_OP_CREATETOPICS, KAFKA_REQUEST_MS);
+    AUTO(kafka_request_finish)
+    struct kafka_request request =
+        kafka_request_begin(broker, RD_KAFKA_ADMIN_OP_CREATETOPICS, KAFKA_REQUEST_MS);
     rd_kafka_CreateTopics(broker->probe.rk, &topic, 1, request.options, request.queue);
-    enum status status = kafka_request_wait(&request, name, error);
-    if (status == STATUS_OK) {
-        size_t answered = 0;
-        const rd_kafka_topic_result_t **results = rd_kafka_CreateTopics_result_topics(
-            rd_kafka_event_CreateTopics_result(request.answer), &answered);
-        ensure(answered == 1);
-        rd_kafka_resp_err_t code = rd_kafka_topic_result_error(results[0]);
-        const char *detail = rd_kafka_topic_result_error_string(results[0]);
-        if (code == RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR &&
-            has_brokers_for(broker, replication)) {
-            code = RD_KAFKA_RESP_ERR_BROKER_NOT_AVAILABLE;
-        }
-        if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
-            status = kafka_error_set(error, code, name, detail);
-        }
-    }
     rd_kafka_NewTopic_destroy(topic);
-    kafka_request_finish(&request);
-    return status;
+    TRY(kafka_request_wait(&request, name, error));
+    size_t answered = 0;
+    const rd_kafka_topic_result_t **results = rd_kafka_CreateTopics_result_topics(
+        rd_kafka_event_CreateTopics_result(request.answer), &answered);
+    ensure(answered == 1);
+    rd_kafka_resp_err_t code = rd_kafka_topic_result_error(results[0]);
+    if (code == RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR &&
+        has_brokers_for(broker, replication)) {
+        code = RD_KAFKA_RESP_ERR_BROKER_NOT_AVAILABLE;
+    }
+    return kafka_status(error, code, rd_kafka_topic_result_error_string(results[0]), "%s", name);
 }
 
 /* Each node learns of a new topic by itself, and the next command may ask any of them. One that
@@ -462,32 +445,26 @@ enum status kafka_topic_create(struct broker *base, const char *name, int32_t pa
                                size_t count, struct error *error)
 {
     ensure(count == 0 || properties != NULL);
-    enum status status =
-        create_once(of(base), name, partitions, replication, properties, count, error);
-    return status == STATUS_OK ? wait_leaders(of(base), name, partitions, error) : status;
+    TRY(create_once(kafka_of(base), name, partitions, replication, properties, count, error));
+    return wait_leaders(kafka_of(base), name, partitions, error);
 }
 
 enum status kafka_topic_delete(struct broker *base, const char *name, struct error *error)
 {
-    struct kafka_request request;
-    kafka_request_init(&request, of(base), RD_KAFKA_ADMIN_OP_DELETETOPICS, KAFKA_REQUEST_MS);
+    AUTO(kafka_request_finish)
+    struct kafka_request request =
+        kafka_request_begin(kafka_of(base), RD_KAFKA_ADMIN_OP_DELETETOPICS, KAFKA_REQUEST_MS);
     rd_kafka_DeleteTopic_t *topic = rd_kafka_DeleteTopic_new(name);
-    rd_kafka_DeleteTopics(of(base)->probe.rk, &topic, 1, request.options, request.queue);
-    enum status status = kafka_request_wait(&request, name, error);
-    if (status == STATUS_OK) {
-        size_t answered = 0;
-        const rd_kafka_topic_result_t **results = rd_kafka_DeleteTopics_result_topics(
-            rd_kafka_event_DeleteTopics_result(request.answer), &answered);
-        ensure(answered == 1);
-        rd_kafka_resp_err_t code = rd_kafka_topic_result_error(results[0]);
-        if (kafka_error_missing(code)) {
-            status = STATUS_NOT_FOUND;
-        } else if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
-            status =
-                kafka_error_set(error, code, name, rd_kafka_topic_result_error_string(results[0]));
-        }
-    }
+    rd_kafka_DeleteTopics(kafka_of(base)->probe.rk, &topic, 1, request.options, request.queue);
     rd_kafka_DeleteTopic_destroy(topic);
-    kafka_request_finish(&request);
-    return status;
+    TRY(kafka_request_wait(&request, name, error));
+    size_t answered = 0;
+    const rd_kafka_topic_result_t **results = rd_kafka_DeleteTopics_result_topics(
+        rd_kafka_event_DeleteTopics_result(request.answer), &answered);
+    ensure(answered == 1);
+    rd_kafka_resp_err_t code = rd_kafka_topic_result_error(results[0]);
+    return kafka_error_missing(code)
+               ? STATUS_NOT_FOUND
+               : kafka_status(error, code, rd_kafka_topic_result_error_string(results[0]), "%s",
+                              name);
 }

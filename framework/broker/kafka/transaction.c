@@ -15,10 +15,6 @@
 #include "broker/kafka/fence.h"
 #include "broker/kafka/producer.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <time.h>
-
 static struct kafka_producer *of(struct producer *base)
 {
     ensure(((struct kafka_producer *)base)->broker != NULL);
@@ -30,16 +26,9 @@ static struct kafka_producer *of(struct producer *base)
 static void *fence(void *opaque)
 {
     struct kafka_producer *producer = opaque;
-    ensure(producer->id != NULL);
-    struct error error = {0};
-    enum status status =
-        kafka_fence(&producer->handle, producer->broker, producer->id, &producer->stop, &error);
-    ensure(pthread_mutex_lock(&producer->lock) == 0);
-    producer->fence_status = status;
-    producer->fence_error = error;
-    producer->fenced = true;
-    ensure(pthread_cond_signal(&producer->changed) == 0);
-    ensure(pthread_mutex_unlock(&producer->lock) == 0);
+    producer->fence_status = kafka_fence(&producer->handle, producer->broker, producer->use,
+                                         &producer->stop, &producer->fence_error);
+    atomic_store(&producer->fenced, true);
     return NULL;
 }
 
@@ -63,38 +52,21 @@ void kafka_producer_unfence(struct kafka_producer *producer)
     }
 }
 
-static bool wait_fenced(struct kafka_producer *producer, int64_t timeout_ms)
-{
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    int64_t ns = until.tv_nsec + timeout_ms % 1000 * 1000000;
-    until.tv_sec += timeout_ms / 1000 + ns / 1000000000;
-    until.tv_nsec = ns % 1000000000;
-    ensure(pthread_mutex_lock(&producer->lock) == 0);
-    int code = 0;
-    while (!producer->fenced && code != ETIMEDOUT) {
-        code = pthread_cond_timedwait(&producer->changed, &producer->lock, &until);
-        ensure(code == 0 || code == ETIMEDOUT);
-    }
-    bool fenced = producer->fenced;
-    ensure(pthread_mutex_unlock(&producer->lock) == 0);
-    return fenced;
-}
-
 enum status kafka_ready(struct producer *base, int64_t timeout_ms, struct error *error)
 {
     struct kafka_producer *producer = of(base);
     if (producer->ready) {
         return STATUS_OK;
     }
-    if (producer->fencing) {
-        if (!wait_fenced(producer, timeout_ms)) {
+    int64_t until_ms = clock_monotonic_ms(clock_system()) + timeout_ms;
+    while (!atomic_load(&producer->fenced)) {
+        if (clock_monotonic_ms(clock_system()) >= until_ms) {
             return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
                              "fencing transactional.id %s is not answered yet", producer->id);
         }
-        ensure(pthread_join(producer->thread, NULL) == 0);
-        producer->fencing = false;
+        clock_sleep_ms(clock_system(), 1);
     }
+    kafka_producer_unfence(producer);
     if (producer->fence_status != STATUS_OK) {
         *error = producer->fence_error;
         return producer->fence_status;
@@ -109,15 +81,12 @@ enum status kafka_begin(struct producer *base, struct error *error)
 {
     struct kafka_producer *producer = of(base);
     ensure(producer->ready && producer->id != NULL && !producer->committing);
-    rd_kafka_error_t *answer = rd_kafka_begin_transaction(producer->handle.rk);
-    if (answer != NULL) {
-        return kafka_error_take(error, answer, "begin");
-    }
+    TRY(kafka_error_take(error, rd_kafka_begin_transaction(producer->handle.rk), "begin"));
     atomic_store(&producer->handle.added_us, 0);
     atomic_store(&producer->handle.refused, false);
     producer->transaction++;
     producer->since_flush = 0;
-    producer->failed = producer->refused = false;
+    producer->failed = false;
     producer->refused_count = 0;
     producer->failure = (struct error){0};
     return STATUS_OK;
@@ -139,7 +108,7 @@ enum status kafka_send_offsets(struct producer *base, struct consumer *consumer,
         producer->handle.rk, list, metadata,
         kafka_timeout(producer->broker->transaction_timeout_ms));
     rd_kafka_topic_partition_list_destroy(list);
-    return answer == NULL ? STATUS_OK : kafka_error_take(error, answer, "offsets");
+    return kafka_error_take(error, answer, "offsets");
 }
 
 /* A refusal costs 20 ms, so the gap grows by 2 ms with each, and shrinks by its 1024th without: at
@@ -172,35 +141,20 @@ enum status kafka_commit(struct producer *base, int64_t timeout_ms, struct error
         kafka_producer_committed(producer);
         return STATUS_OK;
     }
-    rd_kafka_resp_err_t code = rd_kafka_error_code(answer);
+    bool inconsistent = rd_kafka_error_code(answer) == RD_KAFKA_RESP_ERR__INCONSISTENT;
     enum status status = kafka_error_take(error, answer, "commit");
-    if (status == STATUS_RETRY) {
-        return status;
-    }
-    producer->committing = false;
-    bool unsure = asked_before || base->ops->suspect(base);
-    if (status == STATUS_ABORT && unsure && code != RD_KAFKA_RESP_ERR__INCONSISTENT) {
-        /* An earlier request may have committed: only the offsets can tell. */
-        error->status = status = STATUS_FATAL;
-        if (error->code == ERROR_OTHER) {
-            error->code = ERROR_FENCED;
-        }
-    }
-    return status;
+    producer->committing = status == STATUS_RETRY;
+    /* An earlier request may have committed: only the offsets can tell. */
+    bool unsure = (asked_before || base->ops->suspect(base)) && !inconsistent;
+    return status == STATUS_ABORT && unsure ? kafka_error_ends(error, RD_KAFKA_PRODUCER) : status;
 }
 
 enum status kafka_abort(struct producer *base, int64_t timeout_ms, struct error *error)
 {
     struct kafka_producer *producer = of(base);
     ensure(producer->ready);
-    rd_kafka_error_t *answer =
-        rd_kafka_abort_transaction(producer->handle.rk, kafka_timeout(timeout_ms));
-    if (answer == NULL) {
-        return STATUS_OK;
-    }
-    enum status status = kafka_error_take(error, answer, "abort");
-    if (status == STATUS_ABORT) { /* an abort that asks for an abort will not end */
-        error->status = status = STATUS_FATAL;
-    }
-    return status;
+    enum status status = kafka_error_take(
+        error, rd_kafka_abort_transaction(producer->handle.rk, kafka_timeout(timeout_ms)), "abort");
+    /* An abort that asks for an abort will not end. */
+    return status == STATUS_ABORT ? kafka_error_ends(error, RD_KAFKA_PRODUCER) : status;
 }

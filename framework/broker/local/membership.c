@@ -23,7 +23,7 @@ struct change {
 static enum status fenced(const struct local_membership *membership, struct error *error)
 {
     ensure(*membership->instance != 0);
-    return error_set(error, STATUS_FATAL, ERROR_FENCED_INSTANCE,
+    return error_set(error, STATUS_REOPEN, ERROR_FENCED_INSTANCE,
                      "group %s: another process took the instance id %s: give each its own "
                      "\"instance\"",
                      membership->group, membership->instance);

@@ -63,7 +63,7 @@ enum status local_membership_open(struct local_environment *environment,
 /** A dynamic member leaves; a static one's lease runs out. Takes NULL. */
 void local_membership_close(struct local_membership *membership);
 /** Looks at the group's row if anything was committed since; sets `news`.
- * STATUS_FATAL/ERROR_FENCED_INSTANCE. */
+ * STATUS_REOPEN/ERROR_FENCED_INSTANCE. */
 enum status local_membership_look(struct local_membership *membership, struct error *error);
 /** Takes the news: the phase moves as if the caller had been told. */
 enum local_news local_membership_tell(struct local_membership *membership);

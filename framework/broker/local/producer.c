@@ -83,7 +83,7 @@ static enum status fenced(struct local_producer *local, struct error *error)
     ensure(local->id != NULL);
     local->dead = true;
     return error_set(
-        error, STATUS_FATAL, ERROR_FENCED,
+        error, STATUS_REOPEN, ERROR_FENCED,
         "%s was fenced: a newer producer has this transactional.id, or its transaction "
         "outlived broker.transaction_timeout",
         local->id);
@@ -103,7 +103,7 @@ static enum status overdue(struct local_producer *local, struct error *error)
     }
     local->dead = true;
     return error_set(
-        error, STATUS_FATAL, ERROR_FENCED,
+        error, STATUS_REOPEN, ERROR_FENCED,
         "%s was fenced: its transaction was open for %lld ms, broker.transaction_timeout "
         "is %lld ms",
         local->id, (long long)age, (long long)local->timeout_ms);
