@@ -12,7 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { DAY_SIZE = 32 };
+enum { DAY_SIZE = 32, RULES = 6 };
 
 struct advice {
     const struct program *program;
@@ -59,9 +59,15 @@ static void note_record(void *opaque, const struct position *position,
 }
 
 /* A partition without a committed offset is read from its start, unless `start` says otherwise. */
-static enum status read_unread(struct advice *advice, struct positions *positions,
-                               struct error *error)
+static enum status gather(struct advice *advice, struct positions *positions, struct error *error)
 {
+    const struct graph *graph = advice->program->graph;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        advice->unread_ms[t] = INT64_MAX;
+        enum status status =
+            broker_topic_get(advice->broker, graph->topics[t].name, &advice->facts[t], error);
+        TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    }
     TRY(positions_open(advice->program, advice->broker, POSITIONS_SINKS, positions, error));
     for (size_t i = 0; i < positions->count; i++) {
         struct position *position = &positions->items[i];
@@ -76,29 +82,15 @@ static enum status read_unread(struct advice *advice, struct positions *position
     return positions_peek(positions, (struct peek){false, note_record, advice}, error);
 }
 
-static enum status gather(struct advice *advice, struct error *error)
-{
-    const struct graph *graph = advice->program->graph;
-    for (uint32_t t = 0; t < graph->topic_count; t++) {
-        advice->unread_ms[t] = INT64_MAX;
-        enum status status =
-            broker_topic_get(advice->broker, graph->topics[t].name, &advice->facts[t], error);
-        TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
-    }
-    struct positions positions;
-    enum status status = read_unread(advice, &positions, error);
-    positions_close(&positions);
-    return status;
-}
-
 /* ---- The rules ---- */
 
-static void day(int64_t time_ms, char text[DAY_SIZE])
+static const char *day(int64_t time_ms, char text[DAY_SIZE])
 {
     time_t seconds = time_ms / 1000;
     struct tm utc;
     ensure(gmtime_r(&seconds, &utc) != NULL);
     ensure(strftime(text, DAY_SIZE, "%Y-%m-%d", &utc) > 0);
+    return text;
 }
 
 static bool is_deleted_before(const struct broker_topic *facts, int64_t now_ms, int64_t time_ms)
@@ -106,105 +98,69 @@ static bool is_deleted_before(const struct broker_topic *facts, int64_t now_ms, 
     return facts->deleted && facts->retention_ms >= 0 && time_ms < now_ms - facts->retention_ms;
 }
 
-/* Each rule returns a warning about the topic, or NULL. */
-
-static char *unreplicated(const struct advice *advice, uint32_t topic)
-{
-    return advice->facts[topic].replicas != 1
-               ? NULL
-               : memory_text(
-                     "one replica: its records are lost with the disk of that broker, and "
-                     "while it is away all waits; give it 3 (kafka-reassign-partitions.sh)");
-}
-
-static char *unclean(const struct advice *advice, uint32_t topic)
-{
-    return !advice->facts[topic].unclean_leaders
-               ? NULL
-               : memory_text("unclean.leader.election.enable=true: a replica that lacks committed "
-                             "records may lead, and they are lost; set it to false");
-}
-
-static char *too_few_in_sync(const struct advice *advice, uint32_t topic)
-{
-    const struct broker_topic *facts = &advice->facts[topic];
-    return facts->replicas < 2 || facts->min_in_sync != 1
-               ? NULL
-               : memory_format("min.insync.replicas=1 with %" PRId32
-                               " replicas: a commit may be on "
-                               "one broker alone, and is lost with it; set it to 2",
-                               facts->replicas);
-}
-
-static char *lagging(const struct advice *advice, uint32_t topic)
-{
-    const struct broker_topic *facts = &advice->facts[topic];
-    char of[DAY_SIZE];
-    if (!is_deleted_before(facts, advice->now_ms, advice->unread_ms[topic])) {
-        return NULL;
-    }
-    day(advice->unread_ms[topic], of);
-    return memory_format("retention.ms=%" PRId64 ", but a record of %s is not read yet: Kafka "
-                         "deletes it any moment; raise retention.ms until the lag is gone",
-                         facts->retention_ms, of);
-}
-
-static char *dated_in_the_past(const struct advice *advice, uint32_t topic)
+/* Sets the text of each rule that the topic breaks. */
+static void apply_rules(const struct advice *advice, uint32_t topic, char *texts[RULES])
 {
     const struct broker_topic *facts = &advice->facts[topic];
     enum topic_role role = advice->program->graph->topics[topic].role;
-    char of[DAY_SIZE];
-    if ((role != TOPIC_SINK && role != TOPIC_DEAD_LETTER) || !facts->create_time ||
-        !is_deleted_before(facts, advice->now_ms, advice->event_ms)) {
-        return NULL;
+    char date[DAY_SIZE];
+    if (facts->replicas == 1) {
+        texts[0] =
+            memory_text("one replica: its records are lost with the disk of that broker, and "
+                        "while it is away all waits; give it 3 (kafka-reassign-partitions.sh)");
     }
-    day(advice->event_ms, of);
-    return memory_format("retention.ms=%" PRId64 ", but the sources are at %s, and results carry "
-                         "that time: Kafka deletes them within minutes; set retention.ms=-1",
-                         facts->retention_ms, of);
+    if (facts->unclean_leaders) {
+        texts[1] =
+            memory_text("unclean.leader.election.enable=true: a replica that lacks committed "
+                        "records may lead, and they are lost; set it to false");
+    }
+    if (facts->replicas >= 2 && facts->min_in_sync == 1) {
+        texts[2] =
+            memory_format("min.insync.replicas=1 with %" PRId32 " replicas: a commit may be on "
+                          "one broker alone, and is lost with it; set it to 2",
+                          facts->replicas);
+    }
+    if (is_deleted_before(facts, advice->now_ms, advice->unread_ms[topic])) {
+        texts[3] =
+            memory_format("retention.ms=%" PRId64 ", but a record of %s is not read yet: Kafka "
+                          "deletes it any moment; raise retention.ms until the lag is gone",
+                          facts->retention_ms, day(advice->unread_ms[topic], date));
+    }
+    if ((role == TOPIC_SINK || role == TOPIC_DEAD_LETTER) && facts->create_time &&
+        is_deleted_before(facts, advice->now_ms, advice->event_ms)) {
+        texts[4] =
+            memory_format("retention.ms=%" PRId64 ", but the sources are at %s, and results carry "
+                          "that time: Kafka deletes them within minutes; set retention.ms=-1",
+                          facts->retention_ms, day(advice->event_ms, date));
+    }
+    if ((role == TOPIC_REPARTITION || role == TOPIC_OUTLET) && facts->refuses_future) {
+        texts[5] =
+            memory_text("message.timestamp.after.max.ms is limited, so a record that is dated far "
+                        "ahead fails; set it to 9223372036854775807");
+    }
 }
 
-static char *refuses_future(const struct advice *advice, uint32_t topic)
+/* Topics with the same text share one warning. Frees the texts of the rule. */
+static void add_warnings(const struct graph *graph, char *(*texts)[RULES], int rule,
+                         json_t *warnings)
 {
-    enum topic_role role = advice->program->graph->topics[topic].role;
-    if ((role != TOPIC_REPARTITION && role != TOPIC_OUTLET) ||
-        !advice->facts[topic].refuses_future) {
-        return NULL;
-    }
-    return memory_text("message.timestamp.after.max.ms is limited, so a record that is dated far "
-                       "ahead fails; set it to 9223372036854775807");
-}
-
-/* Topics with the same text share one warning. */
-static void apply_rule(const struct advice *advice, char *(*rule)(const struct advice *, uint32_t),
-                       json_t *warnings)
-{
-    uint32_t count = advice->program->graph->topic_count;
-    char **texts = memory_allocate(count * sizeof *texts);
-    for (uint32_t t = 0; t < count; t++) {
-        texts[t] = rule(advice, t);
-    }
-    for (uint32_t t = 0; t < count; t++) {
-        struct buffer names = {0};
-        bool several = false;
-        for (uint32_t other = t + 1; texts[t] != NULL && other < count; other++) {
-            if (texts[other] != NULL && strcmp(texts[t], texts[other]) == 0) {
-                buffer_format(&names, ", %s", advice->program->graph->topics[other].name);
-                several = true;
-                free(texts[other]);
-                texts[other] = NULL;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        AUTO_FREE char *text = texts[t][rule];
+        AUTO(buffer_finish) struct buffer others = {0};
+        for (uint32_t other = t + 1; text != NULL && other < graph->topic_count; other++) {
+            if (texts[other][rule] != NULL && strcmp(text, texts[other][rule]) == 0) {
+                buffer_format(&others, ", %s", graph->topics[other].name);
+                free(texts[other][rule]);
+                texts[other][rule] = NULL;
             }
         }
-        if (texts[t] != NULL) {
-            (void)json_array_append_new(warnings,
-                                        json_sprintf("topic%s %s%s: %s", several ? "s" : "",
-                                                     advice->program->graph->topics[t].name,
-                                                     several ? buffer_text(&names) : "", texts[t]));
+        if (text != NULL) {
+            const char *plural = others.size > 0 ? "s" : "";
+            (void)json_array_append_new(warnings, json_sprintf("topic%s %s%s: %s", plural,
+                                                               graph->topics[t].name,
+                                                               buffer_text(&others), text));
         }
-        buffer_finish(&names);
-        free(texts[t]);
     }
-    free(texts);
 }
 
 enum status advice_give(const struct program *program, struct broker *broker, json_t *warnings,
@@ -215,22 +171,18 @@ enum status advice_give(const struct program *program, struct broker *broker, js
     if (program->config->broker.kind != CONFIG_BROKER_KAFKA) {
         return STATUS_OK;
     }
-    struct advice advice = {.program = program,
-                            .broker = broker,
-                            .now_ms = clock_wall_ms(clock_system()),
-                            .facts = memory_allocate(graph->topic_count * sizeof *advice.facts),
-                            .unread_ms =
-                                memory_allocate(graph->topic_count * sizeof *advice.unread_ms),
-                            .event_ms = INT64_MAX};
-    enum status status = gather(&advice, error);
-    if (status == STATUS_OK) {
-        char *(*const rules[])(const struct advice *, uint32_t) = {
-            unreplicated, unclean, too_few_in_sync, lagging, dated_in_the_past, refuses_future};
-        for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
-            apply_rule(&advice, rules[i], warnings);
-        }
+    AUTO_FREE struct broker_topic *facts = memory_allocate(graph->topic_count * sizeof *facts);
+    AUTO_FREE int64_t *unread_ms = memory_allocate(graph->topic_count * sizeof *unread_ms);
+    AUTO_FREE char *(*texts)[RULES] = memory_allocate(graph->topic_count * sizeof *texts);
+    AUTO(positions_close) struct positions positions = {0};
+    struct advice advice = {program, broker,    clock_wall_ms(clock_system()),
+                            facts,   unread_ms, .event_ms = INT64_MAX};
+    TRY(gather(&advice, &positions, error));
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        apply_rules(&advice, t, texts[t]);
     }
-    free(advice.facts);
-    free(advice.unread_ms);
-    return status;
+    for (int rule = 0; rule < RULES; rule++) {
+        add_warnings(graph, texts, rule, warnings);
+    }
+    return STATUS_OK;
 }

@@ -27,16 +27,15 @@ static struct outlet_options options_of(const struct program *program, size_t in
 enum status online_check_parameters(const struct program *program, struct error *error)
 {
     const struct config *config = program->config;
-    enum status status = STATUS_OK;
-    for (size_t i = 0; i < config->sink_count && status == STATUS_OK; i++) {
+    for (size_t i = 0; i < config->sink_count; i++) {
         const struct outlet_options options = options_of(program, i);
         struct error why;
         if (options.parameters != NULL && outlet_check(&options, &why) != STATUS_OK) {
-            status = place_error(config->sinks[i].place, error, "%s", why.text);
-            status = error_collect(config->mistakes, status, error);
+            enum status status = place_error(config->sinks[i].place, error, "%s", why.text);
+            TRY(error_collect(config->mistakes, status, error));
         }
     }
-    return status;
+    return STATUS_OK;
 }
 
 static enum status check_sink(const struct program *program, size_t index, struct error *error)

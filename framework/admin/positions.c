@@ -190,7 +190,7 @@ static void add_name(struct buffer *names, const char *name, const char **known,
 
 void positions_names(struct positions *positions, struct buffer *names)
 {
-    const char **known =
+    AUTO_FREE const char **known =
         memory_allocate((positions->count + positions->member_count + 1) * sizeof *known);
     size_t count = 0;
     for (size_t i = 0; i < positions->count; i++) {
@@ -207,7 +207,6 @@ void positions_names(struct positions *positions, struct buffer *names)
     if (count == 0) { /* The members are dynamic, and have not committed yet. */
         buffer_format(names, "%zu without a name", positions->member_count);
     }
-    free(known);
 }
 
 /* ---- The first unread record ---- */

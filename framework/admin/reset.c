@@ -72,7 +72,7 @@ static enum status commit_offsets(struct reset *reset, struct buffer *members, s
                          positions->config->application, buffer_text(members));
     }
     TRY(find_offsets(reset, false, error));
-    struct broker_offset *offsets = memory_allocate(positions->count * sizeof *offsets);
+    AUTO_FREE struct broker_offset *offsets = memory_allocate(positions->count * sizeof *offsets);
     size_t count = 0;
     for (size_t i = 0; i < positions->count; i++) {
         if (reset->offsets[i] >= 0) {
@@ -81,10 +81,8 @@ static enum status commit_offsets(struct reset *reset, struct buffer *members, s
                                                       reset->offsets[i], METADATA_RESET};
         }
     }
-    enum status status = broker_set_offsets(positions->broker, positions->config->application,
-                                            offsets, count, error);
-    free(offsets);
-    return status;
+    return broker_set_offsets(positions->broker, positions->config->application, offsets, count,
+                              error);
 }
 
 /* A static member (KIP-345) that has stopped, and any member that was killed, stays in the group
@@ -98,14 +96,13 @@ enum status reset_execute(struct reset *reset, struct error *error)
     TRY(positions_peek(&reset->positions, (struct peek){.all = true}, error));
     int64_t session_ms = reset->positions.config->broker.session_timeout_ms + GRACE_MS;
     int64_t begun_ms = clock_monotonic_ms(clock_system());
-    struct buffer members = {0};
-    enum status status = STATUS_OK;
+    AUTO(buffer_finish) struct buffer members = {0};
     for (bool logged = false;; clock_sleep_ms(clock_system(), AGAIN_MS)) {
-        status = commit_offsets(reset, &members, error);
+        enum status status = commit_offsets(reset, &members, error);
         bool runs = status == STATUS_ABORT && error->code == ERROR_NOT_OWNER;
         int64_t limit_ms = runs ? session_ms : status == STATUS_RETRY ? UNANSWERED_MS : 0;
         if (status == STATUS_OK || clock_monotonic_ms(clock_system()) - begun_ms >= limit_ms) {
-            break;
+            return status;
         }
         if (runs && !logged) {
             log_info("group",
@@ -115,8 +112,6 @@ enum status reset_execute(struct reset *reset, struct error *error)
             logged = true;
         }
     }
-    buffer_finish(&members);
-    return status;
 }
 
 void reset_finish(struct reset *reset)
@@ -128,7 +123,8 @@ void reset_finish(struct reset *reset)
 int64_t reset_store_size(const struct reset *reset)
 {
     const struct config *config = reset->positions.config;
-    char *directory = memory_format("%s/%s", config->state.directory, config->application);
+    AUTO_FREE char *directory =
+        memory_format("%s/%s", config->state.directory, config->application);
     char *const roots[] = {directory, NULL};
     FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
     int64_t size = 0;
@@ -141,6 +137,5 @@ int64_t reset_store_size(const struct reset *reset)
     if (tree != NULL) {
         (void)fts_close(tree);
     }
-    free(directory);
     return size;
 }

@@ -81,14 +81,6 @@ static enum status open_store(struct verify_task *task, struct error *error)
     return store_refresh(store->store, error); /* No snapshot is held during the long read. */
 }
 
-static void close_store(struct verify_store *store)
-{
-    buffer_finish(&store->change);
-    sorted_load_destroy(store->load);
-    store_close(store->store);
-    free(store->path);
-}
-
 static enum status note_change(struct verify_task *task, const char *table, struct bytes key,
                                const struct broker_record *record, struct error *error)
 {
@@ -218,7 +210,7 @@ static void compare_key(struct verify_task *task, const char *table, struct byte
     if (logged != NULL && logged->offset >= store->position.next) {
         store->newer += 1;
     } else if ((wanted.data == NULL) != (stored.data == NULL) || !bytes_equal(wanted, stored)) {
-        struct buffer text = {0};
+        AUTO(buffer_finish) struct buffer text = {0};
         buffer_format(&text, "%s, key ", table);
         show(&text, key);
         buffer_append_text(&text, ": the changelog says ");
@@ -226,7 +218,6 @@ static void compare_key(struct verify_task *task, const char *table, struct byte
         buffer_append_text(&text, ", the store ");
         show(&text, stored);
         add_difference(task, "%s", buffer_text(&text));
-        buffer_finish(&text);
     } else if (stored.data != NULL) {
         store->keys += table[0] != '.';
         store->timers += strcmp(table, ".timers") == 0;
@@ -415,11 +406,8 @@ static enum status read_on(struct verify_task *task, uint64_t wanted, int64_t ta
     for (uint64_t polls = 1; !task->ended || task->newest < wanted; polls++) {
         struct consumer_event event = {.kind = CONSUMER_NOTHING};
         enum status status = consumer_poll(task->verify->consumer, WAIT_MS, &event, error);
-        if (status == STATUS_RETRY) {
-            event.kind = CONSUMER_NOTHING;
-        } else {
-            TRY(status);
-        }
+        TRY(status == STATUS_RETRY ? STATUS_OK : status);
+        event.kind = status == STATUS_RETRY ? CONSUMER_NOTHING : event.kind;
         TRY(take_event(task, &event, error));
         bool idle = event.kind != CONSUMER_RECORD;
         int64_t now_ms = clock_monotonic_ms(clock_system());
@@ -466,7 +454,7 @@ static enum status fetch_offsets(struct verify_task *task, uint64_t wanted, stru
 {
     struct verify *verify = task->verify;
     const char *application = verify->program->config->application;
-    struct broker_offset *offsets = memory_allocate(task->input_count * sizeof *offsets);
+    AUTO_FREE struct broker_offset *offsets = memory_allocate(task->input_count * sizeof *offsets);
     int64_t until_ms = clock_monotonic_ms(clock_system()) + ANSWER_MS;
     enum status status;
     bool again;
@@ -491,7 +479,6 @@ static enum status fetch_offsets(struct verify_task *task, uint64_t wanted, stru
             clock_sleep_ms(clock_system(), WAIT_MS / 2);
         }
     } while (again);
-    free(offsets);
     return verify->stopped ? error_set(error, STATUS_FATAL, ERROR_STOPPED, "stopped") : status;
 }
 
@@ -632,7 +619,7 @@ struct verify_task *verify_task_create(struct verify *verify, uint32_t sub_topol
     task->task = task_create(verify->program, sub_topology, partition, NULL, NULL, NULL);
     task->inputs = memory_allocate(sub->input_count * sizeof *task->inputs);
     for (uint32_t i = 0; i < sub->input_count; i++) {
-        if (partition < verify->partitions[sub->inputs[i]]) {
+        if (partition < verify->topics[sub->inputs[i]].partition_count) {
             task->inputs[task->input_count++] =
                 (struct input){.topic = graph->topics[sub->inputs[i]].name, .partition = partition};
         }
@@ -650,7 +637,10 @@ void verify_task_destroy(struct verify_task *task)
     for (size_t i = 0; i < VERIFY_LISTED; i++) {
         free(task->differences[i]);
     }
-    close_store(&task->store);
+    buffer_finish(&task->store.change);
+    sorted_load_destroy(task->store.load);
+    store_close(task->store.store);
+    free(task->store.path);
     task_destroy(task->task);
     arena_finish(&task->arena);
     free(task->inputs);
@@ -664,7 +654,7 @@ enum status verify_open(struct verify *verify, const struct program *program, st
 {
     const struct graph *graph = program->graph;
     *verify = (struct verify){.program = program, .broker = broker, .stop_asked = stop_asked};
-    verify->partitions = memory_allocate(graph->topic_count * sizeof *verify->partitions);
+    verify->topics = memory_allocate(graph->topic_count * sizeof *verify->topics);
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         struct broker_topic facts = {0};
         const struct graph_topic *topic = &graph->topics[t];
@@ -673,14 +663,12 @@ enum status verify_open(struct verify *verify, const struct program *program, st
             continue;
         }
         enum status status = broker_topic_get(broker, topic->name, &facts, error);
-        if (status == STATUS_OK) { /* Wrong settings may have cost input records. */
-            status = prepare_check_settings(program->config, topic, &facts, error);
+        if (status != STATUS_NOT_FOUND) {
+            TRY(status);
+            /* Wrong settings may have cost input records. */
+            TRY(prepare_check_settings(program->config, topic, &facts, error));
+            verify->topics[t].partition_count = facts.partition_count;
         }
-        if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-            return status;
-        }
-        verify->partitions[t] =
-            status == STATUS_OK && graph_is_input(topic) ? facts.partition_count : 0;
     }
     return consumer_open(broker, &(struct consumer_options){0}, &verify->consumer, error);
 }
@@ -692,16 +680,11 @@ void verify_close(struct verify *verify)
         (void)rmdir(verify->scratch);
     }
     free(verify->scratch);
-    free(verify->partitions);
+    free(verify->topics);
 }
 
 int32_t verify_task_count(const struct verify *verify, uint32_t sub_topology)
 {
     const struct graph_sub_topology *sub = &verify->program->graph->sub_topologies[sub_topology];
-    int32_t tasks = 0;
-    for (uint32_t i = 0; i < sub->input_count; i++) {
-        int32_t partitions = verify->partitions[sub->inputs[i]];
-        tasks = partitions > tasks ? partitions : tasks;
-    }
-    return tasks;
+    return verify->topics[prepare_largest_input(verify->topics, sub)].partition_count;
 }

@@ -20,9 +20,9 @@ enum { VERIFY_LISTED = 8 }; /* Further differences of a task are only counted. *
 struct verify {
     const struct program *program;
     struct broker *broker;
-    struct consumer *consumer; /* belongs to no group */
-    int32_t *partitions;       /* of each input, by index of graph->topics */
-    char *scratch;             /* the directory of temporary files; NULL until one is needed */
+    struct consumer *consumer;  /* belongs to no group */
+    struct topic_facts *topics; /* the partition counts of the inputs, by index of graph->topics */
+    char *scratch;              /* the directory of temporary files; NULL until one is needed */
     bool (*stop_asked)(void);
     bool stopped; /* `stop_asked` has returned true */
 };

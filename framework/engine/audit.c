@@ -159,24 +159,23 @@ bool audit_differs(const struct audit_state *state, char *why, size_t size)
     for (uint32_t i = 0; marker != NULL && i < marker->offset_count; i++) {
         const struct marker_offset *at = &marker->offsets[i];
         const struct input *input = find_input(state, at);
+        if (input != NULL && input->committed != BROKER_NO_OFFSET &&
+            input->committed == at->offset) {
+            continue;
+        }
+        AUTO_FREE char *held =
+            memory_format("the state holds topic %s partition %" PRId32 " up to offset %" PRId64,
+                          at->topic, at->partition, at->offset);
         if (input == NULL) {
-            return audit_note(why, size,
-                              "the state holds topic %s partition %" PRId32 " up to offset %" PRId64
-                              ", which this topology does not read",
-                              at->topic, at->partition, at->offset);
+            return audit_note(why, size, "%s, which this topology does not read", held);
         }
-        if (input->committed == BROKER_NO_OFFSET) {
-            return audit_note(why, size,
-                              "the state holds topic %s partition %" PRId32 " up to offset %" PRId64
-                              ", but the group has committed nothing there (expired or deleted?)",
-                              at->topic, at->partition, at->offset);
-        }
-        if (input->committed != at->offset) {
-            return audit_note(why, size,
-                              "the state holds topic %s partition %" PRId32 " up to offset %" PRId64
-                              ", but the group's committed offset is %" PRId64,
-                              at->topic, at->partition, at->offset, input->committed);
-        }
+        return input->committed == BROKER_NO_OFFSET
+                   ? audit_note(
+                         why, size,
+                         "%s, but the group has committed nothing there (expired or deleted?)",
+                         held)
+                   : audit_note(why, size, "%s, but the group's committed offset is %" PRId64, held,
+                                input->committed);
     }
     for (size_t i = 0; i < state->input_count; i++) {
         if (input_differs(state, &state->inputs[i], why, size)) {

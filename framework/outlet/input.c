@@ -13,10 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert(sizeof(struct header) == sizeof(leat_header) &&
-                   offsetof(struct header, value) == offsetof(leat_header, value),
-               "headers pass through");
-
 enum { ASK_US = 10000000, LATENCY_SAMPLES = 64 /* of one batch */ };
 
 struct buffered {
@@ -181,22 +177,10 @@ bool input_is_pending(const struct input *input, int64_t end)
 
 /* ---- Schemas ---- */
 
-static leat_record record_of(const struct input *input, const struct broker_record *from)
-{
-    return (leat_record){.key = {from->key.data, from->key.size},
-                         .value = {from->value.data, from->value.size},
-                         .headers = (const leat_header *)from->headers,
-                         .header_count = from->header_count,
-                         .timestamp_ms = from->timestamp_ms,
-                         .topic = input->position.topic,
-                         .partition = input->position.partition,
-                         .offset = from->offset};
-}
-
 static enum status ask_registry(const struct input *input, const struct broker_record *read,
                                 struct writer_schemas *schemas, struct error *error)
 {
-    const leat_record record = record_of(input, read);
+    const leat_record record = record_view(read, input->position.topic, input->position.partition);
     return registry_schemas(input->sink->registry, input->sink->formats, record.topic, &record,
                             schemas, error);
 }
@@ -403,7 +387,7 @@ static size_t smaller(size_t a, size_t b)
 
 static leat_record view(const struct input *input, size_t index)
 {
-    return record_of(input, &at(input, index)->record);
+    return record_view(&at(input, index)->record, input->position.topic, input->position.partition);
 }
 
 static leat_bytes copy_bytes(struct arena *arena, leat_bytes bytes)
