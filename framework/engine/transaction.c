@@ -4,7 +4,7 @@
  *
  *   step 1  transaction_join  Begin. The broker learns of it with the first record or offset.
  *   step 2  transaction_add   Produce the outputs. State changes wait in each task's store, in an
- *                             open LMDB transaction.
+ *                             open LMDB transaction. Partials wait in its combiner until step 3.
  *   step 3  send_changes      Produce each task's changes and its commit marker (checkpoint.h) to
  *           flush             its changelog. Wait until every record is acknowledged.
  *   step 4  send_offsets      AddOffsetsToTxn and TxnOffsetCommit.
@@ -43,8 +43,9 @@ enum {
 
 /* Each record carries a tag, which the producer gives back if the broker refuses the record: 16
    bits for the slot of its input, one for a dead letter, and 47 for the input's offset. A timer has
-   the slot SLOT_LIMIT, and its index in `timers` as the offset. */
-#define TAG_CHANGELOG UINT64_MAX
+   the slot SLOT_LIMIT, and its index in `timers` as the offset. TAG_INTERNAL is for changelog
+   records and combined records, which have no single origin. */
+#define TAG_INTERNAL UINT64_MAX
 #define TAG_DEAD_LETTER (UINT64_C(1) << 47)
 #define TAG_OFFSET (TAG_DEAD_LETTER - 1)
 
@@ -283,9 +284,9 @@ enum status transaction_join(struct transaction *transaction, struct assigned_ta
 static enum status handle_refusal(struct transaction *transaction, uint64_t tag, bool exact,
                                   struct error *error)
 {
-    if (tag == TAG_CHANGELOG) {
+    if (tag == TAG_INTERNAL) {
         error->status = STATUS_FATAL;
-        return error_prefix(error, "a changelog refused a record (internal topics need "
+        return error_prefix(error, "an internal topic refused a record (they need "
                                    "max.message.bytes=17825792)");
     }
     if (!exact && transaction->work > 1) {
@@ -379,6 +380,9 @@ enum status transaction_add(struct transaction *transaction, const struct origin
     }
     size += task->changes.arena.total - assigned->changes_counted;
     assigned->changes_counted = task->changes.arena.total;
+    if (task->combiner != NULL) {
+        size += combiner_absorb(task->combiner, &task->outputs);
+    }
     for (struct task_output *output = task->outputs; output != NULL; output = output->next) {
         if (transaction->env->graph->topics[output->topic].timed) {
             watermark_add_header(task, output);
@@ -393,6 +397,17 @@ enum status transaction_add(struct transaction *transaction, const struct origin
     task_end_unit(task);
     transaction->work += 1;
     transaction->size += (int64_t)size;
+    return STATUS_OK;
+}
+
+static enum status send_combined(struct transaction *transaction, struct task *task,
+                                 struct error *error)
+{
+    struct task_output *output = combiner_drain(task->combiner);
+    for (; output != NULL; output = output->next) {
+        watermark_add_header(task, output);
+        TRY(send_output(transaction, output, TAG_INTERNAL, error));
+    }
     return STATUS_OK;
 }
 
@@ -435,7 +450,7 @@ static enum status send_changelog(struct transaction *transaction, const struct 
         .headers = first ? headers : headers + 1,
         .header_count = (first ? 1U : 0U) + (begins ? 1U : 0U),
         .timestamp_ms = env_wall_ms(transaction->env),
-        .origin = TAG_CHANGELOG,
+        .origin = TAG_INTERNAL,
     };
     return produce(transaction, &output, error);
 }
@@ -487,7 +502,7 @@ static enum status flush(struct transaction *transaction, struct error *error)
     do {
         enum status status = producer_flush(transaction->producer, 100, error);
         if (status == STATUS_BAD_RECORD) {
-            uint64_t tag = TAG_CHANGELOG;
+            uint64_t tag = TAG_INTERNAL;
             ensure(producer_refused(transaction->producer, &tag, error));
             return handle_refusal(transaction, tag, false, error);
         }
@@ -593,6 +608,9 @@ static enum status commit_at_broker(struct transaction *transaction, struct erro
 {
     TRY(send_held(transaction, error));
     FOR_EACH_TASK (assigned, transaction->assignment) {
+        if (assigned->in_transaction && assigned->task->combiner != NULL) {
+            TRY(send_combined(transaction, assigned->task, error));
+        }
         if (assigned->in_transaction) {
             watermark_prepare_commit(assigned);
         }

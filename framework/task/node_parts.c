@@ -92,7 +92,7 @@ enum status node_parts_parameters(struct program *program, size_t index, struct 
     const struct config_operator *part = &config->operators[index];
     const struct plugin *plugin = program->plugins[part->owner - config->operators];
     const struct parameters *of_owner = program->parameters[part->owner - config->operators];
-    if (part->part == CONFIG_PART_ROWS && of_owner == NULL) {
+    if (config_part_is_half(part->part) && of_owner == NULL) {
         return STATUS_OK;
     }
     enum status status = of_owner == NULL ? STATUS_OK : check_ports(part, plugin, error);
@@ -103,7 +103,7 @@ enum status node_parts_parameters(struct program *program, size_t index, struct 
     size_t count = part->param_count;
     memcpy(values, part->params, count * sizeof *values);
     /* After a mistake in the node its expressions are still checked, as those of a stream. */
-    if (part->part != CONFIG_PART_ROWS && of_owner != NULL &&
+    if (!config_part_is_half(part->part) && of_owner != NULL &&
         is_table_port(part, plugin, of_owner)) {
         values[count++] = (struct named_value){.name = "table",
                                                .value = {.kind = VALUE_BOOLEAN, .boolean = true},

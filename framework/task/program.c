@@ -272,8 +272,8 @@ enum status program_check(const struct program *program, struct error *error)
     enum status status = STATUS_OK;
     node_parts_warn(program);
     for (size_t i = 0; i < config->operator_count && status == STATUS_OK; i++) {
-        /* The part for rows has the parameters of its node, and so the same mistakes. */
-        if (program->parameters[i] != NULL && config->operators[i].part != CONFIG_PART_ROWS) {
+        /* A half of `aggregate` has the parameters of its node, and so the same mistakes. */
+        if (program->parameters[i] != NULL && !config_part_is_half(config->operators[i].part)) {
             struct graph_time_use ignored;
             status = check_init(program, (uint32_t)i, &ignored, error);
             status = error_collect(config->mistakes, status, error);

@@ -80,6 +80,7 @@ struct task *task_create(const struct program *program, uint32_t sub_topology, i
     changes_init(&task->changes);
     task->outputs_tail = &task->outputs;
     task->times = node_times_create(program->graph, sub_topology);
+    task->combiner = combiner_create(program->graph, sub_topology);
     task->tables = memory_allocate(OWN_TABLES * sizeof *task->tables);
     task->tables[TIMER_TABLE].name = memory_text(".timers");
     task->tables[FORMAT_TABLE].name = memory_text(".formats");
@@ -112,6 +113,7 @@ void task_destroy(struct task *task)
     free(task->instances);
     free(task->by_node);
     free(task->undo);
+    combiner_destroy(task->combiner);
     codec_destroy(task->codec);
     node_times_destroy(task->times);
     changes_finish(&task->changes);
@@ -249,6 +251,7 @@ void task_abort(struct task *task)
     task->commit_requested = false;
     task->doom = STATUS_OK;
     changes_reset(&task->changes);
+    combiner_clear(task->combiner);
     task_end_unit(task);
     task_forget_timers(task);
 }
@@ -331,7 +334,6 @@ static inline struct task_output *add_output(struct task *task, uint32_t topic, 
     output->next = NULL;
     *task->outputs_tail = output;
     task->outputs_tail = &output->next;
-    task->output_count += 1;
     return output;
 }
 

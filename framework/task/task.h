@@ -25,6 +25,7 @@
 #include "metrics/meters.h"
 #include "state/store.h"
 #include "task/changes.h"
+#include "task/combiner.h"
 #include "task/key_sample.h"
 #include "task/node_times.h"
 #include "task/program.h"
@@ -157,7 +158,6 @@ struct task {
     struct undo *undo;
     size_t undo_count, undo_capacity;
     struct task_output *outputs, **outputs_tail;
-    size_t output_count;
     const leat_record *origin; /* NULL in a timer's unit */
     int64_t wall_ms;
     bool failed;
@@ -169,6 +169,8 @@ struct task {
     leat_record given;     /* in a timer's unit: what its failing node was given, or the timer */
     struct leat_cursor *cursors;
     bool commit_requested;
+
+    struct combiner *combiner; /* may be NULL */
 
     struct codec *codec; /* NULL unless a sink of the task has a format */
     bool round_trip;     /* for tests: what a sink encodes is decoded again */

@@ -165,7 +165,6 @@ static void drop_outputs(struct task *task)
 {
     task->outputs = NULL;
     task->outputs_tail = &task->outputs;
-    task->output_count = 0;
 }
 
 /* Undoes the unit's writes, newest first. The entries of `changes` keep their place. */
@@ -222,6 +221,7 @@ void task_committed(struct task *task)
 {
     task->unflushed += 1 + weigh(&task->changes); /* the position has changed in any case */
     changes_reset(&task->changes);
+    combiner_clear(task->combiner);
     task->commit_requested = false;
 }
 

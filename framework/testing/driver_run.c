@@ -39,6 +39,13 @@ static void keep_task_output(leat_driver *driver, const struct task_output *outp
     driver->outputs[driver->output_count - 1].time_ms = topic->timed ? output->time_ms : NO_TIME;
 }
 
+static void keep_task_outputs(leat_driver *driver, const struct task_output *outputs)
+{
+    for (const struct task_output *output = outputs; output != NULL; output = output->next) {
+        keep_task_output(driver, output);
+    }
+}
+
 /* ---- Units ---- */
 
 /* The driver keeps the text of the first failure in a call. */
@@ -80,10 +87,13 @@ enum status driver_commit(leat_driver *twin)
 static enum status settle(leat_driver *driver, struct task *task, enum status status)
 {
     struct error error;
-    if (status == STATUS_OK) {
-        for (const struct task_output *o = task->outputs; o != NULL; o = o->next) {
-            keep_task_output(driver, o);
-        }
+    if (status == STATUS_OK && task->combiner != NULL) {
+        /* A call shows all of its results, so only the outputs of one unit are combined. */
+        (void)combiner_absorb(task->combiner, &task->outputs);
+        keep_task_outputs(driver, task->outputs);
+        keep_task_outputs(driver, combiner_drain(task->combiner));
+    } else if (status == STATUS_OK) {
+        keep_task_outputs(driver, task->outputs);
     }
     task_end_unit(task);
     if (status == STATUS_OK || status == STATUS_BAD_RECORD) {

@@ -65,16 +65,23 @@ struct config_feeds {
 /**
  * `where`, `by`, `having`, `select` and `table` of an operator node are expanded into *parts*:
  * operators and repartitions that stand behind those of the file in the arrays of the config. A
- * record passes `before`, `rows` and `repartition` of its input, then the node, and from the first
- * output `after`. Operator parts have the name and the error policy of their node. No part has
- * feeds, and no feed can name one: the graph links them.
+ * record passes `before`, `rows` or `combine`, and `repartition` of its input, then the node, and
+ * from the first output `after`. Operator parts have the name and the error policy of their node.
+ * No part has feeds, and no feed can name one: the graph links them.
  */
 enum config_part {
-    CONFIG_PART_NONE,   /* The file has this node. */
-    CONFIG_PART_BEFORE, /* It evaluates `where` and `by` of one input. */
-    CONFIG_PART_ROWS,   /* It keeps the rows of a table for `aggregate`. */
-    CONFIG_PART_AFTER   /* It evaluates `having` and `select`. */
+    CONFIG_PART_NONE,    /* The file has this node. */
+    CONFIG_PART_BEFORE,  /* It evaluates `where` and `by` of one input. */
+    CONFIG_PART_ROWS,    /* It keeps the rows of a table for `aggregate`. */
+    CONFIG_PART_COMBINE, /* It reduces records to what `aggregate` takes from them. */
+    CONFIG_PART_AFTER    /* It evaluates `having` and `select`. */
 };
+
+/** Whether the part is a half of `aggregate`, with the parameters of its node. */
+static inline bool config_part_is_half(enum config_part part)
+{
+    return part == CONFIG_PART_ROWS || part == CONFIG_PART_COMBINE;
+}
 
 /** One of these keys, or one entry of its object form. */
 struct config_clause {
@@ -101,7 +108,7 @@ struct config_step {
 struct config_input {
     const char *port;
     struct config_feeds from;
-    const struct config_operator *before, *rows; /* Each of these parts may be NULL. */
+    const struct config_operator *before, *rows, *combine; /* Each of these parts may be NULL. */
     const struct config_repartition *repartition;
 };
 

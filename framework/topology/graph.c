@@ -285,6 +285,7 @@ static struct graph_edge link_parts(const struct graph_build *build,
     const struct config *config = build->config;
     const uint32_t parts[] = {
         input->repartition == NULL ? GRAPH_NONE : repartition_node(config, input->repartition),
+        input->combine == NULL ? GRAPH_NONE : operator_node(config, input->combine),
         input->rows == NULL ? GRAPH_NONE : operator_node(config, input->rows),
         input->before == NULL ? GRAPH_NONE : operator_node(config, input->before)};
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {

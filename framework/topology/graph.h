@@ -50,7 +50,8 @@ struct graph_topic {
     bool timed;     /* a repartition that leads to a timed node, also through other repartitions */
     bool awaited;   /* It is a table that `by` regroups, and other inputs wait for its writers. */
     bool wins_ties; /* Of records with equal timestamps, a task takes those of this topic first. */
-    bool looped;    /* a repartition whose readers also write it, be it through other tasks */
+    bool takes_partials; /* A part `combine` writes it. */
+    bool looped;         /* a repartition whose readers also write it, be it through other tasks */
 };
 
 /** What the graph must know of an operator's descriptor; from the plugin, given by the caller in
@@ -131,10 +132,11 @@ struct graph_sub_topology {
     const char *name; /* its first source or repartition in byte order */
     char *changelog;  /* <application>-<name>-changelog; NULL when stateless */
     uint32_t changelog_topic;
-    bool stateful;  /* one of its operators has a store or a timer callback */
-    bool publishes; /* other tasks wait for its committed offsets (engine/watermark.c) */
-    bool looped;    /* it reads a looped repartition */
-    bool awaits;    /* it reads an awaited repartition */
+    bool stateful;       /* one of its operators has a store or a timer callback */
+    bool publishes;      /* other tasks wait for its committed offsets (engine/watermark.c) */
+    bool takes_partials; /* A part `combine` writes it. */
+    bool looped;         /* it reads a looped repartition */
+    bool awaits;         /* it reads an awaited repartition */
     struct graph_clock *clocks; /* the first ones are those of `inputs` */
     uint32_t clock_count;
     uint32_t *nodes; /* operators and sinks and written repartitions, in `order` */

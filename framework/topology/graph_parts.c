@@ -159,6 +159,8 @@ static void add_repartitions(struct graph *graph, enum config_partition partitio
                 topic->partitions = given->partitions;
                 topic->partition = partition;
                 topic->partitioner = given->partitioner;
+                topic->takes_partials =
+                    given->owner != NULL && given->owner->inputs->combine != NULL;
             }
         }
     }

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-# What aggregate shares with part_rows, the first half of an aggregate over a table.
-add_library(operators_aggregate STATIC arguments.c columns.c deviation.c distinct.c equality.c lists.c
+# What aggregate shares with its halves before a repartition: part_rows for a table, and part_combine for a stream.
+add_library(operators_aggregate STATIC arguments.c arrivals.c columns.c deviation.c distinct.c equality.c lists.c
     numbers.c panes.c parameters.c results.c sessions.c syntax.c tables.c totals.c windows.c)
 set_target_properties(operators_aggregate PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_aggregate PUBLIC operators_sql PRIVATE leat_flags)
 
-foreach(plugin aggregate part_rows)
+foreach(plugin aggregate part_combine part_rows)
     leat_add_operator(${plugin} ${plugin}.c)
     target_link_libraries(${plugin} PRIVATE operators_aggregate)
 endforeach()
@@ -14,5 +14,5 @@ if(LEAT_TESTS)
         leat_add_test(${test} LABEL operator SOURCES aggregate.c LINK leat_testing operators_aggregate)
     endforeach()
     target_sources(test_columns PRIVATE test_jobs.c)
-    add_dependencies(test_columns aggregate part_clause part_rows) # test_jobs.c loads them
+    add_dependencies(test_columns aggregate part_clause part_combine part_rows) # test_jobs.c loads them
 endif()

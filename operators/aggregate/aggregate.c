@@ -13,6 +13,7 @@
 
 struct aggregate {
     bool sum;
+    bool regrouped;         /* The node has `by`. */
     struct numbers numbers; /* of the running sum */
     leat_store *state;      /* NULL = by windows */
     struct windows windows;
@@ -74,7 +75,8 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     bool table = leat_param_bool(ctx, "table");
-    bool running = !windowed && !table && leat_param_count(ctx, "columns") == 0;
+    bool running = !windows_are_used(ctx);
+    aggregate->regrouped = leat_param_count(ctx, "by") > 0;
     leat_status status =
         running ? running_open(ctx, aggregate) : windows_open(ctx, "windows", &aggregate->windows);
     if (status == LEAT_OK && (running || table)) {
@@ -165,13 +167,19 @@ static leat_status running_process(struct aggregate *aggregate, leat_context *ct
 static leat_status aggregate_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct aggregate *aggregate = self;
-    leat_status status = LEAT_OK;
+    struct arrivals arrivals;
+    /* A running count has the hash 0, and a running sum gets no partials. */
+    uint32_t hash = aggregate->sum ? 1 : aggregate->windows.hash;
+    leat_status status = arrivals_open(&arrivals, ctx, record, aggregate->regrouped, hash);
+    if (status != LEAT_OK) {
+        return status;
+    }
     if (aggregate->state != NULL) {
         status = running_process(aggregate, ctx, record);
     } else if (aggregate->windows.columns.table) {
         status = tables_process_change(&aggregate->windows, ctx, record);
     } else {
-        status = windows_process(&aggregate->windows, ctx, record);
+        status = windows_process(&aggregate->windows, ctx, &arrivals);
     }
     if (status == LEAT_OK) {
         leat_report_key(ctx, record->key, LEAT_KEY_STATE);

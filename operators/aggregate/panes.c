@@ -143,16 +143,39 @@ static leat_status update_windows(const struct windows *windows, leat_context *c
 
 /* ---- Records ---- */
 
-leat_status pane_process(const struct windows *windows, leat_context *ctx,
-                         const leat_record *record)
+int64_t pane_close_time(const struct windows *windows, int64_t time)
 {
+    return instant(windows, pane_start(windows, time) + windows->advance) + windows->grace;
+}
+
+/* Adds the next record. Those after it follow if they belong to the pane and need no report. */
+static leat_status add_records(const struct windows *windows, leat_context *ctx,
+                               struct arrivals *arrivals, int64_t start, struct total *totals)
+{
+    leat_status status = windows_add_record(windows, ctx, arrivals, pane_time(start), totals);
+    if (!arrivals->more || windows->update) {
+        return status;
+    }
+    int64_t from = instant(windows, start), to = instant(windows, start + windows->advance);
+    bool open = to + windows->grace > leat_stream_time(ctx);
+    while (status == LEAT_OK && open && arrivals->more && arrivals->time >= from &&
+           arrivals->time < to) {
+        status = windows_add_record(windows, ctx, arrivals, pane_time(start), totals);
+    }
+    return status;
+}
+
+leat_status pane_process(const struct windows *windows, leat_context *ctx,
+                         struct arrivals *arrivals)
+{
+    const leat_record *record = arrivals->record;
     bool timed = windows->kind != WINDOW_NONE;
-    int64_t start = timed ? pane_start(windows, record->timestamp_ms) : 0;
+    int64_t start = timed ? pane_start(windows, arrivals->time) : 0;
     if (timed &&
         instant(windows, start + windows->advance) + windows->grace <= leat_stream_time(ctx)) {
         int64_t first_end = instant(windows, start + windows->advance);
         if (instant(windows, start + windows->size) + windows->grace <= leat_stream_time(ctx)) {
-            return windows_late(ctx, record, first_end);
+            return windows_late(windows, ctx, arrivals, first_end);
         }
         leat_report_late(ctx, LEAT_LATE_IN_PART, leat_stream_time(ctx) - first_end + 1);
     }
@@ -164,7 +187,7 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
         status = windows_add(windows, ctx, before, totals);
     }
     if (status == LEAT_OK || begins) {
-        status = windows_add_record(windows, ctx, record, pane_time(start), totals);
+        status = add_records(windows, ctx, arrivals, start, totals);
     }
     if (status == LEAT_OK) {
         status = windows_put(windows, ctx, key, 0, totals);

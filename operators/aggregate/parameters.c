@@ -28,6 +28,6 @@ const leat_param aggregate_parameters[] = {
      "the input is a table: a record replaces the row of its key, and a tombstone deletes it"},
     {"having", LEAT_PARAM_STRING, "",
      "an expression that a result must pass; written beside `use`"},
-    {"by", LEAT_PARAM_LIST, "", "what the rows of a table are grouped by; written beside `use`"},
+    {"by", LEAT_PARAM_LIST, "", "what records or rows are grouped by; written beside `use`"},
     {0},
 };

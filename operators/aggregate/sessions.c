@@ -16,16 +16,16 @@ struct joined {
     bool due; /* one of them should be closed by now */
 };
 
-/* When a session with this last time is closed. */
-static int64_t close_time(const struct windows *windows, int64_t last)
+int64_t session_close_time(const struct windows *windows, int64_t last)
 {
     return last + 1 + windows->gap + windows->grace;
 }
 
-static leat_status find(const struct windows *windows, leat_context *ctx, const leat_record *record,
-                        struct joined *joined)
+static leat_status find(const struct windows *windows, leat_context *ctx,
+                        const struct arrivals *arrivals, struct joined *joined)
 {
-    int64_t time = record->timestamp_ms;
+    const leat_record *record = arrivals->record;
+    int64_t time = arrivals->time;
     leat_cursor *cursor = NULL;
     leat_bytes key, value;
     *joined = (struct joined){.start = time, .last = time};
@@ -42,7 +42,7 @@ static leat_status find(const struct windows *windows, leat_context *ctx, const 
         joined->starts[joined->count++] = start;
         joined->start = start < joined->start ? start : joined->start;
         joined->last = last > joined->last ? last : joined->last;
-        joined->due = joined->due || close_time(windows, last) <= leat_stream_time(ctx);
+        joined->due = joined->due || session_close_time(windows, last) <= leat_stream_time(ctx);
     }
     leat_cursor_close(cursor);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
@@ -51,7 +51,7 @@ static leat_status find(const struct windows *windows, leat_context *ctx, const 
 static leat_status set_timer(const struct windows *windows, leat_context *ctx, int64_t last,
                              leat_bytes stored_key)
 {
-    return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, close_time(windows, last), stored_key);
+    return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, session_close_time(windows, last), stored_key);
 }
 
 static leat_status merge_distinct(const struct windows *windows, leat_context *ctx, leat_bytes key,
@@ -108,13 +108,51 @@ static leat_status update(const struct windows *windows, leat_context *ctx,
                            begins(joined));
 }
 
-leat_status session_process(const struct windows *windows, leat_context *ctx,
-                            const leat_record *record)
+/* Where the key's next stored session begins; INT64_MAX if there is none. */
+static leat_status find_next_start(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                                   int64_t last, int64_t *start)
 {
+    leat_cursor *cursor = NULL;
+    leat_bytes found, value;
+    leat_status status = leat_scan(windows->store, windows_key(ctx, key, last + 1),
+                                   windows_key(ctx, key, INT64_MAX), 0, &cursor);
+    if (status == LEAT_OK) {
+        status = leat_next(cursor, &found, &value);
+    }
+    *start = status == LEAT_OK ? windows_time(found) : INT64_MAX;
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+/* Adds the next record, and those after it that keep the start and touch no other session. */
+static leat_status add_records(const struct windows *windows, leat_context *ctx,
+                               struct arrivals *arrivals, struct joined *joined,
+                               struct total *totals)
+{
+    int64_t next_start = INT64_MAX;
+    leat_status status = windows_add_record(windows, ctx, arrivals, arrivals->time, totals);
+    if (status != LEAT_OK || !arrivals->more || windows->update) {
+        return status;
+    }
+    status = find_next_start(windows, ctx, arrivals->record->key, joined->last, &next_start);
+    while (status == LEAT_OK && arrivals->more && arrivals->time >= joined->start &&
+           arrivals->time <= joined->last + windows->gap &&
+           arrivals->time + windows->gap < next_start) {
+        joined->last = arrivals->time > joined->last ? arrivals->time : joined->last;
+        status = windows_add_record(windows, ctx, arrivals, arrivals->time, totals);
+    }
+    return status;
+}
+
+leat_status session_process(const struct windows *windows, leat_context *ctx,
+                            struct arrivals *arrivals)
+{
+    const leat_record *record = arrivals->record;
     struct joined joined;
-    leat_status status = find(windows, ctx, record, &joined);
-    if (status == LEAT_OK && close_time(windows, joined.last) <= leat_stream_time(ctx)) {
-        return windows_late(ctx, record, close_time(windows, joined.last) - windows->grace);
+    leat_status status = find(windows, ctx, arrivals, &joined);
+    if (status == LEAT_OK && session_close_time(windows, joined.last) <= leat_stream_time(ctx)) {
+        return windows_late(windows, ctx, arrivals,
+                            session_close_time(windows, joined.last) - windows->grace);
     }
     struct total *totals = totals_none(ctx, &windows->columns);
     leat_bytes key = windows_key(ctx, record->key, joined.start);
@@ -122,7 +160,7 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
         status = merge(windows, ctx, record->key, &joined, totals);
     }
     if (status == LEAT_OK) {
-        status = windows_add_record(windows, ctx, record, record->timestamp_ms, totals);
+        status = add_records(windows, ctx, arrivals, &joined, totals);
     }
     if (status == LEAT_OK) {
         status = windows_put(windows, ctx, key, joined.last, totals);
@@ -148,7 +186,7 @@ leat_status session_timer(const struct windows *windows, leat_context *ctx, cons
     if (!stored_take_time(&after_last, &last) || !stored_key_take(ctx, &rest, &result.key)) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "a stored session ends too early");
     }
-    if (close_time(windows, last) > timer->time_ms) {
+    if (session_close_time(windows, last) > timer->time_ms) {
         return set_timer(windows, ctx, last, timer->key);
     }
     struct total *totals = totals_none(ctx, &windows->columns);

@@ -432,7 +432,9 @@ static leat_status open_changed(leat_context *ctx, void **self)
 
 static leat_status process_changed(void *self, leat_context *ctx, const leat_record *record)
 {
-    return windows_process(self, ctx, record);
+    struct arrivals arrivals;
+    (void)arrivals_open(&arrivals, ctx, record, false, 0);
+    return windows_process(self, ctx, &arrivals);
 }
 
 static leat_status time_changed(void *self, leat_context *ctx, const leat_timer *timer)

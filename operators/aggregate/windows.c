@@ -8,6 +8,7 @@
 #include <string.h>
 
 enum { OVERLAP_LIMIT = 1000, HASH_SIZE = 4, TIME_SIZE = 8 };
+enum { OUTPUT_LATE = 1, OUTPUT_NONE = 2 /* There is no such output, so it counts as dropped. */ };
 
 /* No sum of a timestamp and durations leaves 64 bits. */
 static const int64_t time_limit = INT64_C(1) << 60;
@@ -211,7 +212,13 @@ static leat_status open_stores(leat_context *ctx, const char *store, struct wind
     return status == LEAT_OK ? check_store(windows, ctx) : status;
 }
 
-leat_status windows_open(leat_context *ctx, const char *store, struct windows *windows)
+bool windows_are_used(leat_context *ctx)
+{
+    return strcmp(leat_param_string(ctx, "window"), "none") != 0 || leat_param_bool(ctx, "table") ||
+           leat_param_count(ctx, "columns") > 0;
+}
+
+leat_status windows_plan(leat_context *ctx, struct windows *windows)
 {
     *windows = (struct windows){0};
     leat_status status = read_parameters(ctx, windows);
@@ -226,7 +233,12 @@ leat_status windows_open(leat_context *ctx, const char *store, struct windows *w
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     windows->hash = hash_of(ctx, windows);
-    status = open_zone(ctx, windows);
+    return open_zone(ctx, windows);
+}
+
+leat_status windows_open(leat_context *ctx, const char *store, struct windows *windows)
+{
+    leat_status status = windows_plan(ctx, windows);
     return status == LEAT_OK ? open_stores(ctx, store, windows) : status;
 }
 
@@ -240,9 +252,21 @@ void windows_close(struct windows *windows)
 
 /* ---- Callbacks ---- */
 
-leat_status windows_process(const struct windows *windows, leat_context *ctx,
-                            const leat_record *record)
+bool windows_are_open(const struct windows *windows, leat_context *ctx, int64_t time)
 {
+    if (time <= 0 || time > time_limit) {
+        return false;
+    }
+    return windows->kind == WINDOW_NONE ||
+           leat_stream_time(ctx) < (windows->kind == WINDOW_SESSION
+                                        ? session_close_time(windows, time)
+                                        : pane_close_time(windows, time));
+}
+
+leat_status windows_process(const struct windows *windows, leat_context *ctx,
+                            struct arrivals *arrivals)
+{
+    const leat_record *record = arrivals->record;
     bool timed = windows->kind != WINDOW_NONE || windows->columns.by_time;
     if (record->key.data == NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; aggregate works per key");
@@ -252,8 +276,18 @@ leat_status windows_process(const struct windows *windows, leat_context *ctx,
                          "the timestamp is %" PRId64 "; aggregate needs a time for this",
                          record->timestamp_ms);
     }
-    return windows->kind == WINDOW_SESSION ? session_process(windows, ctx, record)
-                                           : pane_process(windows, ctx, record);
+    leat_status status = LEAT_OK;
+    while (status == LEAT_OK && arrivals->more) {
+        status = windows->kind == WINDOW_SESSION ? session_process(windows, ctx, arrivals)
+                                                 : pane_process(windows, ctx, arrivals);
+    }
+    if (status == LEAT_ERR_RECORD && arrivals->kind == PARTIALS_COMBINABLE) {
+        return leat_fail(ctx, status,
+                         "a sum would have more than %d digits; this record stands for all with "
+                         "its key that one transaction sent to the repartition",
+                         LEAT_NUMBER_DIGITS);
+    }
+    return status;
 }
 
 leat_status windows_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
@@ -314,17 +348,17 @@ leat_status windows_load(const struct windows *windows, leat_context *ctx, leat_
 }
 
 leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
-                               const leat_record *record, int64_t time, struct total *totals)
+                               struct arrivals *arrivals, int64_t time, struct total *totals)
 {
-    struct total *one = memset(windows->one, 0, windows->columns.count * sizeof *one);
-    leat_status status = totals_read(ctx, &windows->columns, record, one);
+    struct total *one = windows->one;
+    leat_status status = arrivals_take(arrivals, ctx, &windows->columns, one);
     if (status == LEAT_OK) {
         status = totals_add(ctx, &windows->columns, totals, one);
     }
     if (status != LEAT_OK || !windows->columns.distinct) {
         return status;
     }
-    const struct distinct distinct = windows_distinct(windows, ctx, record->key);
+    const struct distinct distinct = windows_distinct(windows, ctx, arrivals->record->key);
     return distinct_add(&distinct, totals, one, time);
 }
 
@@ -342,9 +376,17 @@ leat_status windows_forward(const struct windows *windows, leat_context *ctx, le
     return results_forward(windows->results, ctx, &record, start, first);
 }
 
-leat_status windows_late(leat_context *ctx, const leat_record *record, int64_t end)
+/* Partials are sent only while nothing takes the output `late`. They can be late all the same, if
+ * the watermark has passed a partition that was idle. */
+leat_status windows_late(const struct windows *windows, leat_context *ctx,
+                         struct arrivals *arrivals, int64_t end)
 {
-    leat_report_late(ctx, 1, leat_stream_time(ctx) - end + 1);
+    bool whole = arrivals->kind == PARTIALS_NONE;
+    leat_report_late(ctx, whole ? OUTPUT_LATE : OUTPUT_NONE, leat_stream_time(ctx) - end + 1);
     leat_count(ctx, "late", 1);
-    return leat_forward(ctx, 1, record);
+    if (!whole) {
+        return arrivals_take(arrivals, ctx, &windows->columns, windows->one);
+    }
+    arrivals->more = false;
+    return leat_forward(ctx, OUTPUT_LATE, arrivals->record);
 }

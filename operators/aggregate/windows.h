@@ -12,6 +12,7 @@
 #ifndef LEAT_AGGREGATE_WINDOWS_H
 #define LEAT_AGGREGATE_WINDOWS_H
 
+#include "arrivals.h"
 #include "distinct.h"
 #include "results.h"
 
@@ -34,11 +35,17 @@ struct windows {
 
 /** Refuses durations that this kind of window lacks, or has no use for. */
 leat_status windows_check_durations(leat_context *ctx, const char *kind);
+/** False: the parameters ask for a running count or sum in decimal text. */
+bool windows_are_used(leat_context *ctx);
 /** Reads and checks the parameters. Close the windows also after a failure. */
+leat_status windows_plan(leat_context *ctx, struct windows *windows);
+/** The same, and opens the stores. */
 leat_status windows_open(leat_context *ctx, const char *store, struct windows *windows);
 void windows_close(struct windows *windows);
+/** Whether the timestamp is valid, and late for none of its windows by the stream time. */
+bool windows_are_open(const struct windows *windows, leat_context *ctx, int64_t time);
 leat_status windows_process(const struct windows *windows, leat_context *ctx,
-                            const leat_record *record);
+                            struct arrivals *arrivals);
 leat_status windows_timer(const struct windows *windows, leat_context *ctx,
                           const leat_timer *timer);
 
@@ -60,9 +67,9 @@ leat_status windows_add(const struct windows *windows, leat_context *ctx, leat_b
 /** Reads the totals of a stored value as totals_load does, and moves on. */
 leat_status windows_load(const struct windows *windows, leat_context *ctx, leat_bytes *value,
                          struct total *totals);
-/** Adds a record to the totals of a pane or session. `time` is that of distinct_add. */
+/** Adds the next record to the totals of a pane or session. `time` is that of distinct_add. */
 leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
-                               const leat_record *record, int64_t time, struct total *totals);
+                               struct arrivals *arrivals, int64_t time, struct total *totals);
 static inline struct distinct windows_distinct(const struct windows *windows, leat_context *ctx,
                                                leat_bytes key)
 {
@@ -71,15 +78,20 @@ static inline struct distinct windows_distinct(const struct windows *windows, le
 /** Forwards the record with the result as its value. `first` is that of results_forward. */
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
                             int64_t start, int64_t end, const struct total *totals, bool first);
-/** Forwards a record that came too late, unchanged. `end` is when the record's first window would
+/** Forwards the next record, which came too late, unchanged. `end` is when its first window would
  *  close without a grace. */
-leat_status windows_late(leat_context *ctx, const leat_record *record, int64_t end);
+leat_status windows_late(const struct windows *windows, leat_context *ctx,
+                         struct arrivals *arrivals, int64_t end);
 
+/** When the first window of this timestamp closes, or a session of that record alone. */
+int64_t pane_close_time(const struct windows *windows, int64_t time);
+int64_t session_close_time(const struct windows *windows, int64_t last);
+/** Each takes the next record, and those after it that go into the same pane or session. */
 leat_status pane_process(const struct windows *windows, leat_context *ctx,
-                         const leat_record *record);
+                         struct arrivals *arrivals);
 leat_status pane_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer);
 leat_status session_process(const struct windows *windows, leat_context *ctx,
-                            const leat_record *record);
+                            struct arrivals *arrivals);
 leat_status session_timer(const struct windows *windows, leat_context *ctx,
                           const leat_timer *timer);
 

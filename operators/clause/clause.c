@@ -7,13 +7,14 @@
 #include "../sql/expressions.h"
 #include "../sql/statement.h"
 #include "list_key.h"
+#include "record/partials.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 struct clause {
-    bool table, join, group_header;
+    bool table, join, group_header, refuses_partials;
     bool passes_tombstones;
     struct expressions *expressions; /* The items of `by`, then the condition. NULL = neither. */
     size_t by_count;                 /* 0 = the key stays. */
@@ -133,6 +134,7 @@ static leat_status clause_init(leat_context *ctx, void **self)
     clause->table = leat_param_bool(ctx, "table");
     clause->join = leat_param_bool(ctx, "join");
     clause->group_header = leat_param_bool(ctx, "group_header");
+    clause->refuses_partials = leat_param_bool(ctx, "refuses_partials");
     clause->passes_tombstones = selects || leat_param_given(ctx, "having");
     leat_status status = open_expressions(clause, ctx);
     if (status == LEAT_OK && selects) {
@@ -224,6 +226,11 @@ static leat_status clause_process(void *self, leat_context *ctx, const leat_reco
         }
         deletes = truth.data == NULL;
     }
+    if (clause->refuses_partials && partials_kind_of(record->value) != PARTIALS_NONE) {
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "the value is in the internal format of a repartition; read the topic "
+                         "that the records came from");
+    }
     if (deletes) {
         out.value = (leat_bytes){0};
     } else if (clause->group_header) {
@@ -245,6 +252,7 @@ static const leat_param params[] = {
     {"table", LEAT_PARAM_BOOL, "false", "a row that fails the condition becomes a tombstone"},
     {"join", LEAT_PARAM_BOOL, "false", "a NULL in by gives a null key"},
     {"group_header", LEAT_PARAM_BOOL, "false", "by sets the last header, leat.group, not the key"},
+    {"refuses_partials", LEAT_PARAM_BOOL, "false", "an aggregate follows, which would trust them"},
     {0},
 };
 

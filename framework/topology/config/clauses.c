@@ -201,7 +201,9 @@ static struct config_operator *add_part(struct config *config, const struct conf
     struct config_operator *part = &config->operators[config->operator_count++];
     *part = (struct config_operator){
         .name = owner->name,
-        .use = kind == CONFIG_PART_ROWS ? "part_rows" : "part_clause",
+        .use = kind == CONFIG_PART_ROWS      ? "part_rows"
+               : kind == CONFIG_PART_COMBINE ? "part_combine"
+                                             : "part_clause",
         .on_error = owner->on_error,
         .retries = owner->retries,
         .backoff_ms = owner->backoff_ms,
@@ -267,6 +269,65 @@ static enum status add_repartition(const struct expansion *expansion,
     return STATUS_OK;
 }
 
+/* ---- Whether an aggregate can do without whole records ---- */
+
+/* Whether a feed names the node's output `late`, or with `results` any output. */
+static bool feeds_take(const struct config_feeds *feeds, const char *node, bool results)
+{
+    size_t size = strlen(node);
+    for (size_t i = 0; i < feeds->count; i++) {
+        const char *name = feeds->names[i];
+        if (strncmp(name, node, size) == 0 &&
+            (results ? name[size] == 0 || name[size] == '.' : strcmp(name + size, ".late") == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_text(const struct config_operator *node, const char *name, const char *text)
+{
+    const struct named_value *param = find_param(node, name);
+    return param != NULL && param->value.kind == VALUE_STRING &&
+           strcmp(param->value.text, text) == 0;
+}
+
+/* The output `late` passes a record on. And where each record gives a result, whatever fails behind
+   the node makes that record a dead letter, be it after `on_error` was changed for it. */
+static bool needs_whole_records(const struct config *config, const struct config_operator *node)
+{
+    bool updates = find_param(node, "window") == NULL || has_text(node, "window", "none") ||
+                   has_text(node, "emit", "update");
+    bool needs = updates &&
+                 (config->dead_letter != NULL || node->having.count > 0 || node->select.count > 0);
+    for (size_t i = 0; i < config->operator_count; i++) {
+        for (size_t j = 0; j < config->operators[i].input_count; j++) {
+            needs = needs || feeds_take(&config->operators[i].inputs[j].from, node->name, updates);
+        }
+    }
+    for (size_t i = 0; i < config->repartition_count; i++) {
+        needs = needs || feeds_take(&config->repartitions[i].from, node->name, false);
+    }
+    for (size_t i = 0; i < config->sink_count; i++) {
+        const struct config_sink *sink = &config->sinks[i];
+        bool encodes = sink->formats.key.options.type != FORMAT_RAW ||
+                       sink->formats.value.options.type != FORMAT_RAW;
+        needs = needs || feeds_take(&sink->from, node->name, updates && encodes);
+    }
+    return needs;
+}
+
+/* ---- Expanding ---- */
+
+static const struct config_operator *
+add_half(struct config *config, const struct config_operator *node, enum config_part kind)
+{
+    struct config_operator *part = add_part(config, node, kind);
+    part->params = node->params;
+    part->param_count = node->param_count;
+    return part;
+}
+
 static enum status expand_input(const struct expansion *expansion, struct config_operator *node,
                                 struct config_input *input)
 {
@@ -274,6 +335,8 @@ static enum status expand_input(const struct expansion *expansion, struct config
     const struct config_clause *where = clause_for(&node->where, input->port);
     const struct config_clause *by = clause_for(&node->by, input->port);
     bool has_rows = aggregates_table(node) && input == node->inputs;
+    bool regroups_stream =
+        by != NULL && !has_rows && config_uses_aggregate(node) && input == node->inputs;
     if (where != NULL || by != NULL) {
         struct config_operator *part = add_part(expansion->config, node, CONFIG_PART_BEFORE);
         add_param(arena, part, given_of(where));
@@ -284,15 +347,20 @@ static enum status expand_input(const struct expansion *expansion, struct config
         if (has_rows) {
             add_flag(arena, part, "group_header");
         }
+        if (regroups_stream) {
+            add_flag(arena, part, "refuses_partials");
+        }
         part->port = input->port;
         input->before = part;
     }
-    if (has_rows) {
+    if (has_rows || regroups_stream) {
         add_param(arena, node, given_of(by));
-        struct config_operator *part = add_part(expansion->config, node, CONFIG_PART_ROWS);
-        part->params = node->params;
-        part->param_count = node->param_count;
-        input->rows = part;
+    }
+    if (has_rows) {
+        input->rows = add_half(expansion->config, node, CONFIG_PART_ROWS);
+    }
+    if (regroups_stream && !needs_whole_records(expansion->config, node)) {
+        input->combine = add_half(expansion->config, node, CONFIG_PART_COMBINE);
     }
     return by == NULL ? STATUS_OK : add_repartition(expansion, node, input, by);
 }

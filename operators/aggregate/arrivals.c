@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "arrivals.h"
+
+#include "../base/stored.h"
+
+enum { HASH_SIZE = 4, TIME_SIZE = 8 };
+
+leat_bytes arrivals_write(leat_context *ctx, enum partials_kind kind, uint32_t hash,
+                          const struct columns *columns, int64_t time, const struct total *totals)
+{
+    unsigned char head[PARTIALS_HEAD_SIZE + TIME_SIZE] = PARTIALS_MAGIC;
+    head[PARTIALS_MAGIC_SIZE] = (unsigned char)kind;
+    stored_put(head + PARTIALS_HEAD_SIZE - HASH_SIZE, hash, HASH_SIZE);
+    stored_put(head + PARTIALS_HEAD_SIZE, (uint64_t)time, TIME_SIZE);
+    return totals_store(ctx, columns, totals, (leat_bytes){head, sizeof head});
+}
+
+static void begin_item(struct arrivals *arrivals)
+{
+    arrivals->more = stored_take_time(&arrivals->items, &arrivals->time);
+}
+
+leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const leat_record *record,
+                          bool regrouped, uint32_t hash)
+{
+    *arrivals = (struct arrivals){
+        .record = record,
+        .kind = regrouped ? partials_kind_of(record->value) : PARTIALS_NONE,
+        .time = record->timestamp_ms,
+        .more = true,
+    };
+    if (arrivals->kind == PARTIALS_NONE) {
+        return LEAT_OK;
+    }
+    size_t skipped = PARTIALS_HEAD_SIZE - HASH_SIZE;
+    uint64_t written = 0;
+    arrivals->items =
+        (leat_bytes){(const char *)record->value.data + skipped, record->value.size - skipped};
+    if (!stored_take(&arrivals->items, &written, HASH_SIZE) || written != hash) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "its parameters changed while records were in its repartition; give the "
+                         "node a new name or restore them");
+    }
+    begin_item(arrivals);
+    return LEAT_OK;
+}
+
+leat_status arrivals_take(struct arrivals *arrivals, leat_context *ctx,
+                          const struct columns *columns, struct total *totals)
+{
+    memset(totals, 0, columns->count * sizeof *totals);
+    if (arrivals->kind == PARTIALS_NONE) {
+        arrivals->more = false;
+        return totals_read(ctx, columns, arrivals->record, totals);
+    }
+    leat_status status = totals_load(ctx, columns, &arrivals->items, totals);
+    begin_item(arrivals);
+    return status;
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Arrivals: the records that one callback adds to a key, in the order in which they came. That is
+ * one whole record, or the items of a value of partials (record/partials.h). An item is a record's
+ * timestamp and its totals, in the layout of the store.
+ */
+#ifndef LEAT_AGGREGATE_ARRIVALS_H
+#define LEAT_AGGREGATE_ARRIVALS_H
+
+#include "record/partials.h"
+#include "totals.h"
+
+struct arrivals {
+    const leat_record *record;
+    enum partials_kind kind;
+    leat_bytes items; /* from the totals of the next one on */
+    int64_t time;     /* the timestamp of the next one */
+    bool more;        /* There is a next one. */
+};
+
+/** The partials of one record, in scratch memory. */
+leat_bytes arrivals_write(leat_context *ctx, enum partials_kind kind, uint32_t hash,
+                          const struct columns *columns, int64_t time, const struct total *totals);
+
+/** `regrouped` says that the node has `by`. LEAT_ERR_FATAL: the partials have another hash. */
+leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const leat_record *record,
+                          bool regrouped, uint32_t hash);
+/** As totals_read, for the next one. */
+leat_status arrivals_take(struct arrivals *arrivals, leat_context *ctx,
+                          const struct columns *columns, struct total *totals);
+
+#endif

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The half of an aggregate with `by` that runs before the repartition. It replaces a record by what
+ * the columns take from it (arrivals.h). Loading a topology puts it in place.
+ *
+ * A record that is bad or late goes whole, so that the node treats it as if this part were not
+ * there.
+ */
+#include "parameters.h"
+#include "windows.h"
+
+#include <stdlib.h>
+
+enum { COMBINED_LIMIT = 4096 }; /* of a key, and of the partials of one record */
+
+struct combine {
+    struct windows windows; /* It has no columns for a running count. */
+    enum partials_kind kind;
+};
+
+static void combine_close(void *self)
+{
+    struct combine *combine = self;
+    windows_close(&combine->windows);
+    free(combine);
+}
+
+/* These columns of `record` have other values behind the repartition. */
+static bool may_read_position(leat_context *ctx)
+{
+    for (size_t i = 0; i < leat_param_count(ctx, "columns"); i++) {
+        const char *text = leat_param_item(ctx, "columns", i);
+        if (strcasestr(text, "topic") != NULL || strcasestr(text, "partition") != NULL ||
+            strcasestr(text, "offset") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum partials_kind choose_kind(const struct windows *windows, leat_context *ctx)
+{
+    if (strcmp(leat_param_string(ctx, "function"), "sum") == 0 || windows->columns.distinct ||
+        may_read_position(ctx)) {
+        return PARTIALS_NONE;
+    }
+    return windows->kind == WINDOW_NONE || windows->update ? PARTIALS_SINGLE : PARTIALS_COMBINABLE;
+}
+
+static leat_status combine_init(leat_context *ctx, void **self)
+{
+    struct combine *combine = calloc(1, sizeof *combine);
+    if (combine == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    leat_status status = windows_are_used(ctx) ? windows_plan(ctx, &combine->windows) : LEAT_OK;
+    if (status != LEAT_OK) {
+        combine_close(combine);
+        return status;
+    }
+    combine->kind = choose_kind(&combine->windows, ctx);
+    *self = combine;
+    return LEAT_OK;
+}
+
+/* It takes 2^40 numbers below this limit to overflow a sum. */
+static bool has_huge_number(const struct columns *columns, const struct total *totals)
+{
+    const decimal limit = (decimal)1 << 86;
+    for (size_t i = 0; i < columns->count; i++) {
+        if (totals[i].number > limit || totals[i].number < -limit) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The partials of the record, or null if it goes whole. */
+static leat_bytes reduce(struct combine *combine, leat_context *ctx, const leat_record *record)
+{
+    const struct windows *windows = &combine->windows;
+    const struct columns *columns = &windows->columns;
+    if (combine->kind == PARTIALS_NONE || record->key.size == 0 ||
+        record->key.size > COMBINED_LIMIT ||
+        !windows_are_open(windows, ctx, record->timestamp_ms)) {
+        return (leat_bytes){0};
+    }
+    struct total *totals = totals_none(ctx, columns);
+    if (columns->count > 0 && totals_read(ctx, columns, record, totals) != LEAT_OK) {
+        return (leat_bytes){0};
+    }
+    if (has_huge_number(columns, totals)) {
+        /* Now any record may overflow a sum, and it must fail alone. */
+        combine->kind = PARTIALS_NONE;
+        return (leat_bytes){0};
+    }
+    leat_bytes partials =
+        arrivals_write(ctx, combine->kind, windows->hash, columns, record->timestamp_ms, totals);
+    size_t limit = combine->kind == PARTIALS_SINGLE ? record->value.size : COMBINED_LIMIT;
+    return partials.size < limit ? partials : (leat_bytes){0};
+}
+
+static leat_status combine_process(void *self, leat_context *ctx, const leat_record *record)
+{
+    struct combine *combine = self;
+    leat_record out = *record;
+    leat_bytes partials = reduce(combine, ctx, record);
+    if (partials.data != NULL) {
+        out.value = partials;
+        out.header_count = combine->kind == PARTIALS_SINGLE ? record->header_count : 0;
+    }
+    return leat_forward(ctx, 0, &out);
+}
+
+static const leat_operator combine_operator = {
+    LEAT_OPERATOR_SIZES,
+    .name = "aggregate",
+    .version = "0.2.0",
+    .summary = "reduces records to what the columns take from them, before a repartition",
+    .params = aggregate_parameters,
+    .init = combine_init,
+    .process = combine_process,
+    .close = combine_close,
+};
+
+const leat_operator *leat_operator_entry(void)
+{
+    return &combine_operator;
+}
