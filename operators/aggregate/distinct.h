@@ -2,7 +2,7 @@
 /*
  * count(DISTINCT x). Each value is an entry of the store `entries`, under the record key, the time
  * of the column's total and the column's number. The total holds only how many entries there are,
- * so a record costs the same however many that is.
+ * so a record makes one read and at most one write, however many that is.
  *
  * The time is the start of a pane. A session takes the timestamp of its first value, which no other
  * session of the key can have, and keeps it when its start moves.
