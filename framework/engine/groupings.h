@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Groupings: the check that `by` or `table` was not added or removed in front of a node that has
- * state. The node would then run in other tasks, or under other keys, and begin empty in silence.
+ * Groupings: the check that `by` or `table` was not added, removed or changed in front of a node
+ * that has state. The node would then begin empty in other tasks, or mix old and new groups.
  *
  * The offsets of each source note the `grouping` (topology/graph.h) of the nodes below it. They
  * cannot tell a node that had neither key from a node that is new, so the changelogs decide: they

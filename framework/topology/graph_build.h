@@ -34,5 +34,7 @@ enum status graph_divide(const struct graph_build *build);
 enum status graph_check_key_formats(const struct graph_build *build);
 /** Frees what graph_plan_time has made. */
 void graph_free_time(struct graph *graph);
+/** Fills `grouping` of the nodes, after graph_plan_time. */
+void graph_find_groupings(struct graph *graph);
 
 #endif

@@ -5,7 +5,6 @@
  * one (node_count + its index).
  */
 #include "base/bytes.h"
-#include "base/hash.h"
 #include "topology/graph_build.h"
 
 #include <stdio.h>
@@ -281,22 +280,6 @@ static void mark_first(const struct graph_build *build)
     free(first);
 }
 
-/* The hashes are added up, so the order of the file does not matter. */
-static uint32_t find_grouping(const struct graph *graph, uint32_t index)
-{
-    const struct config_operator *node =
-        &graph->config->operators[graph->nodes[index].config_index];
-    uint32_t grouping = node->inputs[0].rows != NULL;
-    for (uint32_t n = 0; n < graph->node_count; n++) {
-        const struct graph_node *above = &graph->nodes[n];
-        if (above->kind == GRAPH_REPARTITION && graph_is_part(graph, n) &&
-            graph_reaches(graph, n, index, GRAPH_IN_TASK)) {
-            grouping += hash_crc32c(0, above->name, strlen(above->name));
-        }
-    }
-    return grouping;
-}
-
 /* A changelog belongs to the framework alone, and has as many partitions as its inputs. */
 static enum status add_changelog(const struct graph_build *build, uint32_t index)
 {
@@ -351,11 +334,7 @@ enum status graph_divide(const struct graph_build *build)
     add_members(build);
     mark_first(build);
     graph_plan_time(graph);
-    for (uint32_t i = 0; i < graph->node_count; i++) {
-        if (graph->nodes[i].has_store && !graph_is_part(graph, i)) {
-            graph->nodes[i].grouping = find_grouping(graph, i);
-        }
-    }
+    graph_find_groupings(graph);
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < graph->sub_topology_count && status == STATUS_OK; i++) {
         status = graph->sub_topologies[i].stateful ? add_changelog(build, i) : STATUS_OK;

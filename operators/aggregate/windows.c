@@ -170,9 +170,6 @@ static uint32_t hash_of(leat_context *ctx, const struct windows *windows)
     }
     if (windows->columns.table) {
         hash = add_hash(hash, windows->columns.as_text ? "table as text" : "table");
-        for (size_t i = 0; i < leat_param_count(ctx, "by"); i++) {
-            hash = add_hash(hash, leat_param_item(ctx, "by", i));
-        }
     }
     return hash;
 }

@@ -278,7 +278,8 @@ class State(OnBroker):
 
     def stops(self, node, others=None):
         self.write(node, others)
-        self.assertRegex(self.call("run", "--until-end", code=1), 'node "n" has state in .*"by" or "table" was added or removed')
+        self.assertRegex(self.call("run", "--until-end", code=1),
+                         'node "n" has state in .*"by" or "table" was added, removed or changed.*new name')
 
     def test_adding_by_stops_the_run_until_it_is_undone(self):
         self.ran(COUNT)
@@ -298,6 +299,40 @@ class State(OnBroker):
         self.call("run", "--until-end")
         self.stops({**COUNT, "by": "shop"})
         self.assertEqual(self.results(), [("s", 1), ("k", 1)])
+
+    def test_another_expression_stops_the_run_but_white_space_does_not(self):
+        by = ["shop||' a'", "NOT x"]
+        self.ran({**COUNT, "by": by})
+        for other in ("shop", by[::-1], ["shop||'a'", "NOT x"], ["shop||' a'", "NOTx"]):
+            self.stops({**COUNT, "by": other})
+        self.write({**COUNT, "by": [" shop\n|| ' a' -- it's the shop", "NOT/* */\tx "]})
+        self.send("a", ("k", {"shop": "s"}))
+        self.call("run", "--until-end")
+        self.assertEqual(self.results(), [('["s a",null]', 1), ('["s a",null]', 2)])
+
+    def test_another_expression_on_a_table_stops_the_run_but_white_space_does_not(self):
+        rows = {**COUNT, "table": True}
+        self.ran({**rows, "by": "upper(shop)"})
+        self.write({**rows, "by": ["upper( shop )"]})
+        self.send("a", ("j", {"shop": "s"}))
+        self.call("run", "--until-end")
+        self.assertEqual(self.results(), [("S", 1), ("S", 2)])
+        self.stops({**rows, "by": "lower(shop)"})
+
+    def test_another_expression_on_a_join_stops_the_run(self):
+        self.ran({**JOIN, "by": {"left": "shop", "right": "key"}})
+        self.stops({**JOIN, "by": {"left": "shop", "right": "upper(key)"}})
+
+    def test_another_expression_above_stops_a_node_that_is_grouped_by_its_key(self):
+        node = {**COUNT, "from": "pass", "by": "upper(key)"}
+        self.ran(node, {"pass": {**PASS, "by": "shop"}})
+        self.stops(node, {"pass": {**PASS, "by": "town"}})
+
+    def test_another_expression_above_does_not_stop_a_node_with_a_key_of_its_own(self):
+        node = {**COUNT, "from": "pass", "by": "shop"}
+        self.ran(node, {"pass": {**PASS, "by": "shop"}})
+        self.write(node, {"pass": {**PASS, "by": "town"}})
+        self.call("run", "--until-end")
 
     def test_the_long_form_does_not_become_the_short_one_in_silence(self):
         self.ran({**COUNT, "from": "shops"}, repartitions={"shops": {"from": "a"}})
