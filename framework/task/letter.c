@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/letter.h"
 
+#include "record/flags.h"
+
 const struct config_operator *letter_operator(const struct task *task)
 {
     const struct program *program = task->program;
@@ -47,12 +49,14 @@ enum status letter_keep_record(struct task *task, uint32_t node, const leat_reco
                                struct error *error)
 {
     leat_record change = *record;
-    struct error why;
-    change.flags = 1; /* This is WITHOUT_RESULT in operators/aggregate/tables.c. */
-    enum status status = task_run_record(task, node, &change, task->wall_ms, &why);
-    if (status == STATUS_OK || status == STATUS_BAD_RECORD) {
-        return STATUS_OK;
+    change.flags = RECORD_WITHOUT_RESULT;
+    enum status status = task_run_record(task, node, &change, task->wall_ms, error);
+    if (status != STATUS_BAD_RECORD) {
+        return status;
     }
-    *error = why;
-    return status;
+    const struct error why = *error;
+    return error_set(error, STATUS_FATAL, ERROR_OPERATOR,
+                     "%.250s; \"on_error\" cannot leave out a change of a table, since its group "
+                     "would stay wrong",
+                     why.text);
 }

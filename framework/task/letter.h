@@ -22,8 +22,7 @@ void letter_stage(struct task *task, const struct letter *letter);
 /** Whether the node is the repartition of an aggregate over a table. Its records are changes of
  *  groups that later ones build on, so `on_error` may drop their results but not themselves. */
 bool letter_keeps_record(const struct task *task, uint32_t node);
-/** Runs such a record once more, as a unit without a result. If that fails too, the group cannot
- *  take it, and it is left out. */
+/** Runs such a record once more, as a unit without a result. STATUS_FATAL if that fails too. */
 enum status letter_keep_record(struct task *task, uint32_t node, const leat_record *record,
                                struct error *error);
 

@@ -75,9 +75,11 @@ leat_status numbers_read(struct numbers *numbers, leat_context *ctx, leat_bytes 
 leat_status numbers_add(const struct numbers *numbers, leat_context *ctx, decimal *sum,
                         decimal more)
 {
-    if (decimal_add(sum, more)) {
-        return LEAT_OK;
-    }
+    return decimal_add(sum, more) ? LEAT_OK : numbers_refuse_sum(numbers, ctx);
+}
+
+leat_status numbers_refuse_sum(const struct numbers *numbers, leat_context *ctx)
+{
     return leat_fail(ctx, LEAT_ERR_RECORD,
                      "the sum of %s would have more than %d digits before the point, which is "
                      "what `places` (%d) leaves of %d",

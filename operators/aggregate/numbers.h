@@ -24,6 +24,8 @@ leat_status numbers_read(struct numbers *numbers, leat_context *ctx, leat_bytes 
 /** LEAT_ERR_RECORD if the sum would have too many digits. */
 leat_status numbers_add(const struct numbers *numbers, leat_context *ctx, decimal *sum,
                         decimal more);
+/** Fails as numbers_add does. */
+leat_status numbers_refuse_sum(const struct numbers *numbers, leat_context *ctx);
 
 enum { NUMBER_SIZE = 20 /* "-9223372036854775808" */ };
 

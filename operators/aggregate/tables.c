@@ -2,10 +2,11 @@
 #include "tables.h"
 
 #include "../base/stored.h"
+#include "deviation.h"
 #include "equality.h"
+#include "record/flags.h"
 
 enum { CHANGE_REMOVES = 1, CHANGE_ADDS = 2 };
-enum { WITHOUT_RESULT = 1 /* The flag of a change whose result was refused (task/letter.h). */ };
 enum { GROUP_TIME = -1 /* T of a group in the store, which no window has */ };
 
 /* ---- Rows ---- */
@@ -159,11 +160,84 @@ leat_status tables_check_state(leat_context *ctx, bool table)
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
-static leat_status apply(const struct windows *windows, leat_context *ctx, leat_bytes change,
-                         struct total *totals)
+/* A group takes every change, since later ones build on it. So its sums may be too large for a
+ * result for a while, and even for 128 bits: a sum is its total plus `carry` times 2^128. The store
+ * has the carries behind the totals, up to the last that is not 0. */
+struct group {
+    struct total *totals;
+    int64_t *carries; /* One for each column. */
+};
+
+/* LEAT_NOT_FOUND: the group is new. Its totals hold views of the store. */
+static leat_status load_group(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                              struct group *group)
 {
-    const struct columns *columns = &windows->columns;
-    struct total *row = totals_none(ctx, columns);
+    size_t count = windows->columns.count, size = count * sizeof *group->carries;
+    group->totals = totals_none(ctx, &windows->columns);
+    group->carries = memset(leat_scratch(ctx, size), 0, size);
+    leat_bytes stored;
+    leat_status status = leat_get(windows->store, key, &stored);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    status = windows_load(windows, ctx, &stored, group->totals);
+    uint64_t carry = 0;
+    for (size_t i = 0; i < count && stored_take(&stored, &carry, sizeof carry); i++) {
+        group->carries[i] = (int64_t)carry;
+    }
+    return status;
+}
+
+static leat_status put_group(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                             const struct group *group)
+{
+    struct total stored = {.text = windows_value(windows, ctx, 0, group->totals)};
+    size_t count = windows->columns.count;
+    while (count > 0 && group->carries[count - 1] == 0) {
+        count--;
+    }
+    for (size_t i = 0; i < count; i++) {
+        unsigned char carry[sizeof *group->carries];
+        stored_put(carry, (uint64_t)group->carries[i], sizeof carry);
+        total_append(ctx, &stored, (leat_bytes){carry, sizeof carry});
+    }
+    return leat_put(windows->store, key, stored.text);
+}
+
+/* Takes the totals of a row from the change, and adds them to the group or subtracts them. */
+static leat_status apply_row(const struct windows *windows, leat_context *ctx, leat_bytes *change,
+                             bool adds, const struct group *group)
+{
+    struct total *row = totals_none(ctx, &windows->columns);
+    leat_status status = windows_load(windows, ctx, change, row);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < windows->columns.count; i++) {
+        struct total *total = &group->totals[i];
+        if (!adds && row[i].count > total->count) {
+            return leat_fail(ctx, LEAT_ERR_FATAL,
+                             "a row leaves a group that does not have it, so a record of the "
+                             "repartition was lost; reset the application to recompute the groups");
+        }
+        total->count = adds ? total->count + row[i].count : total->count - row[i].count;
+        total->set = total->count > 0;
+        decimal more = adds ? row[i].number : -row[i].number;
+        if (__builtin_add_overflow(total->number, more, &total->number)) {
+            group->carries[i] += more > 0 ? 1 : -1;
+        }
+        if (windows->columns.column[i].function == COLUMN_STDDEV) {
+            (adds ? deviation_add : deviation_subtract)(ctx, total, row[i].text);
+        } else if (adds && row[i].text.size > 0) {
+            total->text = row[i].text; /* It is a field of `by`. */
+        }
+    }
+    return LEAT_OK;
+}
+
+static leat_status apply(const struct windows *windows, leat_context *ctx, leat_bytes change,
+                         const struct group *group)
+{
     uint64_t flags = 0;
     if (!stored_take(&change, &flags, 1) || flags == 0 || flags > (CHANGE_REMOVES | CHANGE_ADDS)) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
@@ -172,47 +246,56 @@ static leat_status apply(const struct windows *windows, leat_context *ctx, leat_
     }
     leat_status status = LEAT_OK;
     if ((flags & CHANGE_REMOVES) != 0) {
-        status = windows_load(windows, ctx, &change, row);
-        if (status == LEAT_OK) {
-            status = totals_subtract(ctx, columns, totals, row);
-        }
+        status = apply_row(windows, ctx, &change, false, group);
     }
     if (status != LEAT_OK || (flags & CHANGE_ADDS) == 0) {
         return status;
     }
-    return windows_add(windows, ctx, change, totals);
+    return apply_row(windows, ctx, &change, true, group);
+}
+
+static leat_status make_result(const struct columns *columns, leat_context *ctx,
+                               const struct group *group, leat_bytes *result)
+{
+    for (size_t i = 0; i < columns->shown; i++) {
+        decimal sum = 0;
+        if (group->carries[i] != 0 || !decimal_add(&sum, group->totals[i].number)) {
+            return numbers_refuse_sum(&columns->column[i].numbers, ctx);
+        }
+    }
+    *result = totals_result(ctx, columns, group->totals, (leat_bytes){"", 0});
+    return LEAT_OK;
 }
 
 leat_status tables_process_change(const struct windows *windows, leat_context *ctx,
                                   const leat_record *change)
 {
-    struct total *totals = totals_none(ctx, &windows->columns);
-    leat_bytes key = windows_key(ctx, change->key, GROUP_TIME), before;
-    leat_status status = leat_get(windows->store, key, &before);
+    struct group group;
+    leat_bytes key = windows_key(ctx, change->key, GROUP_TIME);
+    leat_status status = load_group(windows, ctx, key, &group);
     bool first = status == LEAT_NOT_FOUND;
-    if (status == LEAT_OK) {
-        status = windows_add(windows, ctx, before, totals);
-    }
     if (status == LEAT_OK || first) {
-        status = apply(windows, ctx, change->value, totals);
+        status = apply(windows, ctx, change->value, &group);
     }
     if (status != LEAT_OK) {
         return status;
     }
+    bool empty = group.totals[windows->columns.shown].count == 0;
+    bool silent = (change->flags & RECORD_WITHOUT_RESULT) != 0;
     leat_record result = *change;
-    if (totals[windows->columns.shown].count > 0) {
-        status = windows_put(windows, ctx, key, 0, totals);
-        result.value = totals_result(ctx, &windows->columns, totals, (leat_bytes){"", 0});
-    } else {
-        status = leat_remove(windows->store, key);
-        result.value = (leat_bytes){0};
+    result.value = (leat_bytes){0};
+    if (!empty && !silent) {
+        status = make_result(&windows->columns, ctx, &group, &result.value);
+        if (status != LEAT_OK) {
+            return status;
+        }
     }
+    status = empty ? leat_remove(windows->store, key) : put_group(windows, ctx, key, &group);
     if (status != LEAT_OK) {
         return status;
     }
-    if (change->flags == WITHOUT_RESULT) {
-        return result.value.data == NULL ? results_forget(windows->results, ctx, change->key, 0)
-                                         : LEAT_OK;
+    if (silent) {
+        return empty ? results_forget(windows->results, ctx, change->key, 0) : LEAT_OK;
     }
     return results_forward(windows->results, ctx, &result, 0, first);
 }

@@ -538,6 +538,33 @@ Test(tables, keep_a_change_whose_result_is_skipped)
     finish(driver);
 }
 
+/* Two of these rows have too many digits together, and also too many for 128 bits. */
+Test(tables, are_right_again_after_a_sum_was_too_large)
+{
+    static const char *const signs[] = {"", "-"};
+    for (size_t i = 0; i < 2; i++) {
+        leat_driver *driver = open_node("'table':true,'by':'zone','on_error':'skip',",
+                                        "'columns':['count(*) AS n','sum(v) AS s']");
+        char row[64], result[128];
+        (void)snprintf(row, sizeof row, "{'zone':'n','v':%s9e28}", signs[i]);
+        (void)snprintf(result, sizeof result, "n {'n':1,'s':%s90000000000000000000000000000};",
+                       signs[i]);
+        step(driver, "p", row, 1, result);
+        step(driver, "q", row, 1, "");
+        step(driver, "r", row, 1, "");
+        step(driver, "s", row, 1, ""); /* The lower 128 bits alone would be a valid sum. */
+        step(driver, "p", NULL, 1, "");
+        step(driver, "q", NULL, 1, "");
+        step(driver, "r", NULL, 1, result);
+        step(driver, "s", NULL, 1, "n;");
+        finish(driver);
+    }
+    leat_driver *driver = open_node("'table':true,'by':'zone',", "'columns':['sum(v) AS s']");
+    step(driver, "p", "{'zone':'n','v':6e28}", 1, "n {'s':60000000000000000000000000000};");
+    bad(driver, "q", "{'zone':'n','v':6e28}", "more than 29 digits");
+    leat_driver_destroy(driver);
+}
+
 Test(tables, count_and_sum_as_text_and_apply_having)
 {
     leat_driver *driver =

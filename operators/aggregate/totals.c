@@ -220,31 +220,6 @@ leat_status totals_add(leat_context *ctx, const struct columns *columns, struct 
     return status;
 }
 
-leat_status totals_subtract(leat_context *ctx, const struct columns *columns, struct total *totals,
-                            const struct total *row)
-{
-    leat_status status = LEAT_OK;
-    for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
-        const struct column *column = &columns->column[i];
-        struct total *total = &totals[i];
-        if (row[i].count > total->count) {
-            return leat_fail(ctx, LEAT_ERR_RECORD,
-                             "a row leaves a group that does not have it, since the change that "
-                             "would have added it failed; reset the application to recompute the "
-                             "groups");
-        }
-        total->count -= row[i].count;
-        if (column->function == COLUMN_STDDEV) {
-            deviation_subtract(ctx, total, row[i].text);
-        }
-        if (column->parts.number) {
-            total->set = total->count > 0;
-            status = numbers_add(&column->numbers, ctx, &total->number, -row[i].number);
-        }
-    }
-    return status;
-}
-
 /* ---- In the store ---- */
 
 /* Writes `number` and moves on. */

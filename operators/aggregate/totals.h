@@ -16,9 +16,6 @@ leat_status totals_read(leat_context *ctx, const struct columns *columns, const 
  *  large. A count(DISTINCT x) is only taken over where there is none; distinct.h adds those. */
 leat_status totals_add(leat_context *ctx, const struct columns *columns, struct total *totals,
                        const struct total *later);
-/** Takes the totals of a table's row out again. */
-leat_status totals_subtract(leat_context *ctx, const struct columns *columns, struct total *totals,
-                            const struct total *row);
 
 /** `head`, and behind it the layout that the store has (README.md); in scratch memory. */
 leat_bytes totals_store(leat_context *ctx, const struct columns *columns,

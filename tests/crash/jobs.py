@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Jobs in the short form under SIGKILL: each column of `aggregate` in each kind of window, a table with retraction,
-`history` of `join_table`, and a regrouped `join_streams`. The streams have no keys and lie shuffled in four partitions.
+one whose results are refused at times, `history` of `join_table`, and a regrouped `join_streams`. The streams have no
+keys and lie shuffled in four partitions.
 What comes out must equal what SQLite computes from all input at once.
 
     tests/crash/jobs.py [--seed N] [--records N] [--kills N] [--broker kafka | kafka:HOST:PORT]
@@ -58,6 +59,11 @@ WINDOWS = {
                             SELECT *, time - lag(time) OVER (PARTITION BY shop ORDER BY time) > {GAP} AS begins FROM sales))
                     WINDOW one AS (PARTITION BY shop, session)""")}
 HAVING = "n % 4 < 2"  # It passes twice and fails twice in turn.
+# Three things refuse results of the node `guarded`: `select` those of three rows, the sum of HUGE those of five or more,
+# and the broker the first of the shop FULL, for its size. That shop gets four rows and the next one six, so each happens.
+HUGE, FULL, REFUSED = 2 * 10**28, 100, "n = 3 OR n >= 5"
+GUARDED = {name: RETRACTABLE[name] for name in ("n", "total", "shop")}
+GUARD = ["iif(n = 3, x'00', n) AS n", "total", "shop", f'zeroblob(iif(n = 1 AND shop = {FULL}, 2000000, 0)) AS "header.pad"']
 AGGREGATES = [("none", "update")] + [(kind, emit) for kind in list(WINDOWS)[1:] for emit in ("close", "update")]
 
 JOINS = {
@@ -79,6 +85,7 @@ SCHEMA = """
     CREATE INDEX visit_times ON visits(shop, qty, time);
     CREATE INDEX version_times ON versions(article, time);
     CREATE VIEW changes AS SELECT *, iif(deleted OR qty = 4, NULL, coalesce(shop, 'null')) AS zone FROM stock;"""
+PRESENT = "SELECT *, NULL AS window_start FROM changes WHERE zone NOTNULL AND id IN (SELECT max(id) FROM stock GROUP BY item)"
 KEYS = {"stock": "item", "versions": "article"}  # The other sources have none.
 
 
@@ -93,6 +100,8 @@ def operators():
                 "params": {"columns": [f"{text} AS {name}" for name, (text, _) in columns.items()], **params}}
     nodes = {name: node for name, (node, _) in JOINS.items()}
     nodes["stocked"] = aggregate("stock", RETRACTABLE, {}, table=True, where="qty != 4")
+    nodes["guarded"] = aggregate("stock", {**GUARDED, "huge": (f"sum(('{HUGE}'))", None)}, {}, table=True, where="qty != 4",
+                                 select=GUARD)
     for kind, emit in AGGREGATES:
         window = {"window": kind, "emit": emit, "grace": f"{GRACE}ms", "window_key": True, **WINDOWS[kind][0]}
         nodes[f"{kind}_{emit}"] = aggregate("sales", columns_of(kind, emit), {} if kind == "none" else window,
@@ -122,7 +131,9 @@ def make(dice, count):
     return {
         "sales": [{**row, **goods(8), "user": sometimes(dice.choice((int, float, str))(dice.randrange(12))),
                    "tag": sometimes(dice.choice(("", "a", "a b", "Z", "ä", 'q"', "10", "9")))} for row in shuffled()],
-        "stock": [{**row, **goods(40), "item": f"i{dice.randrange(100)}", "deleted": dice.random() < 0.2} for row in shuffled()],
+        "stock": [{**row, **goods(40), "item": f"i{dice.randrange(100)}", "deleted": dice.random() < 0.2} for row in shuffled()]
+        + [{"id": count + n, "part": 0, "time": START, "shop": FULL + (n >= 4), "price": n, "qty": 1, "item": f"f{n}",
+            "deleted": False} for n in range(10)],
         "visits": [{**row, "shop": sometimes(dice.randrange(8)), "qty": dice.randrange(1, 5)} for row in shuffled()],
         "orders": [{**row, "article": sometimes(f"a{dice.randrange(22)}")} for row in shuffled()],
         "versions": [version(n) for n in range(count // 4)]}
@@ -188,6 +199,18 @@ def compare(node, records, right, strict=True):
                f"{node}: {key} is {table[key]}, not {row}")
 
 
+def check_guarded(application, database, records, touched):
+    """Each change gives a result or a dead letter, and counts in its group either way."""
+    letters = application.run_command("consume", application.topic("letters"), "--until-end", "--format", "json").splitlines()
+    expect(len(records) + len(letters) == touched,
+           f"guarded: {len(records)} results and {len(letters)} letters for {touched} changes")
+    for reason in ("BLOB", "digits", "bytes"):
+        expect(any(reason in letter for letter in letters), f"guarded: no dead letter says {reason}")
+    stale = batch(database, GUARDED, PRESENT, having=REFUSED)
+    compare("guarded", [record for record in records if record[2] not in stale],
+            batch(database, GUARDED, PRESENT, having=f"NOT ({REFUSED})"), strict=False)
+
+
 def check(application, database):
     found = {name: application.consume(application.topic(name)) for name in operators()}
     for kind, emit in AGGREGATES:
@@ -195,11 +218,11 @@ def check(application, database):
         right = batch(database, columns_of(kind, emit), WINDOWS[kind][1], kind != "none", HAVING if emit == "update" else "1")
         compare(node, found[node], right, strict=kind != "session")
         expect(emit == "update" or len(found[node]) == len(right), f"{node}: a window came twice")
-    compare("stocked", found["stocked"], batch(database, RETRACTABLE, """
-        SELECT *, NULL AS window_start FROM changes WHERE zone NOTNULL AND id IN (SELECT max(id) FROM stock GROUP BY item)"""))
+    compare("stocked", found["stocked"], batch(database, RETRACTABLE, PRESENT))
     [touched] = database.execute("""SELECT count(zone) + count(nullif(old, zone)) FROM (
         SELECT zone, lag(zone) OVER (PARTITION BY item ORDER BY id) AS old FROM changes)""").fetchone()
     expect(len(found["stocked"]) == touched, f"stocked: {len(found['stocked'])} results for {touched} touched groups")
+    check_guarded(application, database, found["guarded"], touched)
     for node, (_, sql) in JOINS.items():
         right = collections.Counter(map(tuple, database.execute(sql)))
         pairs = collections.Counter(tuple(json.loads(value).values()) for *_, value in found[node])
@@ -214,8 +237,9 @@ def run(options, broker):
     try:
         application.config["sources"] = {name: {"topic": application.topic(name)} for name in sources}
         application.config["sinks"] = {f"{name}_out": {"topic": application.topic(name), "from": name} for name in operators()}
+        application.config.update(on_error="dead_letter", dead_letter=application.topic("letters"))
         application.write()
-        application.run_command("topics", "create", *map(application.topic, [*sources, *operators()]),
+        application.run_command("topics", "create", *map(application.topic, [*sources, *operators(), "letters"]),
                                 "--partitions", str(PARTITIONS), "--set", "retention.ms=-1")
         for name, rows in sources.items():
             application.produce(application.topic(name), (line_of(dice, name, row) for row in rows), "json")
