@@ -9,12 +9,15 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 struct argument {
     enum argument_kind kind;
     char label[256];
     size_t name, expression; /* Their places in `expressions`. */
     bool known;              /* It has been read of this record. */
+    bool computed;           /* That was by the expression. */
+    bool had_member, had_result, warned_of_mix, warned_of_failure;
     struct field_watch watch;
 };
 
@@ -26,6 +29,13 @@ struct arguments {
     leat_bytes value;
     bool object; /* The value begins like an object. */
 };
+
+static void warn(leat_context *ctx, const char *kind, const char *text, const char *why)
+{
+    char id[256];
+    (void)snprintf(id, sizeof id, "%s:%s", kind, text);
+    leat_warn_once(ctx, id, "columns: the argument \"%.200s\" %s", text, why);
+}
 
 /* ---- In init ---- */
 
@@ -61,15 +71,30 @@ static bool has_call(const char *text)
 }
 
 /* What SQLite refuses is a field, since names need no quotes. But what looks computed is taken as
- * an expression all the same, so that its mistake is reported. */
-enum argument_kind arguments_kind_of(leat_context *ctx, const char *text)
+ * an expression all the same, so that its mistake is reported. If a release accepted it, a warning
+ * has to do. */
+enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool released)
 {
     if (syntax_is_name(text) && !reads_column(text)) {
         return ARGUMENT_FIELD;
     }
     bool computed = strchr(text, '*') != NULL || strstr(text, "->") != NULL ||
                     ((has_call(text) || strchr(text, '"') != NULL) && expressions_is_sql(text));
-    return computed || compiles(ctx, text) ? ARGUMENT_EXPRESSION : ARGUMENT_FIELD;
+    if (!released) {
+        return computed || compiles(ctx, text) ? ARGUMENT_EXPRESSION : ARGUMENT_FIELD;
+    }
+    bool distinct = strncasecmp(text, "distinct ", strlen("distinct ")) == 0;
+    if (!distinct && compiles(ctx, text)) {
+        return ARGUMENT_AMBIGUOUS;
+    }
+    if (computed || distinct) {
+        warn(ctx, "argument", text,
+             distinct ? "is read as the member of that name, because only count takes DISTINCT; "
+                        "set(x) lists the distinct values"
+                      : "is no valid expression, so it is read as the member of that name. If it "
+                        "is meant as SQL, put it in a second pair of brackets to see the mistake");
+    }
+    return ARGUMENT_FIELD;
 }
 
 struct arguments *arguments_create(size_t most)
@@ -163,9 +188,61 @@ static void take_json(leat_json_field *field, leat_bytes json)
     }
 }
 
-static leat_status compute(struct arguments *arguments, size_t index)
+static void warn_of_failure(struct arguments *arguments, leat_context *ctx, size_t index)
+{
+    if (!arguments->list[index].warned_of_failure) {
+        arguments->list[index].warned_of_failure = true;
+        warn(ctx, "argument", arguments->fields[index].name,
+             "is no member of a record, and gives no value for it as an expression, as when the "
+             "key is no JSON. Such records do not count for the column. To make them bad records, "
+             "put the argument in a second pair of brackets");
+    }
+}
+
+static void watch_for_mix(struct arguments *arguments, leat_context *ctx, size_t index)
+{
+    struct argument *argument = &arguments->list[index];
+    argument->had_member |= !argument->computed;
+    argument->had_result |= argument->computed && arguments->fields[index].kind != LEAT_JSON_NULL;
+    if (argument->had_member && argument->had_result && !argument->warned_of_mix) {
+        argument->warned_of_mix = true;
+        warn(ctx, "mixed", arguments->fields[index].name,
+             "is a member of some records, and was computed as an expression for others. To read "
+             "the member alone, write it in double quotes and give the node a new name");
+    }
+}
+
+static bool ignores_value(const struct arguments *arguments, size_t index)
+{
+    const char *text = arguments->fields[index].name;
+    return expressions_read_key_only(arguments->expressions, arguments->list[index].expression) ||
+           (strncmp(text, "record.", strlen("record.")) == 0 && syntax_is_name(text));
+}
+
+static leat_status evaluate(struct arguments *arguments, leat_context *ctx, size_t index)
 {
     const struct argument *argument = &arguments->list[index];
+    leat_json_field *field = &arguments->fields[index];
+    leat_bytes result = {0};
+    leat_status status = expressions_get(arguments->expressions, argument->expression, &result);
+    bool accepted = arguments->object || arguments->value.data == NULL; /* by a release */
+    if (status == LEAT_ERR_RECORD && argument->kind == ARGUMENT_AMBIGUOUS && accepted &&
+        (result.data == NULL || ignores_value(arguments, index))) {
+        warn_of_failure(arguments, ctx, index);
+        result = (leat_bytes){0};
+        status = LEAT_OK;
+    }
+    if (argument->kind == ARGUMENT_CONDITION) {
+        field->kind = result.data == NULL ? LEAT_JSON_ABSENT : LEAT_JSON_TRUE;
+    } else if (status == LEAT_OK) {
+        take_json(field, result);
+    }
+    return status;
+}
+
+static leat_status compute(struct arguments *arguments, leat_context *ctx, size_t index)
+{
+    struct argument *argument = &arguments->list[index];
     leat_json_field *field = &arguments->fields[index];
     field->kind = LEAT_JSON_ABSENT;
     if (argument->kind != ARGUMENT_CONDITION && arguments->object) {
@@ -178,15 +255,10 @@ static leat_status compute(struct arguments *arguments, size_t index)
         field->text = found->text;
         field->escaped = found->escaped;
     }
-    if (argument->kind == ARGUMENT_FIELD || field->kind != LEAT_JSON_ABSENT) {
-        return LEAT_OK;
-    }
-    leat_bytes result = {0};
-    leat_status status = expressions_get(arguments->expressions, argument->expression, &result);
-    if (argument->kind == ARGUMENT_CONDITION) {
-        field->kind = result.data == NULL ? LEAT_JSON_ABSENT : LEAT_JSON_TRUE;
-    } else if (status == LEAT_OK) {
-        take_json(field, result);
+    argument->computed = argument->kind != ARGUMENT_FIELD && field->kind == LEAT_JSON_ABSENT;
+    leat_status status = argument->computed ? evaluate(arguments, ctx, index) : LEAT_OK;
+    if (status == LEAT_OK && argument->kind == ARGUMENT_AMBIGUOUS) {
+        watch_for_mix(arguments, ctx, index);
     }
     return status;
 }
@@ -231,7 +303,7 @@ leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t
         return LEAT_OK;
     }
     if (arguments->expressions != NULL && !argument->known) {
-        leat_status status = compute(arguments, index);
+        leat_status status = compute(arguments, ctx, index);
         if (status != LEAT_OK) {
             return status;
         }
@@ -244,4 +316,15 @@ leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t
         *field = found;
     }
     return LEAT_OK;
+}
+
+bool arguments_excuse(struct arguments *arguments, leat_context *ctx, size_t index)
+{
+    const struct argument *argument = &arguments->list[index];
+    bool excused = argument->kind == ARGUMENT_AMBIGUOUS && argument->computed &&
+                   ignores_value(arguments, index);
+    if (excused) {
+        warn_of_failure(arguments, ctx, index);
+    }
+    return excused;
 }

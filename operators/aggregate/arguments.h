@@ -11,13 +11,16 @@
 enum argument_kind {
     ARGUMENT_FIELD,
     ARGUMENT_EXPRESSION, /* A member of exactly that name is read in its place. */
+    ARGUMENT_AMBIGUOUS,  /* As an expression, but a release took it as that member alone. So it is
+                            absent, with a warning, where it cannot be computed. */
     ARGUMENT_CONDITION   /* It is absent unless it holds. */
 };
 
 struct arguments;
 
-/** Whether the text in the brackets of a column is a field or an expression. */
-enum argument_kind arguments_kind_of(leat_context *ctx, const char *text);
+/** Whether the text in the brackets of a column is a field or an expression. `released` says that
+ *  a release accepted the column, so no text is a mistake. */
+enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool released);
 
 /** Has room for `most` arguments. NULL if memory is short. */
 struct arguments *arguments_create(size_t most);
@@ -35,5 +38,8 @@ leat_status arguments_bind(struct arguments *arguments, leat_context *ctx,
 /** Sets `*field` to NULL if the argument is absent or null. It lasts until the next record. */
 leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t index,
                           const leat_json_field **field);
+/** Whether the argument counts as absent, with a warning, since what it gave is no number. That
+ *  holds for an ambiguous one that was computed without the value, such as `key.id`. */
+bool arguments_excuse(struct arguments *arguments, leat_context *ctx, size_t index);
 
 #endif

@@ -99,12 +99,15 @@ static leat_status read_call(leat_context *ctx, const char *text, const struct s
     if (!find_function(syntax->function, &column->function)) {
         return refuse_form(ctx, text);
     }
-    if (syntax_take_distinct(&rest)) {
+    column->released = column->function <= COLUMN_LIST && syntax->filter == NULL &&
+                       strchr(rest, ')') == NULL && !leat_param_bool(ctx, "table");
+    if ((column->function == COLUMN_COUNT || !column->released) && syntax_take_distinct(&rest)) {
         if (column->function != COLUMN_COUNT) {
             return refuse(ctx, text,
                           "has DISTINCT, which only count takes; set(x) lists the distinct values");
         }
         column->function = COLUMN_DISTINCT;
+        column->released = false;
     }
     /* The functions up to list are released with fields whose names may have commas. */
     bool whole = column->function <= COLUMN_LIST;
@@ -249,9 +252,10 @@ static leat_status read_column(leat_context *ctx, const struct columns *columns,
 }
 
 static enum argument_kind add_argument(leat_context *ctx, const struct columns *columns,
-                                       const char *text, struct column_argument *argument)
+                                       const char *text, bool released,
+                                       struct column_argument *argument)
 {
-    enum argument_kind kind = arguments_kind_of(ctx, argument->text);
+    enum argument_kind kind = arguments_kind_of(ctx, argument->text, released);
     argument->index = arguments_add(columns->arguments, kind, argument->text, text);
     return kind;
 }
@@ -264,10 +268,10 @@ static leat_status add_arguments(leat_context *ctx, const struct columns *column
         numbers_open(&column->numbers, ctx, functions[column->function].name, subject);
     if (column->source == COLUMN_OF_ARGUMENT) {
         column->numbers.computed =
-            add_argument(ctx, columns, text, &column->argument) == ARGUMENT_EXPRESSION;
+            add_argument(ctx, columns, text, column->released, &column->argument) != ARGUMENT_FIELD;
     }
     if (column->shown.text != NULL) {
-        (void)add_argument(ctx, columns, text, &column->shown);
+        (void)add_argument(ctx, columns, text, false, &column->shown);
     }
     if (column->filter.text != NULL) {
         column->filter.index =

@@ -53,6 +53,7 @@ struct column {
     struct column_argument shown; /* y of top(x, n, y) */
     size_t limit;                 /* n of top, else `list_limit` */
     struct numbers numbers;
+    bool released; /* A release accepted it, and read its argument as the name of a member. */
     bool warned_of_cut;
 };
 

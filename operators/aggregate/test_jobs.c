@@ -128,6 +128,67 @@ Test(arguments, are_expressions_unless_they_are_one_name_or_no_sql)
     }
 }
 
+/* In a release each of these texts named a member, and a record without it did not count. */
+Test(arguments, that_named_a_member_in_a_release_stop_nothing)
+{
+    static const char *const cases[][3] = {
+        {"key.id", "plain", "argument:key.id"},
+        {"key[0]", "plain", "argument:key[0]"},
+        {"key.id", "{'id':'x'}", "argument:key.id"},
+        {"record.topic", "a", "argument:record.topic"},
+        {"`x`", "a", "argument:'x'"},
+        {"x`00`", "a", "argument:x'00'"},
+        {"src->dst", "a", "argument:src->dst"},
+        {"src match dst", "a", "argument:src match dst"},
+        {"from->to", "a", "argument:from->to"},
+        {"rating*", "a", "argument:rating*"},
+        {"Rating - \\'Food\\'", "a", "argument:Rating - \"Food\""},
+        {"distinct users", "a", "argument:distinct users"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char text[128], result[128];
+        (void)snprintf(text, sizeof text, "'columns':['sum(%s) AS x','count() AS n']", cases[i][0]);
+        leat_driver *driver = open_node("", text);
+        (void)snprintf(result, sizeof result, "%s {'x':null,'n':1};", cases[i][1]);
+        step(driver, cases[i][1], "{'src':'A','dst':'B'}", 1, result);
+        (void)snprintf(result, sizeof result, "%s {'x':null,'n':2};", cases[i][1]);
+        step(driver, cases[i][1], NULL, 1, result);
+        (void)snprintf(text, sizeof text, "{'%s':5}", cases[i][0]);
+        (void)snprintf(result, sizeof result, "%s {'x':5,'n':3};", cases[i][1]);
+        step(driver, cases[i][1], text, 1, result);
+        expect_warning(driver, cases[i][2], "member");
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(arguments, that_can_only_be_expressions_refuse_what_they_cannot_compute)
+{
+    static const char *const cases[][3] = {
+        {"sum((key.id))", "{}", "JSON"},
+        {"stddev(key.id)", "{}", "JSON"},
+        {"sum(a * a)", "{'a':1e300}", "JSON cannot hold"},
+        {"sum(value.a)", "{'a':'n/a'}", "needs a number"},
+        {"sum(a * 2)", "plain", "JSON"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char params[128];
+        (void)snprintf(params, sizeof params, "'columns':['%s AS x']", cases[i][0]);
+        leat_driver *driver = open_node("", params);
+        bad(driver, "plain", cases[i][1], cases[i][2]);
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(arguments, warn_when_they_are_a_member_of_one_record_and_computed_for_another)
+{
+    leat_driver *driver = open_node("", "'columns':['sum(18 - 24) AS x']");
+    step(driver, "a", "{'18 - 24':7}", 1, "a {'x':7};");
+    expect_warning(driver, "mixed:18 - 24", NULL);
+    step(driver, "a", "{}", 1, "a {'x':1};");
+    expect_warning(driver, "mixed:18 - 24", "double quotes");
+    leat_driver_destroy(driver);
+}
+
 Test(arguments, warn_only_of_the_fields_that_they_read)
 {
     leat_driver *driver =
@@ -171,8 +232,8 @@ Test(columns, with_a_mistake_are_refused)
 #define HOPPING ",'window':'hopping','size':'2s','advance':'1s'"
 #define SESSION ",'window':'session','gap':'1s'"
     static const char *const cases[][3] = {
-        {"", "'columns':['sum(a *) AS x']", "columns: 'sum(a *) AS x': "},
-        {"", "'columns':['sum(*) AS x']", "syntax error"},
+        {"", "'columns':['sum((a *)) AS x']", "columns: 'sum((a *)) AS x': "},
+        {"", "'columns':['stddev(*) AS x']", "syntax error"},
         {"", "'columns':['sum(rond(a)) AS x']", "the most similar name is round"},
         {"", "'columns':['sum(a * count(b)) AS x']", "aggregate"},
         {"", "'columns':['sum(a) FILTER (WHERE b =) AS x']", "in its FILTER"},
@@ -180,11 +241,11 @@ Test(columns, with_a_mistake_are_refused)
         {"", "'columns':['a * b AS x']", "is no column"},
         {"", "'columns':['max(a) - min(a) AS x']", "is no column"},
         {"", "'columns':['sum(a) AS x, count(*) AS n']", "is no column"},
-        {"", "'columns':['sum(a = \\'paid\\') AS x']", "a text is written"},
+        {"", "'columns':['sum((a = \\'paid\\')) AS x']", "a text is written"},
         {"'by':'a, b',", "", "are a list"},
         {"", "'columns':['items[0]']", "add AS"},
         {"", "'columns':['a.id','b.id']", "two are called 'id'"},
-        {"", "'columns':['sum(DISTINCT a) AS x']", "only count takes"},
+        {"", "'columns':['sum(DISTINCT(a)) AS x']", "only count takes"},
         {"", "'columns':['count(DISTINCT a, b) AS x']", "more than one argument"},
         {"", "'columns':['top(a) AS x']", "top(x, n)"},
         {"", "'columns':['top(a, 0) AS x']", "top(x, n)"},

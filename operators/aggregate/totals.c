@@ -66,7 +66,9 @@ static leat_status read_argument(leat_context *ctx, const struct columns *column
     if (column->parts.number || function == COLUMN_TOP) {
         leat_status status = read_number(ctx, column, leat_json_bytes(ctx, field), total);
         if (status != LEAT_OK) {
-            return status;
+            *total = (struct total){0};
+            bool excused = arguments_excuse(columns->arguments, ctx, column->argument.index);
+            return excused ? LEAT_OK : status;
         }
         if (function == COLUMN_STDDEV) {
             total->text = deviation_square(ctx, total->number);

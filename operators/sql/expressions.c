@@ -145,6 +145,7 @@ static leat_status read_row(struct compiled *item, leat_context *ctx, leat_bytes
     statement->json.size = 0;
     const char *wrong = json_text_add_result(&statement->json, value);
     if (wrong != NULL) {
+        *result = (leat_bytes){"", 0};
         return leat_fail(ctx, LEAT_ERR_RECORD, "%s: the result is %s, which JSON cannot hold",
                          item->label, wrong);
     }

@@ -41,7 +41,8 @@ void expressions_free(struct expressions *expressions);
 void expressions_bind(struct expressions *expressions, leat_context *ctx,
                       const leat_record *record);
 /** Computes one expression of the list. The result is valid until the callback returns. The node
- *  warns of a field that no record had for which the expression was computed. */
+ *  warns of a field that no record had for which the expression was computed. After a failure
+ *  the result is not null if there was one, but JSON cannot hold it. */
 leat_status expressions_get(struct expressions *expressions, size_t index, leat_bytes *result);
 /** Reads a field or member, of which the node does not warn. `*field` is valid until the next
  *  record is set; its kind is LEAT_JSON_ABSENT if the value is null or lacks it. A value that is no
