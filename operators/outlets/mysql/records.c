@@ -187,7 +187,8 @@ static leat_status bind_statement(struct records *records, const struct session 
 {
     enum statement_kind kind = statements_choose(&records->statements, record);
     const struct query *query = &records->statements.of[kind].query;
-    leat_status status = query_bind(query, ctx, record, records->values);
+    leat_status status =
+        statement_bind(&records->statements.of[kind], ctx, record, records->values);
     for (size_t i = 0; i < query->count && status == LEAT_OK; i++) {
         status = values_convert(ctx, records->places[kind][i], query->parameters[i].name,
                                 &records->values[i], &cells[i]);

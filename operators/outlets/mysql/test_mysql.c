@@ -229,6 +229,40 @@ Test(mysql, the_server_changes_no_value_in_silence)
     trial_close(&trial);
 }
 
+Test(mysql, a_fraction_in_an_expression_for_an_integer_column_is_not_rounded_in_silence)
+{
+    static const char *const sums[] = {
+        "UPDATE t SET n = n + :value.x",
+        "UPDATE t SET n = :value.x - n",
+        "UPDATE t SET n = 2 * n - coalesce(:value.x, 0) WHERE id = 1",
+        "UPDATE t SET n = GREATEST(n, IF(n < 0, 0, (1 + :value.x)))",
+        "UPDATE t SET n = CASE WHEN n < 0 THEN 0 ELSE n + :value.x END",
+        "INSERT INTO t VALUES (2, coalesce(:value.x, 0), 0)",
+        "INSERT INTO t (id) VALUES (1) ON DUPLICATE KEY UPDATE n = n + :value.x",
+    };
+    static const char *const meant[] = {
+        "UPDATE t SET n = round(n + :value.x)",
+        "UPDATE t SET n = n + :value.x DIV 1",
+        "UPDATE t SET n = n + (n + :value.x > 3)",
+        "UPDATE t SET n = IF(:value.x, 1, 2), d = d + :value.x WHERE n < n + :value.x",
+    };
+    (void)ask("CREATE TABLE t (id int PRIMARY KEY, n bigint, d decimal(5,1))");
+    (void)ask("INSERT INTO t VALUES (1, 0, 0)");
+    for (size_t i = 0; i < sizeof sums / sizeof *sums; i++) {
+        cases_expect(&db, PARAMS("write", sums[i]), "a {\"x\":2.5}",
+                     "failed at 0: :value.x: 2.5 has a fraction");
+    }
+    cases_expect(&db, PARAMS("write", sums[0]), "a {\"x\":\"2.5\"}", "failed at 0: round()");
+    cases_expect_rows(&db, sums[0], "a {\"x\":2.0}\na {\"x\":1e1}", "SELECT n FROM t", "12");
+    for (size_t i = 0; i < sizeof meant / sizeof *meant; i++) {
+        cases_expect_warning(&db, PARAMS("write", meant[i]), "{\"x\":2.5}", "rounded::value.x",
+                             NULL);
+    }
+    cases_expect_warning(&db, PARAMS("write", "UPDATE t SET n = n + :value.x * 100"),
+                         "{\"x\":19.99}", "rounded::value.x", "round()");
+    cases_expect_answer(&db, "SELECT n FROM t", "2000");
+}
+
 Test(mysql, a_text_that_is_no_number_finds_no_row_by_its_first_digits)
 {
     (void)ask("CREATE TABLE numbered (id bigint PRIMARY KEY, n int)");

@@ -3,6 +3,7 @@
 
 #include "record/utf8.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -48,16 +49,16 @@ struct place values_place_of(const MYSQL_FIELD *column)
 {
     return (struct place){.role = USAGE_STORED,
                           .column = kind_of(column),
+                          .rounded = kind_of(column) == COLUMN_INTEGER ? USAGE_ADDED : USAGE_HIDDEN,
                           .bare = true,
                           .counter = (column->flags & AUTO_INCREMENT_FLAG) != 0};
 }
 
-static const MYSQL_FIELD *find_column(const struct usage_parameter *use, const MYSQL_FIELD *columns,
+static const MYSQL_FIELD *find_column(const char *name, int position, const MYSQL_FIELD *columns,
                                       size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (use->column != NULL ? strcasecmp(columns[i].name, use->column) == 0
-                                : use->position == (int)i) {
+        if (name != NULL ? strcasecmp(columns[i].name, name) == 0 : position == (int)i) {
             return &columns[i];
         }
     }
@@ -78,13 +79,18 @@ leat_status values_describe(struct session *session, leat_context *ctx,
     for (size_t i = 0; i < usage->count; i++) {
         const struct usage_parameter *use = &usage->parameters[i];
         bool ours = use->role == USAGE_STORED || use->outer || !usage->nested;
-        const MYSQL_FIELD *column = ours ? find_column(use, columns, count) : NULL;
+        const MYSQL_FIELD *column =
+            ours ? find_column(use->column, use->position, columns, count) : NULL;
+        const MYSQL_FIELD *target =
+            find_column(use->item_column, use->item_position, columns, count);
         bool numeric = places[i].numeric;
         /* MySQL compares a subquery's text with a number as doubles, which confuses long ids. */
         bool named = use->column != NULL && (session->is_mariadb || !use->derived);
         places[i] = column != NULL ? values_place_of(column)
                                    : (struct place){.column = named ? COLUMN_UNKNOWN : COLUMN_NONE};
         places[i].role = use->role;
+        places[i].rounded =
+            target != NULL && kind_of(target) == COLUMN_INTEGER ? use->flow : USAGE_HIDDEN;
         places[i].bare = use->bare;
         places[i].numeric = numeric;
     }
@@ -190,16 +196,36 @@ leat_status values_check_compared(leat_context *ctx, struct place place, const c
                      leat_utf8_excerpt(value->bytes.data, value->bytes.size).text);
 }
 
+/* The server rounds what it stores in a column for integers, and says nothing. A product may well
+   be whole, as cents are, so it only causes a warning. */
+static leat_status check_fraction(leat_context *ctx, struct place place, const char *name,
+                                  leat_bytes number)
+{
+    if (place.rounded == USAGE_HIDDEN || !has_fraction(number)) {
+        return LEAT_OK;
+    }
+    if (place.rounded == USAGE_ADDED) {
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "%s: %s has a fraction, but its column is for integers; round() would "
+                         "make it fit",
+                         name, leat_utf8_excerpt(number.data, number.size).text);
+    }
+    char id[128];
+    (void)snprintf(id, sizeof id, "rounded:%s", name);
+    leat_warn_once(ctx, id,
+                   "%s: %s has a fraction, and the server rounds what is computed from it for a "
+                   "column of integers; write round() around the expression if that is meant",
+                   name, leat_utf8_excerpt(number.data, number.size).text);
+    return LEAT_OK;
+}
+
 leat_status values_convert(leat_context *ctx, struct place place, const char *name,
                            const struct query_value *value, struct cell *cell)
 {
     leat_bytes bytes = value->bytes;
     bool stored = place.role == USAGE_STORED && place.bare;
-    if (stored && place.column == COLUMN_INTEGER && has_fraction(bytes)) {
-        return leat_fail(ctx, LEAT_ERR_RECORD,
-                         "%s: %s has a fraction, but its column is for integers; round() would "
-                         "make it fit",
-                         name, leat_utf8_excerpt(bytes.data, bytes.size).text);
+    if (check_fraction(ctx, place, name, bytes) != LEAT_OK) {
+        return LEAT_ERR_RECORD;
     }
     if (place.role == USAGE_COMPARED && values_check_compared(ctx, place, name, value) != LEAT_OK) {
         return LEAT_ERR_RECORD;

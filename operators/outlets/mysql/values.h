@@ -25,6 +25,7 @@ enum column_kind {
 struct place {
     enum usage_role role;
     enum column_kind column;
+    enum usage_flow rounded; /* How the value reaches a column for integers. */
     bool bare;
     bool counter; /* The column is AUTO_INCREMENT. */
     bool numeric; /* The prepared statement has had a number here. */

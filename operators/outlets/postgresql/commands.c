@@ -107,7 +107,8 @@ static leat_status make_statement(struct commands *commands, struct session *ses
     const struct type *types = NULL;
     command->text = query->text;
     command->query = query;
-    leat_status status = query_bind(query, ctx, record, commands->values);
+    leat_status status =
+        statement_bind(&commands->statements.of[kind], ctx, record, commands->values);
     if (status != LEAT_OK) {
         return status;
     }

@@ -78,7 +78,7 @@ Test(postgresql, a_number_is_one_beside_numbers_and_a_text_beside_texts)
     (void)database_ask("INSERT INTO t VALUES ('', 0, 0)");
     cases_expect_rows(
         &db, "UPDATE t SET s = s || GREATEST(:value.a, :value.b, :value.c)",
-        "k {\"a\":9,\"b\":10,\"c\":2}\nk {\"a\":\"x\",\"b\":\"y\"}\nk {\"b\":20,\"c\":3}",
+        "k {\"a\":9,\"b\":10,\"c\":2}\nk {\"a\":\"x\",\"b\":\"y\"}\nk {\"b\":20,\"c\":\"3\"}",
         "SELECT s FROM t", "10y20");
     cases_expect_rows(&db, "UPDATE t SET s = :value.a || :value.b WHERE :value.a > '10'",
                       "k {\"a\":1e2,\"b\":2}\nk {\"a\":9,\"b\":2}", "SELECT s FROM t", "1e22");

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/statements.h"
 
+#include "record/utf8.h"
+
 #include <string.h>
 #include <strings.h>
 
@@ -91,6 +93,78 @@ leat_status statements_check(enum query_dialect dialect, leat_context *ctx)
     struct statements statements;
     leat_status status = statements_read(&statements, dialect, ctx);
     statements_finish(&statements);
+    return status;
+}
+
+static bool is_string(const struct query_value *value)
+{
+    return value->kind == QUERY_TEXT || value->kind == QUERY_BYTES;
+}
+
+/* Makes a number of a string that holds one, also with zeros in front. */
+static bool make_number(leat_context *ctx, struct query_value *value)
+{
+    const char *text = value->bytes.data;
+    size_t size = value->bytes.size;
+    while (size > 1 && text[0] == '0' && text[1] >= '0' && text[1] <= '9') {
+        text++;
+        size--;
+    }
+    if (!leat_json_is_number((leat_bytes){text, size})) {
+        return false;
+    }
+    char *digits = leat_scratch(ctx, size + 1);
+    *(char *)mempcpy(digits, text, size) = 0;
+    *value = (struct query_value){QUERY_NUMBER, {digits, size}, {digits, size}};
+    return true;
+}
+
+/* PostgreSQL would compare the two as texts and MySQL as doubles, and to SQLite every text is
+   greater than every number. */
+static leat_status align_kinds(const struct statement *statement, leat_context *ctx, size_t subject,
+                               struct query_value *values)
+{
+    const struct usage_parameter *uses = statement->usage.parameters;
+    const struct query *query = &statement->query;
+    size_t number = SIZE_MAX;
+    bool strings = false;
+    for (size_t i = 0; i < query->count; i++) {
+        if (uses[i].comparison == uses[subject].comparison) {
+            number = values[i].kind == QUERY_NUMBER ? i : number;
+            strings = strings || is_string(&values[i]);
+        }
+    }
+    if (number == SIZE_MAX || !strings) {
+        return LEAT_OK;
+    }
+    if (!uses[subject].by_order) {
+        values[number].kind = QUERY_TEXT;
+        return LEAT_OK;
+    }
+    for (size_t i = 0; i < query->count; i++) {
+        if (uses[i].comparison == uses[subject].comparison && is_string(&values[i]) &&
+            !make_number(ctx, &values[i])) {
+            const char *other = query->parameters[number].name;
+            return leat_fail(
+                ctx, LEAT_ERR_RECORD,
+                "%s: \"%s\" is no number, but it is compared with the number in %s; to "
+                "compare texts, write CAST(%s AS TEXT), or AS CHAR in MySQL",
+                query->parameters[i].name,
+                leat_utf8_excerpt(values[i].bytes.data, values[i].bytes.size).text, other, other);
+        }
+    }
+    return LEAT_OK;
+}
+
+leat_status statement_bind(const struct statement *statement, leat_context *ctx,
+                           const leat_record *record, struct query_value *values)
+{
+    leat_status status = query_bind(&statement->query, ctx, record, values);
+    for (size_t i = 0; i < statement->query.count && status == LEAT_OK; i++) {
+        if (statement->usage.parameters[i].subject) {
+            status = align_kinds(statement, ctx, i, values);
+        }
+    }
     return status;
 }
 

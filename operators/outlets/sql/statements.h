@@ -54,6 +54,10 @@ static inline enum statement_kind statements_choose(const struct statements *sta
     return record->value.data == NULL ? statements->tombstones : statements->values;
 }
 
+/** As query_bind, but a number and a string that are compared with each other get one kind: they
+ * are texts for equality, and numbers for order. LEAT_ERR_RECORD: the string then is no number. */
+leat_status statement_bind(const struct statement *statement, leat_context *ctx,
+                           const leat_record *record, struct query_value *values);
 /** Notes whether the statement found a row for any of `count` records; an UPDATE that never does
  * causes a warning. */
 void statement_observe(struct statement *statement, leat_context *ctx, size_t count, bool found);

@@ -130,10 +130,40 @@ static void check_comparisons(const struct database *database)
                       "SELECT k FROM found ORDER BY k", "huge texts");
 }
 
+/* No column tells the type here, and each database has another habit. */
+static void check_numbers_beside_strings(const struct database *database)
+{
+    static const char *const sources[] = {
+        "FROM one WHERE :value.a > :value.b",
+        "FROM one WHERE :value.b BETWEEN :value.c AND :value.a",
+        "FROM one WHERE (:value.a, 0) > (:value.b, 0)",
+        "FROM (SELECT :value.a AS a, :value.b AS b) x WHERE a > b",
+    };
+    static const char question[] = "SELECT k FROM found ORDER BY k";
+    static const char records[] =
+        "less {\"a\":9,\"b\":\"10\"" OTHERS "more {\"a\":100,\"b\":\"20\"" OTHERS
+        "small {\"a\":\"9\",\"b\":10" OTHERS "zeros {\"a\":\"010.5\",\"b\":9" OTHERS;
+    for (size_t i = 0; i < sizeof sources / sizeof *sources; i++) {
+        char write[200];
+        (void)snprintf(write, sizeof write, "INSERT INTO found SELECT :key %s", sources[i]);
+        (void)database->ask("DELETE FROM found");
+        cases_expect_rows(database, write, records, question, "more zeros");
+        cases_expect(database, PARAMS("write", write), "k {\"a\":9,\"b\":\"ten\"" OTHERS,
+                     "failed at 0: CAST(:value.");
+    }
+    (void)database->ask("DELETE FROM found");
+    cases_expect_rows(database, "INSERT INTO found SELECT :key FROM one WHERE :key = :value.id",
+                      "7 {\"id\":7}\n007 {\"id\":7}\nguest {\"id\":0}", question, "7");
+    (void)database->ask("DELETE FROM found");
+    cases_expect_rows(database, "INSERT INTO found SELECT :key FROM one WHERE :key > :value.n",
+                      "9 {\"n\":10}\n100 {\"n\":20}", question, "100");
+}
+
 void cases_check_numbers(const struct database *database)
 {
     check_text_columns(database);
     check_comparisons(database);
+    check_numbers_beside_strings(database);
     (void)database->ask("CREATE TABLE kept (k int, digits varchar(40), whole bigint)");
     cases_expect_rows(database, "INSERT INTO kept VALUES (:key, :value.n, :value.w)",
                       "1 {\"n\":1.000000000000000001,\"w\":5.0}\n2 {\"n\":12.50,\"w\":1e3}\n"
@@ -148,9 +178,8 @@ void cases_check_numbers(const struct database *database)
 
 /* ---- Likely mistakes ---- */
 
-/* Writes one record with the key ABQ. `part` is in the warning `id`; NULL: there is none. */
-static void expect_warning(const struct database *database, const char *const *params,
-                           const char *value, const char *id, const char *part)
+void cases_expect_warning(const struct database *database, const char *const *params,
+                          const char *value, const char *id, const char *part)
 {
     struct trial trial = {.usual = database->usual, .warnings = warnings_create()};
     cr_assert_eq(trial_open(&trial, params), STATUS_OK, "%s", trial.error.text);
@@ -169,15 +198,15 @@ void cases_check_warnings(const struct database *database)
     const char *const *update = PARAMS("write", " update daily SET n = 1 WHERE date = :key");
     const char *const *upsert = PARAMS("upsert", "daily");
     (void)database->ask("CREATE TABLE daily (date varchar(30) PRIMARY KEY, n int)");
-    expect_warning(database, update, "{}", "update", "has found no row");
-    expect_warning(database, upsert, "{\"date\":\"x\"}", "primary_key", NULL);
-    expect_warning(database, upsert, NULL, "primary_key", NULL);
-    expect_warning(database, upsert, "{}", "primary_key", "no field \"date\"");
-    expect_warning(database, update, "{}", "update", NULL);
-    expect_warning(database, PARAMS("write", "INSERT INTO daily VALUES (':value.a', 1)"), "{}",
-                   "quoted:write", "has :value.a inside quotes");
-    expect_warning(database, PARAMS("write", "INSERT INTO daily VALUES ('urn:key :keys', 1)"), "{}",
-                   "quoted:write", NULL);
+    cases_expect_warning(database, update, "{}", "update", "has found no row");
+    cases_expect_warning(database, upsert, "{\"date\":\"x\"}", "primary_key", NULL);
+    cases_expect_warning(database, upsert, NULL, "primary_key", NULL);
+    cases_expect_warning(database, upsert, "{}", "primary_key", "no field \"date\"");
+    cases_expect_warning(database, update, "{}", "update", NULL);
+    cases_expect_warning(database, PARAMS("write", "INSERT INTO daily VALUES (':value.a', 1)"),
+                         "{}", "quoted:write", "has :value.a inside quotes");
+    cases_expect_warning(database, PARAMS("write", "INSERT INTO daily VALUES ('urn:key :keys', 1)"),
+                         "{}", "quoted:write", NULL);
 }
 
 void cases_check_position_table(const struct database *database)

@@ -38,5 +38,8 @@ void cases_check_upsert(const struct database *database, const char *bytes, cons
  * Records have the fields v, s, n and zone. Statements that every database takes are added.
  */
 void cases_check_batches(const struct database *database, const char *const *statements);
+/** Writes one record with the key ABQ. `part` is in the warning `id`; NULL: there is none. */
+void cases_expect_warning(const struct database *database, const char *const *params,
+                          const char *value, const char *id, const char *part);
 
 #endif

@@ -348,6 +348,7 @@ static size_t operator_before(const struct syntax *s, size_t i)
 struct comparison {
     size_t sign;   /* its operator or function; 0: there is no comparison */
     size_t column; /* on the other side, or 0 */
+    int item;      /* in a comparison of rows */
 };
 
 /* The span is an item in the bracket: of IN, of GREATEST, or of a row as in (a, b) = (?, ?). */
@@ -371,7 +372,8 @@ static struct comparison compare_item(const struct syntax *s, struct span span, 
         number += is(s, i, ",");
     }
     size_t other = left ? behind + 1 : previous(s, sign);
-    return (struct comparison){left ? behind : sign, column_at(s, nth_item(s, other, number))};
+    return (struct comparison){left ? behind : sign, column_at(s, nth_item(s, other, number)),
+                               number};
 }
 
 static struct comparison compare(const struct syntax *s, struct span span)
@@ -480,6 +482,78 @@ static struct comparison compare_alias(const struct syntax *s, size_t alias)
     return result;
 }
 
+/* Notes the comparison of the span, if other parameters may be its only partners. */
+static void note_comparison(const struct syntax *s, struct span span, struct usage_parameter *use)
+{
+    struct comparison found = compare(s, span);
+    bool by_order = is(s, found.sign, ORDERING);
+    bool whole = (at(s, span.first - 1)->token.kind != TOKEN_SYMBOL ||
+                  is(s, span.first - 1, "( , " EQUALITY " " ORDER)) &&
+                 (at(s, span.last + 1)->token.kind != TOKEN_SYMBOL ||
+                  is(s, span.last + 1, ") , ; " EQUALITY " " ORDER));
+    bool equated = use->bare && is(s, found.sign, EQUALITY) && !is(s, found.sign, "IN");
+    if (found.column == 0 && whole && (by_order || equated)) {
+        use->comparison = found.sign + (size_t)found.item * s->count;
+        use->subject = span.first < found.sign || !is(s, found.sign, EQUALITY " " ORDER);
+        use->by_order = by_order;
+    }
+}
+
+/* The same for an alias. Its partner is a name, which looks like a column. */
+static void note_alias_comparison(const struct syntax *s, size_t alias, struct usage_parameter *use)
+{
+    for (size_t i = 1; i <= s->count && use->comparison == 0; i++) {
+        struct span span = {is(s, i - 1, ".") ? i - 2 : i, i};
+        bool used = i != alias && is_same_name(s, i, alias) && !is(s, i + 1, ". (");
+        size_t sign = used && role_of(s, span) == USAGE_OTHER ? compare(s, span).sign : 0;
+        if (is(s, sign, ORDERING)) {
+            use->comparison = sign;
+            use->subject = i < sign || !is(s, sign, ORDER);
+            use->by_order = true;
+        }
+    }
+}
+
+/* Extends the span to all operands and operators around it. False: they are not all arithmetic. */
+static bool widen_to_term(const struct syntax *s, struct span *span, size_t item)
+{
+    static const char ends[] = ", WHEN THEN ELSE SELECT FROM";
+    size_t level = at(s, span->first)->parent;
+    while (span->first > item && at(s, span->first - 1)->parent == level &&
+           !is(s, span->first - 1, ends)) {
+        span->first = previous(s, span->first);
+    }
+    while (span->last + 1 < at(s, item)->item_end && at(s, span->last + 1)->parent == level &&
+           !is(s, span->last + 1, ends)) {
+        span->last = next(s, span->last + 1) - 1;
+    }
+    return find(s, span->first, level,
+                EQUALITY " " ORDER
+                         " AND OR NOT XOR LIKE REGEXP DIV INTERVAL & | ^ << >> || &&") > span->last;
+}
+
+static enum usage_flow flow_of(const struct syntax *s, size_t node, size_t item)
+{
+    enum usage_flow flow = USAGE_ADDED;
+    for (struct span span = {node, node}; span.first >= item;) {
+        bool scaled = is(s, span.first - 1, "* / % MOD") || is(s, span.last + 1, "* / % MOD");
+        flow = scaled ? USAGE_SCALED : flow;
+        if (!widen_to_term(s, &span, item)) {
+            break;
+        }
+        if (span.first == item && span.last + 1 == at(s, item)->item_end) {
+            return flow;
+        }
+        size_t bracket = list_of(s, span);
+        if (is(s, bracket - 1, "GREATEST LEAST ABS")) {
+            span = (struct span){bracket - 1, at(s, bracket)->partner};
+        } else if (!widen(s, &span)) {
+            break;
+        }
+    }
+    return USAGE_HIDDEN;
+}
+
 static struct usage_parameter classify(const struct syntax *s, const char *text, size_t node)
 {
     struct usage_parameter use = {
@@ -492,6 +566,10 @@ static struct usage_parameter classify(const struct syntax *s, const char *text,
         struct token last = at(s, at(s, item)->item_end - 1)->token;
         use.item_begin = (size_t)(at(s, item)->token.text - text);
         use.item_end = (size_t)(last.text + last.size - text);
+        use.flow = flow_of(s, node, item);
+        use.item_position = at(s, item)->position;
+        size_t name = at(s, item)->column;
+        use.item_column = name == 0 ? NULL : unquote(at(s, name)->token);
     }
     struct span span = {node, node};
     while (at(s, span.first)->item_end != span.last + 1 && widen(s, &span)) {
@@ -512,6 +590,11 @@ static struct usage_parameter classify(const struct syntax *s, const char *text,
         bool function = found.column != 0 && is(s, found.column + 1, "(");
         use.role = function && !use.ordered ? USAGE_TEXT : use.role;
         column = function ? 0 : found.column;
+        if (named) {
+            note_alias_comparison(s, span.last + 2, &use);
+        } else {
+            note_comparison(s, span, &use);
+        }
     }
     use.column = column == 0 ? NULL : unquote(at(s, column)->token);
     return use;
@@ -552,6 +635,7 @@ void usage_finish(struct usage *usage)
 {
     for (size_t i = 0; i < usage->count; i++) {
         free(usage->parameters[i].column);
+        free(usage->parameters[i].item_column);
     }
     free(usage->parameters);
     free(usage->table);

@@ -20,6 +20,13 @@ enum usage_role {
     USAGE_CAST      /* to another type */
 };
 
+/** How a parameter reaches the value that a stored expression gives to its column. */
+enum usage_flow {
+    USAGE_HIDDEN, /* through a comparison or a function such as ROUND, or not at all */
+    USAGE_ADDED,  /* as it is, or as a term of a sum */
+    USAGE_SCALED  /* as a factor, or in a division */
+};
+
 struct usage_parameter {
     enum usage_role role;
     bool bare;      /* Nothing stands between the parameter and its role. */
@@ -31,6 +38,13 @@ struct usage_parameter {
     int position;   /* of the column in the table, if INSERT names no columns; else -1 */
     /* The stored expression that holds the parameter, in the query's text. Both are 0 if none. */
     size_t item_begin, item_end;
+    enum usage_flow flow;
+    char *item_column; /* This and item_position are as above, for the stored expression. */
+    int item_position;
+    /* Parameters that are compared with each other, and with no column, share this number. It is 0
+     * for others. The subject is the one that the others are compared with. */
+    size_t comparison;
+    bool subject, by_order;
 };
 
 struct usage {

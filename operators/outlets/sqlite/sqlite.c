@@ -381,7 +381,7 @@ static leat_status write_record(struct outlet *outlet, leat_context *ctx, const 
                                         : LEAT_OK;
     }
     const struct query *query = &outlet->statements.of[kind].query;
-    leat_status status = query_bind(query, ctx, record, outlet->values);
+    leat_status status = statement_bind(&outlet->statements.of[kind], ctx, record, outlet->values);
     if (status != LEAT_OK) {
         return status;
     }

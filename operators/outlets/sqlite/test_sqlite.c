@@ -191,6 +191,8 @@ static const struct database db = {usual, ask};
 Test(sqlite, a_number_is_one_beside_numbers_and_a_text_beside_texts)
 {
     cases_check_numbers(&db);
+    cases_expect(&db, PARAMS("write", "SELECT 1 WHERE :value.a > :value->>'b'"),
+                 "k {\"a\":9,\"b\":10}", "written");
 }
 
 Test(sqlite, a_text_keeps_its_nuls)
