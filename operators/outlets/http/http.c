@@ -48,6 +48,7 @@ struct outlet {
     struct failure *failures;
     char answer[ANSWER_SIZE + 1]; /* how the last answer began: why it was refused */
     size_t answer_size;
+    char reason[CURL_ERROR_SIZE]; /* why the last transfer failed, in curl's words */
 };
 
 static size_t take_answer(char *data, size_t size, size_t count, void *opaque)
@@ -172,9 +173,13 @@ static leat_status judge_transfer(const struct outlet *outlet, leat_context *ctx
     if (proxy == 403 || proxy == 407) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "HTTP status %ld from the proxy", proxy);
     }
-    bool lasting = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
-                   code == CURLE_URL_MALFORMAT;
-    return leat_fail(ctx, lasting ? LEAT_ERR_FATAL : LEAT_ERR_RETRY, "%s",
+    if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "%s (check the host in \"url\", or name the file of the certificate's "
+                         "authority in SSL_CERT_FILE)",
+                         *outlet->reason != 0 ? outlet->reason : curl_easy_strerror(code));
+    }
+    return leat_fail(ctx, code == CURLE_URL_MALFORMAT ? LEAT_ERR_FATAL : LEAT_ERR_RETRY, "%s",
                      curl_easy_strerror(code));
 }
 
@@ -395,6 +400,11 @@ static leat_status configure(struct outlet *outlet, leat_context *ctx)
     }
     outlet->timeout_ms = leat_param_int(ctx, "timeout");
     outlet->retries = leat_param_int(ctx, "retries");
+    const char *authority = getenv("SSL_CERT_FILE"); /* Unlike OpenSSL, libcurl ignores it. */
+    if (authority != NULL && *authority != 0) {
+        (void)curl_easy_setopt(outlet->curl, CURLOPT_CAINFO, authority);
+    }
+    (void)curl_easy_setopt(outlet->curl, CURLOPT_ERRORBUFFER, outlet->reason);
     (void)curl_easy_setopt(outlet->curl, CURLOPT_POST, 1L);
     (void)curl_easy_setopt(outlet->curl, CURLOPT_NOSIGNAL, 1L);
     (void)curl_easy_setopt(outlet->curl, CURLOPT_TCP_NODELAY, 1L);
