@@ -282,13 +282,14 @@ struct partition_metrics *recorder_partition(struct recorder *recorder, uint32_t
     if (row == NULL) {
         row = memory_allocate(sizeof *row);
         *row = (struct partition_row){
-            {topic, partition, node, task, clock_wall_ms(clock_system()), 0, -1, -1, -1, -1},
+            {topic, partition, node, task, clock_wall_ms(clock_system()), 0, -1, -1, -1, -1, -1},
             recorder,
             recorder->partitions};
         recorder->partitions = row;
     }
     gauge_set(&row->shown.committed, -1);
     gauge_set(&row->shown.time_ms, -1);
+    gauge_set(&row->shown.retried, -1);
     atomic_store(&row->shown.assigned, 1);
     return &row->shown;
 }

@@ -59,6 +59,7 @@ struct partition_metrics {
     /* Measured by serve/watch.c; < 0: unknown. */
     atomic_llong end;          /* the last stable offset */
     atomic_llong caught_up_ms; /* when the partition last had no lag */
+    atomic_llong retried;      /* the offset of the record that holds up a sink; < 0: none */
 };
 
 /** Records between the committed offset and the end, or 0 unless both are known. */

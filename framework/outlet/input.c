@@ -10,10 +10,18 @@
 #include "topology/source_time.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { ASK_US = 10000000, LATENCY_SAMPLES = 64 /* of one batch */ };
+enum {
+    ASK_US = 10000000,
+    LATENCY_SAMPLES = 64, /* of one batch */
+    SUSPECT_TRIES = 3,    /* After so many failures at one position, a record may be the cause. */
+    SUSPECT_DELAY_MS = 50,
+    SUSPECT_INTERVAL_MS = 1000,
+    STUCK_US = 10000000 /* After this time the log and the metrics name that record. */
+};
 
 struct buffered {
     struct broker_record record;
@@ -49,6 +57,8 @@ struct input {
     int64_t handled_from, handled_to;
     /* The last batch, if it got no answer. The next position tells how much of it was written. */
     int64_t unanswered_first, unanswered_to, unanswered_count;
+    /* The batches that have failed for now while the position was `retried_from`. */
+    int64_t retried_from, retried_count, retried_us;
 };
 
 struct input *input_create(const struct sink *sink, struct positions *positions,
@@ -72,6 +82,16 @@ void input_destroy(struct input *input)
     gauge_set(&input->metrics->assigned, 0);
     free(input->buffer);
     free(input);
+}
+
+static bool is_suspect(const struct input *input)
+{
+    return input->retried_from == input->position.offset && input->retried_count >= SUSPECT_TRIES;
+}
+
+bool input_is_stuck(const struct input *input)
+{
+    return is_suspect(input) && gauge_get(&input->metrics->retried) >= 0;
 }
 
 /* ---- The buffer ---- */
@@ -102,7 +122,10 @@ static void keep(struct input *input, const struct broker_record *record,
         memmove(input->buffer, at(input, 0), input->count * sizeof *input->buffer);
         input->first = 0;
     }
-    input->since_us = input->count == 0 ? now_us : input->since_us;
+    if (input->count ==
+        0) { /* A failure drops the records of all inputs, so the others go first. */
+        input->since_us = now_us + (is_suspect(input) ? SUSPECT_DELAY_MS * 1000 : 0);
+    }
     *at(input, input->count++) =
         (struct buffered){*record, record->offset < input->handled_to, schemas};
     input->size += record->key.size + record->value.size;
@@ -147,6 +170,10 @@ int64_t input_due_us(const struct input *input, bool ending)
     const struct config_sink *config = input->sink->config;
     if (input->count == 0) {
         return INT64_MAX;
+    }
+    if (is_suspect(input)) {
+        int64_t ms = config->commit.interval_ms;
+        return input->since_us + (ms < SUSPECT_INTERVAL_MS ? ms : SUSPECT_INTERVAL_MS) * 1000;
     }
     bool full = input->count >= (size_t)config->commit.records ||
                 input->size >= (size_t)config->commit.size || input->failed != SIZE_MAX ||
@@ -353,6 +380,9 @@ enum status input_maintain(struct input *input, int64_t now_us, struct error *er
     bool stale = sink_is_exact(input->sink) && now_us - input->asked_us >= ASK_US;
     enum status status = stale ? check_position(input, error) : STATUS_OK;
     gauge_set(&input->metrics->committed, input_progress(input).offset);
+    if (!is_suspect(input)) {
+        gauge_set(&input->metrics->retried, -1);
+    }
     TRY(status);
     return input->waiting ? take_held(input, now_us, error) : STATUS_OK;
 }
@@ -587,6 +617,44 @@ static void note_unanswered(struct input *input, const leat_batch *batch, size_t
     }
 }
 
+/* A failure that lasts may be the fault of one record. Smaller batches find it, and `error` then
+   names it. */
+static void note_retry(struct input *input, const leat_batch *batch, size_t covered, int64_t now_us,
+                       struct error *error)
+{
+    if (input->retried_from != input->position.offset || input->retried_count == 0) {
+        input->retried_from = input->position.offset;
+        input->retried_count = 0;
+        input->retried_us = now_us;
+        gauge_set(&input->metrics->retried, -1);
+    }
+    input->retried_count++;
+    if (!is_suspect(input) || batch->count == 0) {
+        return;
+    }
+    bool known = batch->bad < batch->count;
+    if (!known && batch->count > 1) {
+        input->limit = smaller(input->limit, covered / 2);
+        return;
+    }
+    if (now_us - input->retried_us < STUCK_US) {
+        return;
+    }
+    int64_t offset = batch->records[known ? batch->bad : 0].offset;
+    gauge_set(&input->metrics->retried, offset);
+    char skip[96] = "running once with \"delivery\": \"at_most_once\"";
+    if (sink_is_exact(input->sink)) {
+        (void)snprintf(skip, sizeof skip,
+                       "setting next_offset to %" PRId64 " and last_hash to 0 in its position",
+                       offset + 1);
+    }
+    const struct error why = *error;
+    (void)error_set(error, STATUS_RETRY, why.code,
+                    "%.260s; the writer waits at topic %s partition %" PRId32 " offset %" PRId64
+                    "; if that record is the cause, raise \"timeout\", or skip it by %s",
+                    why.text, input->position.topic, input->position.partition, offset, skip);
+}
+
 /* Writes a batch that moves the position over the first `covered` buffered records. */
 static enum status write_batch(struct input *input, leat_batch *batch, size_t covered,
                                struct write_result *result, struct error *error)
@@ -607,6 +675,7 @@ static enum status write_batch(struct input *input, leat_batch *batch, size_t co
     if (status == STATUS_RETRY) {
         bool late = result->now_us - began_us >= sink->config->timeout_ms * 1000;
         note_unanswered(input, batch, covered, late, result);
+        note_retry(input, batch, covered, result->now_us, error);
     }
     if (status != STATUS_OK || pass_written(input, batch, result) > 0) {
         return status;

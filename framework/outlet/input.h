@@ -38,6 +38,8 @@ int64_t input_since_us(const struct input *input);
 bool input_is_drained(const struct input *input);
 /** Whether the partition is paused until the registry delivers the schema of its next record. */
 bool input_is_waiting(const struct input *input);
+/** Whether one record has been retried for so long that the log and the metrics name it. */
+bool input_is_stuck(const struct input *input);
 /** Whether a record below `end` is still to be written, or one to be compared with its hash. */
 bool input_is_pending(const struct input *input, int64_t end);
 

@@ -233,12 +233,19 @@ static void stall(struct writer *writer, enum recent_kind kind, const struct err
     }
 }
 
+/* The outage lasts while one partition is stuck, even if others are written. */
 static void recover(struct writer *writer)
 {
+    writer->backoff_ms = 0;
+    for (size_t i = 0; i < writer->input_count; i++) {
+        if (input_is_stuck(writer->inputs[i])) {
+            return;
+        }
+    }
     if (writer->outage_logged_us != 0) {
         log_info("outlet", "it writes again sink=%s", writer->sink.config->name);
     }
-    writer->outage_logged_us = writer->backoff_ms = 0;
+    writer->outage_logged_us = 0;
     writer->write_failed = false;
     recorder_set_state(writer->sink.options.recorder, THREAD_RUNNING);
 }

@@ -141,6 +141,20 @@ static void print_stops(struct page *page)
         uint32_t node = graph->outlets[i].node;
         seconds(page, "node", graph->nodes[node].name, page->view->nodes[node].stopped_ms * 1000);
     }
+    if (graph->outlet_count > 0) {
+        family(page, "leat_retried_offset", "gauge",
+               "Offset of a record that a sink has retried for 10 s or more.");
+    }
+    const struct metrics *metrics = page->view->metrics;
+    for (const struct partition_metrics *row = NULL;
+         (row = metrics_next_partition(metrics, row));) {
+        int64_t offset = gauge_get(&row->retried);
+        if (offset >= 0) {
+            series(page, "", "node", graph->nodes[row->node].name);
+            buffer_format(page->out, ",topic=\"%s\",partition=\"%" PRId32 "\"} %" PRId64 "\n",
+                          row->topic, row->partition, offset);
+        }
+    }
 }
 
 /* A name may hold anything; a label takes UTF-8 without bare quotes, backslashes and newlines. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The loop of a sink with an outlet: answers that fail or get lost, takeovers, the end. */
+#include "base/clock.h"
 #include "base/log.h"
 #include "broker_steps.h"
 #include "writer_case.h"
@@ -188,6 +189,56 @@ Test(outlet_writer, halves_a_batch_that_takes_too_long)
     case_run_well();
     case_expect_all();
     cr_assert_eq(strncmp(counts, "16 8 4 ", 7), 0, "%s", counts);
+}
+
+static atomic_int held_tries;
+
+/* It does not tell which record is the cause. Each try takes a second. */
+static leat_status hold_up(leat_context *ctx, const leat_batch *batch)
+{
+    for (size_t i = 0; i < batch->count && troubles > 0; i++) {
+        if (batch->records[i].partition == 1 && batch->records[i].offset == 5) {
+            held_tries++;
+            case_pass_ms(1000);
+            return leat_fail(ctx, LEAT_ERR_RETRY, "the row is locked");
+        }
+    }
+    return LEAT_OK;
+}
+
+/* The backoff passes at once. */
+static void await_held_tries(int count)
+{
+    for (int ms = 0; held_tries < count; ms++) {
+        cr_assert_lt(ms, CASE_PATIENCE_MS);
+        case_pass_ms(100);
+        clock_sleep_ms(clock_system(), 1);
+    }
+}
+
+Test(outlet_writer, names_the_record_that_holds_it_up_also_while_other_partitions_are_written)
+{
+    struct case_thread thread;
+    case_open((struct case_keys){.sink = ",'commit':{'interval':'1ms'}"});
+    case_send(1, 8);
+    troubles = 1;
+    memory.before = hold_up;
+    case_start(&thread, 0);
+    await_held_tries(20);
+    case_send(2, 1);
+    while (case_meter(thread.recorder, METER_OUT) < 6 && held_tries < 100) {
+        await_held_tries(held_tries + 1);
+    }
+    cr_expect_eq(case_meter(thread.recorder, METER_OUT), 6);
+    cr_expect_eq(recorder_state(thread.recorder), THREAD_STALLED);
+    troubles = 0;
+    case_pass_ms(5000);
+    case_await_rows(9);
+    case_stop(&thread);
+    case_expect_all();
+    case_expect_log("the writer waits at topic in partition 1 offset 5; if that record is the "
+                    "cause, raise \"timeout\", or skip it by setting next_offset to 6");
+    case_expect_log("it writes again");
 }
 
 /* ---- While it runs ---- */
