@@ -22,6 +22,12 @@ SCHEMAS = {
               + "".join(f"{kind} {name} = {i};" for i, (name, kind) in enumerate(zip(RECORD, PROTOBUF_TYPES, strict=True), 1))
               + "}",
 }
+# The same with the field numbers falling, and with a map of two entries in place of the last two texts.
+REVERSED = re.sub(r"(?<=[a-z] = )(\d+);", lambda number: f"{11 - int(number[1])};", SCHEMAS[PROTOBUF])
+WITH_MAP = SCHEMAS[PROTOBUF].replace("string article = 9;optional string note = 10;", "map<string, string> tags = 9;")
+TAGGED = {**dict(list(RECORD.items())[:8]), "tags": {"article": "0815", "note": "door"}}
+CASES = [("Avro", AVRO, SCHEMAS[AVRO], RECORD), ("Protobuf", PROTOBUF, SCHEMAS[PROTOBUF], RECORD),
+         ("Protobuf, unordered", PROTOBUF, REVERSED, RECORD), ("Protobuf, a map", PROTOBUF, WITH_MAP, TAGGED)]
 
 
 def count(tool: str, argv: list[str], work: Path, text: str = "") -> tuple[int, str]:
@@ -34,10 +40,10 @@ def count(tool: str, argv: list[str], work: Path, text: str = "") -> tuple[int, 
     return int(found[1].replace(",", "")), done.stdout
 
 
-def per_record(tool: str, programs: Path, work: Path, kind: int, verb: str, data: bytes) -> tuple[int, bytes]:
+def per_record(tool: str, programs: Path, work: Path, kind: int, schema: str, verb: str, data: bytes) -> tuple[int, bytes]:
     """The cost of 1,100 records less that of 100, and the result."""
     runs = [count(tool, [str(programs / "bench_codec")], work,
-                  f"schema {kind} {SCHEMAS[kind].encode().hex()}\n{verb} {records:04} {data.hex()}\n")
+                  f"schema {kind} {schema.encode().hex()}\n{verb} {records:04} {data.hex()}\n")
             for records in (100, 1100)]
     answer = runs[1][1].splitlines()[-1]
     assert answer.startswith("ok "), answer
@@ -62,13 +68,12 @@ def plain_run(programs: Path, work: Path) -> float:
 def measure(programs: Path, before: Path | None, work: Path) -> bool:
     """Prints the figures, and returns whether all are within their bars."""
     within = True
-    text = json.dumps(RECORD, separators=(",", ":")).encode()
-    for name, kind in (("Avro", AVRO), ("Protobuf", PROTOBUF)):
-        data = text
+    for name, kind, schema, record in CASES:
+        data = json.dumps(record, separators=(",", ":")).encode()
         for verb, bar in (("encode", ENCODE_BAR), ("decode", DECODE_BAR)):
-            allocations, _ = per_record("memcheck", programs, work, kind, verb, data)
-            instructions, result = per_record("callgrind", programs, work, kind, verb, data)
-            print(f"{name:8} {verb} {len(data):3} to {len(result):3} bytes: {instructions:6,} instructions "
+            allocations, _ = per_record("memcheck", programs, work, kind, schema, verb, data)
+            instructions, result = per_record("callgrind", programs, work, kind, schema, verb, data)
+            print(f"{name:19} {verb} {len(data):3} to {len(result):3} bytes: {instructions:6,} instructions "
                   f"(at most {bar:,}), {allocations} allocations")
             within = within and instructions <= bar and allocations == 0
             data = result

@@ -94,11 +94,17 @@ static bool decode_item(struct walk *walk, struct wire *wire, const struct type 
         return decode(walk, wire, type->item, false) || walk_in_item(walk, index);
     }
     leat_bytes key;
+    size_t start = walk->out.size;
     if (!read_bytes(walk, wire, &key) || !print_string(walk, key)) {
         return false;
     }
+    size_t key_end = walk->out.size;
     put_byte(walk, ':');
-    return decode(walk, wire, type->item, false) || walk_in_field(walk, key);
+    if (!decode(walk, wire, type->item, false)) {
+        return walk_in_field(walk, key);
+    }
+    walk_note_member(walk, start, key_end);
+    return true;
 }
 
 static bool decode_blocks(struct walk *walk, struct wire *wire, const struct type *type)
@@ -107,6 +113,7 @@ static bool decode_blocks(struct walk *walk, struct wire *wire, const struct typ
         return false;
     }
     put_byte(walk, type->kind == TYPE_ARRAY ? '[' : '{');
+    size_t frame = walk->stack.size;
     for (size_t index = 0;;) {
         int64_t count = 0;
         int64_t size = 0; /* It follows a negative count, for readers that skip the block. */
@@ -124,6 +131,9 @@ static bool decode_blocks(struct walk *walk, struct wire *wire, const struct typ
                 return false;
             }
         }
+    }
+    if (!walk_end_members(walk, frame)) {
+        return false;
     }
     put_byte(walk, type->kind == TYPE_ARRAY ? ']' : '}');
     walk->depth--;

@@ -98,6 +98,21 @@ static bool convert_struct(struct walk *walk, const struct type *type, const lea
     return true;
 }
 
+/* The member's key stands in the output from `start` on. */
+static bool convert_member(struct walk *walk, const struct type *map, size_t start,
+                           const leat_json_field *value, enum direction direction)
+{
+    size_t key_end = walk->out.size;
+    put_byte(walk, ':');
+    if (!convert(walk, map->item, value, direction)) {
+        return false;
+    }
+    if (direction == DECODE) {
+        walk_note_member(walk, start, key_end);
+    }
+    return true;
+}
+
 /* Connect writes a map whose keys are no strings as a list of pairs. Decoded, such a key is a name
    that holds the key's JSON text. */
 static bool decode_pair(struct walk *walk, const struct type *map, const leat_json_field *pair)
@@ -122,8 +137,7 @@ static bool decode_pair(struct walk *walk, const struct type *map, const leat_js
             return false;
         }
     }
-    put_byte(walk, ':');
-    return convert(walk, map->item, &value, DECODE);
+    return convert_member(walk, map, start, &value, DECODE);
 }
 
 static bool encode_pair(struct walk *walk, const struct type *map, const leat_json_field *name,
@@ -161,11 +175,9 @@ static bool convert_item(struct walk *walk, const struct type *type, const leat_
         return direction == DECODE ? decode_pair(walk, type, item)
                                    : encode_pair(walk, type, name, item);
     }
-    if (!convert(walk, type->key, name, direction)) {
-        return false;
-    }
-    put_byte(walk, ':');
-    return convert(walk, type->item, item, direction);
+    size_t start = walk->out.size;
+    return convert(walk, type->key, name, direction) &&
+           convert_member(walk, type, start, item, direction);
 }
 
 static bool convert_items(struct walk *walk, const struct type *type, const leat_json_field *value,
@@ -181,11 +193,15 @@ static bool convert_items(struct walk *walk, const struct type *type, const leat
     put_byte(walk, to_object ? '{' : '[');
     leat_json_field name;
     leat_json_field item;
+    size_t frame = walk->stack.size;
     for (size_t at = 0, index = 0; leat_json_next(value->text, &at, &name, &item); index++) {
         put_text(walk, index == 0 ? "" : ",");
         if (!convert_item(walk, type, &name, &item, direction) || !walk_fits(walk)) {
             return from_object ? walk_in_field(walk, name.text) : walk_in_item(walk, index);
         }
+    }
+    if (!walk_end_members(walk, frame)) {
+        return false;
     }
     put_byte(walk, to_object ? '}' : ']');
     walk->depth--;

@@ -19,7 +19,7 @@ enum wire_type {
     WIRE_FIXED32 = 5
 };
 
-enum { PROTOBUF_NUMBER_LIMIT = (1 << 29) - 1 };
+enum { PROTOBUF_NUMBER_LIMIT = (1 << 29) - 1, PROTOBUF_SHORT_TAGS = 128 };
 
 struct wire_value {
     uint64_t number;
@@ -65,6 +65,13 @@ static inline enum wire_type wire_type_of(const struct type *type)
     default:
         return WIRE_COUNTED;
     }
+}
+
+/** With another wire type a field counts as unknown, as in Google's libraries. */
+static inline bool wire_type_fits(const struct type_field *field, enum wire_type type)
+{
+    return field->repeated ? type == WIRE_COUNTED || type == wire_type_of(field->type->item)
+                           : type == wire_type_of(field->type);
 }
 
 /* ---- Schemas ---- */

@@ -6,12 +6,11 @@
  * is first scanned into one list of occurrences for each field, and then written. The list of a
  * message field is scanned as one message, which merges its occurrences.
  *
- * Nearly all writers put each field once and by rising number. Such a record is written as it is
- * read, at half the cost. If that attempt meets anything else, it starts again with the lists.
+ * Nearly all writers put each message once and the items of a list together. For such a record one
+ * value for each field will do, at half the cost. If that attempt meets anything else, it starts
+ * again with the lists.
  */
 #include "codec/protobuf.h"
-
-#include <stdlib.h>
 
 /* The stack holds these two, which have one size. Index 0 ends a list. */
 struct occurrence {
@@ -91,7 +90,6 @@ static bool skip_group(struct wire *wire, int32_t group, int depth)
     return false;
 }
 
-/* With another wire type a field counts as unknown, as in Google's libraries. */
 static const struct type_field *find_field(const struct type *message, int32_t number,
                                            enum wire_type type)
 {
@@ -100,12 +98,7 @@ static const struct type_field *find_field(const struct type *message, int32_t n
         usual < message->count && message->fields[usual].number == number
             ? &message->fields[usual]
             : type_find_number(message, number);
-    if (field == NULL) {
-        return NULL;
-    }
-    bool fits = field->repeated ? type == WIRE_COUNTED || type == wire_type_of(field->type->item)
-                                : type == wire_type_of(field->type);
-    return fits ? field : NULL;
+    return field != NULL && wire_type_fits(field, type) ? field : NULL;
 }
 
 static void note(const struct decoder *decoder, const struct type *message, uint32_t frame,
@@ -188,7 +181,9 @@ static int64_t integer_of(const struct type *type, uint64_t raw)
     return type->bits == 32 && !type->is_unsigned ? (int32_t)raw : (int64_t)raw;
 }
 
-static inline bool print_scalar(struct walk *walk, const struct type *type, struct wire_value value)
+/* A call would cost as much as most cases do. */
+__attribute__((always_inline)) static inline bool
+print_scalar(struct walk *walk, const struct type *type, struct wire_value value)
 {
     const struct type_field *symbol = NULL;
     switch (type->kind) {
@@ -239,68 +234,6 @@ static bool print_items(const struct decoder *decoder, const struct type *item, 
     return true;
 }
 
-/* A key of a map, to find those that occur twice. The stack holds them while they are sorted. */
-struct map_key {
-    const uint8_t *text; /* It is NULL for a number. */
-    uint64_t number;     /* For a text, this is its size. */
-    uint64_t index;
-};
-
-static int compare_keys(const struct map_key *left, const struct map_key *right)
-{
-    if (left->number != right->number) {
-        return left->number < right->number ? -1 : 1;
-    }
-    return left->text == NULL ? 0 : memcmp(left->text, right->text, left->number);
-}
-
-static int compare_entries(const void *a, const void *b)
-{
-    const struct map_key *left = a;
-    const struct map_key *right = b;
-    int order = compare_keys(left, right);
-    return order != 0 ? order : (left->index > right->index) - (left->index < right->index);
-}
-
-/* Marks each entry whose key comes again, by giving it the wire type of a group. */
-static bool mark_replaced(const struct decoder *decoder, const struct type *entry, uint32_t first)
-{
-    enum { SLOTS = sizeof(struct map_key) / sizeof(struct slot) };
-    const struct type_field *field = entry->by_number[0];
-    uint32_t start = push(decoder, 1);
-    size_t count = 0;
-    for (uint32_t index = first; index != 0; index = occurrence_at(decoder, index)->next) {
-        uint32_t frame = 0;
-        /* The shortest entry with its own key has five bytes in JSON. */
-        if (++count > VALUE_SIZE_LIMIT / 5) {
-            return walk_too_large(decoder->walk);
-        }
-        if (!scan(decoder, entry, index, false, &frame)) {
-            return false;
-        }
-        struct wire_value value = value_at(decoder, first_of(decoder, entry, frame, field));
-        struct map_key key = {value.bytes.data, value.bytes.size, index};
-        if (field->type->kind != TYPE_STRING) {
-            key.text = NULL;
-            key.number = field->type->kind == TYPE_BOOLEAN
-                             ? value.number != 0
-                             : (uint64_t)integer_of(field->type, value.number);
-        }
-        pop(decoder, frame);
-        uint32_t added = push(decoder, SLOTS);
-        memcpy(slot_at(decoder, added), &key, sizeof key);
-    }
-    struct map_key *keys = (void *)slot_at(decoder, start + 1);
-    qsort(keys, count, sizeof *keys, compare_entries);
-    for (size_t i = 0; i + 1 < count; i++) {
-        if (compare_keys(&keys[i], &keys[i + 1]) == 0) {
-            occurrence_at(decoder, (uint32_t)keys[i].index)->type = WIRE_GROUP;
-        }
-    }
-    pop(decoder, start);
-    return true;
-}
-
 static bool print_entry(const struct decoder *decoder, const struct type *entry, uint32_t index,
                         size_t *count)
 {
@@ -308,9 +241,6 @@ static bool print_entry(const struct decoder *decoder, const struct type *entry,
     const struct type_field *key = entry->by_number[0];
     const struct type_field *value = entry->by_number[1];
     uint32_t frame = 0;
-    if (occurrence_at(decoder, index)->type == WIRE_GROUP) {
-        return true;
-    }
     if (!scan(decoder, entry, index, false, &frame)) {
         return false;
     }
@@ -329,6 +259,7 @@ static bool print_entry(const struct decoder *decoder, const struct type *entry,
         return walk_in_field(walk, (leat_bytes){walk->out.data + start + 1, size});
     }
     pop(decoder, frame);
+    walk_note_member(walk, start, start + size + 2);
     return true;
 }
 
@@ -336,8 +267,8 @@ static bool print_repeated(const struct decoder *decoder, const struct type *typ
 {
     struct walk *walk = decoder->walk;
     bool map = type->kind == TYPE_MAP;
-    bool several = first != 0 && occurrence_at(decoder, first)->next != 0;
-    if (!walk_enter(walk) || (map && several && !mark_replaced(decoder, type->item, first))) {
+    size_t frame = walk->stack.size;
+    if (!walk_enter(walk)) {
         return false;
     }
     put_byte(walk, map ? '{' : '[');
@@ -346,6 +277,9 @@ static bool print_repeated(const struct decoder *decoder, const struct type *typ
         if (!(map ? print_entry : print_items)(decoder, type->item, index, &count)) {
             return false;
         }
+    }
+    if (!walk_end_members(walk, frame)) {
+        return false;
     }
     put_byte(walk, map ? '}' : ']');
     walk->depth--;
@@ -438,13 +372,20 @@ static bool print_by_lists(struct walk *walk, const struct type *message, leat_b
                            bool named)
 {
     struct decoder decoder = {walk, wire_of(data)};
-    walk->stack.size = 0;
-    uint32_t whole = push(&decoder, 2) + 1;
-    occurrence_at(&decoder, whole)->type = WIRE_WHOLE;
-    return print_message(&decoder, message, whole, false, named);
+    uint32_t bottom = push(&decoder, 2);
+    occurrence_at(&decoder, bottom + 1)->type = WIRE_WHOLE;
+    bool good = print_message(&decoder, message, bottom + 1, false, named);
+    pop(&decoder, bottom);
+    return good;
 }
 
-/* ---- Records in the usual order ---- */
+/* ---- Records as they are usually written ---- */
+
+/* The value of a field. Of a repeated one, it is the bytes from its first tag to its last value. */
+struct found {
+    const uint8_t *data; /* NULL: the field is absent. */
+    uint64_t number;     /* For bytes, this is their size. */
+};
 
 static bool stream_fields(struct walk *walk, const struct type *message, leat_bytes data,
                           bool named);
@@ -463,11 +404,15 @@ static inline bool take_tagged(struct wire *wire, int32_t number, enum wire_type
     return true;
 }
 
-static bool stream_message(struct walk *walk, const struct type *message, leat_bytes data,
-                           bool named)
+static bool is_ordinary(const struct type *message)
+{
+    return message->logical == LOGICAL_NONE && message->oneof_count < 64;
+}
+
+static bool stream_message(struct walk *walk, const struct type *message, leat_bytes data)
 {
     if (message->logical != LOGICAL_TIMESTAMP) {
-        return (message->in_order ? stream_fields : print_by_lists)(walk, message, data, named);
+        return (is_ordinary(message) ? stream_fields : print_by_lists)(walk, message, data, false);
     }
     struct wire wire = wire_of(data);
     struct wire_value seconds = {0};
@@ -479,6 +424,13 @@ static bool stream_message(struct walk *walk, const struct type *message, leat_b
     return wire.at == wire.end;
 }
 
+__attribute__((always_inline)) static inline bool
+stream_value(struct walk *walk, const struct type *type, struct wire_value value)
+{
+    return type->kind == TYPE_RECORD ? stream_message(walk, type, value.bytes)
+                                     : print_scalar(walk, type, value);
+}
+
 static bool stream_list(struct walk *walk, const struct type_field *field, struct wire *wire)
 {
     const struct type *item = field->type->item;
@@ -486,9 +438,6 @@ static bool stream_list(struct walk *walk, const struct type_field *field, struc
     struct wire_value value = {0};
     bool packed = type != WIRE_COUNTED && take_tagged(wire, field->number, WIRE_COUNTED, &value);
     struct wire items = wire_of(value.bytes);
-    if (!walk_enter(walk)) {
-        return false;
-    }
     put_byte(walk, '[');
     for (size_t count = 0;
          packed ? items.at < items.end : take_tagged(wire, field->number, type, &value); count++) {
@@ -496,49 +445,152 @@ static bool stream_list(struct walk *walk, const struct type_field *field, struc
             put_byte(walk, ',');
         }
         if ((packed && !wire_value(&items, type, &value)) || !walk_fits(walk) ||
-            !(item->kind == TYPE_RECORD ? stream_message(walk, item, value.bytes, false)
-                                        : print_scalar(walk, item, value))) {
+            !stream_value(walk, item, value)) {
             return false;
         }
     }
     put_byte(walk, ']');
+    return true;
+}
+
+static bool stream_entry(struct walk *walk, const struct type *entry, leat_bytes data)
+{
+    const struct type *key_type = entry->by_number[0]->type;
+    const struct type *value_type = entry->by_number[1]->type;
+    struct wire wire = wire_of(data);
+    struct wire_value key = {0, {"", 0}};
+    struct wire_value value = {0, {"", 0}};
+    (void)take_tagged(&wire, 1, wire_type_of(key_type), &key);
+    (void)take_tagged(&wire, 2, wire_type_of(value_type), &value);
+    size_t start = walk->out.size;
+    if (key_type->kind != TYPE_STRING) {
+        put_byte(walk, '"');
+        (void)print_scalar(walk, key_type, key);
+        put_byte(walk, '"');
+    } else if (!print_string(walk, key.bytes)) {
+        return false;
+    }
+    size_t key_end = walk->out.size;
+    put_byte(walk, ':');
+    if (wire.at != wire.end || !stream_value(walk, value_type, value)) {
+        return false;
+    }
+    walk_note_member(walk, start, key_end);
+    return walk_fits(walk);
+}
+
+static bool stream_map(struct walk *walk, const struct type_field *field, struct wire *wire)
+{
+    struct wire_value entry = {0};
+    size_t frame = walk->stack.size;
+    put_byte(walk, '{');
+    while (take_tagged(wire, field->number, WIRE_COUNTED, &entry)) {
+        if (walk->stack.size > frame) {
+            put_byte(walk, ',');
+        }
+        if (!stream_entry(walk, field->type->item, entry.bytes)) {
+            return false;
+        }
+    }
+    bool good = walk_end_members(walk, frame);
+    put_byte(walk, '}');
+    return good;
+}
+
+static bool stream_repeated(struct walk *walk, const struct type_field *field, leat_bytes data)
+{
+    struct wire wire = wire_of(data);
+    bool good =
+        walk_enter(walk) && (field->type->kind == TYPE_MAP ? stream_map(walk, field, &wire)
+                                                           : stream_list(walk, field, &wire));
     walk->depth--;
+    return good && wire.at == wire.end;
+}
+
+/* Reads a tag, and gives the index of its field, or SIZE_MAX for an unknown one. */
+static inline bool take_tag(const struct type *message, struct wire *wire, enum wire_type *type,
+                            size_t *index)
+{
+    uint8_t tag = *wire->at;
+    if (tag < PROTOBUF_SHORT_TAGS && message->by_tag[tag] != 0) {
+        wire->at++;
+        *type = (enum wire_type)(tag & 7);
+        *index = message->by_tag[tag] - 1U;
+        return true;
+    }
+    int32_t number = 0;
+    if (!wire_tag(wire, &number, type)) {
+        return false;
+    }
+    const struct type_field *field = find_field(message, number, *type);
+    *index = field == NULL ? SIZE_MAX : (size_t)(field - message->fields);
+    return true;
+}
+
+/* Fills `found`, which is zero, in the order of the message's fields. */
+static bool find_values(const struct type *message, leat_bytes data, struct found *found)
+{
+    uint64_t oneofs = 0; /* A bit stands for each that is set. */
+    for (struct wire wire = wire_of(data); wire.at < wire.end;) {
+        const uint8_t *tag = wire.at;
+        size_t index = 0;
+        enum wire_type type = WIRE_VARINT;
+        struct wire_value value;
+        if (!take_tag(message, &wire, &type, &index) || !wire_value(&wire, type, &value)) {
+            return false;
+        }
+        if (index == SIZE_MAX) {
+            continue;
+        }
+        const struct type_field *field = &message->fields[index];
+        struct found *own = &found[index];
+        if (field->repeated) {
+            own->data = own->data != NULL ? own->data : tag;
+            own->number = (uint64_t)(wire.at - own->data);
+            continue;
+        }
+        if (own->data != NULL || (field->oneof != 0 && (oneofs >> field->oneof & 1) != 0)) {
+            return false;
+        }
+        oneofs |= UINT64_C(1) << field->oneof;
+        *own = (struct found){value.bytes.data, value.number};
+    }
     return true;
 }
 
 static bool stream_fields(struct walk *walk, const struct type *message, leat_bytes data,
                           bool named)
 {
-    struct wire wire = wire_of(data);
-    uint64_t oneofs = 0; /* A bit stands for each that is set. */
-    bool good = walk_enter(walk);
+    size_t frame = walk->stack.size;
+    size_t size = (message->count + 1) * sizeof(struct found);
+    if (!walk_enter(walk) ||
+        !find_values(message, data, memset(extend(&walk->stack, size), 0, size))) {
+        return false;
+    }
     bool empty = put_record_start(walk, message, named);
-    for (size_t i = 0; good && i < message->count; i++, empty = false) {
+    for (size_t i = 0; i < message->count; i++, empty = false) {
         const struct type_field *field = &message->fields[i];
-        struct wire_value value = {0, {"", 0}};
+        struct found found = ((const struct found *)(const void *)(walk->stack.data + frame))[i];
+        leat_bytes bytes = {found.data != NULL ? found.data : (const uint8_t *)"", found.number};
         put_label(walk, field, empty);
-        if (field->repeated) {
-            good = stream_list(walk, field, &wire);
-        } else if (!take_tagged(&wire, field->number, wire_type_of(field->type), &value) &&
-                   field->presence) {
+        if (found.data == NULL && field->presence) {
             put_text(walk, "null");
-        } else {
-            good = (oneofs >> field->oneof & 1) == 0 &&
-                   (field->type->kind == TYPE_RECORD
-                        ? stream_message(walk, field->type, value.bytes, false)
-                        : print_scalar(walk, field->type, value));
-            oneofs |= (uint64_t)(field->oneof != 0) << field->oneof;
+        } else if (!(field->repeated ? stream_repeated(walk, field, bytes)
+                                     : stream_value(walk, field->type,
+                                                    (struct wire_value){found.number, bytes}))) {
+            return false;
         }
     }
     put_byte(walk, '}');
+    walk->stack.size = frame;
     walk->depth--;
-    return good && wire.at == wire.end && walk_fits(walk);
+    return walk_fits(walk);
 }
 
 bool protobuf_decode(struct walk *walk, const struct type *type, leat_bytes data, bool named)
 {
     ensure(data.size <= VALUE_SIZE_LIMIT && walk->out.size == 0);
-    if (type->in_order) {
+    if (is_ordinary(type)) {
         walk->trials++;
         if (stream_fields(walk, type, data, named)) {
             return true;

@@ -251,13 +251,18 @@ static void mark_special(struct type *message)
     }
 }
 
-static void mark_order(struct type *message)
+static void index_tags(struct schema *schema, struct type *message)
 {
-    message->in_order = message->logical == LOGICAL_NONE && message->oneof_count < 64;
-    for (size_t i = 0; i < message->count; i++) {
-        message->in_order = message->in_order && message->by_number[i] == &message->fields[i] &&
-                            message->fields[i].type->kind != TYPE_MAP;
+    uint8_t by_tag[PROTOBUF_SHORT_TAGS] = {0};
+    for (size_t i = 0; i < message->count && i < UINT8_MAX; i++) {
+        const struct type_field *field = &message->fields[i];
+        for (int type = 0; type < 8 && field->number < PROTOBUF_SHORT_TAGS / 8; type++) {
+            if (wire_type_fits(field, (enum wire_type)type)) {
+                by_tag[field->number * 8 + type] = (uint8_t)(i + 1);
+            }
+        }
     }
+    message->by_tag = arena_copy(&schema->arena, by_tag, sizeof by_tag);
 }
 
 static enum status link_needed(struct linker *linker, struct type *file)
@@ -280,7 +285,9 @@ static enum status link_needed(struct linker *linker, struct type *file)
         struct type *message = ((struct type **)(void *)linker->pending.data)[i];
         status = make_lists(linker, message);
         mark_special(message);
-        mark_order(message);
+        if (status == STATUS_OK) {
+            index_tags(linker->compiler->schema, message);
+        }
     }
     return status;
 }

@@ -290,7 +290,9 @@ static void make_labels(struct schema *schema, struct type *type)
         buffer_append_text(&label, ",");
         text_print_json(&label, (struct bytes){field->name.data, field->name.size});
         buffer_append_text(&label, ":");
-        field->label = (leat_bytes){arena_copy(&schema->arena, label.data, label.size), label.size};
+        size_t size = label.size;
+        memset(buffer_extend(&label, LABEL_PADDING), 0, LABEL_PADDING);
+        field->label = (leat_bytes){arena_copy(&schema->arena, label.data, label.size), size};
     }
     buffer_finish(&label);
 }

@@ -13,6 +13,8 @@
 
 enum { SCHEMA_NAME_LIMIT = 1000 }; /* Each nested name repeats its scope, so this bounds memory. */
 
+enum { LABEL_PADDING = 16 }; /* So many bytes may be read behind a label. */
+
 enum type_kind {
     TYPE_NULL,
     TYPE_BOOLEAN,
@@ -76,7 +78,8 @@ struct type {
     uint32_t oneof_count;
     bool tagged; /* The union has several records, so each is written with "@type". */
     bool map_entry, linked;
-    bool in_order; /* The Protobuf message has no map, and its fields go by rising number. */
+    /* For each Protobuf tag of one byte, 1 + the index of its field. 0 means: search for it. */
+    const uint8_t *by_tag;
     /* The messages that a Protobuf schema spells out, which message indexes count. */
     struct type *parent, *first_child, *last_child, *sibling;
 };

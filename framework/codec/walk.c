@@ -5,6 +5,7 @@
 #include "record/utf8.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 void walk_begin(struct walk *walk, size_t input_size)
 {
@@ -161,6 +162,76 @@ bool walk_enter_record(struct walk *walk, const struct type *type, const leat_js
         }
     }
     return true;
+}
+
+/* ---- Maps ---- */
+
+static int compare_keys(const struct map_member *left, const struct map_member *right)
+{
+    return left->key_size != right->key_size ? (left->key_size < right->key_size ? -1 : 1)
+                                             : memcmp(left->text, right->text, left->key_size);
+}
+
+static int compare_starts(const void *a, const void *b)
+{
+    const struct map_member *left = a;
+    const struct map_member *right = b;
+    return (left->start > right->start) - (left->start < right->start);
+}
+
+static int compare_members(const void *a, const void *b)
+{
+    int order = compare_keys(a, b);
+    return order != 0 ? order : compare_starts(a, b);
+}
+
+/* Returns whether any is marked. Then the members are in their order. */
+static bool mark_replaced(const uint8_t *out, struct map_member *members, size_t count)
+{
+    enum { FEW = 8 }; /* Comparing all pairs of so many is cheaper than sorting them. */
+    bool any = false;
+    for (size_t i = 0; i < count; i++) {
+        members[i].text = out + members[i].start;
+    }
+    if (count > FEW) {
+        qsort(members, count, sizeof *members, compare_members);
+    }
+    for (size_t i = 1; i < count; i++) {
+        for (size_t j = count > FEW ? i - 1 : 0; j < i; j++) {
+            if (compare_keys(&members[j], &members[i]) == 0) {
+                members[j].replaced = any = true;
+            }
+        }
+    }
+    if (any && count > FEW) {
+        qsort(members, count, sizeof *members, compare_starts);
+    }
+    return any;
+}
+
+bool walk_end_members(struct walk *walk, size_t frame)
+{
+    size_t count = (walk->stack.size - frame) / sizeof(struct map_member);
+    walk->stack.size = frame;
+    if (count < 2) {
+        return true;
+    }
+    struct map_member *members = (void *)(walk->stack.data + frame);
+    if (!mark_replaced(walk->out.data, members, count)) {
+        return true;
+    }
+    /* The limit of the output does not bound what is written and dropped again. */
+    size_t end = members[0].start;
+    walk->budget -= (int64_t)(walk->out.size - end);
+    for (size_t i = 0; i < count; i++) {
+        if (!members[i].replaced) {
+            size_t size = members[i].size + (i + 1 < count ? 1 : 0); /* with its comma */
+            memmove(walk->out.data + end, members[i].text, size);
+            end += size;
+        }
+    }
+    walk->out.size = end;
+    return walk->budget >= 0 || walk_exceed(walk, "its maps have too many repeated keys");
 }
 
 bool put_record_start(struct walk *walk, const struct type *type, bool named)

@@ -105,13 +105,40 @@ static inline void put_text(struct walk *walk, const char *text)
 static inline void put_label(struct walk *walk, const struct type_field *field, bool first)
 {
     size_t skipped = first ? 1 : 0;
-    put_bytes(walk, (const char *)field->label.data + skipped, field->label.size - skipped);
+    const char *label = (const char *)field->label.data + skipped;
+    size_t size = field->label.size - skipped;
+    if (size > LABEL_PADDING) {
+        put_bytes(walk, label, size);
+        return;
+    }
+    memcpy(extend(&walk->out, LABEL_PADDING), label, LABEL_PADDING); /* one move, and no call */
+    walk->out.size -= LABEL_PADDING - size;
 }
 
 static inline void put_symbol(struct walk *walk, const struct type_field *symbol)
 {
     put_bytes(walk, (const char *)symbol->label.data + 1, symbol->label.size - 2);
 }
+
+/** A member of the map that is being written, by offsets in `out`. The stack holds these. */
+struct map_member {
+    const uint8_t *text; /* It is set only while the members are sorted. */
+    uint32_t start, key_size, size;
+    bool replaced;
+};
+
+/** Notes the member that was just written from `start` on. Its key, with the quotes, ends at
+ *  `key_end`. */
+static inline void walk_note_member(struct walk *walk, size_t start, size_t key_end)
+{
+    *(struct map_member *)(void *)extend(&walk->stack, sizeof(struct map_member)) =
+        (struct map_member){NULL, (uint32_t)start, (uint32_t)(key_end - start),
+                            (uint32_t)(walk->out.size - start), false};
+}
+
+/** Ends the members that were noted since the stack had the size `frame`. Of those with one key,
+ *  the last stays. */
+bool walk_end_members(struct walk *walk, size_t frame);
 
 /** Writes "{", and "@type" if `named` and the type has a name. Returns whether it is empty. */
 bool put_record_start(struct walk *walk, const struct type *type, bool named);

@@ -144,6 +144,14 @@ class Avro(Case):
         self.probe.schema("avro", ["long", "string"])
         self.becomes(("42", "42"), ("abc", "abc"), ("true", "true"))
 
+    def test_the_last_of_a_repeated_map_key_counts(self):
+        self.probe.schema("avro", {"type": "map", "values": {"type": "map", "values": "int"}})
+        inner = b"\x04\x02a\x02\x02b\x04\x02\x02a\x06\x00"
+        self.assertEqual(self.probe.decode(b"\x06\x02x\x00\x02y" + inner + b"\x02x\x00\x00"), '{"y":{"b":2,"a":3},"x":{}}')
+        many = zigzag(60) + b"".join(b"\x02" + bytes([97 + i % 20]) + zigzag(i) for i in range(60)) + b"\x00"
+        self.assertEqual(self.probe.decode(b"\x02\x00" + many + b"\x00"),
+                         '{"":{' + ",".join(f'"{chr(97 + i)}":{40 + i}' for i in range(20)) + "}}")
+
     def test_damaged_data_is_named_by_its_path(self):
         self.probe.schema("avro", record(items={"type": "array", "items": record("I", s="string")}))
         self.assertEqual(self.probe.decode(b"\x01\x04\x02a\x02\x00\x00"), '{"items":[{"s":"a"},{"s":""}]}')
@@ -206,6 +214,16 @@ class Protobuf(Case):
         self.probe.schema("protobuf", proto("google.protobuf.Struct s = 1;", 'import "google/protobuf/struct.proto";'))
         self.becomes(('{"s":{"a":[42,0,0.5,"1.0",1e300]}}', '{"s":{"a":[42,0,0.5,"1.0",1e300]}}'))
 
+    def test_fields_in_any_order_and_interleaved(self):
+        self.probe.schema("protobuf", proto("map<int32, string> m = 3; repeated int32 l = 1; oneof o { int32 a = 4; int32 b = 2; }"))
+        first, second, third = b"\x1a\x05\x08\x01\x12\x01x", b"\x1a\x02\x08\x02", b"\x1a\x05\x08\x01\x12\x01y"
+        expected = '{"m":{"2":"","1":"y"},"l":[5,6],"a":null,"b":7}'
+        for data in (b"\x0a\x02\x05\x06\x10\x07" + first + second + third,
+                     first + second + third + b"\x10\x01\x78\x00\x10\x07\x08\x05\x08\x06",
+                     b"\x08\x05" + first + b"\x10\x07" + second + b"\x0a\x01\x06" + third,
+                     b"\x20\x01\x10\x07\x0a\x01\x05\x08\x06" + first + second + b"\x1a\x05\x12\x01y\x08\x01"):
+            self.assertEqual(self.probe.decode(data), expected)
+
     def test_a_carriage_return_ends_a_comment(self):
         self.probe.schema("protobuf", proto("// a\rint32 a = 1;"))
         self.assertEqual(self.probe.decode(b""), '{"a":0}')
@@ -255,6 +273,7 @@ class Connect(Case):
             ('{"schema": null, "payload": {"a b": [1, 12345678901234567890.10]}}', '{"a b":[1,12345678901234567890.10]}'),
             ('{"schema":{"type":"string"},"payload":"a\\nb"}', "a\nb"),
             ('{"schema":{"type":"int8","optional":true},"payload":null}', None),
+            ('{"schema":{"type":"map","keys":{"type":"int8"},"values":{"type":"int8"}},"payload":[[1,2],[1,3]]}', '{"1":3}'),
         ]:
             self.assertEqual(self.probe.decode(data), text)
         self.refuses(self.probe.decode, ('{"a":1}', "payload"), ('{"schema":{"type":"x"},"payload":1}', "does not compile"))
@@ -284,6 +303,12 @@ class Limits(Case):
         self.probe.schema("avro", wide)
         self.refuses(self.probe.decode, (b"", "16 MiB"))
         self.refuses(self.probe.encode, ("{}", "too long"))
+
+    def test_replaced_map_entries_count_against_the_work(self):
+        wide = record(**{"x" * 900: "null"})
+        self.probe.schema("avro", {"type": "array", "items": {"type": "map", "values": {"type": "array", "items": wide}}})
+        entries = b"\x04\x00" + zigzag(10000) + b"\x00" + b"\x00\x00\x00"
+        self.refuses(self.probe.decode, (zigzag(10000) + entries * 10000 + b"\x00", "repeated keys"))
 
     def test_nested_unions_do_not_take_exponential_time(self):
         self.probe.schema("avro", record("A", x=["null", "A", record("B", x=["null", "A", "B"])]))
