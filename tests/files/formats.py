@@ -89,7 +89,8 @@ class Csv(Case):
                  ".5": '".5"', "true": '"true"', "null": '"null"', "": "null", '""': "null", " 1": '" 1"', '"12,5"': '"12,5"',
                  "123456789012345678901234567890": "123456789012345678901234567890", '5" nail': r'"5\" nail"',
                  '"say ""hi"",\r\nthen go"': r'"say \"hi\",\r\nthen go"', "a\\b\0": r'"a\\b\u0000"', ' "q" ': '"q"'}
-        self.reads("t.csv", "k,v\n" + "".join(f"k,{cell}\n" for cell in cells), [f'{{"k":"k","v":{v}}}' for v in cells.values()])
+        self.reads("t.csv", "k,v\n" + "".join(f"k,{cell}\n" for cell in cells), [f'{{"k":"k","v":{v}}}' for v in cells.values()],
+                   warns=["a cell like 0E8"])
 
     def test_what_may_be_misread_is_warned_of(self):
         self.reads("t.csv", "a;b\n12,5;1.5\n1.234;07,5\n1,5;1,2,3\n",
@@ -101,6 +102,10 @@ class Csv(Case):
                    warns=['line 2: column "a" has numbers, but "NA" stays text'])
         self.reads("t.csv", "a,b\n0E8,1e5\nSFO,2\n", ['{"a":0E8,"b":1e5}', '{"a":"SFO","b":2}'],
                    warns=['line 2: column "a" has text, but a cell like 0E8'])
+        self.reads("t.csv", "a,b\n12,1\n3E8,1e5\nSFO,NA\n", ['{"a":12,"b":1}', '{"a":3E8,"b":1e5}', '{"a":"SFO","b":"NA"}'],
+                   warns=['line 3: column "a" has text, but a cell like 0E8', '"NA" stays text'])
+        self.reads("t.csv", "a,b\n12,0e0\n0E8,3E8\n", ['{"a":12,"b":0e0}', '{"a":0E8,"b":3E8}'],
+                   warns=['line 3: column "a" has a cell like 0E8'])
         self.reads("t.csv", 'a, b, c\n1, 2, "x, y"\n3, , z\n', ['{"a":1,"b":2,"c":"x, y"}', '{"a":3,"b":null,"c":" z"}'],
                    warns=["line 3: the blanks around"])
         self.reads("t.csv", "1,x\n2,y\n", ['{"1":2,"x":"y"}'], warns=["is taken as the header"])
@@ -173,6 +178,16 @@ class Encodings(Case):
         self.refuses("t.txt", b"a\n\xfc", ["line 2", "--encoding"], "--encoding", "ascii")
         self.refuses("t.xlsx", b"PK\3\4\x14\0", ["save it as CSV"])
         self.assert_nothing_written()
+
+    def test_an_avro_container_is_not_cut_into_lines(self):
+        container = b"Obj\1\2\x16avro.schema\x0a\"int\"\0"
+        self.refuses("t.avro", container, ["Avro container"], "--raw")
+        for options in (), ("--raw",):
+            done = self.broker.produce(*options, stdin=container)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("Avro container", done.stderr)
+        self.assert_nothing_written()
+        self.reads(None, "PK\3\4\nO", ["PK\3\4", "O"], "--raw", warns=["begins as if it were a zip archive"])
 
     def test_gzip(self):
         packed = gzip.compress("a,b\n1,x\n2.5,ü\n".encode("utf-16"))

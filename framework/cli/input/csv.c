@@ -23,7 +23,8 @@ struct column {
     uint64_t missing_line;
     bool warned_missing;
     uint64_t code_line; /* the first with a number like 0E8 */
-    bool has_text, has_plain_number, warned_code;
+    uint64_t zero_line; /* the first of those that is 0 with an exponent, as no number is written */
+    bool has_text, warned_code;
 };
 
 struct csv {
@@ -185,15 +186,22 @@ static void note_grouping(struct csv *csv, struct column *column, struct bytes t
 
 /* R, pandas and spreadsheets write these for a missing number. SQL takes any text for larger than
    every number, so a filter would pass such rows. */
-static void note_missing(struct csv *csv, struct column *column, struct bytes text, uint64_t line)
+static const char *missing_mark(struct bytes text)
 {
     static const char *const marks[] = {"NA", "N/A", "n/a", "#N/A", "NaN", "nan", "NULL", "\\N"};
-    for (size_t i = 0;
-         column->missing == NULL && text.size <= 4 && i < sizeof marks / sizeof *marks; i++) {
+    for (size_t i = 0; text.size <= 4 && i < sizeof marks / sizeof *marks; i++) {
         if (bytes_equal(text, bytes_of(marks[i]))) {
-            column->missing = marks[i];
-            column->missing_line = line;
+            return marks[i];
         }
+    }
+    return NULL;
+}
+
+static void note_missing(struct csv *csv, struct column *column, struct bytes text, uint64_t line)
+{
+    if (column->missing == NULL && text.size > 0) {
+        column->missing = missing_mark(text);
+        column->missing_line = line;
     }
     if (column->has_number && column->missing != NULL && !column->warned_missing) {
         column->warned_missing = true;
@@ -212,18 +220,38 @@ static void note_code(struct csv *csv, struct column *column, struct bytes text,
     size_t digits = number ? count_digits(at, at + text.size) : 0;
     bool code = digits > 0 && digits < text.size && tolower(at[digits]) == 'e' &&
                 isdigit((unsigned char)at[digits + 1]) != 0;
-    column->has_text = column->has_text || !number;
-    column->has_plain_number = column->has_plain_number || (number && !code);
+    column->has_text =
+        column->has_text || (!number && missing_mark(text) == NULL && !is_grouped(text));
     if (code && column->code_line == 0) {
         column->code_line = line;
     }
-    if (column->has_text && !column->has_plain_number && column->code_line != 0 &&
-        !column->warned_code) {
+    if (code && column->zero_line == 0 && at[0] == '0' && at[text.size - 1] != '0') {
+        column->zero_line = line;
+    }
+    if (column->has_text && column->code_line != 0 && !column->warned_code) {
         column->warned_code = true;
         warn(csv, column->code_line,
              "column %.80s has text, but a cell like 0E8 becomes a number; if it is a code, load "
              "the data as JSON",
              column->name);
+    }
+}
+
+/* What can be told only when all rows are read. */
+static void warn_at_end(const struct csv *csv)
+{
+    for (size_t i = 0; i < csv->column_count; i++) {
+        const struct column *column = &csv->columns[i];
+        if (column->zero_line != 0 && !column->warned_code) {
+            warn(csv, column->zero_line,
+                 "column %.80s has a cell like 0E8, which becomes the number 0; if it is a code, "
+                 "load the data as JSON",
+                 column->name);
+        }
+    }
+    if (csv->total_line != 0) {
+        warn(csv, csv->total_line, "%s",
+             "the last row looks like a total and becomes a record; remove it if it is one");
     }
 }
 
@@ -462,9 +490,8 @@ enum status csv_next(struct csv *csv, struct window *window, struct parsed *obje
     struct csv_row row;
     do {
         status = csv_rows_next(csv->rows, window, &row, error);
-        if (status == STATUS_NOT_FOUND && csv->total_line != 0) {
-            warn(csv, csv->total_line, "%s",
-                 "the last row looks like a total and becomes a record; remove it if it is one");
+        if (status == STATUS_NOT_FOUND) {
+            warn_at_end(csv);
         }
         if (status != STATUS_OK) {
             return status;

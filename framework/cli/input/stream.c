@@ -6,6 +6,8 @@
  */
 #include "cli/input/stream.h"
 
+#include "base/log.h"
+
 #include <errno.h>
 #include <iconv.h>
 #include <poll.h>
@@ -36,6 +38,7 @@ struct signature {
     size_t size;
     const char *encoding; /* of a byte order mark */
     const char *format;   /* of a binary file */
+    bool of_records;      /* Nobody means it as one record's value, and lines cut its records. */
 };
 
 static const struct signature gzip_signature = {"\x1f\x8b\x08", 3, NULL, NULL};
@@ -49,7 +52,7 @@ static const struct signature signatures[] = {
     {"PK\3\4", 4, NULL, "a zip archive or a spreadsheet; unpack it or save it as CSV"},
     {"\xd0\xcf\x11\xe0", 4, NULL, "a spreadsheet; save it as CSV"},
     {"PAR1\x15", 5, NULL, "a Parquet file; export it as CSV or JSON"},
-    {"Obj\1", 4, NULL, "an Avro container file; export it as JSON"},
+    {"Obj\1", 4, NULL, "an Avro container file; export it as JSON", true},
     {"\x28\xb5\x2f\xfd", 4, NULL, "compressed with zstd; unpack it"},
     {"\3757zXZ", 5, NULL, "compressed with xz; unpack it"},
     {"BZh91AY&SY", 10, NULL, "compressed with bzip2; unpack it"},
@@ -217,7 +220,7 @@ static void choose_decoding(struct stream *stream)
     stream->encoding = stream->options.encoding;
     for (size_t i = 0; i < sizeof signatures / sizeof *signatures; i++) {
         const struct signature *signature = &signatures[i];
-        if (signature->format != NULL && !stream->options.text_only) {
+        if (signature->format == NULL && stream->options.raw) {
             continue;
         }
         enum match found = match(&stream->encoded, stream->encoded_ended, signature);
@@ -227,9 +230,14 @@ static void choose_decoding(struct stream *stream)
         if (found == MATCH_NOT_YET) {
             return;
         }
-        if (signature->format != NULL) {
+        if (signature->format != NULL && (stream->options.text_only || signature->of_records)) {
             fail(stream, "this is no text but %s", signature->format);
             return;
+        }
+        if (signature->format != NULL) {
+            log_warn("produce", "stdin is cut into lines, although it begins as if it were %s",
+                     signature->format);
+            break;
         }
         drop_front(&stream->encoded, signature->size);
         stream->encoding = strcmp(signature->encoding, "UTF-8") == 0 ? NULL : signature->encoding;
@@ -296,7 +304,6 @@ struct stream *stream_open(int file, const struct stream_options *options, struc
     stream->file = file;
     stream->options = *options;
     stream->unpacking = options->gzip ? STEP_UNDECIDED : STEP_COPY;
-    stream->decoding = options->raw ? STEP_COPY : STEP_UNDECIDED;
     *window = (struct window){.text = "", .line = 1};
     return stream;
 }

@@ -12,7 +12,7 @@ struct stream_options {
     const char *encoding; /* a name of iconv, or NULL; a byte order mark overrules it */
     bool raw;             /* leave the mark and the encoding alone */
     bool gzip;            /* unpack the bytes if they begin as gzip does */
-    bool text_only;       /* refuse known binary formats, such as a spreadsheet's */
+    bool text_only;       /* refuse all known binary formats; otherwise most only warn */
     uint64_t size;        /* read exactly this many bytes; UINT64_MAX = up to the end */
     int copy;             /* a descriptor that gets each byte as it was read; -1 = none */
 };
