@@ -152,6 +152,44 @@ static json_t *describe_operator(const struct program *program, const struct gra
                      (json_int_t)given->backoff_ms, "parts", parts);
 }
 
+static void describe_format_key(json_t *object, const char *name, const char *value,
+                                struct buffer *text)
+{
+    if (value != NULL) {
+        buffer_format(text, ", %s %s", name, value);
+        (void)json_object_set_new(object, name, json_string(value));
+    }
+}
+
+/* Raw bytes get no line and no member. */
+static void describe_format(const struct config_format *format, const char *name, json_t *node,
+                            struct buffer *text)
+{
+    const struct format_options *options = &format->options;
+    if (format->compiled == NULL) {
+        return;
+    }
+    json_t *object = json_pack("{s:s}", "type", config_format_name(options->type));
+    buffer_format(text, "    %-10s %s", name, config_format_name(options->type));
+    describe_format_key(object, "framing", options->bare ? "none" : NULL, text);
+    describe_format_key(object, "schema", format->schema, text);
+    describe_format_key(object, "message", options->message, text);
+    describe_format_key(object, "subject", format->subject, text);
+    describe_format_key(object, "version", format->version, text);
+    describe_format_key(object, "unwrap", options->unwrap ? "debezium" : NULL, text);
+    buffer_append_text(text, "\n");
+    (void)json_object_set_new(node, name, object);
+}
+
+/* Returns `node`. */
+static json_t *describe_formats(const struct config_formats *formats, json_t *node,
+                                struct buffer *text)
+{
+    describe_format(&formats->key, "key_format", node, text);
+    describe_format(&formats->value, "format", node, text);
+    return node;
+}
+
 static json_t *describe_sink(const struct config_sink *sink, struct buffer *text)
 {
     json_t *from = json_array();
@@ -161,9 +199,10 @@ static json_t *describe_sink(const struct config_sink *sink, struct buffer *text
                              : sink->partition == CONFIG_PARTITION_SOURCE
                                  ? ", keeps the partition of the source\n"
                                  : "\n");
-    return json_pack("{s:s, s:s, s:o, s:s, s:s}", "name", sink->name, "kind", "sink", "from", from,
-                     "topic", sink->topic, "partition",
-                     sink->partition == CONFIG_PARTITION_SOURCE ? "source" : "key");
+    json_t *node = json_pack("{s:s, s:s, s:o, s:s, s:s}", "name", sink->name, "kind", "sink",
+                             "from", from, "topic", sink->topic, "partition",
+                             sink->partition == CONFIG_PARTITION_SOURCE ? "source" : "key");
+    return describe_formats(&sink->formats, node, text);
 }
 
 static json_t *describe_repartition(const struct config_repartition *repartition,
@@ -197,14 +236,16 @@ static json_t *describe_inputs(const struct graph *graph, const struct graph_sub
     for (uint32_t i = 0; i < part->input_count; i++) {
         const char *topic = graph->topics[part->inputs[i]].name;
         const struct graph_node *node = &graph->nodes[graph->topics[part->inputs[i]].node];
+        json_t *input = json_pack("{s:s, s:s}", "topic", topic, "node", node->name);
         if (node->kind == GRAPH_REPARTITION) {
             buffer_format(text, "  reads        %s (repartition %s)\n", topic, node->name);
         } else {
+            const struct config_source *source = &graph->config->sources[node->config_index];
             buffer_format(text, "  reads        %s (source %s, start %s)\n", topic, node->name,
-                          starts[graph->config->sources[node->config_index].start]);
+                          starts[source->start]);
+            (void)describe_formats(&source->formats, input, text);
         }
-        (void)json_array_append_new(inputs,
-                                    json_pack("{s:s, s:s}", "topic", topic, "node", node->name));
+        (void)json_array_append_new(inputs, input);
     }
     return inputs;
 }
@@ -279,14 +320,21 @@ static json_t *describe_outlet(const struct program *program, const struct graph
     buffer_format(text, ", delivery %s, on_error %s\n", deliveries[sink->delivery],
                   policies[sink->on_error]);
     json_t *reads = describe_reads(program->graph, outlet, text);
+    json_t *formats = json_object();
+    if (outlet->source != GRAPH_NONE) {
+        uint32_t source = program->graph->nodes[outlet->source].config_index;
+        (void)describe_formats(&program->config->sources[source].formats, formats, text);
+    }
     buffer_format(text, "  group        %s\n", sink->group);
     json_t *params = describe_parameters(plugin, program_outlet_parameters(program, index), text);
-    return json_pack("{s:s, s:o, s:s, s:o?, s:o?, s:o, s:s, s:s, s:s, s:I, s:o}", "name",
-                     sink->name, "from", from, "use", plugin->descriptor.name, "version",
-                     json_string(plugin->descriptor.version), "file", json_string(plugin->file),
-                     "reads", reads, "group", sink->group, "delivery", deliveries[sink->delivery],
-                     "on_error", policies[sink->on_error], "workers", (json_int_t)sink->workers,
-                     "params", params);
+    json_t *object = json_pack(
+        "{s:s, s:o, s:s, s:o?, s:o?, s:o, s:s, s:s, s:s, s:I, s:o}", "name", sink->name, "from",
+        from, "use", plugin->descriptor.name, "version", json_string(plugin->descriptor.version),
+        "file", json_string(plugin->file), "reads", reads, "group", sink->group, "delivery",
+        deliveries[sink->delivery], "on_error", policies[sink->on_error], "workers",
+        (json_int_t)sink->workers, "params", params);
+    (void)json_object_update_new(object, formats);
+    return object;
 }
 
 /* ---- Internal topics ---- */

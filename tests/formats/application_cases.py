@@ -466,6 +466,17 @@ class Mistakes(Case):
         self.app.run_command("check", "--set", source + "json_schema")
         self.app.run_command("check", "--set", source + "connect_json", "--set", "sources.in.format.unwrap=debezium")
 
+    def test_describe_shows_the_formats(self):
+        bare = {"type": "avro", "framing": "none", "schema": "o.avsc"}
+        self.create({"format": {"type": "protobuf", "unwrap": "debezium"}, "key_format": "long"}, {"format": bare}, {"o.avsc": ORDER})
+        text = self.app.run_command("describe")
+        self.assertIn("earliest)\n    key_format long\n    format     protobuf, unwrap debezium\n", text)
+        self.assertRegex(text, r"from in\n    format     avro, framing none, schema \S*o.avsc\n")
+        part = json.loads(self.app.run_command("describe", "--json"))["sub_topologies"][0]
+        self.assertEqual(part["inputs"][0]["key_format"], {"type": "long"})
+        self.assertEqual(part["nodes"][0]["format"]["framing"], "none")
+        self.assertNotIn("key_format", part["nodes"][0])
+
     def test_data_in_another_form_names_the_cure(self):
         frame = self.registry.add("in-value", ORDER)
         bare = {"type": "avro", "framing": "none", "schema": "o.avsc"}
