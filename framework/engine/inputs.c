@@ -601,14 +601,16 @@ void inputs_commit(struct assigned_task *assigned)
 
 /* DeleteRecords (KIP-107). Retention by time would delete records that nobody has processed. The
    answer is not waited for: on a cluster it takes until every replica has moved its log start. */
-void inputs_purge(struct inputs *inputs)
+size_t inputs_purge(struct inputs *inputs, size_t first)
 {
-    AUTO_FREE struct broker_position *positions = NULL;
+    enum { MOST = 8 }; /* Each replica syncs a file for each, which holds up transactions. */
+    struct broker_position positions[MOST];
     size_t count = 0;
+    size_t total = 0;
     FOR_EACH_TASK (assigned, inputs->assignment) {
         EACH_INPUT (input, assigned) {
-            if (input->source == NULL && assigned->state == TASK_RUNNING && input->committed > 0) {
-                positions = memory_resize(positions, (count + 1) * sizeof *positions);
+            if (input->source == NULL && assigned->state == TASK_RUNNING && input->committed > 0 &&
+                total++ >= first && count < MOST) {
                 positions[count++] =
                     (struct broker_position){input->topic, input->partition, input->committed};
             }
@@ -619,6 +621,7 @@ void inputs_purge(struct inputs *inputs)
         log_warn("task", "records of a repartition are not deleted: %s", error.text);
     }
     env_tick(inputs->env);
+    return first + count < total ? first + count : 0;
 }
 
 /* ---- Changelogs ---- */

@@ -157,8 +157,9 @@ enum status inputs_refill(struct inputs *inputs, const struct input *input, stru
 void inputs_advance(const struct input *input, const struct broker_record *record, bool failed);
 /** The broker has committed `next` of each input. */
 void inputs_commit(struct assigned_task *assigned);
-/** Deletes the repartition records that are committed. Nobody reads those again. */
-void inputs_purge(struct inputs *inputs);
+/** Deletes the repartition records that are committed. Nobody reads those again. It takes a few
+ * partitions from the number `first` on, and returns the next number, or 0 at the end. */
+size_t inputs_purge(struct inputs *inputs, size_t first);
 
 /* ---- Changelogs ---- */
 

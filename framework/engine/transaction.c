@@ -770,6 +770,7 @@ enum status transaction_commit(struct transaction *transaction, struct error *er
     enum status stores = commit_tasks(transaction, error);
     lengthen(transaction);
     reset(transaction, true);
+    env_tick(env); /* The time that the stores took must not count for the next transaction. */
     transaction->committed_us = env->now_us;
     recorder_commit(env->recorder, env_wall_ms(env), env->now_us - began_us);
     (void)meters_turn_to(env->meters, busy);

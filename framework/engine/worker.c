@@ -18,6 +18,7 @@ enum {
     ADVANCE_US = 1000,
     END_CHECK_US = 20000,
     PURGE_US = 30000000,
+    PURGE_STEP_US = 500000,
     FENCING_LIMIT = 6, /* within FENCING_WINDOW_US */
     FENCING_WINDOW_US = 60000000,
     CALM_US = 10000000
@@ -44,6 +45,7 @@ struct worker {
     bool poll_first; /* recovery has failed, perhaps by a rebalance that only a poll reveals */
     bool done;       /* with until_end: the group has reached the end */
     int64_t advanced_us, purged_us, end_checked_us, warned_us;
+    size_t purge_next; /* see inputs_purge */
 
     uint64_t progress; /* transaction_progress at the last failure */
     int64_t backoff_ms;
@@ -238,9 +240,10 @@ static enum status turn(struct worker *worker, struct error *error)
     if (status == STATUS_OK && (idle || env->now_us - worker->advanced_us > ADVANCE_US)) {
         status = advance_tasks(worker, error);
     }
-    if (env->now_us - worker->purged_us >= PURGE_US && recovery_is_finished(worker->recovery)) {
+    int64_t purge_us = worker->purge_next == 0 ? PURGE_US : PURGE_STEP_US;
+    if (env->now_us - worker->purged_us >= purge_us && recovery_is_finished(worker->recovery)) {
         worker->purged_us = env->now_us;
-        inputs_purge(worker->inputs);
+        worker->purge_next = inputs_purge(worker->inputs, worker->purge_next);
     }
     TRY(status);
     return idle ? on_idle(worker, error) : STATUS_OK;

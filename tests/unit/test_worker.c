@@ -26,6 +26,9 @@ static struct producer *producer;
 static struct {
     int assignments, commits, range_requests, records, errors, polls, warnings;
     int64_t first_range_ms;
+    int committed_records, single_commits;
+    size_t largest_purge;
+    uint32_t purged; /* a bit for each partition */
 } seen;
 static struct {
     int after;          /* so many records, */
@@ -33,7 +36,20 @@ static struct {
     enum error_code code;
     bool unassigned;       /* the group never answers */
     int64_t leaderless_ms; /* how long the requests for log ranges fail */
+    int64_t stores_us;     /* how long the stores take after each commit of the broker */
 } fault;
+
+static int64_t skipped_us, pending_us;
+
+/* The worker reads the clock once between the broker's commit and that of its stores. */
+static int64_t skipping_us(struct clock *self)
+{
+    (void)self;
+    int64_t now_us = clock_monotonic_us(clock_system()) + skipped_us;
+    skipped_us += pending_us;
+    pending_us = 0;
+    return now_us;
+}
 
 /* Defines forward_NAME, which calls the real object. */
 #define FORWARD(type, object, name, parameters, ...)                                               \
@@ -141,6 +157,9 @@ static enum status commit(struct producer *self, int64_t timeout_ms, struct erro
 {
     (void)self;
     seen.commits += 1;
+    seen.single_commits += seen.records == seen.committed_records + 1;
+    seen.committed_records = seen.records;
+    pending_us = seen.records > 0 ? fault.stores_us : 0;
     return producer_commit(producer, timeout_ms, why);
 }
 
@@ -217,6 +236,17 @@ static enum status log_ends(struct broker *self, const struct broker_partition *
     return log_bounds(partitions, count, 1, offsets, why);
 }
 
+static enum status purge(struct broker *self, const struct broker_position *positions, size_t count,
+                         struct error *why)
+{
+    (void)self, (void)why;
+    seen.largest_purge = count > seen.largest_purge ? count : seen.largest_purge;
+    for (size_t i = 0; i < count; i++) {
+        seen.purged |= UINT32_C(1) << positions[i].partition;
+    }
+    return STATUS_OK;
+}
+
 /* ---- An application ---- */
 
 static void must(enum status status)
@@ -265,6 +295,7 @@ static void create(const char *nodes, int32_t partitions)
     static const struct broker_ops ops = {.log_range = log_range,
                                           .log_starts = log_starts,
                                           .log_ends = log_ends,
+                                          .purge = purge,
                                           .committed_unstable = forward_committed_unstable,
                                           .consumer_open = open_consumer,
                                           .producer_open = open_producer};
@@ -372,6 +403,42 @@ Test(worker, restarts_many_tasks_with_few_requests)
     cr_expect_lt(seen.assignments, 12);
     cr_expect_lt(seen.commits, 12);
     cr_expect_lt(seen.range_requests, 32);
+}
+
+/* Transactions then hold ten records, and their stores take longer than commit.interval. */
+static void slow_down_stores(void)
+{
+    static struct clock clock;
+    clock = *clock_system();
+    clock.monotonic_us = skipping_us;
+    clock.coarse_us = NULL;
+    options.clock = &clock;
+    config->commit.records = 10;
+    fault.stores_us = 4000000;
+}
+
+Test(worker, slow_stores_do_not_use_up_the_interval_of_the_next_transaction)
+{
+    create(copy, 1);
+    produce("a", 50, 1000);
+    slow_down_stores();
+    must(run());
+    cr_expect_eq(committed("a"), 50);
+    cr_expect_eq(seen.single_commits, 0);
+}
+
+Test(worker, purges_many_partitions_a_few_at_a_time)
+{
+    create("'repartitions': {'r': {'from': ['a', 'b'], 'partition': 'all', 'partitions': 12}}, "
+           "'sinks': {'out': {'topic': 'out', 'from': 'r'}}",
+           1);
+    produce("a", 1, 1000);
+    must(run());
+    produce("a", 12, 1000);
+    slow_down_stores();
+    must(run());
+    cr_expect_eq(seen.purged, 0xfff, "%x", seen.purged);
+    cr_expect_eq(seen.largest_purge, 8);
 }
 
 static void count_warning(void *opaque, const char *line)
