@@ -85,6 +85,30 @@ def check_stop(run):
     expect(1 < len(told) < 6 and "it writes again" in told[-1], f"not a line every 10 s: {told}")
 
 
+class Endless(Alone):
+    """The statement never ends for the product "slow"."""
+    topology = {**Alone.topology, "sinks": {"rows": {"from": "orders", **SINK, "params": {"file": "shop.db", "write": (
+        "INSERT INTO orders WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE :value.product = 'slow') "
+        "SELECT :key, :value.product, max(n) FROM r")}}}}
+
+
+def check_retried(run):
+    """One record holds the sink up: all name it, and the cure that they give works."""
+    def gauge():
+        return re.search(r'^leat_retried_offset\{.*node="rows",topic="orders",partition="(\d+)"\} (\d+)',
+                         run.ask("/metrics")[2], re.M)
+
+    run.wait(lambda: run.node()["records_out"] == 101, "all rows written")
+    run.produce([{"product": "slow"}])
+    run.wait(lambda: gauge() and "the writer waits" in run.ask("/ready")[2], "the record is named")
+    partition, offset = map(int, gauge().groups())
+    summary = run.ask("/ready")[2]
+    expect(f"partition {partition} offset {offset}; if" in summary and f"next_offset to {offset + 1} " in summary, summary)
+    run.database.execute("UPDATE leat_position SET next_offset = ?, last_hash = 0 WHERE topic_partition = ?",
+                         (offset + 1, partition))
+    run.wait(lambda: not gauge() and run.node()["stopped_ms"] == 0, "it goes on")
+
+
 class Posts(Run):
     """An HTTP address that nobody listens at: with at_most_once each record is lost."""
     address = ("127.0.0.1", free_port())
@@ -133,6 +157,8 @@ def main():
         run.produce([{"product": "tea", "n": 101}] * 2)
         run.start("--set", "sinks.rows.params.file=absent/shop.db")  # the group alone knows how far it is
         run.wait(lambda: run.node()["stopped_ms"] > 1000 and run.node()["lag"] == 2, "the lag without a database")
+    with Endless() as run:
+        check_retried(run)
     with Beside() as run:
         check_figures(run, 101)
         expect(len(run.status()["tasks"]) == 4, "the tasks")

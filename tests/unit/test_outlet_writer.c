@@ -191,27 +191,24 @@ Test(outlet_writer, halves_a_batch_that_takes_too_long)
     cr_assert_eq(strncmp(counts, "16 8 4 ", 7), 0, "%s", counts);
 }
 
-static atomic_int held_tries;
-
-/* It does not tell which record is the cause. Each try takes a second. */
+/* It does not tell which record is the cause. */
 static leat_status hold_up(leat_context *ctx, const leat_batch *batch)
 {
     for (size_t i = 0; i < batch->count && troubles > 0; i++) {
         if (batch->records[i].partition == 1 && batch->records[i].offset == 5) {
-            held_tries++;
-            case_pass_ms(1000);
             return leat_fail(ctx, LEAT_ERR_RETRY, "the row is locked");
         }
     }
     return LEAT_OK;
 }
 
-/* The backoff passes at once. */
-static void await_held_tries(int count)
+/* Ends the backoff, and waits for the next failure. */
+static void retry(const struct case_thread *thread)
 {
-    for (int ms = 0; held_tries < count; ms++) {
+    int64_t before = case_meter(thread->recorder, METER_RETRIES);
+    case_pass_ms(5000);
+    for (int ms = 0; case_meter(thread->recorder, METER_RETRIES) == before; ms++) {
         cr_assert_lt(ms, CASE_PATIENCE_MS);
-        case_pass_ms(100);
         clock_sleep_ms(clock_system(), 1);
     }
 }
@@ -224,10 +221,12 @@ Test(outlet_writer, names_the_record_that_holds_it_up_also_while_other_partition
     troubles = 1;
     memory.before = hold_up;
     case_start(&thread, 0);
-    await_held_tries(20);
+    for (int tries = 0; tries < 16; tries++) {
+        retry(&thread);
+    }
     case_send(2, 1);
-    while (case_meter(thread.recorder, METER_OUT) < 6 && held_tries < 100) {
-        await_held_tries(held_tries + 1);
+    for (int tries = 0; tries < 100 && case_meter(thread.recorder, METER_OUT) < 6; tries++) {
+        retry(&thread);
     }
     cr_expect_eq(case_meter(thread.recorder, METER_OUT), 6);
     cr_expect_eq(recorder_state(thread.recorder), THREAD_STALLED);
