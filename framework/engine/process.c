@@ -92,6 +92,23 @@ static enum status prepare_retry(struct process *process, const struct task *tas
     return status;
 }
 
+/* Somebody who has set `on_error` elsewhere is told why that one does not apply. */
+static const char *other_policy(const struct config *config, const struct config_operator *failed)
+{
+    if (failed != NULL) {
+        return config->on_error == CONFIG_ON_ERROR_FAIL ? ""
+                                                        : ", whose \"fail\" overrides the file's";
+    }
+    bool any = false;
+    for (size_t i = 0; i < config->operator_count; i++) {
+        any = any || config->operators[i].on_error != CONFIG_ON_ERROR_FAIL;
+    }
+    for (size_t i = 0; i < config->sink_count; i++) {
+        any = any || config->sinks[i].on_error != CONFIG_ON_ERROR_FAIL;
+    }
+    return any ? "; that of an operator or a sink does not cover this" : "";
+}
+
 /* Applies `on_error` to a record, or to a timer if `record` is NULL. `refused` means that no
    operator is to blame (failures.h). STATUS_OK: processing goes on, and a dead letter is staged. */
 static enum status apply_error_policy(struct process *process, const struct origin *origin,
@@ -109,9 +126,10 @@ static enum status apply_error_policy(struct process *process, const struct orig
         return error_set(
             error, STATUS_FATAL, ERROR_OPERATOR,
             "%s: %.250s; to go on without such records set \"on_error\" to \"skip\" or "
-            "\"dead_letter\" %s%s%s",
+            "\"dead_letter\" %s%s%s%s",
             place, why.text, failed == NULL ? "in the topology file" : "on operator \"",
-            failed == NULL ? "" : failed->name, failed == NULL ? "" : "\"");
+            failed == NULL ? "" : failed->name, failed == NULL ? "" : "\"",
+            other_policy(env->config, failed));
     }
     const struct input *input = origin->input != NULL ? origin->input : origin->assigned->inputs;
     error_policy_report(process->policy, on_error, refused ? input->node : task->failed_node, place,

@@ -100,10 +100,11 @@ enum status rejects_handle(struct rejects *rejects, const leat_record *record,
     (void)snprintf(place, sizeof place, "topic %s partition %" PRId32 " offset %" PRId64,
                    record->topic, record->partition, record->offset);
     if (config->on_error == CONFIG_ON_ERROR_FAIL) {
+        bool overrides = options->graph->config->on_error != CONFIG_ON_ERROR_FAIL;
         return error_set(
-            error, STATUS_FATAL, ERROR_OTHER,
-            "sink \"%s\": %s: %s (\"on_error\" of the sink can leave such records out)",
-            config->name, place, why->text);
+            error, STATUS_FATAL, ERROR_OTHER, "sink \"%s\": %s: %s (\"on_error\" of the sink %s)",
+            config->name, place, why->text,
+            overrides ? "is \"fail\", which overrides the file's" : "can leave such records out");
     }
     if (config->on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
         TRY(send_dead_letter(rejects, record, why->text, place, error));

@@ -466,6 +466,15 @@ class Mistakes(Case):
         self.app.run_command("check", "--set", source + "json_schema")
         self.app.run_command("check", "--set", source + "connect_json", "--set", "sources.in.format.unwrap=debezium")
 
+    def test_advice_says_why_a_policy_that_is_set_does_not_apply(self):
+        operator = {"use": "extract", "from": "in", "on_error": "skip", "params": {"key": "id"}}
+        self.create({"format": "long"}, {"from": "o"}, operators={"o": operator})
+        self.send(bytes(8), b"short")
+        self.assertIn("in the topology file; that of an operator or a sink does not cover this", self.drain(code=1))
+        self.send(bytes(8))
+        self.assertIn('on operator "o", whose "fail" overrides the file',
+                      self.drain("--set", "on_error=skip", "--set", "operators.o.on_error=fail", code=1))
+
     def test_describe_shows_the_formats(self):
         bare = {"type": "avro", "framing": "none", "schema": "o.avsc"}
         self.create({"format": {"type": "protobuf", "unwrap": "debezium"}, "key_format": "long"}, {"format": bare}, {"o.avsc": ORDER})

@@ -33,6 +33,14 @@ Test(outlet_delivery, stops_at_a_bad_record_when_those_before_it_are_written)
     cr_assert_eq(memory_position("in", 0).offset, 3);
 }
 
+Test(outlet_delivery, says_why_the_policy_of_the_file_does_not_apply)
+{
+    case_open((struct case_keys){.file = ",'on_error':'skip'", .sink = ",'on_error':'fail'"});
+    case_send_value(0, "bad");
+    case_expect_error(
+        "it is bad (\"on_error\" of the sink is \"fail\", which overrides the file's)");
+}
+
 Test(outlet_delivery, skips_bad_records)
 {
     case_open((struct case_keys){.sink = ",'on_error':'skip'"});
