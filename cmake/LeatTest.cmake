@@ -9,6 +9,19 @@
 # A limit only ends a hang, so it leaves room for a sanitizer on a busy machine.
 set(LEAT_TEST_TIMEOUT 600)
 
+# Optimising Criterion's macros takes the compiler longer than it saves the tests.
+set(LEAT_UNOPTIMISED -O0 -U_FORTIFY_SOURCE)
+
+# Linking the test programs takes lld a fraction of the time of GNU ld. It cannot read gcc's LTO objects.
+set(LEAT_TEST_LINKER "")
+if(LEAT_TESTS AND NOT CMAKE_BUILD_TYPE STREQUAL "Release")
+    include(CheckLinkerFlag)
+    check_linker_flag(C -fuse-ld=lld LEAT_HAS_LLD)
+    if(LEAT_HAS_LLD)
+        set(LEAT_TEST_LINKER -fuse-ld=lld)
+    endif()
+endif()
+
 function(leat_add_test name)
     cmake_parse_arguments(T "PLAIN;TIMED" "TIMEOUT" "LABEL;SOURCES;LINK" ${ARGN})
     if(NOT T_LABEL)
@@ -19,12 +32,15 @@ function(leat_add_test name)
     endif()
     add_executable(test_${name} test_${name}.c ${T_SOURCES})
     target_link_libraries(test_${name} PRIVATE leat_flags ${T_LINK})
+    target_link_options(test_${name} PRIVATE ${LEAT_TEST_LINKER})
     if(LEAT_SANITIZE STREQUAL "address")
         # Optimising the tests' own code takes longer than it saves. Only gcc defines the macro by itself.
         target_compile_options(test_${name} PRIVATE -O0 $<$<C_COMPILER_ID:Clang>:-D__SANITIZE_ADDRESS__>)
     elseif(NOT T_PLAIN)
-        # Criterion's macros take most of the compiler's time. The code under test stays optimised.
-        set_source_files_properties(test_${name}.c PROPERTIES COMPILE_OPTIONS "-O0;-U_FORTIFY_SOURCE")
+        # The code under test stays optimised.
+        set(cases test_${name}.c ${T_SOURCES})
+        list(FILTER cases INCLUDE REGEX "(^|/)(test_|testing_|broker_contract|kafka_)[^/]*$")
+        set_source_files_properties(${cases} PROPERTIES COMPILE_OPTIONS "${LEAT_UNOPTIMISED}")
     endif()
     if(NOT T_PLAIN)
         target_link_libraries(test_${name} PRIVATE Criterion::Criterion)

@@ -18,17 +18,17 @@ target_compile_definitions(engine_newer PRIVATE FORMAT=1)
 set(slow_options prove timed) # Its sessions and transactions last 100 to 500 ms.
 set(units_options TIMED)
 foreach(part stores timers units slow graph restart lost formats letters inputs)
-    leat_add_test(engine_${part} LABEL engine ${${part}_options} SOURCES engine_run.c ../unit/test_folder.c LINK leat_broker)
+    leat_add_test(engine_${part} LABEL engine ${${part}_options} LINK test_support leat_broker)
     add_dependencies(test_engine_${part} topology engine_script engine_pure engine_newer
         aggregate distinct extract filter split)
 endforeach()
 foreach(part clauses key_guard late_joins local_days reset_times seconds)
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
-leat_add_test(engine_verify LABEL engine SOURCES engine_run.c ../unit/test_folder.c LINK leat_broker leat_state)
+leat_add_test(engine_verify LABEL engine LINK test_support leat_broker leat_state)
 add_dependencies(test_engine_verify topology engine_script aggregate)
 if(NOT LEAT_SANITIZE) # a sanitizer tells of these signals itself
-    leat_add_test(engine_crash LABEL engine SOURCES engine_run.c ../unit/test_folder.c LINK leat_broker)
+    leat_add_test(engine_crash LABEL engine LINK test_support leat_broker)
     add_dependencies(test_engine_crash topology engine_script engine_faulty)
 endif()
 

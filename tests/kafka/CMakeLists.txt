@@ -13,18 +13,14 @@ leat_add_script_test(kafka_down LABEL kafka
 set_tests_properties(kafka_up PROPERTIES FIXTURES_SETUP kafka)
 set_tests_properties(kafka_down PROPERTIES FIXTURES_CLEANUP kafka)
 
-set(kafka_contract_sources ../unit/broker_contract.c ../unit/broker_contract_cases.c
-    ../unit/broker_steps.c)
-set(kafka_slow_sources ../engine/engine_run.c ../unit/test_folder.c)
-set(kafka_expired_sources ${kafka_slow_sources})
-set(kafka_time_sources ${kafka_slow_sources})
+set(kafka_contract_sources ../unit/broker_contract.c ../unit/broker_contract_cases.c)
 set(kafka_slow_options prove timed) # Its transactions last a second.
 foreach(name kafka_log kafka_group kafka_producer)
     set(${name}_options TIMED)
 endforeach()
 foreach(name kafka_log kafka_group kafka_producer kafka_contract kafka_slow kafka_expired kafka_time)
     leat_add_test(${name} LABEL kafka ${${name}_options}
-        SOURCES kafka_cluster.c ${${name}_sources} LINK leat_broker)
+        SOURCES kafka_cluster.c ${${name}_sources} LINK test_support leat_broker)
     target_include_directories(test_${name} PRIVATE ../unit)
     target_compile_definitions(test_${name} PRIVATE LEAT_KAFKA_ADDRESS="127.0.0.1:${kafka_port}")
     leat_needs_fixture(${name} kafka)

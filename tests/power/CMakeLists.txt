@@ -6,8 +6,8 @@ target_link_libraries(leat_power PRIVATE leat_flags PUBLIC leat_base)
 
 set(life content.c store_life.c task_store.c)
 foreach(part log store)
-    leat_add_test(power_${part} LABEL power SOURCES ${life} ../unit/test_folder.c
-        LINK leat_power leat_state)
+    leat_add_test(power_${part} LABEL power SOURCES ${life}
+        LINK test_support leat_power leat_state)
 endforeach()
 
 add_executable(power_images power_images.c power_options.c verdict.c ${life})
