@@ -74,6 +74,8 @@ void sim_stack_make(struct sim_stack *stack, void (*body)(void *), void *argumen
     uintptr_t address = (uintptr_t)stack;
     makecontext(&stack->context, (void (*)(void))(uintptr_t)begin, 2, (unsigned)(address >> 32),
                 (unsigned)address);
+    /* Otherwise ASan wipes the stack's shadow at each switch, which is slow and hides overflows. */
+    stack->context.uc_stack = (stack_t){0};
 }
 
 void sim_stack_free(struct sim_stack *stack)
