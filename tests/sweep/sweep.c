@@ -26,7 +26,7 @@ enum { PARALLEL_LIMIT = 16, SCRIPT_LIMIT = 12, WRONG_SHOWN = 20, SHOWN_LINES = 2
 static const char help[] =
     "sweep [--list] [--script NAME] [--only deaths|failures|allocations] [--parallel N] "
     "[--endings]\n"
-    "      [--canary early|keeping] [--folder DIR] [--seed N] [--no-exits]\n"
+    "      [--canary early|keeping] [--folder DIR] [--seed N] [--no-exits] [--every N]\n"
     "sweep --script NAME --point POINT --occurrence N --kind exit|kill|power|pause\n"
     "sweep --script NAME --call CALL --occurrence N --fault N\n"
     "sweep --script NAME --allocation N\n"
@@ -37,12 +37,13 @@ static const char help[] =
     "             was aborted (keeping): exits 0 only if something is found wrong\n"
     "  --seed     other images of power losses\n"
     "  --no-exits leaves out the deaths by _exit, which differ least from those by SIGKILL\n"
+    "  --every    every Nth occurrence only; each fault of each point stays in each script\n"
     "With a point, a call or an allocation: that case alone, with its log.\n";
 
 struct options {
     bool list, endings, no_exits, early, keeping;
     const char *script, *only, *folder, *point, *kind, *call;
-    int64_t occurrence, allocation, seed;
+    int64_t occurrence, allocation, seed, every;
     int fault, parallel;
 };
 
@@ -86,6 +87,14 @@ static bool wanted(const struct sweep *sweep, const char *kind)
     return sweep->options->only == NULL || strcmp(sweep->options->only, kind) == 0;
 }
 
+/* Whether --every takes this one of `count` occurrences. Neighbouring points and faults take
+   different ones, and at least one each. */
+static bool taken(const struct sweep *sweep, int64_t occurrence, int64_t count, int shift)
+{
+    int64_t every = sweep->options->every;
+    return (occurrence + shift) % (count < every ? count : every) == 0;
+}
+
 static void add_deaths(struct sweep *sweep, size_t index)
 {
     const struct script *script = &scripts[index];
@@ -95,7 +104,8 @@ static void add_deaths(struct sweep *sweep, size_t index)
         for (given.occurrence = 1; given.occurrence <= count; given.occurrence++) {
             for (given.how = 0; given.how < DEATH_COUNT; given.how++) {
                 bool left_out = given.how == DEATH_EXIT && sweep->options->no_exits;
-                if (!left_out && (given.how == DEATH_PAUSE) == script->pauses) {
+                if (!left_out && (given.how == DEATH_PAUSE) == script->pauses &&
+                    taken(sweep, given.occurrence, count, point + given.how)) {
                     add(sweep, given);
                 }
             }
@@ -114,6 +124,9 @@ static void add_faults(struct sweep *sweep, size_t index)
         int64_t count = sweep->scripts[index].counts[2 * call];
         for (int64_t i = 1; i <= count; i++) {
             for (int how = 0; how < point_fault_count((enum call)call); how++) {
+                if (!taken(sweep, i, count, call + how)) {
+                    continue;
+                }
                 add(sweep, (struct sweep_case){.script = &scripts[index],
                                                .kind = KIND_FAULT,
                                                .point = 2 * call,
@@ -128,8 +141,10 @@ static void add_allocations(struct sweep *sweep, size_t index)
 {
     int64_t count = sweep->scripts[index].allocations;
     for (int64_t i = 1; seam_memory_possible() && i <= count; i++) {
-        add(sweep, (struct sweep_case){
-                       .script = &scripts[index], .kind = KIND_ALLOCATION, .occurrence = i});
+        if (taken(sweep, i, count, (int)index)) {
+            add(sweep, (struct sweep_case){
+                           .script = &scripts[index], .kind = KIND_ALLOCATION, .occurrence = i});
+        }
     }
 }
 
@@ -417,29 +432,25 @@ static void check(const struct options *options)
     if (!known) {
         misused("no script has that name; --list shows them");
     }
+    if (options->every < 1) {
+        misused("--every is at least 1");
+    }
     if (options->only != NULL && strcmp(options->only, "deaths") != 0 &&
         strcmp(options->only, "failures") != 0 && strcmp(options->only, "allocations") != 0) {
         misused("--only is deaths, failures or allocations");
     }
 }
 
-static const struct option known[] = {{"list", no_argument, NULL, 'l'},
-                                      {"endings", no_argument, NULL, 'e'},
-                                      {"script", required_argument, NULL, 's'},
-                                      {"only", required_argument, NULL, 'o'},
-                                      {"folder", required_argument, NULL, 'd'},
-                                      {"point", required_argument, NULL, 'p'},
-                                      {"kind", required_argument, NULL, 'k'},
-                                      {"call", required_argument, NULL, 'c'},
-                                      {"seed", required_argument, NULL, 'r'},
-                                      {"occurrence", required_argument, NULL, 'n'},
-                                      {"fault", required_argument, NULL, 'f'},
-                                      {"allocation", required_argument, NULL, 'm'},
-                                      {"parallel", required_argument, NULL, 'j'},
-                                      {"canary", required_argument, NULL, 'y'},
-                                      {"no-exits", no_argument, NULL, 'x'},
-                                      {"help", no_argument, NULL, 'h'},
-                                      {NULL, 0, NULL, 0}};
+static const struct option known[] = {
+    {"list", no_argument, NULL, 'l'},           {"endings", no_argument, NULL, 'e'},
+    {"script", required_argument, NULL, 's'},   {"only", required_argument, NULL, 'o'},
+    {"folder", required_argument, NULL, 'd'},   {"point", required_argument, NULL, 'p'},
+    {"kind", required_argument, NULL, 'k'},     {"call", required_argument, NULL, 'c'},
+    {"seed", required_argument, NULL, 'r'},     {"occurrence", required_argument, NULL, 'n'},
+    {"fault", required_argument, NULL, 'f'},    {"allocation", required_argument, NULL, 'm'},
+    {"parallel", required_argument, NULL, 'j'}, {"canary", required_argument, NULL, 'y'},
+    {"no-exits", no_argument, NULL, 'x'},       {"every", required_argument, NULL, 'v'},
+    {"help", no_argument, NULL, 'h'},           {NULL, 0, NULL, 0}};
 
 static void parse(int count, char **arguments, struct options *options)
 {
@@ -453,6 +464,9 @@ static void parse(int count, char **arguments, struct options *options)
             break;
         case 'x':
             options->no_exits = true;
+            break;
+        case 'v':
+            options->every = number(optarg);
             break;
         case 's':
             options->script = optarg;
@@ -505,7 +519,7 @@ static void parse(int count, char **arguments, struct options *options)
 
 int main(int count, char **arguments)
 {
-    struct options options = {.parallel = 2, .occurrence = 1};
+    struct options options = {.parallel = 2, .occurrence = 1, .every = 1};
     parse(count, arguments, &options);
     check(&options);
     struct sweep sweep = {.options = &options};
