@@ -8,15 +8,23 @@
  *   step 3  send_changes      Produce each task's changes and its commit marker (checkpoint.h) to
  *           flush             its changelog. Wait until every record is acknowledged.
  *   step 4  send_offsets      AddOffsetsToTxn and TxnOffsetCommit.
- *   step 5  check_ownership   Abort if the assignment was lost meanwhile.
+ *   step 5  check_ownership   Abort if the assignment was lost meanwhile. This is asked before
+ *                             step 4 too, but only the coordinator's answer in step 4 is a proof.
  *   step 6  end_transaction   EndTxn. Its answer is the commit point.
- *   step 7  commit_tasks      Commit the stores.
+ *   step 7  commit_tasks      Write each checkpoint into its store, and commit the stores that are
+ *                             due. The others lag behind their changelogs until a later commit.
  *   step 8  retire_producer   Replace the producer if one of its requests went unanswered.
  *
  *          join         flush           send_offsets          EndTxn           commit_tasks
  *   IDLE -------> OPEN -------> FLUSHED ------------> OFFERED ------> COMMITTED ----------> IDLE
  *     ^            |               |                     |
  *     +------------+---------------+---------------------+  transaction_abort
+ *
+ * OFFERED means that the offsets are sent, and has nothing to do with an offered assignment.
+ *
+ * process.c commits after a record or timer if the transaction is due, worker.c when the input is
+ * idle, at a revocation and at the end, and recovery for a claim. A failed commit is not aborted
+ * here: its status goes up to `recover` in worker.c.
  *
  * The broker commits before the stores do. After a crash in between, a store is behind its
  * changelog, and recovery replays the rest. In the other order a store could be ahead, and nothing
@@ -176,18 +184,22 @@ const int32_t *transaction_partitions(const struct transaction *transaction)
 
 /* ---- How long a transaction lasts ----
  *
- * All rules are here. A transaction ends at the first of these:
+ * All rules are here, and docs/performance.md shows what happens without each. A transaction ends
+ * at the first of these:
  *
  *   limits   commit.records, commit.interval or commit.size is reached. Under a backlog the first
- *            two grow with each commit, up to commit.growth times: a commit is a pause, many
- *            changes of a key cost one changelog record, and nobody waits for the newest result
- *            then.
- *   idle     No input is waiting, and the transaction is 5 ms old. This gives the low latency at
- *            low rates, and resets the growth.
- *   timeout  Half of transaction.timeout.ms has passed. If the coordinator has aborted a
- *            transaction nevertheless, the next ones hold 1, 2, 4, ... records (rule 10).
- *   request  A slow or refused record is committed at once (failures.h), and process.c commits
- *            when an operator or a full store asks for it.
+ *            two grow with each commit, up to five times, unless the user has set one of them. Many
+ *            changes of a key then cost one changelog record, and nobody waits for the newest
+ *            result.
+ *   idle     No input is waiting, and the transaction is 5 ms old. Otherwise a result would wait
+ *            for commit.interval even at low rates. This also resets the growth.
+ *   timeout  After a transaction has timed out, the next ones hold 1, 2, 4, ... records (rule 10).
+ *            Under a produce quota, the same records would otherwise time out for ever. And no
+ *            callback begins after half of transaction.timeout.ms. The interval is at most that
+ *            long, but is checked only after a callback, and the worker may have waited since.
+ *   request  A slow or refused record is committed at once (failures.h). process.c also commits
+ *            when an operator asks for it, or when a store has STORE_CHANGES_LIMIT changes: those
+ *            are held in memory, and commit.records does not bound them.
  *
  * One rule delays its start. The coordinator answers EndTxn before it has written the control
  * records, and until then refuses the next transaction with CONCURRENT_TRANSACTIONS, which costs a

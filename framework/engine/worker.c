@@ -3,6 +3,9 @@
  * The worker's loop. Each turn takes a step of recovery if a task needs one, polls the consumer for
  * one event, and lets the tasks do what is due. Every failure of a turn takes the same path, in
  * `recover`: abort, go back to the committed offsets, and start the tasks again (rule 9).
+ *
+ * Read transaction.c next for a commit, and recovery/recovery.h and recovery/fence.h for a
+ * takeover. Labels such as rule 9, step 4, R3 and I2 name rows of docs/protocol.md.
  */
 #include "engine/worker.h"
 

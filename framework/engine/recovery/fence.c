@@ -65,9 +65,10 @@ static void log_blockage(const struct assigned_task *assigned, struct blockage *
 }
 
 /* Finds the transactional id behind the open transaction (rule 14). With state, it is in a header
-   of the record at the changelog's last stable offset, which is read with read_uncommitted. Without
-   state, it is in the metadata of the last committed offsets, since every owner begins with a
-   claim. */
+   of the record at the changelog's last stable offset, which is read with read_uncommitted. That
+   serves for unstable offsets too, because a transaction writes its commit marker before them.
+   Without state, the id is in the metadata of the last committed offsets, since every owner begins
+   with a claim. */
 static enum status find_blocker(const struct environment *env, const struct assigned_task *assigned,
                                 char id[TRANSACTIONAL_ID_SIZE], struct error *error)
 {

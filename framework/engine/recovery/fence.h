@@ -10,7 +10,9 @@
  *
  * With one producer per thread (KIP-447), a task's new owner has another transactional id than the
  * old one. Without a takeover it would wait for transaction.timeout.ms after each crash. A takeover
- * only saves that time; it is never needed for a correct result.
+ * only saves that time. The result is correct without it: the group coordinator refuses the offsets
+ * of a worker that has lost the task, so that worker cannot commit (send_offsets in transaction.c).
+ * If its offsets were accepted before, the new owner waits for the outcome (R4 in recovery.c).
  */
 #ifndef LEAT_ENGINE_RECOVERY_FENCE_H
 #define LEAT_ENGINE_RECOVERY_FENCE_H

@@ -12,12 +12,13 @@
  *                          +---- its partitions come back ---- SUSPENDED <---- revoked ----+
  *
  *   OPENING    Lock the task's directory and open its store (local_store.h).
- *   FETCHING   Fence this worker's previous producer, and fetch the stable committed offsets. If
- *              the open transaction of another worker holds them up, fence that one (fence.h).
+ *   FETCHING   Wait until this worker's producer has fenced its predecessor, which had the same
+ *              transactional id. Then fetch the stable committed offsets.
  *   RESTORING  Replay the changelog (restore.h), and compare the state with the offsets
- *              (reconcile.h).
+ *              (reconcile.h). The open transaction of the task's previous owner can block this
+ *              state and the one before. A takeover ends that transaction (fence.h).
  *   READY      Assign the inputs, and *claim* the task: commit its offsets and a commit marker in a
- *              transaction without any record.
+ *              transaction that processes nothing. From then on they name this worker.
  *   SUSPENDED  Revoked, but store, lock and memory are kept, because most tasks come back at once.
  *              If the committed offsets are still its own, it needs neither restore nor claim.
  *
