@@ -299,7 +299,7 @@ static enum status handle_refusal(struct transaction *transaction, uint64_t tag,
     if (tag == TAG_INTERNAL) {
         error->status = STATUS_FATAL;
         return error_prefix(error, "an internal topic refused a record (they need "
-                                   "max.message.bytes=17825792)");
+                                   "max.message.bytes=17825792, and no limit on timestamps)");
     }
     if (!exact && transaction->work > 1) {
         transaction->work_limit = transaction->work / 2;

@@ -9,8 +9,9 @@
 
 enum { VALUE_LIMIT = 32 * 1024 }; /* A combined record is sent when it has this size. */
 
-/* It keeps the timestamp and the record time of its first item. No item was late by its own record
-   time, so none is by that earlier one. */
+/* It has the smallest timestamp and record time of its items. No item was late by its own record
+   time, so none is by that one. The first item need not have it: a task may have several inputs,
+   and a repartition mixes the times of its writers. */
 struct combined {
     struct task_output output;
     size_t capacity; /* of the memory behind the value */
@@ -92,6 +93,12 @@ static void add_partials(struct combiner *combiner, size_t number, const struct 
         *combined = (struct combined){*output};
         combined->output.record =
             (leat_record){.key = {key.data, key.size}, .timestamp_ms = output->record.timestamp_ms};
+    }
+    if (output->time_ms < combined->output.time_ms) {
+        combined->output.time_ms = output->time_ms;
+    }
+    if (output->record.timestamp_ms < combined->output.record.timestamp_ms) {
+        combined->output.record.timestamp_ms = output->record.timestamp_ms;
     }
     append(arena, combined, (const char *)output->record.value.data + skipped,
            output->record.value.size - skipped);

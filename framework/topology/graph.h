@@ -132,11 +132,10 @@ struct graph_sub_topology {
     const char *name; /* its first source or repartition in byte order */
     char *changelog;  /* <application>-<name>-changelog; NULL when stateless */
     uint32_t changelog_topic;
-    bool stateful;       /* one of its operators has a store or a timer callback */
-    bool publishes;      /* other tasks wait for its committed offsets (engine/watermark.c) */
-    bool takes_partials; /* A part `combine` writes it. */
-    bool looped;         /* it reads a looped repartition */
-    bool awaits;         /* it reads an awaited repartition */
+    bool stateful;  /* one of its operators has a store or a timer callback */
+    bool publishes; /* other tasks wait for its committed offsets (engine/watermark.c) */
+    bool looped;    /* it reads a looped repartition */
+    bool awaits;    /* it reads an awaited repartition */
     struct graph_clock *clocks; /* the first ones are those of `inputs` */
     uint32_t clock_count;
     uint32_t *nodes; /* operators and sinks and written repartitions, in `order` */

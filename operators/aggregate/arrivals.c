@@ -38,8 +38,8 @@ leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const le
         (leat_bytes){(const char *)record->value.data + skipped, record->value.size - skipped};
     if (!stored_take(&arrivals->items, &written, HASH_SIZE) || written != hash) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "its parameters changed while records were in its repartition; give the "
-                         "node a new name or restore them");
+                         "its parameters changed while records were in its repartition; restore "
+                         "them, or read the sources again with topology reset");
     }
     begin_item(arrivals);
     return LEAT_OK;

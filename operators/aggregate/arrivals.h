@@ -18,6 +18,14 @@ struct arrivals {
     bool more;        /* There is a next one. */
 };
 
+/** What an update of the next one is made of. Its value is not that of the record. */
+static inline leat_record arrivals_next(const struct arrivals *arrivals)
+{
+    leat_record next = *arrivals->record;
+    next.timestamp_ms = arrivals->time;
+    return next;
+}
+
 /** The partials of one record, in scratch memory. */
 leat_bytes arrivals_write(leat_context *ctx, enum partials_kind kind, uint32_t hash,
                           const struct columns *columns, int64_t time, const struct total *totals);

@@ -168,7 +168,7 @@ static leat_status add_records(const struct windows *windows, leat_context *ctx,
 leat_status pane_process(const struct windows *windows, leat_context *ctx,
                          struct arrivals *arrivals)
 {
-    const leat_record *record = arrivals->record;
+    const leat_record record = arrivals_next(arrivals);
     bool timed = windows->kind != WINDOW_NONE;
     int64_t start = timed ? pane_start(windows, arrivals->time) : 0;
     if (timed &&
@@ -180,7 +180,7 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
         leat_report_late(ctx, LEAT_LATE_IN_PART, leat_stream_time(ctx) - first_end + 1);
     }
     struct total *totals = totals_none(ctx, &windows->columns);
-    leat_bytes key = windows_key(ctx, record->key, pane_time(start)), before;
+    leat_bytes key = windows_key(ctx, record.key, pane_time(start)), before;
     leat_status status = leat_get(windows->store, key, &before);
     bool begins = status == LEAT_NOT_FOUND;
     if (status == LEAT_OK) {
@@ -195,15 +195,15 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
     if (status == LEAT_OK && begins && timed) {
         /* Its first window. Even if that is over for this record, another partition of the source
            may still bring some of it. */
-        status = set_timer(windows, ctx, TIMER_NEXT, start + windows->advance, record->key);
+        status = set_timer(windows, ctx, TIMER_NEXT, start + windows->advance, record.key);
     }
     if (status != LEAT_OK || !windows->update) {
         return status;
     }
     if (windows->kind == WINDOW_HOPPING) {
-        return update_windows(windows, ctx, record, start, begins);
+        return update_windows(windows, ctx, &record, start, begins);
     }
-    return windows_forward(windows, ctx, *record, instant(windows, start),
+    return windows_forward(windows, ctx, record, instant(windows, start),
                            instant(windows, start + windows->size), totals, begins);
 }
 

@@ -11,7 +11,11 @@
 
 #include <stdlib.h>
 
-enum { COMBINED_LIMIT = 4096 }; /* of a key, and of the partials of one record */
+enum {
+    COMBINED_LIMIT = 4096, /* bytes of a key, and of the partials of one record */
+    ITEM_LIMIT = 1000,     /* So many items of a list, */
+    TEXT_LIMIT = 8192      /* each of this size, fill half of a stored value. */
+};
 
 struct combine {
     struct windows windows; /* It has no columns for a running count. */
@@ -38,10 +42,23 @@ static bool may_read_position(leat_context *ctx)
     return false;
 }
 
+/* Such a list may outgrow the store. And each item of a callback takes memory for a copy of it. */
+static bool has_long_list(const struct columns *columns)
+{
+    for (size_t i = 0; i < columns->count; i++) {
+        enum column_function function = columns->column[i].function;
+        if ((function == COLUMN_LIST || function == COLUMN_SET || function == COLUMN_TOP) &&
+            columns->column[i].limit > ITEM_LIMIT) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum partials_kind choose_kind(const struct windows *windows, leat_context *ctx)
 {
     if (strcmp(leat_param_string(ctx, "function"), "sum") == 0 || windows->columns.distinct ||
-        may_read_position(ctx)) {
+        has_long_list(&windows->columns) || may_read_position(ctx)) {
         return PARTIALS_NONE;
     }
     return windows->kind == WINDOW_NONE || windows->update ? PARTIALS_SINGLE : PARTIALS_COMBINABLE;
@@ -64,11 +81,12 @@ static leat_status combine_init(leat_context *ctx, void **self)
 }
 
 /* It takes 2^40 numbers below this limit to overflow a sum. */
-static bool has_huge_number(const struct columns *columns, const struct total *totals)
+static bool has_huge_value(const struct columns *columns, const struct total *totals)
 {
     const decimal limit = (decimal)1 << 86;
     for (size_t i = 0; i < columns->count; i++) {
-        if (totals[i].number > limit || totals[i].number < -limit) {
+        if (totals[i].number > limit || totals[i].number < -limit ||
+            totals[i].text.size > TEXT_LIMIT) {
             return true;
         }
     }
@@ -89,8 +107,8 @@ static leat_bytes reduce(struct combine *combine, leat_context *ctx, const leat_
     if (columns->count > 0 && totals_read(ctx, columns, record, totals) != LEAT_OK) {
         return (leat_bytes){0};
     }
-    if (has_huge_number(columns, totals)) {
-        /* Now any record may overflow a sum, and it must fail alone. */
+    if (has_huge_value(columns, totals)) {
+        /* Now any record may overflow a sum or a stored value, and it must fail alone. */
         combine->kind = PARTIALS_NONE;
         return (leat_bytes){0};
     }

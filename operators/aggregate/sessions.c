@@ -147,7 +147,7 @@ static leat_status add_records(const struct windows *windows, leat_context *ctx,
 leat_status session_process(const struct windows *windows, leat_context *ctx,
                             struct arrivals *arrivals)
 {
-    const leat_record *record = arrivals->record;
+    const leat_record record = arrivals_next(arrivals);
     struct joined joined;
     leat_status status = find(windows, ctx, arrivals, &joined);
     if (status == LEAT_OK && session_close_time(windows, joined.last) <= leat_stream_time(ctx)) {
@@ -155,9 +155,9 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
                             session_close_time(windows, joined.last) - windows->grace);
     }
     struct total *totals = totals_none(ctx, &windows->columns);
-    leat_bytes key = windows_key(ctx, record->key, joined.start);
+    leat_bytes key = windows_key(ctx, record.key, joined.start);
     if (status == LEAT_OK) {
-        status = merge(windows, ctx, record->key, &joined, totals);
+        status = merge(windows, ctx, record.key, &joined, totals);
     }
     if (status == LEAT_OK) {
         status = add_records(windows, ctx, arrivals, &joined, totals);
@@ -169,7 +169,7 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
     if (status == LEAT_OK && (begins(&joined) || joined.due)) {
         status = set_timer(windows, ctx, joined.last, key);
     }
-    return status == LEAT_OK && windows->update ? update(windows, ctx, record, &joined, totals)
+    return status == LEAT_OK && windows->update ? update(windows, ctx, &record, &joined, totals)
                                                 : status;
 }
 
