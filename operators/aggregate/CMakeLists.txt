@@ -14,5 +14,5 @@ if(LEAT_TESTS)
         leat_add_test(${test} LABEL operator SOURCES aggregate.c LINK leat_testing operators_aggregate)
     endforeach()
     target_sources(test_columns PRIVATE test_jobs.c)
-    add_dependencies(test_columns aggregate part_clause part_combine part_rows) # test_jobs.c loads them
+    add_dependencies(test_columns aggregate part_clause part_combine part_rows sql) # test_jobs.c loads them
 endif()

@@ -4,6 +4,7 @@
  * them. Every case ends with leat_driver_prove. In the texts here ' stands for " and ` for '.
  */
 #include "../test_expect.h"
+#include "record/partials.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -27,17 +28,16 @@ static struct text quoted(const char *from)
     return text;
 }
 
-/* The node `test` between the topics `in` and `out`. `keys` go beside `use`, with a comma. */
-static leat_driver *load(const char *keys, const char *params)
+/* Operators between the topics `in` and `out`. The last one is called `test`. */
+static leat_driver *load_operators(const char *operators)
 {
     const char *directory = getenv("TMPDIR");
     char path[TEXT_SIZE], topology[TEXT_SIZE];
     (void)snprintf(path, sizeof path, "%s/leat-jobs.XXXXXX", directory ? directory : "/tmp");
     (void)snprintf(topology, sizeof topology,
                    "{'application':'jobs','sources':{'in':{'topic':'in'}},"
-                   "'operators':{'test':{'use':'aggregate','from':'in',%s'params':{%s}}},"
-                   "'sinks':{'out':{'topic':'out','from':'test'}}}",
-                   keys, params);
+                   "'operators':{%s},'sinks':{'out':{'topic':'out','from':'test'}}}",
+                   operators);
     struct text text = quoted(topology);
     int file = mkstemp(path);
     cr_assert_geq(file, 0);
@@ -46,6 +46,15 @@ static leat_driver *load(const char *keys, const char *params)
     leat_driver *driver = leat_driver_load(path);
     cr_assert_eq(unlink(path), 0);
     return driver;
+}
+
+/* The node `test` alone. `keys` go beside `use`, with a comma. */
+static leat_driver *load(const char *keys, const char *params)
+{
+    char node[TEXT_SIZE / 2];
+    (void)snprintf(node, sizeof node, "'test':{'use':'aggregate','from':'in',%s'params':{%s}}",
+                   keys, params);
+    return load_operators(node);
 }
 
 static leat_driver *open_node(const char *keys, const char *params)
@@ -670,4 +679,29 @@ Test(tables, cannot_be_turned_on_or_off_over_a_running_count)
     cr_assert_not_null(strstr(leat_driver_error(table), "`table` was added"));
     leat_driver_destroy(table);
     leat_driver_destroy(stream);
+}
+
+/* ---- Partials ---- */
+
+/* The driver combines what comes of one record, so a node in front makes several of each. */
+Test(partials, of_several_records_give_their_sessions)
+{
+    leat_driver *driver = load_operators(
+        "'each':{'use':'sql','from':'in','params':{'select':"
+        "'SELECT j.value AS t, j.value AS timestamp FROM record, json_each(record.value) j'}},"
+        "'test':{'use':'aggregate','from':'each','by':'key','params':"
+        "{'window':'session','gap':'10ms','grace':'100ms','columns':['list(t) AS ts']}}");
+    cr_assert_str_empty(leat_driver_error(driver));
+    step(driver, "k", "[30,60,25,5,32]", 60, "");
+    leat_record record;
+    cr_assert(leat_driver_read(driver, "jobs-test_by-repartition", &record));
+    cr_assert_eq(partials_kind_of(record.value), PARTIALS_COMBINABLE);
+    cr_assert_eq(record.timestamp_ms, 5);
+    cr_assert_not(leat_driver_read(driver, "jobs-test_by-repartition", &record));
+    step(driver, "k", "[41,50,61]", 61, "");
+    step(driver, "k", "[500,1,501]", 501,
+         "k {'window_start':5,'window_end':6,'ts':[5]};"
+         "k {'window_start':25,'window_end':62,'ts':[30,25,32,41,60,50,61]};");
+    cr_assert(leat_driver_prove(driver, 1, 8), "%s", leat_driver_error(driver));
+    leat_driver_destroy(driver);
 }

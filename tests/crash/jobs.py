@@ -64,7 +64,8 @@ HAVING = "n % 4 < 2"  # It passes twice and fails twice in turn.
 HUGE, FULL, REFUSED = 2 * 10**28, 100, "n = 3 OR n >= 5"
 GUARDED = {name: RETRACTABLE[name] for name in ("n", "total", "shop")}
 GUARD = ["iif(n = 3, x'00', n) AS n", "total", "shop", f'zeroblob(iif(n = 1 AND shop = {FULL}, 2000000, 0)) AS "header.pad"']
-AGGREGATES = [("none", "update")] + [(kind, emit) for kind in list(WINDOWS)[1:] for emit in ("close", "update")]
+# `combined` is `close` without count(DISTINCT x), so that the repartition takes partials.
+AGGREGATES = [("none", "update")] + [(kind, emit) for kind in list(WINDOWS)[1:] for emit in ("close", "combined", "update")]
 
 JOINS = {
     "priced": ({"use": "join_table", "from": {"left": "orders", "right": "versions"}, "by": {"left": "article", "right": "key"},
@@ -90,7 +91,7 @@ KEYS = {"stock": "item", "versions": "article"}  # The other sources have none.
 
 
 def columns_of(kind, emit):
-    return {**MERGEABLE, **({} if (kind, emit) == ("hopping", "update") else DISTINCT),
+    return {**MERGEABLE, **({} if emit == "combined" or (kind, emit) == ("hopping", "update") else DISTINCT),
             **(BY_ARRIVAL if kind in ("none", "tumbling") else {})}
 
 
@@ -103,7 +104,8 @@ def operators():
     nodes["guarded"] = aggregate("stock", {**GUARDED, "huge": (f"sum(('{HUGE}'))", None)}, {}, table=True, where="qty != 4",
                                  select=GUARD)
     for kind, emit in AGGREGATES:
-        window = {"window": kind, "emit": emit, "grace": f"{GRACE}ms", "window_key": True, **WINDOWS[kind][0]}
+        window = {"window": kind, "emit": emit.replace("combined", "close"), "grace": f"{GRACE}ms", "window_key": True,
+                  **WINDOWS[kind][0]}
         nodes[f"{kind}_{emit}"] = aggregate("sales", columns_of(kind, emit), {} if kind == "none" else window,
                                             **({"having": HAVING} if emit == "update" else {}))
     return nodes

@@ -3,11 +3,32 @@
  * The operator in front of the windows, for each enum front. None of them may change which records
  * are late or which windows close, so judge_windows.c stays the oracle of all.
  */
+#include "record/partials.h"
 #include "scenario.h"
 
 #include <string.h>
 
 enum { STREAM, TABLE };
+
+static bool sends_partials;
+
+/* Does what part_combine does for `aggregate`: a record that is bad, slow or late goes whole. */
+static leat_status forward(leat_context *context, const leat_record *record)
+{
+    if (!sends_partials || chain_ends_with(record->value, CHAIN_BAD) ||
+        chain_ends_with(record->value, CHAIN_SLOW) ||
+        chain_window_closes_ms(chain_window(record->timestamp_ms)) <= leat_stream_time(context)) {
+        return leat_forward(context, 0, record);
+    }
+    uint8_t partials[PARTIALS_HEAD_SIZE + 8 + CHAIN_NAME_SIZE] = PARTIALS_MAGIC;
+    ensure(record->value.size < CHAIN_NAME_SIZE);
+    partials[PARTIALS_MAGIC_SIZE] = PARTIALS_COMBINABLE;
+    put_u64(partials + PARTIALS_HEAD_SIZE, (uint64_t)record->timestamp_ms);
+    memcpy(partials + PARTIALS_HEAD_SIZE + 8, record->value.data, record->value.size);
+    leat_record reduced = *record;
+    reduced.value = (leat_bytes){partials, PARTIALS_HEAD_SIZE + 8 + record->value.size + 1};
+    return leat_forward(context, 0, &reduced);
+}
 
 static leat_status declare_table(leat_context *context, void **self)
 {
@@ -28,7 +49,7 @@ static leat_status pass(void *self, leat_context *context, const leat_record *re
 {
     (void)self;
     return record->input == TABLE || record->value.data == NULL ? LEAT_OK
-                                                                : leat_forward(context, 0, record);
+                                                                : forward(context, record);
 }
 
 static leat_status open_rows(leat_context *context, void **self)
@@ -51,13 +72,13 @@ static leat_status look_up(void *self, leat_context *context, const leat_record 
                        : status;
         }
     }
-    return leat_forward(context, 0, record);
+    return forward(context, record);
 }
 
 static leat_status branch(void *self, leat_context *context, const leat_record *record)
 {
     (void)self;
-    return leat_forward(context, (uint32_t)(record->offset % 2), record);
+    return record->offset % 2 == 0 ? forward(context, record) : leat_forward(context, 1, record);
 }
 
 static leat_status assign(void *self, leat_context *context, const leat_record *record)
@@ -74,7 +95,7 @@ static leat_status no_timer(void *self, leat_context *context, const leat_timer 
     return leat_fail(context, LEAT_ERR_FATAL, "it sets no timer");
 }
 
-const leat_operator *front_operator(enum front front)
+const leat_operator *front_operator(enum front front, bool combines)
 {
     static const leat_port inputs[] = {{"in", "the stream"}, {"table", "its rows"}, {0}};
     static const leat_port outputs[] = {{"out", "records"}, {"round", "every second one"}, {0}};
@@ -91,11 +112,18 @@ const leat_operator *front_operator(enum front front)
                              .process = look_up},
     };
     ensure(front != FRONT_NONE);
+    sends_partials = combines;
     return &fronts[front];
+}
+
+static leat_status pass_row(void *self, leat_context *context, const leat_record *record)
+{
+    (void)self;
+    return leat_forward(context, 0, record);
 }
 
 const leat_operator *front_part_operator(void)
 {
-    static const leat_operator part = {FRONT, .process = pass};
+    static const leat_operator part = {FRONT, .process = pass_row};
     return &part;
 }

@@ -4,10 +4,11 @@
  * judge_windows.c says what must come out.
  *
  *   record  counts at "<key>@<window>": "<count>:<sum>", whatever the order; or it is late, and
- *           goes to the second output unchanged
+ *           goes to the second output unchanged. Each item of partials is such a record
  *   timer   sends "<key>@<window> <count>:<sum>" and removes the entry. The last letter of the key
  *           is the new key, so that windows of windows can follow behind another repartition.
  */
+#include "record/partials.h"
 #include "scenario.h"
 
 #include <inttypes.h>
@@ -54,9 +55,26 @@ static leat_status count_record(leat_store *store, leat_context *context, const 
     return status == LEAT_OK ? leat_put(store, text_bytes(name), text_bytes(text)) : status;
 }
 
+static leat_status count_items(leat_store *store, leat_context *context, const leat_record *record)
+{
+    const char *partials = record->value.data;
+    leat_record item = *record;
+    leat_status status = LEAT_OK;
+    for (size_t at = PARTIALS_HEAD_SIZE; status == LEAT_OK && at < record->value.size;
+         at += 8 + item.value.size + 1) {
+        item.timestamp_ms = (int64_t)get_u64((const uint8_t *)partials + at);
+        item.value = text_bytes(partials + at + 8);
+        status = count_record(store, context, &item);
+    }
+    return status;
+}
+
 static leat_status process_record(void *self, leat_context *context, const leat_record *record)
 {
     ensure(leat_stream_time(context) >= record->timestamp_ms);
+    if (partials_kind_of(record->value) != PARTIALS_NONE) {
+        return count_items(self, context, record);
+    }
     chain_take_time(record->value);
     leat_status status = count_record(self, context, record);
     if (status == LEAT_OK && chain_ends_with(record->value, CHAIN_BAD)) {

@@ -103,9 +103,10 @@ static void write_stage(struct history_writer *writer, const char *kind, const c
 
 static void write_stages(struct history_writer *writer)
 {
-    /* A diamond reorders records, and tombstones are left out; the oracle judges those. */
+    /* The oracle judges diamonds, which reorder records, and tombstones and partials. */
     enum front front = writer->scenario->front;
-    bool copies = front != FRONT_DIAMOND && front != FRONT_TOMBSTONES;
+    bool copies =
+        front != FRONT_DIAMOND && front != FRONT_TOMBSTONES && !writer->scenario->combines;
     switch (writer->scenario->topology) {
     case TOPOLOGY_COPY:
         write_stage(writer, "copy", "\"in\"", "out", ",\"ignored\":[\"?\"]");

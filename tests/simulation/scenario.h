@@ -40,7 +40,8 @@ enum front {
 enum { FRONT_ARRIVAL_MS = 5 * 3600000 };
 /** FRONT_REGROUPED: the records of "in" at multiples of this offset have a row with their value. */
 enum { FRONT_ROW_EVERY = 4 };
-const leat_operator *front_operator(enum front front);
+/** With `combines` it forwards partials. An item is a timestamp and a value that ends with 0. */
+const leat_operator *front_operator(enum front front, bool combines);
 /** Stands for the part that evaluates "by": "key". */
 const leat_operator *front_part_operator(void);
 static inline bool front_has_table(enum front front)
@@ -104,6 +105,7 @@ struct scenario {
     bool joined;               /* "in2" is read with "in" */
     int32_t levels;            /* of windows, each behind a repartition */
     enum front front;
+    bool combines;       /* the first repartition takes partials */
     bool closes;         /* its run with until_end closes the windows */
     bool backlog;        /* all of it is there at the start */
     int64_t latest_ms;   /* largest timestamp of all */

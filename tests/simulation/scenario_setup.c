@@ -150,6 +150,10 @@ static void make_program(struct scenario *scenario, struct process *process, con
     program->config = process->config;
     ensure(process->config->operator_count <= OPERATORS);
     ensure(graph_build(process->config, shapes, &program->graph, &error) == STATUS_OK);
+    if (scenario->combines) {
+        uint32_t topic = graph_find_input(program->graph, "app-by_key-repartition");
+        program->graph->topics[topic].takes_partials = true;
+    }
     size_t operators = process->config->operator_count;
     size_t count = operators + process->config->sink_count;
     program->plugins = memory_allocate(count * sizeof *program->plugins);
@@ -496,8 +500,8 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
     struct error error;
     ensure(plugin_adopt(choose_operator(scenario), "chain", &scenario->chain, &error) == STATUS_OK);
     if (scenario->front != FRONT_NONE) {
-        ensure(plugin_adopt(front_operator(scenario->front), "front", &scenario->front_plugin,
-                            &error) == STATUS_OK);
+        ensure(plugin_adopt(front_operator(scenario->front, scenario->combines), "front",
+                            &scenario->front_plugin, &error) == STATUS_OK);
     }
     if (scenario->front == FRONT_REGROUPED) {
         ensure(plugin_adopt(front_part_operator(), "part", &scenario->part_plugin, &error) ==

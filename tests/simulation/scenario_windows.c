@@ -27,6 +27,8 @@ void scenario_choose_windows(struct scenario *scenario)
     scenario->backlog = random_below(random, 3) == 0;
     scenario->joined = random_below(random, 2) == 0;
     scenario->front = (enum front)(scenario->seed % FRONT_KINDS);
+    scenario->combines = scenario->seed / 5 % 11 % 3 == 0 && scenario->front != FRONT_NONE &&
+                         scenario->front != FRONT_ASSIGNS;
     scenario->closes = scenario->seed % 3 == 0;
     scenario->until_end = scenario->until_end || scenario->closes;
     if (scenario->front != FRONT_NONE || scenario->closes) {
