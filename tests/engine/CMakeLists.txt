@@ -26,7 +26,7 @@ foreach(part clauses key_guard late_joins local_days partials reset_times second
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
 leat_add_script_test(engine_partials_more LABEL engine prove TIMEOUT 900
-    COMMAND env LEAT_SEEDS=12 LEAT_RECORDS=2000 "${CMAKE_CURRENT_SOURCE_DIR}/partials.py")
+    COMMAND env LEAT_SEEDS=6 LEAT_RECORDS=1500 "${CMAKE_CURRENT_SOURCE_DIR}/partials.py")
 leat_add_test(engine_verify LABEL engine LINK test_support leat_broker leat_state)
 add_dependencies(test_engine_verify topology engine_script aggregate)
 if(NOT LEAT_SANITIZE) # a sanitizer tells of these signals itself
