@@ -210,6 +210,12 @@ static enum status fill_conf(rd_kafka_conf_t *conf, struct broker_kafka *broker,
 {
     bool producer = use.role == KAFKA_PRODUCER;
     TRY(set_table(conf, defaults, sizeof defaults / sizeof *defaults, use.role, error));
+    if (use.transactional_id != NULL) {
+        /* A commit flushes, so this delays no result. librdkafka 2.0.2 spins through the last
+           millisecond of each linger, and a broker takes large batches with less CPU. */
+        TRY(set_integer(conf, "linger.ms", clamp(broker->transaction_timeout_ms / 10, 0, 100),
+                        error));
+    }
     TRY(set_properties(conf, broker->supplies_token, "properties", &broker->common, error));
     TRY(set_properties(conf, false, producer ? "producer" : "consumer",
                        producer ? &broker->producer : &broker->consumer, error));
