@@ -6,6 +6,7 @@ add_library(leat_json STATIC
     record/number.c
     record/partitioner.c
     record/path.c
+    record/picks.c
     record/similar.c
     record/time.c
     record/time_format.c

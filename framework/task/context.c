@@ -399,9 +399,7 @@ static const char *host_node(leat_context *context)
 }
 static const void *host_extension(leat_context *context, const char *id)
 {
-    (void)context;
-    (void)id;
-    return NULL; /* this version offers none */
+    return strcmp(id, LEAT_SHARED_PICKS) == 0 ? &instance_of(context)->task->shared : NULL;
 }
 
 /* ---- Warnings ---- */

@@ -236,6 +236,7 @@ void task_close_instances(struct task *task)
         instance->schedules = NULL;
         instance->schedule_count = 0;
     }
+    leat_picks_free(&task->shared.picks.root);
     crash_task = NULL; /* the task may end now */
 }
 
@@ -270,8 +271,11 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
     task_begin_unit(task, wall_ms);
     task->record_time = node_times_begin_record(task->times);
     task->origin = record;
+    task->shared.value = record->value;
+    task->shared.picks.scanned = NULL;
     (void)task_deliver(task, &task->program->graph->nodes[node].outputs[0], record);
     task->origin = NULL; /* its views end here; failures have been noted in text */
+    task->shared.value = (leat_bytes){0};
     return task_finish_unit(task, error);
 }
 

@@ -23,6 +23,7 @@
 
 #include "base/random.h"
 #include "metrics/meters.h"
+#include "record/picks.h"
 #include "state/store.h"
 #include "task/changes.h"
 #include "task/combiner.h"
@@ -158,7 +159,8 @@ struct task {
     struct undo *undo;
     size_t undo_count, undo_capacity;
     struct task_output *outputs, **outputs_tail;
-    const leat_record *origin; /* NULL in a timer's unit */
+    const leat_record *origin;       /* NULL in a timer's unit */
+    struct leat_shared_picks shared; /* Its `picks` are written by the operators. */
     int64_t wall_ms;
     bool failed;
     enum status doom; /* STATUS_OK, or what the transaction is doomed to */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Arguments: all that the columns read of a record. They share one scan of its value, and SQLite is
- * opened only if one of them is an expression.
+ * opened only if one of them is an expression or the node has `by`.
  */
 #ifndef LEAT_AGGREGATE_ARGUMENTS_H
 #define LEAT_AGGREGATE_ARGUMENTS_H

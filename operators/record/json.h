@@ -19,6 +19,7 @@ struct leat_json_pick {
     leat_bytes name; /* of a member, unescaped; null for the item `index` of an array */
     size_t index;
     struct leat_json_pick *children, *next;
+    const struct leat_json_pick *twin; /* see leat_picks_share */
     uint64_t sizes; /* The bit n % 64 is set if the name of a child has n bytes. */
     uint64_t scan;  /* It equals that of the root if the last scan found `value`. */
     leat_json_field value;

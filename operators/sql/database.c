@@ -164,7 +164,8 @@ static int close_in(struct database *database)
 
 leat_status database_open(struct database *database, leat_context *ctx, bool keyed)
 {
-    *database = (struct database){.keyed = keyed, .fields = record_fields_create()};
+    void *shared = (void *)(uintptr_t)leat_extension(ctx, LEAT_SHARED_PICKS);
+    *database = (struct database){.keyed = keyed, .fields = record_fields_create(shared)};
     int code = database->fields == NULL ? SQLITE_NOMEM : open_with_clock(database);
     if (code == SQLITE_OK) {
         code = close_in(database);

@@ -2,17 +2,13 @@
 #include "record_fields.h"
 
 #include "../base/fields.h"
-#include "record/path.h"
+#include "record/picks.h"
 #include "record/utf8.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-struct pick {
-    struct leat_json_pick pick;
-    struct pick *older; /* All picks form one list, by which they are freed. */
-    char name[];
-};
+enum { STEP_LIMIT = 200 }; /* of a path. The scanner refuses JSON that is nested so deeply. */
 
 /* As in other operators, a member whose name is the whole text of the path comes first. */
 struct field {
@@ -32,16 +28,15 @@ struct watch {
 };
 
 struct source {
-    struct leat_json_pick root;
-    const void *scanned; /* the text of the last scan, or NULL */
-    const char *wrong;
-    size_t wrong_at;
+    struct leat_picks own;
+    const struct leat_picks *last; /* Its own tree or the shared one, whichever was scanned last. */
     bool has_fields;
 };
 
 struct record_fields {
     struct source sources[FIELD_SOURCES];
-    struct pick *picks;
+    struct leat_shared_picks *shared; /* may be NULL */
+    bool has_twins;
     struct watch *watches;
     uint64_t group, record; /* the bit of the present group, and a count of records */
     char message[320];
@@ -49,10 +44,11 @@ struct record_fields {
     struct field fields[FIELD_LIMIT];
 };
 
-struct record_fields *record_fields_create(void)
+struct record_fields *record_fields_create(struct leat_shared_picks *shared)
 {
     struct record_fields *fields = calloc(1, sizeof *fields);
     if (fields != NULL) {
+        fields->shared = shared;
         record_fields_begin_group(fields, 0);
     }
     return fields;
@@ -60,10 +56,8 @@ struct record_fields *record_fields_create(void)
 
 void record_fields_destroy(struct record_fields *fields)
 {
-    while (fields != NULL && fields->picks != NULL) {
-        struct pick *pick = fields->picks;
-        fields->picks = pick->older;
-        free(pick);
+    for (int i = 0; fields != NULL && i < FIELD_SOURCES; i++) {
+        leat_picks_free(&fields->sources[i].own.root);
     }
     while (fields != NULL && fields->watches != NULL) {
         struct watch *watch = fields->watches;
@@ -75,51 +69,19 @@ void record_fields_destroy(struct record_fields *fields)
 
 /* ---- Adding ---- */
 
-static bool is_pick_of(const struct leat_json_pick *pick, const struct leat_path_step *step)
-{
-    if (pick->name.data == NULL || step->name.data == NULL) {
-        return pick->name.data == step->name.data && pick->index == step->index;
-    }
-    return leat_json_same(pick->name, false, step->name, step->escaped);
-}
-
-static struct leat_json_pick *add_step(struct record_fields *fields, struct leat_json_pick *parent,
-                                       const struct leat_path_step *step)
-{
-    for (struct leat_json_pick *child = parent->children; child != NULL; child = child->next) {
-        if (is_pick_of(child, step)) {
-            return child;
-        }
-    }
-    struct pick *made = calloc(1, sizeof *made + step->name.size);
-    if (made == NULL) {
-        return NULL;
-    }
-    made->pick.index = step->index;
-    if (step->escaped) {
-        made->pick.name = (leat_bytes){made->name, leat_json_unescape(step->name, made->name)};
-    } else if (step->name.data != NULL) {
-        memcpy(made->name, step->name.data, step->name.size);
-        made->pick.name = (leat_bytes){made->name, step->name.size};
-    }
-    made->older = fields->picks;
-    fields->picks = made;
-    leat_json_pick_add(parent, &made->pick);
-    return &made->pick;
-}
-
 static bool add_path(struct record_fields *fields, const char *name, bool exact,
                      struct field *field)
 {
-    struct leat_json_pick *root = &fields->sources[field->source].root, *pick = root;
+    struct leat_json_pick *root = &fields->sources[field->source].own.root, *pick = root;
     struct leat_path_step step = {.name = {name, strlen(name)}};
-    field->path = field->member = add_step(fields, root, &step);
+    field->path = field->member = leat_picks_step(root, &step);
     if (exact || !leat_path_is_valid(name)) {
         return field->member != NULL;
     }
-    for (const char *at = name; pick != NULL && *at != 0;) {
+    const char *at = name;
+    for (int count = 0; pick != NULL && *at != 0 && count < STEP_LIMIT; count++) {
         at = leat_path_step(name, at, &step);
-        pick = add_step(fields, pick, &step);
+        pick = leat_picks_step(pick, &step);
     }
     field->path = pick;
     return field->path != NULL && field->member != NULL;
@@ -201,34 +163,48 @@ bool record_fields_suspect(struct record_fields *fields, const char *table, cons
 void record_fields_forget(struct record_fields *fields)
 {
     for (int i = 0; i < FIELD_SOURCES; i++) {
-        fields->sources[i].scanned = NULL;
+        fields->sources[i].own.scanned = NULL;
     }
     fields->record++;
 }
 
-/* Returns whether the text, which is not null, is JSON. */
-static bool scan(struct source *source, leat_bytes text)
+/* Paths join the shared tree when they first meet the task's value, so a node that only sees what
+ * other nodes have made does not slow that scan down. */
+static bool may_share(struct record_fields *fields, const struct source *source, leat_bytes text)
 {
-    if (source->scanned != text.data) {
-        source->scanned = text.data;
-        source->wrong = leat_json_pick(text, &source->root, &source->wrong_at);
+    struct leat_shared_picks *shared = fields->shared;
+    struct source *of_value = &fields->sources[FIELD_OF_VALUE];
+    if (shared == NULL || source != of_value || text.data != shared->value.data ||
+        text.size != shared->value.size) {
+        return false;
     }
-    return source->wrong == NULL;
+    fields->has_twins = fields->has_twins || leat_picks_share(&of_value->own, &shared->picks);
+    return fields->has_twins;
+}
+
+/* Returns whether the text, which is not null, is JSON. */
+static inline bool scan(struct record_fields *fields, struct source *source, leat_bytes text)
+{
+    struct leat_picks *picks =
+        may_share(fields, source, text) ? &fields->shared->picks : &source->own;
+    source->last = picks;
+    return leat_picks_scan(picks, text);
 }
 
 static const struct leat_json_pick *find(const struct source *source, const struct field *field)
 {
-    if (field->member->scan == source->root.scan) {
-        return field->member;
-    }
-    return field->path->scan == source->root.scan ? field->path : NULL;
+    bool own = source->last == &source->own;
+    const struct leat_json_pick *member = own ? field->member : field->member->twin;
+    const struct leat_json_pick *path = own ? field->path : field->path->twin;
+    uint64_t number = source->last->root.scan;
+    return member->scan == number ? member : path->scan == number ? path : NULL;
 }
 
 __attribute__((cold, noinline)) static const char *
 describe_error(struct record_fields *fields, enum field_source of, leat_bytes text)
 {
     static const char *const names[] = {"the value", "the key", "state", "before"};
-    const struct source *source = &fields->sources[of];
+    const struct leat_picks *source = fields->sources[of].last;
     (void)snprintf(fields->message, sizeof fields->message,
                    "%s is not JSON: %s at byte %zu; it %s%s", names[of], source->wrong,
                    source->wrong_at, text.size == 0 ? "is empty" : "begins with ",
@@ -245,7 +221,7 @@ const char *record_fields_read(struct record_fields *fields, int field, leat_byt
     if (text.data == NULL) {
         return NULL;
     }
-    if (!scan(source, text)) {
+    if (!scan(fields, source, text)) {
         return describe_error(fields, wanted->source, text);
     }
     *found = find(source, wanted);
@@ -254,10 +230,10 @@ const char *record_fields_read(struct record_fields *fields, int field, leat_byt
 
 /* ---- Warning. These functions return whether the matter is settled. ---- */
 
-static bool observe_expected(struct source *source, leat_context *ctx, struct watch *watch,
-                             leat_bytes text)
+static bool observe_expected(struct record_fields *fields, struct source *source, leat_context *ctx,
+                             struct watch *watch, leat_bytes text)
 {
-    if (!scan(source, text)) {
+    if (!scan(fields, source, text)) {
         return false;
     }
     const struct leat_json_pick *pick = find(source, &watch->field);
@@ -268,12 +244,12 @@ static bool observe_expected(struct source *source, leat_context *ctx, struct wa
 
 /* Most records never settle this. Unless fields need a scan anyway, a search for the name spares
  * them that. */
-static bool observe_suspected(struct source *source, leat_context *ctx, const struct watch *watch,
-                              leat_bytes text)
+static bool observe_suspected(struct record_fields *fields, struct source *source,
+                              leat_context *ctx, const struct watch *watch, leat_bytes text)
 {
     size_t size = strlen(watch->name);
     if ((!source->has_fields && memmem(text.data, text.size, watch->name, size) == NULL) ||
-        !scan(source, text) || find(source, &watch->field) == NULL) {
+        !scan(fields, source, text) || find(source, &watch->field) == NULL) {
         return false;
     }
     char id[48];
@@ -296,8 +272,8 @@ static bool observe(struct record_fields *fields, leat_context *ctx, struct watc
         return false;
     }
     watch->record = fields->record;
-    return watch->table == NULL ? observe_expected(source, ctx, watch, text)
-                                : observe_suspected(source, ctx, watch, text);
+    return watch->table == NULL ? observe_expected(fields, source, ctx, watch, text)
+                                : observe_suspected(fields, source, ctx, watch, text);
 }
 
 void record_fields_observe(struct record_fields *fields, leat_context *ctx,

@@ -6,7 +6,7 @@
 #ifndef LEAT_OPERATORS_RECORD_FIELDS_H
 #define LEAT_OPERATORS_RECORD_FIELDS_H
 
-#include "record/json.h"
+#include "record/picks.h"
 
 enum { FIELD_LIMIT = 500, FIELD_NO_MEMORY = -1, FIELD_TOO_MANY = -2 };
 
@@ -14,8 +14,8 @@ enum field_source { FIELD_OF_VALUE, FIELD_OF_KEY, FIELD_OF_STATE, FIELD_OF_BEFOR
 
 struct record_fields;
 
-/** NULL if memory is short. */
-struct record_fields *record_fields_create(void);
+/** `shared` is the task's, or NULL. Returns NULL if memory is short. */
+struct record_fields *record_fields_create(struct leat_shared_picks *shared);
 /** Takes NULL. */
 void record_fields_destroy(struct record_fields *fields);
 

@@ -152,7 +152,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_tokens(text);
     for (int form = 0; form < 3; form++) {
         record_fields_destroy(database.fields);
-        database.fields = record_fields_create();
+        database.fields = record_fields_create(NULL);
         check_statement(&database, text, form, &record);
     }
     database_bind(&database, context, &record);

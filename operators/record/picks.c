@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "record/picks.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool is_pick_of(const struct leat_json_pick *pick, const struct leat_path_step *step)
+{
+    if (pick->name.data == NULL || step->name.data == NULL) {
+        return pick->name.data == step->name.data && pick->index == step->index;
+    }
+    return leat_json_same(pick->name, false, step->name, step->escaped);
+}
+
+struct leat_json_pick *leat_picks_step(struct leat_json_pick *parent,
+                                       const struct leat_path_step *step)
+{
+    for (struct leat_json_pick *child = parent->children; child != NULL; child = child->next) {
+        if (is_pick_of(child, step)) {
+            return child;
+        }
+    }
+    struct leat_json_pick *made = calloc(1, sizeof *made + step->name.size);
+    if (made == NULL) {
+        return NULL;
+    }
+    char *name = (char *)(made + 1);
+    made->index = step->index;
+    if (step->escaped) {
+        made->name = (leat_bytes){name, leat_json_unescape(step->name, name)};
+    } else if (step->name.data != NULL) {
+        made->name = (leat_bytes){memcpy(name, step->name.data, step->name.size), step->name.size};
+    }
+    leat_json_pick_add(parent, made);
+    return made;
+}
+
+void leat_picks_free(struct leat_json_pick *parent)
+{
+    while (parent->children != NULL) {
+        struct leat_json_pick *child = parent->children;
+        parent->children = child->next;
+        leat_picks_free(child);
+        free(child);
+    }
+}
+
+static bool add_twins(const struct leat_json_pick *own, struct leat_json_pick *shared)
+{
+    for (struct leat_json_pick *child = own->children; child != NULL; child = child->next) {
+        const struct leat_path_step step = {.name = child->name, .index = child->index};
+        struct leat_json_pick *twin = leat_picks_step(shared, &step);
+        child->twin = twin;
+        if (twin == NULL || !add_twins(child, twin)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool leat_picks_share(struct leat_picks *own, struct leat_picks *shared)
+{
+    shared->scanned = NULL;
+    return add_twins(&own->root, &shared->root);
+}

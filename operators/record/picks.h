@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Picks: a tree of the paths that are wanted of a JSON text, with what the last scan has found.
+ *
+ * Each node of a topology has trees of its own. A task has one more for the value of the record that
+ * it has read, to which its nodes add their paths. So that value is scanned once for all of them.
+ */
+#ifndef LEAT_RECORD_PICKS_H
+#define LEAT_RECORD_PICKS_H
+
+#include "leat/version.h"
+#include "record/json.h"
+#include "record/path.h"
+
+/** All zero is an empty tree. */
+struct leat_picks {
+    struct leat_json_pick root;
+    const void *scanned; /* The text of the last scan. Set it to NULL when the text may change. */
+    const char *wrong;   /* NULL if that text is JSON. */
+    size_t wrong_at;
+};
+
+/** The child of `parent` for this step. It is added if it is missing. NULL if memory is short. */
+struct leat_json_pick *leat_picks_step(struct leat_json_pick *parent,
+                                       const struct leat_path_step *step);
+/** Frees all below `parent`. */
+void leat_picks_free(struct leat_json_pick *parent);
+
+/** Whether the text, which is not null, is JSON. */
+static inline bool leat_picks_scan(struct leat_picks *picks, leat_bytes text)
+{
+    if (picks->scanned != text.data) {
+        picks->scanned = text.data;
+        picks->wrong = leat_json_pick(text, &picks->root, &picks->wrong_at);
+    }
+    return picks->wrong == NULL;
+}
+
+/** For leat_extension. The layout is no part of the ABI, so the name has the version. */
+#define LEAT_SHARED_PICKS "leat.shared_picks/" LEAT_VERSION
+
+struct leat_shared_picks {
+    leat_bytes value; /* of the record that the task has read; null in a timer */
+    struct leat_picks picks;
+};
+
+/** Adds the paths of `own` to the shared tree, and sets the `twin` of each pick to its counterpart.
+ *  False if memory is short. */
+bool leat_picks_share(struct leat_picks *own, struct leat_picks *shared);
+
+#endif
