@@ -2,13 +2,12 @@
 /*
  * Picks: a tree of the paths that are wanted of a JSON text, with what the last scan has found.
  *
- * Each node of a topology has trees of its own. A task has one more for the value of the record that
- * it has read, to which its nodes add their paths. So that value is scanned once for all of them.
+ * Each node of a topology has trees of its own. A task has one more for the value of the record
+ * that it has read, to which its nodes add their paths. So one scan of it serves all of them.
  */
 #ifndef LEAT_RECORD_PICKS_H
 #define LEAT_RECORD_PICKS_H
 
-#include "leat/version.h"
 #include "record/json.h"
 #include "record/path.h"
 
@@ -36,8 +35,9 @@ static inline bool leat_picks_scan(struct leat_picks *picks, leat_bytes text)
     return picks->wrong == NULL;
 }
 
-/** For leat_extension. The layout is no part of the ABI, so the name has the version. */
-#define LEAT_SHARED_PICKS "leat.shared_picks/" LEAT_VERSION
+/** For leat_extension. It is no part of the ABI: raise the number when one of the structs changes,
+ *  and plugins of other versions scan by themselves. */
+#define LEAT_SHARED_PICKS "leat.shared_picks/1"
 
 struct leat_shared_picks {
     leat_bytes value; /* of the record that the task has read; null in a timer */
