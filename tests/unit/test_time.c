@@ -126,7 +126,7 @@ static struct assigned_task *run_task(const char *topic)
 
 static void end_task(struct assigned_task *assigned)
 {
-    watermark_destroy(assigned->watermark);
+    free(assigned->watermark);
     inputs_remove(assigned);
     assignment_remove(assignment, assigned);
 }
