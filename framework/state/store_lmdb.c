@@ -7,7 +7,7 @@
  * It knows nothing of topics, stamps or offsets, and locks no folder.
  *
  * A get and the put that follows it are the hot path: one MDB_cursor a table stays open for the
- * whole transaction, and a put of the key it stands on overwrites there without a second descent.
+ * whole transaction, and a get, put or remove of the key that was read last needs no second search.
  */
 #include "state/store_lmdb.h"
 
@@ -183,7 +183,7 @@ static void forget_cursors(struct lmdb_store *store)
             mdb_cursor_close(table->cursor);
             table->cursor = NULL;
         }
-        table->at_key = false;
+        table->at_key = table->misses_key = false;
     }
 }
 
@@ -422,11 +422,15 @@ static enum status lmdb_meta_put(struct store *base, const char *name, struct by
 
 /* ---- records ---- */
 
-static bool stands_on(const struct lmdb_table *table, struct bytes key)
+static bool was_read_last(const struct lmdb_table *table, struct bytes key)
 {
     ensure(table->key_size <= LMDB_SEGMENT);
-    return table->at_key && table->key_size == key.size &&
-           memcmp(table->key, key.data, key.size) == 0;
+    return table->key_size == key.size && memcmp(table->key, key.data, key.size) == 0;
+}
+
+static bool stands_on(const struct lmdb_table *table, struct bytes key)
+{
+    return table->at_key && was_read_last(table, key);
 }
 
 /* A get in the write transaction: leaves the table's cursor on the key for the put that follows. */
@@ -439,13 +443,16 @@ static int get_standing(struct lmdb_table *table, struct bytes key, MDB_val *val
         return code;
     }
     MDB_val wanted = val_of(key);
+    if ((table->at_key || table->misses_key) && was_read_last(table, key)) {
+        return table->at_key ? mdb_cursor_get(cursor, &wanted, value, MDB_GET_CURRENT)
+                             : MDB_NOTFOUND;
+    }
     code = mdb_cursor_get(cursor, &wanted, value, MDB_SET);
     table->at_key = code == 0;
-    if (code == 0) {
-        table->value_size = value->mv_size;
-        table->key_size = key.size;
-        memcpy(table->key, key.data, key.size);
-    }
+    table->misses_key = code == MDB_NOTFOUND;
+    table->value_size = code == 0 ? value->mv_size : 0;
+    table->key_size = key.size;
+    memcpy(table->key, key.data, key.size);
     return code;
 }
 
@@ -486,6 +493,7 @@ static enum status lmdb_put(struct store_table *base, struct bytes key, struct b
     MDB_val data = val_of(value);
     int code;
     table->writes++;
+    table->misses_key = false;
     store->puts++;
     if (key.size <= LMDB_SEGMENT) {
         MDB_cursor *cursor;
@@ -515,7 +523,7 @@ static enum status lmdb_append(struct store_table *base, struct bytes key, struc
     MDB_val name = val_of(key);
     MDB_val data = val_of(value);
     table->writes++;
-    table->at_key = false;
+    table->at_key = table->misses_key = false;
     int code = table_cursor(table, &cursor);
     code = code == 0 ? mdb_cursor_put(cursor, &name, &data, MDB_APPEND) : code;
     code = code == MDB_KEYEXIST ? MDB_CORRUPTED : code; /* the table held what it should not */
@@ -528,9 +536,12 @@ static enum status lmdb_remove(struct store_table *base, struct bytes key, struc
     struct lmdb_store *store = store_of(base->store);
     ensure(store->write != NULL && key.size > 0 && key.size <= STORE_KEY_LIMIT);
     int code;
+    bool stands = stands_on(table, key);
     table->writes++;
     table->at_key = false;
-    if (key.size <= LMDB_SEGMENT) {
+    if (stands) {
+        code = mdb_cursor_del(table->cursor, 0);
+    } else if (key.size <= LMDB_SEGMENT) {
         MDB_val name = val_of(key);
         code = mdb_del(store->write, table->dbi, &name, NULL);
     } else {

@@ -43,6 +43,7 @@ struct lmdb_table {
     MDB_cursor *cursor;       /* of the write transaction; opened by the first use in it */
     struct lmdb_cursor *idle; /* a scan that was closed, kept for the next one; NULL = none */
     bool at_key;              /* `cursor` stands on `key`, whose value has `value_size` bytes */
+    bool misses_key;          /* The table lacks `key`. */
     size_t value_size;
     size_t key_size;
     uint8_t key[LMDB_SEGMENT];

@@ -147,6 +147,24 @@ static leat_status set_slice_timer(const struct join_streams *join, leat_context
                           joined_bytes(ctx, (leat_bytes){&head, 1}, stored_key_bytes(&slice)));
 }
 
+/* Most records are the only one of their key and time. A get finds that out faster than a scan, and
+ * prepares the put. */
+static leat_status find_place(leat_context *ctx, leat_store *held, const leat_record *record,
+                              leat_bytes *place)
+{
+    struct stored_key first =
+        stored_key_begin(ctx, record->key, sizeof(int64_t) + sizeof(uint32_t));
+    leat_bytes taken;
+    stored_key_add_time(&first, record->timestamp_ms);
+    stored_key_add_number(&first, 0);
+    *place = stored_key_bytes(&first);
+    leat_status status = leat_get(held, *place, &taken);
+    if (status == LEAT_OK) {
+        return joined_place(ctx, held, record, place);
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
 /* Holds a record until its deadline, for partners that come later. */
 static leat_status wait_for_partners(const struct join_streams *join, leat_context *ctx,
                                      const leat_record *record, bool joined)
@@ -155,7 +173,7 @@ static leat_status wait_for_partners(const struct join_streams *join, leat_conte
     leat_store *held = side->held;
     unsigned char input = (unsigned char)record->input;
     leat_bytes place;
-    leat_status status = joined_place(ctx, held, record, &place);
+    leat_status status = find_place(ctx, held, record, &place);
     if (status == LEAT_OK) {
         status = hold(ctx, held, place, joined, stored_record(ctx, record, 0));
     }
