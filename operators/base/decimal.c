@@ -10,8 +10,16 @@ static const uint64_t half_limit = UINT64_C(10000000000000000000); /* 10^19 */
 /* Writes the digits in front of `end`, and returns where they begin. */
 static size_t write_digits(char *digits, size_t end, uint64_t number)
 {
-    for (; number > 0; number /= 10) {
-        digits[--end] = (char)('0' + number % 10);
+    static const char pairs[] = "00010203040506070809101112131415161718192021222324"
+                                "25262728293031323334353637383940414243444546474849"
+                                "50515253545556575859606162636465666768697071727374"
+                                "75767778798081828384858687888990919293949596979899";
+    for (; number >= 10; number /= 100) {
+        end -= 2;
+        memcpy(digits + end, pairs + 2 * (number % 100), 2);
+    }
+    if (number > 0) {
+        digits[--end] = (char)('0' + number);
     }
     return end;
 }
@@ -21,14 +29,19 @@ size_t decimal_write(decimal number, int places, char text[DECIMAL_SIZE])
     char digits[2 * HALF_DIGITS];
     decimal positive = number < 0 ? -number : number;
     memset(digits, '0', sizeof digits);
-    size_t from = write_digits(digits, sizeof digits, (uint64_t)(positive % half_limit));
-    if (positive >= half_limit) {
+    bool small = positive < half_limit; /* A division of 128 bits is slow. */
+    size_t from =
+        write_digits(digits, sizeof digits, (uint64_t)(small ? positive : positive % half_limit));
+    if (!small) {
         from = write_digits(digits, HALF_DIGITS, (uint64_t)(positive / half_limit));
     }
     size_t whole = sizeof digits - (size_t)places;
     size_t to = sizeof digits, size = 0;
     if (from >= whole) {
         from = whole - 1;
+    }
+    while (to >= whole + 8 && memcmp(digits + to - 8, "00000000", 8) == 0) {
+        to -= 8;
     }
     while (to > whole && digits[to - 1] == '0') {
         to--;

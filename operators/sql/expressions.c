@@ -167,11 +167,11 @@ leat_status expressions_get(struct expressions *expressions, size_t index, leat_
         return get_field(database, item, result);
     }
     int64_t integer;
-    bool is_null;
-    if (shortcut_compute(item->statement.shortcut, database, &integer, &is_null)) {
+    enum shortcut_answer answer = shortcut_compute(item->statement.shortcut, database, &integer);
+    if (answer >= SHORTCUT_NULL) {
         if (item->form == EXPRESSION_TRUTH) {
             *result = integer == 0 ? *result : (leat_bytes){"1", 1};
-        } else if (!is_null) {
+        } else if (answer == SHORTCUT_INTEGER) {
             char *text = leat_scratch(ctx, DECIMAL_SIZE);
             *result = (leat_bytes){text, decimal_write(integer, 0, text)};
         }

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shortcut.h"
 
+#include "record/utf8.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 enum { INSTRUCTION_LIMIT = 64, TEXT_LIMIT = 1024 * 1024 };
 
-/* TYPE_OTHER is a value of which only this is known: it is not NULL. */
-enum type { TYPE_NULL, TYPE_INTEGER, TYPE_TEXT, TYPE_OTHER };
+/* Of TYPE_OTHER only this is known: it is not NULL. So it is with TYPE_STATE, which is the column
+ * `state` if that is no integer. */
+enum type { TYPE_NULL, TYPE_INTEGER, TYPE_TEXT, TYPE_OTHER, TYPE_STATE };
 
 struct operand {
     enum type type;
@@ -17,7 +20,13 @@ struct operand {
 
 enum operation {
     OP_FIELD,
+    OP_KEY,
+    OP_STATE,
     OP_CONSTANT,
+    OP_CAST,
+    OP_UNLESS, /* Takes a condition, and jumps if it is not true. */
+    OP_JUMP,
+    OP_GIVE_UP, /* It stands for a result of CASE that is not plain. */
     OP_NOT,
     OP_IN,
     OP_OR,
@@ -38,7 +47,7 @@ enum operation {
 
 struct instruction {
     enum operation operation;
-    int number; /* the field, or the length of the list of IN */
+    int number; /* the field, the length of the list of IN, or the instruction to jump to */
     struct operand constant;
 };
 
@@ -116,8 +125,66 @@ static const struct infix *infix_at(const struct token *token)
     return NULL;
 }
 
+/* A result of CASE. It need not be plain, since most records may take another one. */
+static bool parse_result(struct parser *parser)
+{
+    const struct token *start = parser->token;
+    int count = parser->shortcut->count;
+    if (parse(parser, LEVEL_OR) && token_is_one_of(parser->token, "when else end")) {
+        return true;
+    }
+    parser->shortcut->count = count;
+    int depth = 0;
+    for (parser->token = start; parser->token->kind != TOKEN_END; parser->token++) {
+        const struct token *token = parser->token;
+        if (token->bracket != start->bracket) {
+            continue;
+        }
+        if (token_is(token, "end") && draft_mark(parser->draft, token)->field >= 0) {
+            return false; /* END is no reserved word. */
+        }
+        if (depth == 0 && token_is_one_of(token, "when else end")) {
+            return token > start && emit(parser, (struct instruction){OP_GIVE_UP});
+        }
+        depth += token_is(token, "case") - token_is(token, "end");
+    }
+    return false;
+}
+
+/* From behind CASE, or behind a result of it, to behind its END. */
+static bool parse_case(struct parser *parser)
+{
+    struct shortcut *shortcut = parser->shortcut;
+    if (!take(parser, "when")) {
+        return (take(parser, "else") ? parse_result(parser)
+                                     : emit(parser, (struct instruction){OP_CONSTANT})) &&
+               take(parser, "end");
+    }
+    if (!parse(parser, LEVEL_OR) || !take(parser, "then") ||
+        !emit(parser, (struct instruction){OP_UNLESS})) {
+        return false;
+    }
+    struct instruction *unless = &shortcut->program[shortcut->count - 1];
+    if (!parse_result(parser) || !emit(parser, (struct instruction){OP_JUMP})) {
+        return false;
+    }
+    struct instruction *jump = &shortcut->program[shortcut->count - 1];
+    unless->number = shortcut->count;
+    bool plain = parse_case(parser);
+    jump->number = shortcut->count;
+    return plain;
+}
+
 static bool parse_operand(struct parser *parser)
 {
+    if (take(parser, "case")) {
+        return token_is(parser->token, "when") && parse_case(parser);
+    }
+    if (token_is(parser->token, "cast") && token_is(parser->token + 1, "(")) {
+        parser->token += 2;
+        return parse(parser, LEVEL_OR) && take(parser, "as") && take(parser, "integer") &&
+               take(parser, ")") && emit(parser, (struct instruction){OP_CAST});
+    }
     if (take(parser, "(")) {
         return parse(parser, LEVEL_OR) && take(parser, ")");
     }
@@ -131,6 +198,9 @@ static bool parse_operand(struct parser *parser)
     parser->token++;
     if (field >= 0) {
         return emit(parser, (struct instruction){OP_FIELD, field});
+    }
+    if (token_is(token, "key") || (token_is(token, "state") && parser->draft->database->keyed)) {
+        return emit(parser, (struct instruction){token_is(token, "key") ? OP_KEY : OP_STATE});
     }
     if (token->kind == TOKEN_NUMBER &&
         record_table_integer((leat_bytes){token->at, (size_t)token->size}, &constant.integer)) {
@@ -228,10 +298,36 @@ static bool read_field(struct database *database, int field, struct operand *ope
     return value->text.size < TEXT_LIMIT; /* SQLite refuses a text from some size on. */
 }
 
+static bool read_key(leat_bytes key, struct operand *operand)
+{
+    *operand =
+        (struct operand){key.data == NULL ? TYPE_NULL : TYPE_TEXT, (int64_t)key.size, key.data};
+    return key.data == NULL || (key.size < TEXT_LIMIT && leat_utf8_is_text(key.data, key.size));
+}
+
+static bool read_state(leat_bytes state, struct operand *operand)
+{
+    *operand = (struct operand){state.data == NULL ? TYPE_NULL : TYPE_STATE};
+    if (state.data != NULL && leat_json_is_number(state)) {
+        operand->type = record_table_integer(state, &operand->integer) ? TYPE_INTEGER : TYPE_OTHER;
+    }
+    return state.size < TEXT_LIMIT;
+}
+
+static bool apply_cast(struct operand *a)
+{
+    if (a->type != TYPE_TEXT) {
+        return a->type <= TYPE_INTEGER;
+    }
+    const leat_bytes text = {a->text, (size_t)a->integer};
+    a->type = TYPE_INTEGER;
+    return text.size > 0 && record_table_integer(text, &a->integer);
+}
+
 /* Neither is NULL. */
 static bool compare(const struct operand *a, const struct operand *b, int *order)
 {
-    if (a->type != b->type || a->type == TYPE_OTHER) {
+    if (a->type != b->type || a->type >= TYPE_OTHER) {
         return false;
     }
     size_t shared = (size_t)(a->integer < b->integer ? a->integer : b->integer);
@@ -324,31 +420,70 @@ static bool apply(enum operation operation, struct operand *a, const struct oper
     return true;
 }
 
-/* All operands are computed. So whatever SQLite would fail on, in any order, gives no answer. */
-bool shortcut_compute(const struct shortcut *shortcut, struct database *database, int64_t *integer,
-                      bool *is_null)
+/* All operands are computed, but for those that CASE passes over as it does in SQLite. So whatever
+ * SQLite would fail on, in any order, gives no answer. */
+static bool run(const struct shortcut *shortcut, struct database *database, struct operand *result)
 {
     struct operand stack[1 + INSTRUCTION_LIMIT], *top = stack;
     bool known = shortcut != NULL;
     *top = (struct operand){TYPE_OTHER};
-    for (int i = 0; known && i < shortcut->count; i++) {
-        const struct instruction *instruction = &shortcut->program[i];
-        if (instruction->operation == OP_FIELD) {
+    for (int i = 0; known && i < shortcut->count;) {
+        const struct instruction *instruction = &shortcut->program[i++];
+        switch (instruction->operation) {
+        case OP_FIELD:
             known = read_field(database, instruction->number, ++top);
-        } else if (instruction->operation == OP_CONSTANT) {
+            break;
+        case OP_KEY:
+            known = read_key(database->row.record->key, ++top);
+            break;
+        case OP_STATE:
+            known = read_state(database->row.state, ++top);
+            break;
+        case OP_CONSTANT:
             *++top = instruction->constant;
-        } else if (instruction->operation == OP_NOT) {
+            break;
+        case OP_CAST:
+            known = apply_cast(top);
+            break;
+        case OP_UNLESS:
+            known = top->type <= TYPE_INTEGER;
+            i = top->type == TYPE_INTEGER && top->integer != 0 ? i : instruction->number;
+            top--;
+            break;
+        case OP_JUMP:
+            i = instruction->number;
+            break;
+        case OP_GIVE_UP:
+            known = false;
+            break;
+        case OP_NOT:
             known = top->type <= TYPE_INTEGER;
             top->integer = top->type == TYPE_INTEGER && top->integer == 0;
-        } else if (instruction->operation == OP_IN) {
+            break;
+        case OP_IN:
             top -= instruction->number;
             known = apply_in(top, instruction->number);
-        } else {
+            break;
+        default:
             top--;
             known = apply(instruction->operation, top, top + 1);
         }
     }
-    *integer = top->integer;
-    *is_null = top->type == TYPE_NULL;
-    return known && top->type <= TYPE_INTEGER;
+    *result = *top;
+    return known;
+}
+
+enum shortcut_answer shortcut_compute(const struct shortcut *shortcut, struct database *database,
+                                      int64_t *integer)
+{
+    struct operand result;
+    bool known = run(shortcut, database, &result);
+    *integer = result.type == TYPE_INTEGER ? result.integer : 0;
+    if (known && result.type <= TYPE_INTEGER) {
+        return result.type == TYPE_NULL ? SHORTCUT_NULL : SHORTCUT_INTEGER;
+    }
+    leat_bytes state = database->row.state;
+    return known && result.type == TYPE_STATE && leat_utf8_is_text(state.data, state.size)
+               ? SHORTCUT_STATE
+               : SHORTCUT_NONE;
 }

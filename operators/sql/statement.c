@@ -201,9 +201,8 @@ leat_status statement_forward(struct statement *statement, leat_context *ctx,
                               const leat_record *own, uint64_t *count)
 {
     int64_t truth;
-    bool is_null;
     *count = 0;
-    if (shortcut_compute(statement->shortcut, statement->database, &truth, &is_null) &&
+    if (shortcut_compute(statement->shortcut, statement->database, &truth) >= SHORTCUT_NULL &&
         truth == 0) {
         return LEAT_OK;
     }

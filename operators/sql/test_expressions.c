@@ -137,12 +137,27 @@ static unsigned roll(uint64_t *dice, unsigned sides)
 /* Operators mostly stand without brackets, so that their precedence counts. */
 static void write_expression(uint64_t *dice, sqlite3_str *text, unsigned depth)
 {
-    static const char *const operands[] = {"a", "b", "a", "b", "0", "1", "-3", "7", "NULL", "'x'"};
+    static const char *const operands[] = {"a",  "b", "a",    "b",   "0",  "1",
+                                           "-3", "7", "NULL", "'x'", "key"};
     static const char *const infixes[] = {" OR ", " AND ", " AND NOT ", " IS ", " IS NOT ", "=",
                                           "==",   "!=",    "<>",        "<",    "<=",       ">",
                                           ">=",   "+",     " - ",       "*",    "/",        "%"};
     static const char *const lists[] = {" IN (1, 7)", " NOT IN (b, NULL)", " IN ('x', 'xy')"};
-    unsigned shape = depth == 0 ? 0 : roll(dice, 8);
+    /* In a form, "@" stands for an expression. */
+    static const char *const forms[] = {"CAST(@ AS INTEGER)", "CASE WHEN @ THEN @ END",
+                                        "CASE WHEN @ THEN abs(@) WHEN @ THEN @ ELSE @ END",
+                                        "CASE WHEN @ THEN @ || @ ELSE @ END"};
+    unsigned shape = depth == 0 ? 0 : roll(dice, 11);
+    if (shape >= 8) {
+        for (const char *at = PICK(dice, forms); *at != 0; at++) {
+            if (*at == '@') {
+                write_expression(dice, text, depth - 1);
+            } else {
+                sqlite3_str_appendchar(text, 1, *at);
+            }
+        }
+        return;
+    }
     if (shape == 0) {
         sqlite3_str_appendall(text, PICK(dice, operands));
         return;
@@ -198,8 +213,9 @@ Test(sql_expressions, give_with_a_shortcut_what_sqlite_gives)
     static const char *const values[] = {
         "0",   "1",  "7",    "-7",    "2",     "null",   "true",        "false",
         "1.0", "[]", "\"\"", "\"x\"", "\"7\"", "\"xy\"", "\"\\u0078\"", "4611686018427387904"};
+    static const char *const keys[] = {"x", "7", "-07", "7x", "-", "", "\xff", NULL};
     uint64_t dice = 1;
-    for (int i = 0; i < 150; i++) {
+    for (int i = 0; i < 200; i++) {
         sqlite3_str *text = sqlite3_str_new(NULL);
         sqlite3_str_appendall(text, "("); /* A field alone would keep its text. */
         write_expression(&dice, text, 1 + roll(&dice, 3));
@@ -210,7 +226,7 @@ Test(sql_expressions, give_with_a_shortcut_what_sqlite_gives)
             char value[80];
             const char *a = PICK(&dice, values);
             (void)snprintf(value, sizeof value, "{\"a\":%s,\"b\":%s}", a, PICK(&dice, values));
-            send_text(driver, "k", value);
+            send_text(driver, PICK(&dice, keys), value);
         }
         leat_driver_destroy(driver);
         sqlite3_free(sqlite3_str_finish(text));

@@ -7,6 +7,8 @@
  *  - A state that ends has a timer at that time or earlier. The timer may be too early, or be left
  *    from a state that is gone: its callback looks.
  */
+#include "../base/decimal.h"
+#include "../sql/shortcut.h"
 #include "../sql/statement.h"
 
 #include <math.h>
@@ -103,6 +105,18 @@ static leat_bytes keep_number(leat_context *ctx, sqlite3_stmt *row)
 /* What the parameter `state` makes of the record and of the state before; null = none. */
 static leat_status find_state(struct keyed *keyed, leat_context *ctx, leat_bytes *state)
 {
+    int64_t integer;
+    char digits[DECIMAL_SIZE];
+    switch (shortcut_compute(keyed->state.shortcut, &keyed->database, &integer)) {
+    case SHORTCUT_STATE:
+        *state = keyed->database.row.state;
+        return LEAT_OK;
+    case SHORTCUT_INTEGER:
+        *state = record_table_keep(ctx, digits, decimal_write(integer, 0, digits));
+        return LEAT_OK;
+    default:
+        break;
+    }
     leat_status status = statement_next(&keyed->state, ctx);
     sqlite3_stmt *row = keyed->state.compiled;
     int type = status == LEAT_OK ? sqlite3_column_type(row, 0) : SQLITE_NULL;
@@ -131,6 +145,11 @@ static leat_status find_end(struct keyed *keyed, leat_context *ctx, leat_bytes s
         return LEAT_OK;
     }
     database->row.state = state;
+    int64_t integer;
+    if (shortcut_compute(keyed->until.shortcut, database, &integer) == SHORTCUT_INTEGER) {
+        *end_ms = integer;
+        return LEAT_OK;
+    }
     database->clock_read = false;
     leat_status status = statement_next(&keyed->until, ctx);
     sqlite3_stmt *row = keyed->until.compiled;

@@ -404,3 +404,33 @@ Test(sql_keyed, keeps_its_first_statement_when_a_later_one_names_many_fields)
     expect_output(driver, "k", "{\"sum\":23}");
     leat_driver_destroy(driver);
 }
+
+/* Within coalesce(), SQLite computes what is otherwise computed without it. */
+Test(sql_keyed, keeps_the_same_states_with_and_without_a_shortcut)
+{
+    static const char *const states[] = {
+        "CASE WHEN state IS NULL OR n > state.n THEN value ELSE state END",
+        "CASE WHEN state IS NULL THEN n WHEN n > state THEN n ELSE state END",
+        "CASE WHEN n = 3 THEN NULL WHEN state IS NULL THEN 0 ELSE state + n END"};
+    static const char *const numbers[] = {"2",     "1", "2.50", "1", "3",
+                                          "\"x\"", "7", "null", "9", "4"};
+    for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
+        char text[128];
+        (void)snprintf(text, sizeof text, "coalesce(%s, NULL)", states[i]);
+        const char *select = "SELECT quote(state) AS value FROM record";
+        leat_driver *plain = open_driver(PARAMS("state", states[i], "select", select));
+        leat_driver *wrapped = open_driver(PARAMS("state", text, "select", select));
+        for (size_t j = 0; j < sizeof numbers / sizeof *numbers; j++) {
+            leat_record expected;
+            (void)snprintf(text, sizeof text, "{\"n\":%s}", numbers[j]);
+            send_text(plain, "k", text);
+            send_text(wrapped, "k", text);
+            cr_assert(leat_driver_read(wrapped, NULL, &expected));
+            (void)snprintf(text, sizeof text, "%.*s", (int)expected.value.size,
+                           (const char *)expected.value.data);
+            expect_output(plain, "k", text);
+        }
+        leat_driver_destroy(plain);
+        leat_driver_destroy(wrapped);
+    }
+}
