@@ -477,6 +477,7 @@ static enum status send_changes(struct transaction *transaction, struct assigned
     if (assigned->state == TASK_RUNNING) {
         TRY(key_watch_mark(assigned->keys, error));
     }
+    TRY(task_write_deferred(task, error));
     struct marker_offset *offsets =
         arena_take(&task->arena, assigned->input_count * sizeof *offsets);
     for (size_t i = 0; i < assigned->input_count; i++) {
@@ -488,7 +489,7 @@ static enum status send_changes(struct transaction *transaction, struct assigned
     uint32_t checksum = 0;
     for (size_t i = 0; i < task->changes.count; i++) {
         const struct change *change = &task->changes.items[i];
-        if (!change->dirty) {
+        if (!change_is_logged(change)) {
             continue;
         }
         key.size = 0;

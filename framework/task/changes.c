@@ -29,7 +29,7 @@ void changes_reset(struct changes *changes)
     if (changes->count > 0) {
         memset(changes->slots, 0, changes->slot_count * sizeof *changes->slots);
     }
-    changes->count = 0;
+    changes->count = changes->deferred_count = 0;
     arena_reset(&changes->arena);
 }
 
@@ -52,6 +52,37 @@ static void changes_grow(struct changes *changes)
     changes->items = memory_resize(changes->items, changes->capacity * sizeof *changes->items);
 }
 
+/* The slot of the key, or the free one that it would get. */
+static inline size_t find_slot(const struct changes *changes, uint32_t table, struct bytes key,
+                               uint64_t hash)
+{
+    size_t slot = hash & (changes->slot_count - 1);
+    for (; changes->slots[slot] != 0; slot = (slot + 1) & (changes->slot_count - 1)) {
+        const struct change *found = &changes->items[changes->slots[slot] - 1];
+        if (found->hash == hash && found->table == table && bytes_equal(found->key, key)) {
+            break;
+        }
+    }
+    return slot;
+}
+
+struct bytes changes_find_deferred(const struct changes *changes, uint32_t table, struct bytes key)
+{
+    if (changes->deferred_count == 0) {
+        return (struct bytes){0};
+    }
+    uint64_t hash = hash_table(key.data, key.size) ^ table;
+    uint32_t number = changes->slots[find_slot(changes, table, key, hash)];
+    return number != 0 && changes->items[number - 1].deferred ? changes->items[number - 1].value
+                                                              : (struct bytes){0};
+}
+
+void changes_defer(struct changes *changes, size_t index, bool deferred)
+{
+    changes->deferred_count += (size_t)deferred - changes->items[index].deferred;
+    changes->items[index].deferred = deferred;
+}
+
 size_t changes_at(struct changes *changes, uint32_t table, struct bytes key)
 {
     ensure(key.data != NULL && key.size > 0);
@@ -59,13 +90,9 @@ size_t changes_at(struct changes *changes, uint32_t table, struct bytes key)
         changes_grow(changes);
     }
     uint64_t hash = hash_table(key.data, key.size) ^ table;
-    size_t slot = hash & (changes->slot_count - 1);
-    for (; changes->slots[slot] != 0; slot = (slot + 1) & (changes->slot_count - 1)) {
-        size_t index = changes->slots[slot] - 1;
-        const struct change *found = &changes->items[index];
-        if (found->hash == hash && found->table == table && bytes_equal(found->key, key)) {
-            return index;
-        }
+    size_t slot = find_slot(changes, table, key, hash);
+    if (changes->slots[slot] != 0) {
+        return changes->slots[slot] - 1;
     }
     ensure(changes->count < UINT32_MAX);
     changes->items[changes->count] = (struct change){

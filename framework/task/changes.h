@@ -15,7 +15,9 @@ struct change {
     size_t capacity;         /* of the memory behind value */
     uint64_t hash;
     uint32_t table;
-    bool dirty; /* false: every write to it in this transaction was undone */
+    bool dirty;      /* false: every write to it in this transaction was undone */
+    bool was_absent; /* The key had no value when the transaction began. */
+    bool deferred;   /* The store has the key, but with an older value. */
 };
 
 struct changes {
@@ -23,6 +25,7 @@ struct changes {
     size_t count, capacity;
     uint32_t *slots; /* open addressing; 0 = free, else index + 1 */
     size_t slot_count;
+    size_t deferred_count;
     struct arena arena;
 };
 
@@ -33,5 +36,15 @@ void changes_reset(struct changes *changes);
 size_t changes_at(struct changes *changes, uint32_t table, struct bytes key);
 /** Copies the value (data NULL = removed) and sets `dirty`. */
 void changes_set(struct changes *changes, size_t index, struct bytes value, bool dirty);
+void changes_defer(struct changes *changes, size_t index, bool deferred);
+/** The value of a key whose entry is deferred. For any other key its data are NULL. */
+struct bytes changes_find_deferred(const struct changes *changes, uint32_t table, struct bytes key);
+
+/** Whether the changelog needs the entry. It does not for a key that has come and gone, as most
+ *  timers do under a backlog. */
+static inline bool change_is_logged(const struct change *change)
+{
+    return change->dirty && !(change->was_absent && change->value.data == NULL);
+}
 
 #endif

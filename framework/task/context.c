@@ -200,8 +200,9 @@ static leat_status host_get(leat_store *store, leat_bytes key, leat_bytes *value
         return LEAT_NOT_FOUND; /* nothing can be stored there */
     }
     struct error error;
-    struct bytes found;
-    enum status status = store_get(table, given(key), &found, &error);
+    struct bytes found = changes_find_deferred(&task->changes, store->table, given(key));
+    enum status status =
+        found.data != NULL ? STATUS_OK : store_get(table, given(key), &found, &error);
     if (status == STATUS_OK) {
         *value = (leat_bytes){found.data, found.size};
     } else if (status != STATUS_NOT_FOUND) {
@@ -253,7 +254,8 @@ static leat_status host_scan(leat_store *store, leat_bytes from, leat_bytes to, 
         return answer(task->doom);
     }
     struct leat_cursor *made = arena_take(&task->arena, sizeof *made);
-    *made = (struct leat_cursor){.host = &context_host, .task = task, .instance = instance};
+    *made = (struct leat_cursor){
+        .host = &context_host, .task = task, .instance = instance, .table = store->table};
     struct store_table *table = task->tables[store->table].table;
     if (table != NULL) {
         struct error error;
@@ -284,6 +286,8 @@ static leat_status host_next(leat_cursor *cursor, leat_bytes *key, leat_bytes *v
     struct bytes found_value;
     enum status status = store_next(cursor->cursor, &found_key, &found_value, &error);
     if (status == STATUS_OK) {
+        struct bytes newer = changes_find_deferred(&task->changes, cursor->table, found_key);
+        found_value = newer.data != NULL ? newer : found_value;
         *key = (leat_bytes){found_key.data, found_key.size};
         *value = (leat_bytes){found_value.data, found_value.size};
     } else if (status != STATUS_NOT_FOUND) {

@@ -12,7 +12,7 @@
  *  2. Outputs of a unit are staged in the arena. The caller takes them from a clean unit, and
  *     nobody sees those of a failed one.
  *  3. Every write goes through task_write: into the store's open transaction, into `changes` (what
- *     the changelog will get) and into the undo list, all three or none.
+ *     the changelog will get) and into the undo list, all three or none. But see writes.c.
  *  4. The first failure of a unit decides its fate, whatever callers further up return.
  *  5. A doomed transaction stays doomed: every later call answers the same until the caller has
  *     aborted.
@@ -50,6 +50,7 @@ struct leat_cursor {
     struct store_cursor *cursor; /* NULL: the store is empty (program_check) */
     struct leat_cursor *next;    /* open cursors of the running callback */
     struct instance *instance;
+    uint32_t table;
 };
 
 enum instance_phase {
@@ -279,6 +280,8 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
 /** The same, and gives the error. */
 enum status task_put(struct task *task, uint32_t table, struct bytes key, struct bytes value,
                      struct error *error);
+/** Gives the store the values that are in `changes` alone. It is due before each commit. */
+enum status task_write_deferred(struct task *task, struct error *error);
 /** Dooms the transaction with what the store said; returns the status it is doomed to. */
 enum status task_store_failed(struct task *task, const struct error *error);
 /** The caches of the earliest timer are to be read from the store again. */

@@ -5,6 +5,10 @@
  *
  * Invariant: a write is in the store's open transaction, in `changes` and in the undo list, or in
  * none of them; an undo restores all that a reader, the changelog or a later undo could see.
+ *
+ * One kind of write is *deferred*: that of a new value for a key which this transaction has put
+ * already. So the store always has the right keys, and only their values need a look at `changes`.
+ * A key that changes often reaches the store twice in a transaction.
  */
 #include "base/log.h"
 #include "task/crash.h"
@@ -133,11 +137,29 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
         change->before =
             (struct bytes){arena_copy(&task->changes.arena, old.data, old.size), old.size};
     }
+    bool defers = table >= OWN_TABLES && change->dirty && old.data != NULL && value.data != NULL;
+    change->was_absent = change->dirty ? change->was_absent : old.data == NULL;
     task_push_undo(task, (struct undo){index, old, change->dirty});
     changes_set(&task->changes, index, value, true);
+    changes_defer(&task->changes, index, defers);
+    if (defers) {
+        return STATUS_OK;
+    }
     /* Writes the copies: what the caller gave may be a view into the very pages that change. */
     enum status status = write_store(task, change, change->value, &error);
     return status == STATUS_OK ? STATUS_OK : task_store_failed(task, &error);
+}
+
+enum status task_write_deferred(struct task *task, struct error *error)
+{
+    for (size_t i = 0; task->changes.deferred_count > 0; i++) {
+        const struct change *change = &task->changes.items[i];
+        if (change->deferred && write_store(task, change, change->value, error) != STATUS_OK) {
+            return error->status = task_store_failed(task, error);
+        }
+        changes_defer(&task->changes, i, false);
+    }
+    return STATUS_OK;
 }
 
 enum status task_put(struct task *task, uint32_t table, struct bytes key, struct bytes value,
@@ -180,6 +202,7 @@ static void undo_unit(struct task *task)
             return;
         }
         changes_set(&task->changes, undo->change, undo->old, undo->was_dirty);
+        changes_defer(&task->changes, undo->change, false);
     }
     task_forget_timers(task);
     drop_outputs(task);
@@ -219,6 +242,7 @@ bool task_is_full(const struct task *task)
 
 void task_committed(struct task *task)
 {
+    ensure(task->changes.deferred_count == 0);
     task->unflushed += 1 + weigh(&task->changes); /* the position has changed in any case */
     changes_reset(&task->changes);
     combiner_clear(task->combiner);

@@ -272,6 +272,7 @@ static bool run_trial(const leat_driver *driver, uint64_t seed, leat_driver *cal
         same = run_transaction(driver, trial, &random);
         for (size_t i = before; calm != NULL && same && i < trial->done; i++) {
             (void)repeat(calm, &driver->calls[i]);
+            (void)driver_commit(calm); /* Only then do its stores have the deferred values. */
         }
         if (same && calm != NULL && trial->done > before &&
             !same_drivers(calm, trial->twin, error)) {

@@ -59,8 +59,10 @@ static enum status tell(leat_driver *driver, enum status status, const struct er
 
 static enum status commit(struct task *task, struct error *error)
 {
-    enum status status = STATUS_OK;
-    if (task->writing) {
+    enum status status = task_write_deferred(task, error);
+    if (status != STATUS_OK) {
+        task_abort(task);
+    } else if (task->writing) {
         status = store_commit(task->store, error);
         task->writing = false;
         if (status == STATUS_OK && store_nearly_full(task->store)) {

@@ -35,6 +35,46 @@ Test(engine_stores, hold_what_was_put_until_it_is_removed)
     run_expect(&run, "out", "k=x:null\nk=x=1\nk=x=2\nk=x:null\nk=x:null\n");
 }
 
+Test(engine_stores, show_and_keep_the_last_of_many_values_of_a_transaction)
+{
+    say("put a x 1;put a x 2;put a y 1;put a y 22;put b x 5;scan a - - f");
+    say("put a x 3;put a y 4;put a z 1;put a z 2;bad undone");
+    say("put a x 333;get a x;scan a - - r");
+    run_all(&run, "--set on_error=skip");
+    say("scan a - - f");
+    run_all(&run, NULL);
+    run_delete_state(&run);
+    say("scan a - - f");
+    run_all(&run, NULL);
+    run_expect(&run, "out", "k=x=2,y=22\nk=x=333\nk=y=22,x=333\nk=x=333,y=22\nk=x=333,y=22\n");
+}
+
+/* How much the changelog grows by a run of this script. */
+static int64_t logged_by(const char *script)
+{
+    const struct broker_partition changelog = {"t-s-changelog", 0};
+    int64_t before = 0, after = 0;
+    struct error error;
+    cr_assert_eq(broker_log_ends(run.broker, &changelog, 1, &before, &error), STATUS_OK);
+    say(script);
+    run_all(&run, NULL);
+    cr_assert_eq(broker_log_ends(run.broker, &changelog, 1, &after, &error), STATUS_OK);
+    return after - before;
+}
+
+Test(engine_stores, log_a_removal_only_if_the_key_was_committed)
+{
+    say("put a old 1");
+    run_all(&run, NULL);
+    int64_t usual = logged_by("peek a old");
+    cr_assert_eq(logged_by("put a brief 1;rm a brief"), usual);
+    cr_assert_eq(logged_by("rm a old;put a old 2;rm a old"), usual + 1);
+    run_delete_state(&run);
+    say("scan a - - f");
+    run_all(&run, NULL);
+    run_expect(&run, "out", "k=\n");
+}
+
 Test(engine_stores, tell_an_empty_value_from_none)
 {
     say("put a x '';get a x;put a x -;get a x");
