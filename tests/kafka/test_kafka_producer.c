@@ -48,6 +48,30 @@ Test(timed_kafka_producer, an_abandoned_transaction_is_ended_in_less_than_200_ms
     broker_close(broker);
 }
 
+Test(timed_kafka_producer, a_full_queue_does_not_linger)
+{
+    const struct broker_property small = {.name = "queue.buffering.max.messages", .value = "5"};
+    struct broker_settings settings = cluster_settings();
+    settings.producer = &small;
+    settings.producer_count = 1;
+    struct broker *broker = cluster_open_with(&settings);
+    char topic[NAME_SIZE], id[NAME_SIZE];
+    cluster_topic(broker, topic, 1, NULL, 0);
+    cluster_name(id, "id");
+    cluster_write(broker, topic, 0, "first"); /* A new topic is slow to take its first record. */
+    struct producer *producer = cluster_producer(broker, id);
+    (void)topic_of(producer, topic);
+    cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
+    int64_t begin = cluster_now_ms();
+    for (int i = 0; i < 200; i++) {
+        cluster_send(producer, topic, 0, "v", 0);
+    }
+    cluster_commit(producer);
+    assert_faster_than(cluster_now_ms() - begin, 2000); /* Lingering takes 40 times 100 ms. */
+    producer_close(producer);
+    broker_close(broker);
+}
+
 /* Commits one record, `pause_ms` after the last commit; by how much that changed the gap. */
 static int64_t learned_us(struct producer *producer, const char *topic, int64_t pause_ms)
 {

@@ -333,7 +333,7 @@ static enum status kafka_send(struct producer *base, const struct broker_output 
     while ((answer = produce(producer, topic, output, headers)) != NULL &&
            rd_kafka_error_code(answer) == RD_KAFKA_RESP_ERR__QUEUE_FULL) {
         rd_kafka_error_destroy(answer);
-        rd_kafka_poll(producer->handle.rk, 5);
+        rd_kafka_flush(producer->handle.rk, 5); /* A poll would wait for linger.ms. */
     }
     if (answer != NULL) {
         if (headers != NULL) {
