@@ -11,7 +11,7 @@
 
 enum {
     MAX_AHEAD_MS = 3600000, /* of a source that takes its time from the data */
-    GROWTH = 5              /* of transactions, see transaction_due */
+    GROWTH = 5              /* of transactions, see transaction_is_due */
 };
 
 /* The node of `a.b`, or the nearest one above it that is there. */
