@@ -130,7 +130,8 @@ static void reset(struct scenario *scenario)
     if (broker_set_offsets(broker, "app", offsets, count, &error) != STATUS_OK) {
         scenario_fail(scenario, "the reset fails: %s", error.text);
     }
-    if (sim_below(world->sim, 3) == 0) {
+    /* With "on_offset_lost": "earliest" a run would go on even if it ignored the reset's mark. */
+    if (sim_below(world->sim, 3) == 0 || !scenario->goes_on) {
         delete_some(scenario, offsets, count);
     }
     if (scenario->topology == TOPOLOGY_WINDOWS) {
