@@ -122,8 +122,8 @@ static void keep(struct input *input, const struct broker_record *record,
         memmove(input->buffer, at(input, 0), input->count * sizeof *input->buffer);
         input->first = 0;
     }
-    if (input->count ==
-        0) { /* A failure drops the records of all inputs, so the others go first. */
+    if (input->count == 0) {
+        /* A failure drops the records of all inputs, so the others go first. */
         input->since_us = now_us + (is_suspect(input) ? SUSPECT_DELAY_MS * 1000 : 0);
     }
     *at(input, input->count++) =
@@ -618,7 +618,7 @@ static void note_unanswered(struct input *input, const leat_batch *batch, size_t
 }
 
 /* A failure that lasts may be the fault of one record. Smaller batches find it, and `error` then
-   names it. */
+   names it. It must be the first of its batch by then, or skipping it would skip others too. */
 static void note_retry(struct input *input, const leat_batch *batch, size_t covered, int64_t now_us,
                        struct error *error)
 {
@@ -632,15 +632,14 @@ static void note_retry(struct input *input, const leat_batch *batch, size_t cove
     if (!is_suspect(input) || batch->count == 0) {
         return;
     }
-    bool known = batch->bad < batch->count;
-    if (!known && batch->count > 1) {
+    if (batch->count > 1 && batch->bad != 0) {
         input->limit = smaller(input->limit, covered / 2);
         return;
     }
     if (now_us - input->retried_us < STUCK_US) {
         return;
     }
-    int64_t offset = batch->records[known ? batch->bad : 0].offset;
+    int64_t offset = batch->records[0].offset;
     gauge_set(&input->metrics->retried, offset);
     char skip[96] = "running once with \"delivery\": \"at_most_once\"";
     if (sink_is_exact(input->sink)) {

@@ -240,6 +240,32 @@ Test(outlet_writer, names_the_record_that_holds_it_up_also_while_other_partition
     case_expect_log("it writes again");
 }
 
+static leat_status hold_up_and_tell(leat_context *ctx, const leat_batch *batch)
+{
+    leat_status status = hold_up(ctx, batch);
+    if (status != LEAT_OK) {
+        ((leat_batch *)(uintptr_t)batch)->bad = (size_t)(5 - batch->records[0].offset);
+    }
+    return status;
+}
+
+/* Otherwise the position that the log suggests would skip them too. */
+Test(outlet_writer, writes_the_records_before_one_that_the_outlet_names_as_holding_it_up)
+{
+    struct case_thread thread;
+    case_open((struct case_keys){.sink = ",'commit':{'interval':'1ms'}"});
+    case_send(1, 8);
+    troubles = 1;
+    memory.before = hold_up_and_tell;
+    case_start(&thread, 0);
+    for (int tries = 0; tries < 16; tries++) {
+        retry(&thread);
+    }
+    case_stop(&thread);
+    case_expect_log("offset 5; if that record is the cause");
+    cr_expect_eq(memory_position("in", 1).offset, 5);
+}
+
 /* ---- While it runs ---- */
 
 Test(outlet_writer, fills_again_a_database_that_is_restored_while_nothing_comes)
