@@ -260,6 +260,27 @@ static void expect_usage(enum query_dialect dialect, const char *text, const cha
     query_finish(&query);
 }
 
+static enum usage_flow flow_in(const char *text)
+{
+    struct query query;
+    struct usage usage;
+    statement = text;
+    cr_assert_eq(query_read(&query, QUERY_MYSQL, ctx, "write"), LEAT_OK, "%s: %s", text, failure);
+    cr_assert(usage_read(&usage, &query, QUERY_MYSQL));
+    enum usage_flow flow = usage.parameters[0].flow;
+    usage_finish(&usage);
+    query_finish(&query);
+    return flow;
+}
+
+Test(query, takes_a_parameter_with_a_sign_for_a_factor)
+{
+    cr_expect_eq(flow_in("UPDATE t SET n = 100 * -:value.x"), USAGE_SCALED);
+    cr_expect_eq(flow_in("UPDATE t SET n = n + 100 / - +coalesce(:value.x, 1)"), USAGE_SCALED);
+    cr_expect_eq(flow_in("UPDATE t SET n = 100 * n - :value.x"), USAGE_ADDED);
+    cr_expect_eq(flow_in("UPDATE t SET n = -:value.x"), USAGE_ADDED);
+}
+
 Test(query, finds_the_columns_that_parameters_are_stored_in)
 {
     expect_usage(QUERY_MYSQL,

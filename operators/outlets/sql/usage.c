@@ -536,7 +536,11 @@ static enum usage_flow flow_of(const struct syntax *s, size_t node, size_t item)
 {
     enum usage_flow flow = USAGE_ADDED;
     for (struct span span = {node, node}; span.first >= item;) {
-        bool scaled = is(s, span.first - 1, "* / % MOD") || is(s, span.last + 1, "* / % MOD");
+        size_t before = span.first - 1;
+        while (is(s, before, "+ -")) { /* A factor may have a sign. */
+            before--;
+        }
+        bool scaled = is(s, before, "* / % MOD") || is(s, span.last + 1, "* / % MOD");
         flow = scaled ? USAGE_SCALED : flow;
         if (!widen_to_term(s, &span, item)) {
             break;
