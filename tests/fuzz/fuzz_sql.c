@@ -56,7 +56,15 @@ static bool host_expect(leat_context *ctx, const char *id, bool met)
     return !met;
 }
 
+static const void *host_extension(leat_context *ctx, const char *id)
+{
+    (void)ctx;
+    (void)id;
+    return NULL;
+}
+
 static const leat_host host = {.fail = host_fail,
+                               .extension = host_extension,
                                .scratch = host_scratch,
                                .forward = host_forward,
                                .warn_once = host_warn,
