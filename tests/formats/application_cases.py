@@ -477,7 +477,8 @@ class Mistakes(Case):
 
     def test_describe_shows_the_formats(self):
         bare = {"type": "avro", "framing": "none", "schema": "o.avsc"}
-        self.create({"format": {"type": "protobuf", "unwrap": "debezium"}, "key_format": "long"}, {"format": bare}, {"o.avsc": ORDER})
+        source = {"format": {"type": "protobuf", "unwrap": "debezium"}, "key_format": "long"}
+        self.create(source, {"format": bare}, {"o.avsc": ORDER})
         text = self.app.run_command("describe")
         self.assertIn("earliest)\n    key_format long\n    format     protobuf, unwrap debezium\n", text)
         self.assertRegex(text, r"from in\n    format     avro, framing none, schema \S*o.avsc\n")

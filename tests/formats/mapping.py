@@ -215,7 +215,8 @@ class Protobuf(Case):
         self.becomes(('{"s":{"a":[42,0,0.5,"1.0",1e300]}}', '{"s":{"a":[42,0,0.5,"1.0",1e300]}}'))
 
     def test_fields_in_any_order_and_interleaved(self):
-        self.probe.schema("protobuf", proto("map<int32, string> m = 3; repeated int32 l = 1; oneof o { int32 a = 4; int32 b = 2; }"))
+        fields = "map<int32, string> m = 3; repeated int32 l = 1; oneof o { int32 a = 4; int32 b = 2; }"
+        self.probe.schema("protobuf", proto(fields))
         first, second, third = b"\x1a\x05\x08\x01\x12\x01x", b"\x1a\x02\x08\x02", b"\x1a\x05\x08\x01\x12\x01y"
         expected = '{"m":{"2":"","1":"y"},"l":[5,6],"a":null,"b":7}'
         for data in (b"\x0a\x02\x05\x06\x10\x07" + first + second + third,
