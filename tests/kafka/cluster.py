@@ -44,7 +44,7 @@ def advice(kafka):
 
     def produce(partition, timestamp_ms, at_ms):
         application.run_command("produce", "in", "--format", "json", text=json.dumps(
-            {"partition": partition, "key": "k", "timestamp_ms": timestamp_ms, "value": json.dumps({"at": at_ms})}))
+            {"partition": partition, "key": f"k{partition}", "timestamp_ms": timestamp_ms, "value": json.dumps({"at": at_ms})}))
     try:
         kafka.allow(application.name, "in", ["out", "copy"])
         application.create_topic("in", 2, f"retention.ms={HOUR}")
