@@ -142,8 +142,8 @@ size_t arguments_add(struct arguments *arguments, enum argument_kind kind, const
 leat_status arguments_compile(struct arguments *arguments, leat_context *ctx)
 {
     /* Behind `by` the value has been scanned, and `expressions` shares that scan. */
-    bool shares = arguments->count > 0 && leat_param_count(ctx, "by") > 0;
-    if (arguments->field_count == arguments->count && !shares) {
+    bool shares = leat_param_count(ctx, "by") > 0;
+    if (arguments->count == 0 || (arguments->field_count == arguments->count && !shares)) {
         return LEAT_OK;
     }
     struct expression *list = calloc(2 * arguments->count, sizeof *list);

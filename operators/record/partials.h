@@ -24,7 +24,8 @@ enum partials_kind {
 static inline enum partials_kind partials_kind_of(leat_bytes value)
 {
     const unsigned char *head = value.data;
-    if (value.size < PARTIALS_HEAD_SIZE || memcmp(head, PARTIALS_MAGIC, PARTIALS_MAGIC_SIZE) != 0) {
+    if (head == NULL || value.size < PARTIALS_HEAD_SIZE ||
+        memcmp(head, PARTIALS_MAGIC, PARTIALS_MAGIC_SIZE) != 0) {
         return PARTIALS_NONE;
     }
     return head[PARTIALS_MAGIC_SIZE] == PARTIALS_COMBINABLE ? PARTIALS_COMBINABLE : PARTIALS_SINGLE;
