@@ -224,8 +224,8 @@ static enum clause clause_from(const struct token *token, enum clause before)
 static void place(struct token *token)
 {
     const struct token *before = token - 1;
-    if (token_is(token, ")") && (token_is(before, "(") || before->bracket != NULL)) {
-        before = token_is(before, "(") ? before : before->bracket;
+    if (token_is(token, ")") && !token_is(before, "(") && before->bracket != NULL) {
+        before = before->bracket;
     }
     token->clause = before->clause;
     token->select = before->select;
