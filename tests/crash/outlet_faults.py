@@ -186,7 +186,7 @@ def a_database_file_that_is_missing_is_waited_for(test):
     shop.feed(100)
     instance = shop.application.start()
     wait_until(lambda: "shop.db" in instance.text(), 30, "the file is named")
-    expect_text(instance.text(), "the file with your tables must be there")
+    expect_text(instance.text(), "create it with your tables")
     away.rename(shop.database.file)
     shop.wait(100)
     instance.terminate()
