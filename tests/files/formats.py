@@ -74,6 +74,7 @@ class Csv(Case):
         self.reads("t.csv", "amount\n12,5\n", ['{"amount":12.5}'], "--separator", ";")
 
     def test_titles_blank_rows_and_names(self):
+        self.reads("t.csv", 'a|b\nx|"p,q\nr,s\nt,u"\n', [r'{"a":"x","b":"p,q\nr,s\nt,u"}'])
         self.reads("t.csv", 'Report\na|b\nx|"p;q\nr;s\nt;u\nv"\n', [r'{"a":"x","b":"p;q\nr;s\nt;u\nv"}'],
                    warns=['skipped "Report"'])
         self.reads("t.csv", "\nSales, May\nAll shops;\n;\n a ;\tb\n1;x\n;\n  \n2,5;ü\n\n", TABLE,
