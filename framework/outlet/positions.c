@@ -13,6 +13,7 @@
 struct positions {
     const struct sink *sink;
     bool doubt;
+    bool unanswered; /* Some commit has got no answer. */
     /* By topic of the sink: a position was found or stored. --continue-from does not apply to one
        that goes missing afterwards. */
     bool settled[];
@@ -48,6 +49,7 @@ enum status positions_commit(struct positions *positions, const struct progress 
     }
     enum status status = consumer_commit(sink->consumer, offsets, count, timeout_ms, error);
     free(offsets);
+    positions->unanswered |= status == STATUS_RETRY;
     positions->doubt |= sink->config->delivery == CONFIG_AT_MOST_ONCE && status == STATUS_RETRY;
     return status;
 }
@@ -58,6 +60,11 @@ enum status positions_commit_one(struct positions *positions, const leat_positio
     const struct progress item = {position->topic,  position->partition, position->offset,
                                   position->offset, .mark = -1,          .has_time = has_time};
     return positions_commit(positions, &item, 1, positions->sink->config->timeout_ms, error);
+}
+
+bool positions_may_go_back(const struct positions *positions)
+{
+    return positions->unanswered;
 }
 
 bool positions_take_doubt(struct positions *positions)

@@ -47,6 +47,8 @@ enum status positions_fetch(const struct sink *sink, struct progress *items, siz
 /** Whether, since the last call, a commit of `at_most_once` got no answer. It may still arrive and
  * move the offset back, unless the writer joins again: then the coordinator refuses it. */
 bool positions_take_doubt(struct positions *positions);
+/** Whether any commit has got no answer. It may arrive behind a newer one at any time. */
+bool positions_may_go_back(const struct positions *positions);
 
 /** Sets `reached` if every partition is written up to its offset in `ends`, by whichever writer. */
 enum status positions_reached(struct positions *positions, const struct progress *ends,

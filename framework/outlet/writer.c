@@ -538,6 +538,9 @@ static enum status maintain(struct writer *writer, struct error *error)
     if (writer->write_failed && drained) { /* The write that got no answer had succeeded. */
         recover(writer);
     }
+    /* Else an old commit that arrives late would leave a lag, and --until-end would wait for it. */
+    writer->uncommitted |= positions_may_go_back(writer->positions) &&
+                           writer->now_us - writer->published_us >= 10 * (int64_t)PUBLISH_US;
     /* At the end other writers wait for these offsets. Before it, commits only hold up batches. */
     bool ending = writer->ends != NULL && !is_pending(writer);
     if (writer->uncommitted &&
