@@ -121,8 +121,8 @@ static void settle(struct bench *bench)
 {
     struct task *task = bench->task;
     bench->writes += task->undo_count;
-    bench->results += task->output_count;
     for (const struct task_output *o = task->outputs; o != NULL; o = o->next) {
+        bench->results += 1;
         if (o->next == NULL && o->record.value.data != NULL) {
             size_t size = o->record.value.size;
             bench->last_size = size < sizeof bench->last ? size : sizeof bench->last;
@@ -135,6 +135,7 @@ static void settle(struct bench *bench)
 static void commit(struct task *task)
 {
     struct error error;
+    must(task_write_deferred(task, &error), &error);
     if (task->writing) {
         must(store_commit(task->store, &error), &error);
         task->writing = false;
