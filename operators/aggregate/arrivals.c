@@ -29,7 +29,7 @@ leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const le
         .time = record->timestamp_ms,
         .more = true,
     };
-    if (arrivals->kind == PARTIALS_NONE) {
+    if (arrivals->kind == PARTIALS_NONE || record->value.data == NULL) {
         return LEAT_OK;
     }
     size_t skipped = PARTIALS_HEAD_SIZE - HASH_SIZE;
