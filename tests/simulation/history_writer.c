@@ -33,14 +33,19 @@ static int64_t now_ms(const struct history_writer *writer)
     return sim_now_us(writer->sim) / 1000;
 }
 
-/* Simulated keys and values are plain text. */
+/* Simulated keys and values are plain text, but for partials. Each of their other bytes gets a code
+   point of its own, so equal texts still mean equal bytes. */
 static void write_text(struct history_writer *writer, const char *name, struct bytes text)
 {
     const char *letters = text.data;
     fprintf(writer->file, ",\"%s\":%s", name, letters == NULL ? "null" : "\"");
     for (size_t i = 0; letters != NULL && i < text.size; i++) {
-        ensure(letters[i] >= ' ' && letters[i] < 0x7f && letters[i] != '\\');
-        fprintf(writer->file, "%s%c", letters[i] == '"' ? "\\" : "", letters[i]);
+        if (letters[i] >= ' ' && letters[i] < 0x7f && letters[i] != '\\') {
+            fprintf(writer->file, "%s%c", letters[i] == '"' ? "\\" : "", letters[i]);
+        } else {
+            ensure(writer->scenario->combines);
+            fprintf(writer->file, "\\u01%02x", (unsigned char)letters[i]);
+        }
     }
     fputs(letters == NULL ? "" : "\"", writer->file);
 }
