@@ -104,19 +104,50 @@ static bool is_string(const struct query_value *value)
 /* Makes a number of a string that holds one, also with zeros in front. */
 static bool make_number(leat_context *ctx, struct query_value *value)
 {
-    const char *text = value->bytes.data;
     size_t size = value->bytes.size;
-    while (size > 1 && text[0] == '0' && text[1] >= '0' && text[1] <= '9') {
-        text++;
+    char *digits = leat_scratch(ctx, size + 1);
+    *(char *)mempcpy(digits, value->bytes.data, size) = 0;
+    size_t sign = *digits == '-';
+    while (digits[sign] == '0' && digits[sign + 1] >= '0' && digits[sign + 1] <= '9') {
+        digits[1] = sign > 0 ? '-' : digits[1];
+        digits++;
         size--;
     }
-    if (!leat_json_is_number((leat_bytes){text, size})) {
+    if (!leat_json_is_number((leat_bytes){digits, size})) {
         return false;
     }
-    char *digits = leat_scratch(ctx, size + 1);
-    *(char *)mempcpy(digits, text, size) = 0;
     *value = (struct query_value){QUERY_NUMBER, {digits, size}, {digits, size}};
     return true;
+}
+
+/* Whether every database prints the number as the string has it. */
+static bool keeps_spelling(leat_bytes string, const struct query_value *number)
+{
+    enum { INT64_DIGITS = 18 };
+    const char *text = number->bytes.data;
+    return string.size == number->bytes.size && string.size <= INT64_DIGITS &&
+           strpbrk(text, ".eE") == NULL && strcmp(text, "-0") != 0;
+}
+
+/* `other` is the name of the number that the string is compared with. */
+static leat_status align_string(leat_context *ctx, const char *name, bool reused, const char *other,
+                                struct query_value *value)
+{
+    const leat_bytes string = value->bytes;
+    if (!make_number(ctx, value)) {
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "%s: \"%s\" is no number, but it is compared with the number in %s; to "
+                         "compare texts, write CAST(%s AS TEXT), or AS CHAR in MySQL",
+                         name, leat_utf8_excerpt(string.data, string.size).text, other, other);
+    }
+    if (reused && !keeps_spelling(string, value)) {
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "%s: \"%s\" is compared with the number in %s, so it would be a number "
+                         "wherever else its alias stands; in the comparison, write each parameter "
+                         "in place of its alias",
+                         name, leat_utf8_excerpt(string.data, string.size).text, other);
+    }
+    return LEAT_OK;
 }
 
 /* PostgreSQL would compare the two as texts and MySQL as doubles, and to SQLite every text is
@@ -141,19 +172,14 @@ static leat_status align_kinds(const struct statement *statement, leat_context *
         values[number].kind = QUERY_TEXT;
         return LEAT_OK;
     }
-    for (size_t i = 0; i < query->count; i++) {
-        if (uses[i].comparison == uses[subject].comparison && is_string(&values[i]) &&
-            !make_number(ctx, &values[i])) {
-            const char *other = query->parameters[number].name;
-            return leat_fail(
-                ctx, LEAT_ERR_RECORD,
-                "%s: \"%s\" is no number, but it is compared with the number in %s; to "
-                "compare texts, write CAST(%s AS TEXT), or AS CHAR in MySQL",
-                query->parameters[i].name,
-                leat_utf8_excerpt(values[i].bytes.data, values[i].bytes.size).text, other, other);
+    leat_status status = LEAT_OK;
+    for (size_t i = 0; i < query->count && status == LEAT_OK; i++) {
+        if (uses[i].comparison == uses[subject].comparison && is_string(&values[i])) {
+            status = align_string(ctx, query->parameters[i].name, uses[i].reused,
+                                  query->parameters[number].name, &values[i]);
         }
     }
-    return LEAT_OK;
+    return status;
 }
 
 leat_status statement_bind(const struct statement *statement, leat_context *ctx,

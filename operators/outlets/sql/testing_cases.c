@@ -156,7 +156,30 @@ static void check_numbers_beside_strings(const struct database *database)
                       "7 {\"id\":7}\n007 {\"id\":7}\nguest {\"id\":0}", question, "7");
     (void)database->ask("DELETE FROM found");
     cases_expect_rows(database, "INSERT INTO found SELECT :key FROM one WHERE :key > :value.n",
-                      "9 {\"n\":10}\n100 {\"n\":20}", question, "100");
+                      "9 {\"n\":10}\n100 {\"n\":20}\n-007 {\"n\":-8}\n-09 {\"n\":-8}", question,
+                      "-007 100");
+}
+
+/* An alias gives one value to the comparison and to the column. */
+static void check_compared_aliases(const struct database *database)
+{
+    static const char *const writes[] = {
+        "INSERT INTO found SELECT a FROM (SELECT :value.a AS a, :value.b AS b) x WHERE a > b",
+        "INSERT INTO found SELECT x.* FROM (SELECT :value.a AS a) x, (SELECT :value.b AS b) y "
+        "WHERE a > b",
+    };
+    for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
+        (void)database->ask("DELETE FROM found");
+        cases_expect(database, PARAMS("write", writes[i]), "k {\"a\":\"010.5\",\"b\":9}",
+                     "failed at 0: in place of its alias");
+        cases_expect_rows(database, writes[i], "k {\"a\":\"10\",\"b\":9}\nk {\"a\":\"8\",\"b\":9}",
+                          "SELECT k FROM found", "10");
+    }
+    (void)database->ask("DELETE FROM found");
+    cases_expect_rows(database,
+                      "INSERT INTO found SELECT a FROM (SELECT :value.a AS a) x "
+                      "WHERE :value.a > :value.b",
+                      "k {\"a\":\"010.5\",\"b\":9}", "SELECT k FROM found", "010.5");
 }
 
 void cases_check_numbers(const struct database *database)
@@ -164,6 +187,7 @@ void cases_check_numbers(const struct database *database)
     check_text_columns(database);
     check_comparisons(database);
     check_numbers_beside_strings(database);
+    check_compared_aliases(database);
     (void)database->ask("CREATE TABLE kept (k int, digits varchar(40), whole bigint)");
     cases_expect_rows(database, "INSERT INTO kept VALUES (:key, :value.n, :value.w)",
                       "1 {\"n\":1.000000000000000001,\"w\":5.0}\n2 {\"n\":12.50,\"w\":1e3}\n"

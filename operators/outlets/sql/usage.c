@@ -502,14 +502,16 @@ static void note_comparison(const struct syntax *s, struct span span, struct usa
 /* The same for an alias. Its partner is a name, which looks like a column. */
 static void note_alias_comparison(const struct syntax *s, size_t alias, struct usage_parameter *use)
 {
-    for (size_t i = 1; i <= s->count && use->comparison == 0; i++) {
+    for (size_t i = 1; i <= s->count; i++) {
         struct span span = {is(s, i - 1, ".") ? i - 2 : i, i};
         bool used = i != alias && is_same_name(s, i, alias) && !is(s, i + 1, ". (");
         size_t sign = used && role_of(s, span) == USAGE_OTHER ? compare(s, span).sign : 0;
-        if (is(s, sign, ORDERING)) {
+        if (is(s, sign, ORDERING) && use->comparison == 0) {
             use->comparison = sign;
             use->subject = i < sign || !is(s, sign, ORDER);
             use->by_order = true;
+        } else if (used || (is(s, i, "*") && is(s, i - 1, "SELECT DISTINCT , ."))) {
+            use->reused = true;
         }
     }
 }

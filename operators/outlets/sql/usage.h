@@ -45,6 +45,7 @@ struct usage_parameter {
      * for others. The subject is the one that the others are compared with. */
     size_t comparison;
     bool subject, by_order;
+    bool reused; /* It is compared through an alias, which may also take it elsewhere. */
 };
 
 struct usage {
