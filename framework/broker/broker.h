@@ -501,7 +501,7 @@ static inline enum status consumer_committed(struct consumer *consumer,
 }
 /** Commits offsets with their metadata outside of a transaction, for who needs none.
  * STATUS_ABORT/ERROR_NOT_OWNER: the group has gone on without this member, and nothing was changed.
- * STATUS_RETRY: not answered; it may have been done. count > 0. */
+ * STATUS_RETRY: a request was not answered; it may have been done, or be done later. count > 0. */
 static inline enum status consumer_commit(struct consumer *consumer,
                                           const struct broker_offset *offsets, size_t count,
                                           int64_t timeout_ms, struct error *error)

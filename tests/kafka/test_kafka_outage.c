@@ -9,6 +9,7 @@
 #include "base/clock.h"
 
 #include <criterion/criterion.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -115,6 +116,45 @@ Test(kafka_outage, a_commit_into_a_hanging_broker_stays_open_and_then_is_definit
     consumer_close(reader);
     producer_close(producer);
     consumer_close(member);
+    end_outage(&outage);
+}
+
+static void *wake_later(void *own)
+{
+    clock_sleep_ms(clock_system(), 2500);
+    own_signal(own, SIGCONT);
+    return NULL;
+}
+
+/* librdkafka sends a request again by itself, and the first copy may arrive at any later time. */
+Test(kafka_outage, an_offset_commit_that_was_sent_twice_counts_as_unanswered)
+{
+    struct outage outage = {0};
+    begin_outage(&outage, 5, 10000);
+    const struct broker_property properties[] = {outage.own.servers,
+                                                 {.name = "socket.timeout.ms", .value = "1000"}};
+    struct broker_settings settings = cluster_settings();
+    settings.common = properties;
+    settings.common_count = 2;
+    settings.session_timeout_ms = 30000;
+    struct broker *impatient = cluster_open_with(&settings);
+    struct consumer *member = cluster_member(impatient, outage.group, "a-0", outage.topic);
+    struct consumer_event event = cluster_await(member, CONSUMER_ASSIGNED);
+    cluster_take(member, &event, NULL);
+    struct broker_offset sent = offset_of(&outage, 1);
+
+    own_signal(&outage.own, SIGSTOP);
+    pthread_t waker;
+    cr_assert_eq(pthread_create(&waker, NULL, wake_later, &outage.own), 0);
+    enum status status = consumer_commit(member, &sent, 1, 20000, &error);
+    cr_assert_eq(pthread_join(waker, NULL), 0);
+    cr_expect_eq(status, STATUS_RETRY, "%d %s", (int)status, error.text);
+    for (int tries = 0; status == STATUS_RETRY && tries < 10; tries++) {
+        status = consumer_commit(member, &sent, 1, 20000, &error);
+    }
+    cr_expect_eq(status, STATUS_OK, "%s", error.text);
+    consumer_close(member);
+    broker_close(impatient);
     end_outage(&outage);
 }
 

@@ -206,6 +206,7 @@ enum status kafka_commit_offsets(struct consumer *base, const struct broker_offs
     AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);
     rd_kafka_resp_err_t code = RD_KAFKA_RESP_ERR__TIMED_OUT;
+    atomic_store(&consumer->member.suspect, false);
     rd_kafka_resp_err_t sent =
         rd_kafka_commit_queue(consumer->member.rk, list, queue, on_commit, &code);
     if (sent == RD_KAFKA_RESP_ERR_NO_ERROR) {
@@ -214,6 +215,10 @@ enum status kafka_commit_offsets(struct consumer *base, const struct broker_offs
         code = sent;
     }
     rd_kafka_queue_destroy(queue);
+    /* librdkafka has sent the request again, and reports only the answer to the last copy. */
+    if (code == RD_KAFKA_RESP_ERR_NO_ERROR && atomic_load(&consumer->member.suspect)) {
+        code = RD_KAFKA_RESP_ERR__TIMED_OUT;
+    }
     bool stale = code == RD_KAFKA_RESP_ERR_ILLEGAL_GENERATION ||
                  code == RD_KAFKA_RESP_ERR_UNKNOWN_MEMBER_ID ||
                  code == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS ||

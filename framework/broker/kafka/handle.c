@@ -369,6 +369,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         PRODUCE,
         FETCH,
         METADATA = 3,
+        OFFSET_COMMIT = 8,
         API_VERSIONS = 18,
         ADD_PARTITIONS = 24,
         ADD_OFFSETS = 25,
@@ -376,7 +377,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         COMMIT_OFFSETS = 28
     };
     bool ours = key == PRODUCE || key == ADD_PARTITIONS || key == ADD_OFFSETS || key == END ||
-                key == COMMIT_OFFSETS;
+                key == COMMIT_OFFSETS || key == OFFSET_COMMIT;
     if (ours && code != RD_KAFKA_RESP_ERR_NO_ERROR) {
         atomic_store_explicit(&handle->suspect, true, memory_order_relaxed);
     }

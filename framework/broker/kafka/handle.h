@@ -41,7 +41,7 @@ struct kafka_handle {
     rd_kafka_t *rk; /* NULL = closed */
     struct broker_kafka *broker;
     void *owner;         /* its struct kafka_producer or kafka_consumer */
-    atomic_bool suspect; /* producer_suspect */
+    atomic_bool suspect; /* A request that writes got no answer, and may still arrive. */
     atomic_bool busy;    /* of a member: its owner does something else than wait for records */
     /* Of the present transaction: when the broker first answered about its partitions (0 = not
        yet), and whether it refused them. */
