@@ -25,6 +25,11 @@ struct column {
     uint64_t code_line; /* the first with a number like 0E8 */
     uint64_t zero_line; /* the first of those that is 0 with an exponent, as no number is written */
     bool has_text, warned_code;
+    /* Bit N says that there is a number of N digits, or a text of N digits like 00501. */
+    uint32_t number_widths, padded_widths;
+    bool warned_widths;
+    uint64_t truth_line; /* the first with true or false */
+    bool has_other;      /* A filled cell is neither of the two. */
 };
 
 struct csv {
@@ -237,6 +242,38 @@ static void note_code(struct csv *csv, struct column *column, struct bytes text,
     }
 }
 
+/* Of codes with a fixed width, such as ZIP codes, only those that begin with 0 stay text. */
+static void note_width(struct csv *csv, struct column *column, struct bytes text, bool number,
+                       uint64_t line)
+{
+    const char *at = text.data;
+    if (column->warned_widths || text.size >= 32 || count_digits(at, at + text.size) != text.size) {
+        return;
+    }
+    *(number ? &column->number_widths : &column->padded_widths) |= UINT32_C(1) << text.size;
+    if ((column->number_widths & column->padded_widths) != 0) {
+        column->warned_widths = true;
+        warn(csv, line,
+             "column %.80s has codes that stay text because they begin with 0, and others that "
+             "become numbers; compare CAST(NAME AS TEXT) in SQL",
+             column->name);
+    }
+}
+
+static bool is_word(struct bytes text, const char *word)
+{
+    return text.size == strlen(word) && strncasecmp(text.data, word, text.size) == 0;
+}
+
+/* As a condition of SQL, the text "true" is false. */
+static void note_truth(struct column *column, struct bytes text, uint64_t line)
+{
+    column->has_other = column->has_other || !(is_word(text, "true") || is_word(text, "false"));
+    if (!column->has_other && column->truth_line == 0) {
+        column->truth_line = line;
+    }
+}
+
 /* What can be told only when all rows are read. */
 static void warn_at_end(const struct csv *csv)
 {
@@ -246,6 +283,12 @@ static void warn_at_end(const struct csv *csv)
             warn(csv, column->zero_line,
                  "column %.80s has a cell like 0E8, which becomes the number 0; if it is a code, "
                  "load the data as JSON",
+                 column->name);
+        }
+        if (column->truth_line != 0 && !column->has_other) {
+            warn(csv, column->truth_line,
+                 "column %.80s has only true and false, which stay text; as a condition write "
+                 "lower(NAME) = 'true'",
                  column->name);
         }
     }
@@ -267,6 +310,8 @@ static void append_value(struct csv *csv, const struct csv_row *row, size_t inde
     bool number = append_number(csv, &csv->columns[index], bare, row->line);
     note_grouping(csv, &csv->columns[index], bare, number, row->line);
     note_code(csv, &csv->columns[index], bare, number, row->line);
+    note_width(csv, &csv->columns[index], bare, number, row->line);
+    note_truth(&csv->columns[index], bare, row->line);
     note_missing(csv, &csv->columns[index], number ? (struct bytes){0} : bare, row->line);
     if (number) {
         return;
@@ -412,7 +457,7 @@ static bool looks_like_total(const struct csv_row *row)
     static const char *const words[] = {"total", "totals", "grand total", "sum", "summe", "gesamt"};
     struct bytes cell = csv_cell_trimmed(row, 0);
     for (size_t i = 0; i < sizeof words / sizeof *words && row->count > 1; i++) {
-        if (cell.size == strlen(words[i]) && strncasecmp(cell.data, words[i], cell.size) == 0) {
+        if (is_word(cell, words[i])) {
             return true;
         }
     }

@@ -86,8 +86,9 @@ static struct fit try_separator(struct window sample, char separator)
 /* A wrong separator splits quoted cells of several lines into rows, of which many may match. */
 static bool is_cleaner(const struct fit *a, const struct fit *b)
 {
-    return a->matching > 1 && a->ragged == 0 && a->stray_quotes == 0 &&
-           (b->ragged > 0 || b->stray_quotes > 0) && a->titles < b->titles;
+    bool fewer_quotes = a->stray_quotes < b->stray_quotes && a->titles <= b->titles;
+    bool even = a->stray_quotes == 0 && b->ragged > 0 && a->titles < b->titles;
+    return a->matching > 1 && a->ragged == 0 && (fewer_quotes || even);
 }
 
 /* Positive if `a` explains the sample better than `b`, and 0 if both do equally well. */
