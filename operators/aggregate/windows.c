@@ -362,14 +362,15 @@ leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
                             int64_t start, int64_t end, const struct total *totals, bool first)
 {
-    char bounds[96];
-    int size = 0;
-    if (windows->kind != WINDOW_NONE) {
-        size = snprintf(bounds, sizeof bounds,
-                        "\"window_start\":%" PRId64 ",\"window_end\":%" PRId64 ",", start, end);
+    char bounds[2 * (sizeof "\"window_start\":," + DECIMAL_SIZE)];
+    char *to = bounds;
+    if (windows->kind != WINDOW_NONE) { /* snprintf would take a thousand instructions. */
+        to = stpcpy(to, "\"window_start\":");
+        to = stpcpy(to + decimal_write(start, 0, to), ",\"window_end\":");
+        to = stpcpy(to + decimal_write(end, 0, to), ",");
     }
     record.value =
-        totals_result(ctx, &windows->columns, totals, (leat_bytes){bounds, (size_t)size});
+        totals_result(ctx, &windows->columns, totals, (leat_bytes){bounds, (size_t)(to - bounds)});
     return results_forward(windows->results, ctx, &record, start, first);
 }
 
