@@ -110,6 +110,12 @@ static leat_status refuse_unknown_column(const struct draft *draft, const struct
     return status;
 }
 
+static bool is_plain_word(const struct token *token)
+{
+    return token->kind == TOKEN_NAME && token_first_step(token).quote == 0 &&
+           sqlite3_keyword_check(token->at, token->size) == 0;
+}
+
 static leat_status refuse_syntax(const struct draft *draft, const struct token *token)
 {
     if (token->at >= draft->end) {
@@ -125,6 +131,13 @@ static leat_status refuse_syntax(const struct draft *draft, const struct token *
         return mistake_at(draft, token, "near \"%s\": syntax error",
                           "if %.*s is a field, write value.%.*s", word->size, word->at, word->size,
                           word->at);
+    }
+    const struct token *before = token - 1;
+    if (before->at >= draft->begin && is_plain_word(before) && is_plain_word(token) &&
+        !token_is(before - 1, "as")) {
+        return mistake_at(draft, token, "near \"%s\": syntax error",
+                          "if a field has a blank in its name, write value.\"%.*s %.*s\"",
+                          before->size, before->at, token->size, token->at);
     }
     bool is_alias = token_is(token - 1, "as") && token->kind != TOKEN_OTHER;
     return mistake_at(draft, token, "near \"%s\": syntax error", "%s",

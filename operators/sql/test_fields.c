@@ -145,6 +145,7 @@ Test(sql_fields, mistakes_are_refused_in_the_users_words)
          "no such function: lenght, at line 2, column 2; the most similar name is length"},
         {"SELECT a FROM record WHERE b c.d", "near \"c.d\": syntax error, at line 1, column 30"},
         {"SELECT a, order FROM record", "if order is a field, write value.order"},
+        {"SELECT a FROM record WHERE unit price > 1", "write value.\"unit price\""},
         {"SELECT @timestamp FROM record", "value.\"@timestamp\""},
         {"SELECT a FROM record WHERE b IN c.d", "no such table: c.d; the record is"},
         {"SELECT a AS header.b FROM record", "header.b is no name, at line 1, column 13"},
