@@ -48,6 +48,8 @@ struct marker_watermark {
 
 struct commit_marker {
     const char *application, *transactional_id;
+    /* The first marker of a changelog draws this at random and later ones repeat it, so a recreated
+       changelog has another. */
     uint8_t incarnation[16];
     uint64_t sequence;   /* from 1 */
     int64_t stream_time; /* the watermark of every node that is not in `watermarks` */

@@ -4,7 +4,8 @@
  *
  *   step 1  transaction_join  Begin. The broker learns of it with the first record or offset.
  *   step 2  transaction_add   Produce the outputs. State changes wait in each task's store, in an
- *                             open LMDB transaction. Partials wait in its combiner until step 3.
+ *                             open LMDB transaction. Repeated writes of a key (task/writes.c) and
+ *                             partial aggregates (task/combiner.h) wait in memory until step 3.
  *   step 3  send_changes      Produce each task's changes and its commit marker (checkpoint.h) to
  *           flush             its changelog. Wait until every record is acknowledged.
  *   step 4  send_offsets      AddOffsetsToTxn and TxnOffsetCommit.

@@ -90,7 +90,7 @@ static enum status on_lost(struct worker *worker, struct error *error)
 {
     enum status aborted = transaction_abort(worker->transaction);
     recovery_close_tasks(worker->recovery);
-    transaction_shorten(worker->transaction);
+    transaction_shorten(worker->transaction); /* A long one may have delayed the poll (rule 10). */
     log_warn("group", "the assignment was lost");
     if (aborted == STATUS_REOPEN) {
         TRY(transaction_open_producer(worker->transaction, error));

@@ -501,7 +501,7 @@ static enum status fetch_singly(struct recovery *recovery, struct error *error)
                : fence_take_over(recovery->fence, blocked, &blocked->recovery->blockage, error);
 }
 
-/* Nobody blocks a task that resumes, so it has its own request and does not wait for the others. */
+/* A task that resumes is rarely blocked, so it has its own request and waits for no other. */
 static enum status fetch_offsets(struct recovery *recovery, struct error *error)
 {
     const struct environment *env = recovery->env;

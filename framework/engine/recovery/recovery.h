@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Recovery: how a task gets from its assignment to its first record. A process start, a rebalance
- * and a failure all take this way, and nothing is taken over from memory: the committed offsets and
- * the changelog decide. The labels are those of docs/protocol.md.
+ * and a failure all take this way. The committed offsets and the changelog decide whether what the
+ * worker still holds is valid. The labels are those of docs/protocol.md.
  *
  *              R1, R2             R3, R4              R5 to R8           R9, R10
  *   OPENING ------------> FETCHING ----------> RESTORING ---------> READY ----------> RUNNING
@@ -15,8 +15,8 @@
  *   FETCHING   Wait until this worker's producer has fenced its predecessor, which had the same
  *              transactional id. Then fetch the stable committed offsets.
  *   RESTORING  Replay the changelog (restore.h), and compare the state with the offsets
- *              (reconcile.h). The open transaction of the task's previous owner can block this
- *              state and the one before. A takeover ends that transaction (fence.h).
+ *              (reconcile.h). The open transaction of the task's previous owner can block
+ *              FETCHING and RESTORING. A takeover ends that transaction (fence.h).
  *   READY      Assign the inputs, and *claim* the task: commit its offsets and a commit marker in a
  *              transaction that processes nothing. From then on they name this worker.
  *   SUSPENDED  Revoked, but store, lock and memory are kept, because most tasks come back at once.
