@@ -177,20 +177,21 @@ class Payments:
         command(*self.topology("produce", database.ways[0]), self.topic, "--format", "key-value",
                 input="".join(f'{key}\t{{"id":{n},"amount":{amount}}}\n' for n, (key, amount) in enumerate(payments)))
 
-    def topology(self, what, way):
+    def topology(self, what, way, system="leat"):
         """The command, for a new application. Its batches end by their size alone, as those of the loop do."""
+        programs = ROOT / self.bench.options.before if system == "before" else self.bench.programs
         file = self.bench.work / "outlet.json"
         file.write_text(json.dumps({
-            "application": self.bench.fresh("bench"), "operator_directories": [str(self.bench.programs / "operators")],
+            "application": self.bench.fresh("bench"), "operator_directories": [str(programs / "operators")],
             "sources": {"in": {"topic": self.topic}},
             "sinks": {"out": {"from": "in", "use": self.database.name, "params": {**self.database.params, "write": way.write},
                               "commit": {"records": self.database.batch, "interval": "10s"}}}}))
-        return [self.bench.programs / "topology", what, file, "--broker", self.broker.place]
+        return [programs / "topology", what, file, "--broker", self.broker.place]
 
     def drain(self, way, system):
         """Seconds from exec to exit."""
         database = self.database
-        argv = [*self.topology("run", way), "--until-end"] if system == "leat" else [
+        argv = [*self.topology("run", way, system), "--until-end"] if system != "loop" else [
             self.bench.programs / f"raw_{database.name}", self.broker.address, self.topic, PARTITIONS, database.batch, way.loop,
             database.where]
         database.begin()
@@ -206,6 +207,8 @@ class Payments:
     def runs(self, way):
         """Those of each system; they take turns."""
         runs = {"loop": [], "leat": []} if way.loop and self.broker.kind == "kafka" else {"leat": []}
+        if self.bench.options.before:
+            runs["before"] = []
         for _ in range(self.bench.options.repetitions):
             for system, done in runs.items():
                 done.append(self.drain(way, system))
@@ -226,13 +229,19 @@ def show(way, runs, aim):
     for system, done in runs.items():
         print(f"{f'{way.name}, {system}':28}" + "".join(f"{median(done, name):12.2f}" for name in ("wall", "client", "server"))
               + f"{1e6 / median(done, 'cpu'):18,.0f}   {'yes' if all(run['exact'] for run in done) else 'NO'}", flush=True)
-    for name, title in (("wall", "wall time"), ("cpu", "CPU time")) if "loop" in runs else ():
-        if min(run[name] for done in runs.values() for run in done) <= 0:
-            print(f"    leat / loop, speed by {title}: not known, a run was no longer than a start; raise --records")
+    for other, least in ("loop", aim), ("before", 0.9):
+        if other in runs:
+            compare(runs, other, least)
+
+
+def compare(runs, other, aim):
+    for name, title in ("wall", "wall time"), ("cpu", "CPU time"):
+        if min(run[name] for run in runs[other] + runs["leat"]) <= 0:
+            print(f"    leat / {other}, speed by {title}: not known, a run was no longer than a start; raise --records")
             continue
-        ratio = median(runs["loop"], name) / median(runs["leat"], name)
-        pairs = [loop[name] / leat[name] for loop, leat in zip(runs["loop"], runs["leat"])]
-        print(f"    leat / loop, speed by {title}: {ratio:.2f} (pairs {min(pairs):.2f}-{max(pairs):.2f}); "
+        ratio = median(runs[other], name) / median(runs["leat"], name)
+        pairs = [theirs[name] / leat[name] for theirs, leat in zip(runs[other], runs["leat"])]
+        print(f"    leat / {other}, speed by {title}: {ratio:.2f} (pairs {min(pairs):.2f}-{max(pairs):.2f}); "
               f"aim >= {aim}: {'met' if ratio >= aim else 'not met'}", flush=True)
 
 
