@@ -83,10 +83,14 @@ static void deliver(struct kafka_consumer *consumer, struct kafka_slot *slot,
 
 static void kafka_release(struct consumer *base, struct broker_record *record)
 {
-    ensure(record->handle != NULL && of(base)->records > 0);
+    struct kafka_consumer *consumer = of(base);
+    ensure(record->handle != NULL && consumer->records > 0);
     free((void *)(uintptr_t)record->headers);
-    rd_kafka_message_destroy(record->handle);
-    of(base)->records--;
+    bool parsing = atomic_load_explicit(&consumer->member.parsing, memory_order_relaxed) ||
+                   atomic_load_explicit(&consumer->reader.parsing, memory_order_relaxed);
+    kafka_used_add(&consumer->used, record->handle,
+                   parsing ? consumer->broker->prefetch_size / 2 : 0);
+    consumer->records--;
     record->handle = NULL;
     record->headers = NULL;
 }
@@ -407,6 +411,7 @@ static void close_idle_reader(struct kafka_consumer *consumer)
             return;
         }
     }
+    kafka_used_free(&consumer->used);
     kafka_handle_close(&consumer->reader);
 }
 
@@ -465,6 +470,7 @@ static void kafka_close(struct consumer *base)
 {
     struct kafka_consumer *consumer = of(base);
     ensure(consumer->records == 0); /* their handle cannot be destroyed under them */
+    kafka_used_finish(&consumer->used);
     consumer->closing = true;
     struct error error;
     (void)replace_slots(consumer, NULL, 0, &error);

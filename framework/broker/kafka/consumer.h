@@ -7,6 +7,7 @@
 
 #include "broker/kafka/handle.h"
 #include "broker/kafka/slots.h"
+#include "broker/kafka/used.h"
 
 struct kafka_consumer {
     struct consumer base;
@@ -15,6 +16,7 @@ struct kafka_consumer {
     struct kafka_handle reader; /* rk NULL: nothing to read yet */
     rd_kafka_queue_t *queue;    /* for all slots but restore */
     struct kafka_refill refill; /* of that queue */
+    struct kafka_used used;
     struct kafka_slots slots;
     char *group;
     rd_kafka_consumer_group_metadata_t *metadata;

@@ -17,6 +17,7 @@
 enum {
     DESTROY_LIMIT_MS = 20000,
     FETCH_SIZE_MAX = 52428800,
+    SMALL_FETCH_SIZE = 64 << 10,
     TROUBLE_AGAIN_MS = 5000,
     QUOTA_AGAIN_MS = 30000
 };
@@ -351,8 +352,9 @@ static void note_partitions(struct kafka_handle *handle)
    until somebody asks for records: docs/architecture.md. */
 static void hold_fetch(const struct kafka_handle *handle, size_t size)
 {
-    enum { SMALL_SIZE = 64 << 10, LONGEST_MS = 10 };
-    for (int ms = 0; size < SMALL_SIZE && ms < LONGEST_MS && atomic_load(&handle->busy); ms++) {
+    enum { LONGEST_MS = 10 };
+    for (int ms = 0; size < SMALL_FETCH_SIZE && ms < LONGEST_MS && atomic_load(&handle->busy);
+         ms++) {
         clock_sleep_ms(clock_system(), 1);
     }
 }
@@ -385,10 +387,23 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         note_round_trip(handle->broker, rtt);
     } else if (key == ADD_PARTITIONS) {
         note_partitions(handle);
+    } else if (key == FETCH && size >= SMALL_FETCH_SIZE) {
+        atomic_store_explicit(&handle->parsing, true, memory_order_relaxed);
     } else if (key == FETCH && code == RD_KAFKA_RESP_ERR_NO_ERROR &&
                rd_kafka_version() == KAFKA_MEASURED_VERSION) {
         hold_fetch(handle, size);
     }
+    return RD_KAFKA_RESP_ERR_NO_ERROR;
+}
+
+static rd_kafka_resp_err_t on_request(rd_kafka_t *rk, int fd, const char *name, int32_t id,
+                                      int16_t key, int16_t version, int32_t correlation,
+                                      size_t size, void *opaque)
+{
+    (void)rk, (void)fd, (void)name, (void)id, (void)key, (void)version, (void)correlation;
+    (void)size;
+    struct kafka_handle *handle = opaque;
+    atomic_store_explicit(&handle->parsing, false, memory_order_relaxed);
     return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
 
@@ -397,6 +412,9 @@ static rd_kafka_resp_err_t on_new(rd_kafka_t *rk, const rd_kafka_conf_t *conf, v
 {
     ensure(opaque != NULL);
     (void)conf, (void)words, (void)size;
+    rd_kafka_resp_err_t code =
+        rd_kafka_interceptor_add_on_request_sent(rk, "leat", on_request, opaque);
+    ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
     return rd_kafka_interceptor_add_on_response_received(rk, "leat", on_response, opaque);
 }
 
@@ -484,6 +502,7 @@ void kafka_handle_close(struct kafka_handle *handle)
 
     rd_kafka_destroy(handle->rk); /* closes a member too */
     handle->rk = NULL;
+    atomic_store(&handle->parsing, false);
 
     ensure(!watched || (eventfd_write(event, 1) == 0 && pthread_join(thread, NULL) == 0));
     if (event >= 0) {
