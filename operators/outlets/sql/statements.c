@@ -3,6 +3,8 @@
 
 #include "record/utf8.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -123,10 +125,9 @@ static bool make_number(leat_context *ctx, struct query_value *value)
 /* Whether every database prints the number as the string has it. */
 static bool keeps_spelling(leat_bytes string, const struct query_value *number)
 {
-    enum { INT64_DIGITS = 18 };
-    const char *text = number->bytes.data;
-    return string.size == number->bytes.size && string.size <= INT64_DIGITS &&
-           strpbrk(text, ".eE") == NULL && strcmp(text, "-0") != 0;
+    char printed[sizeof "-9223372036854775808"];
+    int size = snprintf(printed, sizeof printed, "%lld", strtoll(number->bytes.data, NULL, 10));
+    return (size_t)size == string.size && memcmp(printed, string.data, string.size) == 0;
 }
 
 /* `other` is the name of the number that the string is compared with. */

@@ -138,6 +138,7 @@ static void check_numbers_beside_strings(const struct database *database)
         "FROM one WHERE :value.b BETWEEN :value.c AND :value.a",
         "FROM one WHERE (:value.a, 0) > (:value.b, 0)",
         "FROM (SELECT :value.a AS a, :value.b AS b) x WHERE a > b",
+        "FROM (SELECT :value.a AS a, :value.b AS b) x WHERE a > b AND a >= b",
     };
     static const char question[] = "SELECT k FROM found ORDER BY k";
     static const char records[] =
@@ -165,7 +166,7 @@ static void check_compared_aliases(const struct database *database)
 {
     static const char *const writes[] = {
         "INSERT INTO found SELECT a FROM (SELECT :value.a AS a, :value.b AS b) x WHERE a > b",
-        "INSERT INTO found SELECT x.* FROM (SELECT :value.a AS a) x, (SELECT :value.b AS b) y "
+        "INSERT INTO found SELECT ALL x.* FROM (SELECT :value.a AS a) x, (SELECT :value.b AS b) y "
         "WHERE a > b",
     };
     for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
@@ -174,6 +175,8 @@ static void check_compared_aliases(const struct database *database)
                      "failed at 0: in place of its alias");
         cases_expect_rows(database, writes[i], "k {\"a\":\"10\",\"b\":9}\nk {\"a\":\"8\",\"b\":9}",
                           "SELECT k FROM found", "10");
+        cases_expect(database, PARAMS("write", writes[i]),
+                     "k {\"a\":\"-1700000000000000000\",\"b\":9}", "written");
     }
     (void)database->ask("DELETE FROM found");
     cases_expect_rows(database,

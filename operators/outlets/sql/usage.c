@@ -510,9 +510,9 @@ static void note_alias_comparison(const struct syntax *s, size_t alias, struct u
             use->comparison = sign;
             use->subject = i < sign || !is(s, sign, ORDER);
             use->by_order = true;
-        } else if (used || (is(s, i, "*") && is(s, i - 1, "SELECT DISTINCT , ."))) {
-            use->reused = true;
         }
+        bool all_columns = is(s, i, "*") && is(s, i + 1, "FROM ,");
+        use->reused = use->reused || all_columns || (used && !is(s, sign, ORDERING));
     }
 }
 
