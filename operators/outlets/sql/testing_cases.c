@@ -116,7 +116,7 @@ static void check_comparisons(const struct database *database)
         "null {\"b\":1" OTHERS;
     (void)database->ask("CREATE TABLE one (name varchar(9))");
     (void)database->ask("INSERT INTO one VALUES ('5')");
-    (void)database->ask("CREATE TABLE found (k varchar(9))");
+    (void)database->ask("CREATE TABLE found (k varchar(20))");
     for (size_t i = 0; i < sizeof sources / sizeof *sources; i++) {
         char write[200];
         (void)snprintf(write, sizeof write, "INSERT INTO found SELECT :key %s", sources[i]);
