@@ -109,9 +109,11 @@ class Csv(Case):
                    warns=['line 3: column "a" has text, but a cell like 0E8', '"NA" stays text'])
         self.reads("t.csv", "a,b\n12,0e0\n0E8,3E8\n", ['{"a":12,"b":0e0}', '{"a":0E8,"b":3E8}'],
                    warns=['line 3: column "a" has a cell like 0E8'])
-        self.reads("t.csv", "a,b,c\n10001,007,0.50\n00501,12,0123\n", ['{"a":10001,"b":"007","c":0.50}', '{"a":"00501","b":12,"c":"0123"}'],
+        self.reads("t.csv", "a,b,c\n10001,007,0.50\n00501,12,0123\n",
+                   ['{"a":10001,"b":"007","c":0.50}', '{"a":"00501","b":12,"c":"0123"}'],
                    warns=['line 3: column "a" has codes'])
-        self.reads("t.csv", "a,b\n,true\nTRUE,maybe\nfalse,\n", ['{"a":null,"b":"true"}', '{"a":"TRUE","b":"maybe"}', '{"a":"false","b":null}'],
+        self.reads("t.csv", "a,b\n,true\nTRUE,maybe\nfalse,\n",
+                   ['{"a":null,"b":"true"}', '{"a":"TRUE","b":"maybe"}', '{"a":"false","b":null}'],
                    warns=['line 3: column "a" has only true and false'])
         self.reads("t.csv", 'a, b, c\n1, 2, "x, y"\n3, , z\n', ['{"a":1,"b":2,"c":"x, y"}', '{"a":3,"b":null,"c":" z"}'],
                    warns=["line 3: the blanks around"])
