@@ -85,11 +85,10 @@ static void kafka_release(struct consumer *base, struct broker_record *record)
 {
     struct kafka_consumer *consumer = of(base);
     ensure(record->handle != NULL && consumer->records > 0);
-    free((void *)(uintptr_t)record->headers);
     bool parsing = atomic_load_explicit(&consumer->member.parsing, memory_order_relaxed) ||
                    atomic_load_explicit(&consumer->reader.parsing, memory_order_relaxed);
-    kafka_used_add(&consumer->used, record->handle,
-                   parsing ? consumer->broker->prefetch_size / 2 : 0);
+    kafka_used_add(&consumer->used, record, parsing ? consumer->broker->prefetch_size / 2 : 0);
+    free((void *)(uintptr_t)record->headers);
     consumer->records--;
     record->handle = NULL;
     record->headers = NULL;

@@ -5,14 +5,18 @@
 
 #include <string.h>
 
-void kafka_used_add(struct kafka_used *used, rd_kafka_message_t *record, int64_t limit)
+void kafka_used_add(struct kafka_used *used, const struct broker_record *record, int64_t limit)
 {
-    used->size += (int64_t)(record->key_len + record->len) + KAFKA_RECORD_OVERHEAD;
+    rd_kafka_message_t *message = record->handle;
+    used->size += (int64_t)(message->key_len + message->len) + KAFKA_RECORD_OVERHEAD;
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        used->size += (int64_t)(strlen(record->headers[i].name) + record->headers[i].value.size);
+    }
     if (used->size < limit) {
-        memcpy(buffer_extend(&used->records, sizeof(void *)), (void *)&record, sizeof(void *));
+        memcpy(buffer_extend(&used->records, sizeof(void *)), (void *)&message, sizeof(void *));
         return;
     }
-    rd_kafka_message_destroy(record);
+    rd_kafka_message_destroy(message);
     kafka_used_free(used);
 }
 

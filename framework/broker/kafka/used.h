@@ -8,8 +8,7 @@
 #define LEAT_BROKER_KAFKA_USED_H
 
 #include "base/bytes.h"
-
-#include <librdkafka/rdkafka.h>
+#include "broker/broker.h"
 
 /** All zero is empty. */
 struct kafka_used {
@@ -17,8 +16,8 @@ struct kafka_used {
     int64_t size;          /* of their memory */
 };
 
-/** Takes the record. It frees all records unless they have less than `limit` bytes. */
-void kafka_used_add(struct kafka_used *used, rd_kafka_message_t *record, int64_t limit);
+/** Takes the record's handle. It frees all records unless they have less than `limit` bytes. */
+void kafka_used_add(struct kafka_used *used, const struct broker_record *record, int64_t limit);
 /** Frees the records. A handle cannot be destroyed while one of its records lives. */
 void kafka_used_free(struct kafka_used *used);
 void kafka_used_finish(struct kafka_used *used);
