@@ -84,7 +84,12 @@ static void check_stream(uint8_t choice, struct bytes bytes)
     if (status != STATUS_OK) {
         fuzz_check_refusal(status, &error);
     }
-    ensure(!options.raw || bytes_equal((struct bytes){window.text, window.size}, bytes));
+    /* Raw bytes pass whole, unless they are a known binary file, of which none pass. */
+    if (options.raw && status == STATUS_OK) {
+        ensure(bytes_equal((struct bytes){window.text, window.size}, bytes));
+    } else if (options.raw) {
+        ensure(window.size == 0 && strstr(error.text, "this is no text but ") != NULL);
+    }
     stream_close(stream);
     (void)close(file);
 }
