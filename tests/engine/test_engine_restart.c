@@ -210,12 +210,24 @@ Test(engine_restart, takes_no_turns_if_flush_interval_is_set)
     run_expect_log(&run, "restored records=0 ");
 }
 
+/* `topology state` sees only what the store has committed. */
+static void await_in_store(const char *key)
+{
+    char *command = memory_format(
+        LEAT_BINARY_DIR "/topology state topology.json get n/a %s >/dev/null 2>&1", key);
+    for (int tries = 0; system(command) != 0; tries++) { // NOLINT(cert-env33-c)
+        cr_assert_lt(tries, 1000, "the store has not committed %s", key);
+        run_pause(100);
+    }
+    free(command);
+}
+
 Test(engine_restart, commits_a_large_store_when_the_input_pauses)
 {
     rewrite_store(1);
     run_start(&run, NULL);
     run_await(&run, "out", 1);
-    run_pause(900);
+    await_in_store("x");
     say("kill once");
     cr_assert_eq(run_wait(&run), -SIGKILL, "%s", run.log);
     run_all(&run, NULL);

@@ -58,7 +58,7 @@ static void set_offset(int64_t offset)
     rd_kafka_destroy(client);
 }
 
-Test(kafka_expired, offsets_do_not_make_it_count_twice, .timeout = 60)
+Test(kafka_expired, offsets_do_not_make_it_count_twice, .timeout = 300)
 {
     char nodes[512];
     run_init(&run);

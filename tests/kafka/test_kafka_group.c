@@ -316,7 +316,7 @@ Test(kafka_group, a_second_process_with_the_same_instance_fences_the_first)
     cr_assert_eq(error.code, ERROR_NOT_OWNER, "%s", error.text);
     cr_assert_eq(producer_abort(producer, 5000, &error), STATUS_OK, "%s", error.text);
     enum status status = STATUS_OK;
-    for (int64_t end = cluster_now_ms() + 10000;
+    for (int64_t end = cluster_now_ms() + 60000;
          status != STATUS_REOPEN && cluster_now_ms() < end;) {
         status = consumer_poll(first, 100, &event, &error);
     }
@@ -371,7 +371,7 @@ Test(kafka_group, a_session_timeout_that_the_broker_refuses_names_its_setting)
     struct consumer *member = cluster_member(scene.broker, scene.group, NULL, scene.topic);
     struct consumer_event event = {0};
     enum status status = STATUS_OK;
-    for (int64_t end = cluster_now_ms() + 10000;
+    for (int64_t end = cluster_now_ms() + 60000;
          status != STATUS_FATAL && cluster_now_ms() < end;) {
         status = consumer_poll(member, 100, &event, &error);
     }

@@ -235,7 +235,6 @@ Test(broker_local_group, a_transaction_that_is_too_old_is_refused)
     struct producer *producer = step_producer(broker, "id", PATIENCE_MS);
     must(producer_begin(producer, &error));
     step_send(producer, "t", 0, NULL, "x");
-    step_flush(producer, PATIENCE_MS);
     clock_sleep_ms(clock_system(), 60);
     must_be(STATUS_REOPEN, producer_commit(producer, 1000, &error));
     cr_assert_eq(error.code, ERROR_FENCED);

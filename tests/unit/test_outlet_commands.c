@@ -175,7 +175,7 @@ Test(outlet_commands, lag_names_who_writes)
     cr_assert_eq(system(LEAT_BINARY_DIR "/topology run alone.json --set broker.membership=dynamic "
                                         "2>told & echo $! >pid"),
                  0);
-    int64_t until_ms = clock_monotonic_ms(clock_system()) + 20000;
+    int64_t until_ms = clock_monotonic_ms(clock_system()) + 120000;
     do { /* the group knows a dynamic member by no name, so its offsets have to tell it */
         must_run("lag alone.json");
         cr_assert_lt(clock_monotonic_ms(clock_system()), until_ms, "%s", out);

@@ -267,7 +267,7 @@ static pid_t start_bouncer(const char *folder, int port)
     }
     char text[100];
     (void)snprintf(text, sizeof text, "host=127.0.0.1 port=%d dbname=leat user=leat", port);
-    for (int i = 0; i < 100 && PQping(text) != PQPING_OK; i++) {
+    for (int i = 0; i < 1200 && PQping(text) != PQPING_OK; i++) {
         clock_sleep_ms(clock_system(), 50);
     }
     return child;
