@@ -21,6 +21,8 @@
  *     ^            |               |                     |
  *     +------------+---------------+---------------------+  transaction_abort
  *
+ * Before step 3, guard_keys ends the run if two tasks share a key (key_guard.h).
+ *
  * OFFERED means that the offsets are sent, and has nothing to do with an offered assignment.
  *
  * process.c commits after a record or timer if the transaction is due, worker.c when the input is

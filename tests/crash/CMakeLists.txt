@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The real binary under SIGKILL, SIGSTOP, cut cables and single faults. `tests/crash/crash.py --help` for more
-# of it. The gate has a few kills with fixed seeds, and scripts/prove all that has the label `crash`.
+# of it. The gate has a few kills with fixed seeds, and scripts/prove all that has the label `prove`.
 if(NOT TARGET topology)
     return()
 endif()
