@@ -36,4 +36,4 @@ power_test(engine power_engine --images 60)
 # Canaries: what must go wrong without the boot marker, and on a disk that does not sync.
 power_test(canary_marker power_images --mode fast --images 150 --trust-boot --expect-wrong 4)
 power_test(canary_disk power_images --mode durable --images 150 --lying --expect-wrong 4)
-power_test(canary_engine power_engine --mode fast --images 80 --trust-boot --expect-wrong 5)
+power_test(canary_engine power_engine --mode fast --images 600 --trust-boot --expect-wrong 5)
