@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -46,6 +47,8 @@ static pid_t worker_start(const char *program, int number, uint64_t seed)
     char *arguments[] = {(char *)(uintptr_t)program, directory, words[0], words[1], NULL};
     pid_t child = fork();
     if (child == 0) {
+        /* A worker that outlived a failure would keep ctest waiting until its timeout. */
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
         (void)execv(program, arguments);
         _exit(127);
     }
