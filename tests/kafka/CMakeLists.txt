@@ -31,7 +31,11 @@ add_dependencies(test_kafka_slow topology engine_script)
 add_dependencies(test_kafka_time topology engine_script)
 add_dependencies(test_kafka_expired topology engine_script engine_pure)
 
-foreach(example word_count payments orders sensors payments_hourly clickstream inventory fraud ledger)
+set(examples word_count payments orders sensors payments_hourly clickstream inventory ledger)
+if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # It links leat::testing, which an instrumented build does not install.
+    list(APPEND examples fraud)
+endif()
+foreach(example ${examples})
     leat_add_script_test(kafka_example_${example} LABEL kafka
         COMMAND "${PROJECT_SOURCE_DIR}/tests/examples/examples.py" ${example}
         --kafka "127.0.0.1:${kafka_port}")
