@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Over an open transaction the coordinator answers the first InitProducerId with
- * CONCURRENT_TRANSACTIONS while it aborts, and librdkafka sleeps 500 ms before it asks again. A
- * scratch handle that is given up after a slice, and another one, find the abort done: 50 ms
- * instead. The slices double, so that a slow cluster is not asked again and again; after a second
- * the handle at hand waits in the ordinary way.
+ * CONCURRENT_TRANSACTIONS while it aborts, and librdkafka sleeps 500 ms before it asks again. A new
+ * handle asks at once and finds the abort done: 50 ms instead.
+ *
+ * A handle is replaced only during that sleep. At any other time its request may be under way, and
+ * would fence the new handle if it arrived second.
  */
 #include "broker/kafka/fence.h"
 
@@ -14,11 +15,20 @@
 
 enum {
     FIRST_SLICE_MS = 40,
-    SCRATCH_LIMIT_MS = 1000,
+    ASLEEP_MS = 300, /* A handle that is younger cannot have come to the end of that sleep. */
     TAKE_OVER_MS = 1000,
     FIRST_WARNING_MS = 5000,
     WARN_AGAIN_MS = 30000
 };
+
+/* `aborting`: the coordinator has fenced the last owner and is ending its transaction. */
+static enum status await_epoch(struct kafka_handle *handle, int slice_ms, const char *what,
+                               bool *aborting, struct error *error)
+{
+    rd_kafka_error_t *answer = rd_kafka_init_transactions(handle->rk, slice_ms);
+    *aborting = rd_kafka_error_code(answer) == RD_KAFKA_RESP_ERR_CONCURRENT_TRANSACTIONS;
+    return kafka_error_take(error, answer, what);
+}
 
 enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker,
                         struct kafka_use use, const atomic_bool *stop, struct error *error)
@@ -26,12 +36,12 @@ enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker
     ensure(use.transactional_id != NULL && handle->rk == NULL);
     AUTO_FREE char *what = memory_format("fencing transactional.id %s", use.transactional_id);
     int64_t begin = clock_monotonic_ms(clock_system());
-    int64_t slice = kafka_patience(broker, FIRST_SLICE_MS, KAFKA_CONNECT_TRIPS);
+    int64_t opened_ms = 0; /* since `begin` */
     int64_t warn_ms = FIRST_WARNING_MS;
-    for (;;) {
+    for (int slice_ms = FIRST_SLICE_MS;;) {
         TRY(handle->rk == NULL ? kafka_handle_open(handle, broker, use, error) : STATUS_OK);
-        enum status status = kafka_error_take(
-            error, rd_kafka_init_transactions(handle->rk, kafka_timeout(slice)), what);
+        bool aborting = false;
+        enum status status = await_epoch(handle, slice_ms, what, &aborting, error);
         if (status == STATUS_OK) {
             return STATUS_OK;
         }
@@ -49,11 +59,10 @@ enum status kafka_fence(struct kafka_handle *handle, struct broker_kafka *broker
                      "transaction.state.log.replication.factor or transaction.state.log.min.isr",
                      error->text);
         }
-        if (waited_ms < SCRATCH_LIMIT_MS) {
+        if (aborting && waited_ms - opened_ms < ASLEEP_MS) {
             kafka_handle_close(handle);
-            slice *= 2;
-        } else {
-            slice = TAKE_OVER_MS;
+            opened_ms = waited_ms;
+            slice_ms *= 2; /* A slow abort gets three new handles at most. */
         }
     }
 }
@@ -68,13 +77,10 @@ enum status kafka_take_over(struct broker *base, const char *id, struct error *e
     int64_t end = clock_monotonic_ms(clock_system()) +
                   kafka_patience(broker, TAKE_OVER_MS, KAFKA_CONNECT_TRIPS);
     for (;;) {
-        rd_kafka_error_t *answer = rd_kafka_init_transactions(handle.rk, FIRST_SLICE_MS);
-        /* With this code, the coordinator has fenced the owner and is ending its transaction. */
-        bool ending = answer != NULL &&
-                      rd_kafka_error_code(answer) == RD_KAFKA_RESP_ERR_CONCURRENT_TRANSACTIONS;
-        enum status status = kafka_error_take(error, answer, id);
-        if (ending || status != STATUS_RETRY || clock_monotonic_ms(clock_system()) >= end) {
-            return ending ? STATUS_OK : status;
+        bool aborting = false;
+        enum status status = await_epoch(&handle, FIRST_SLICE_MS, id, &aborting, error);
+        if (aborting || status != STATUS_RETRY || clock_monotonic_ms(clock_system()) >= end) {
+            return aborting ? STATUS_OK : status;
         }
     }
 }
