@@ -350,11 +350,10 @@ static void note_partitions(struct kafka_handle *handle)
 /* librdkafka fetches again as soon as it has an answer. With a live input that is a request for
    every few records, and those during a commit only slow the commit down. So a small answer waits
    until somebody asks for records: docs/architecture.md. */
-static void hold_fetch(const struct kafka_handle *handle, size_t size)
+static void hold_fetch(const struct kafka_handle *handle)
 {
     enum { LONGEST_MS = 10 };
-    for (int ms = 0; size < SMALL_FETCH_SIZE && ms < LONGEST_MS && atomic_load(&handle->busy);
-         ms++) {
+    for (int ms = 0; ms < LONGEST_MS && atomic_load(&handle->busy); ms++) {
         clock_sleep_ms(clock_system(), 1);
     }
 }
@@ -391,7 +390,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         atomic_store_explicit(&handle->parsing, true, memory_order_relaxed);
     } else if (key == FETCH && code == RD_KAFKA_RESP_ERR_NO_ERROR &&
                rd_kafka_version() == KAFKA_MEASURED_VERSION) {
-        hold_fetch(handle, size);
+        hold_fetch(handle);
     }
     return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
