@@ -18,7 +18,8 @@ set(kafka_slow_options prove timed) # Its transactions last a second.
 foreach(name kafka_log kafka_group kafka_producer)
     set(${name}_options TIMED)
 endforeach()
-foreach(name kafka_log kafka_group kafka_producer kafka_fence kafka_contract kafka_slow kafka_expired kafka_time)
+foreach(name kafka_log kafka_group kafka_producer kafka_fence kafka_leave kafka_contract kafka_slow
+    kafka_expired kafka_time)
     leat_add_test(${name} LABEL kafka ${${name}_options}
         SOURCES kafka_cluster.c ${${name}_sources} LINK test_support leat_broker)
     target_include_directories(test_${name} PRIVATE ../unit)

@@ -11,8 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PATIENCE_MS = 60000 };
-
 static struct error error;
 
 int64_t cluster_now_ms(void)

@@ -8,6 +8,7 @@
 #ifndef LEAT_TESTS_KAFKA_CLUSTER_H
 #define LEAT_TESTS_KAFKA_CLUSTER_H
 
+#include "../unit/eventually.h"
 #include "broker/broker.h"
 
 enum { NAME_SIZE = 64 };
@@ -49,7 +50,7 @@ void cluster_restore_to_end(struct consumer *consumer, uint32_t slot, char *text
 /** A member of a group that reads one topic. */
 struct consumer *cluster_member(struct broker *broker, const char *group, const char *instance,
                                 const char *topic);
-/** Polls until an event of that kind, at most 15 s; releases records that come before. */
+/** Polls until an event of that kind, at most 60 s; releases records that come before. */
 struct consumer_event cluster_await(struct consumer *consumer, enum consumer_event_kind kind);
 /** Answers ASSIGNED: slot = partition, from these offsets (NULL: 0). */
 void cluster_take(struct consumer *consumer, const struct consumer_event *assigned,

@@ -12,7 +12,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-enum { INIT_PRODUCER_ID = 22, LATE_MS = 1000, PATIENCE_MS = 60000 };
+enum { INIT_PRODUCER_ID = 22, LATE_MS = 1000 };
 
 static struct error error;
 
@@ -25,7 +25,8 @@ static struct {
     size_t size;
 } held;
 
-/* This takes the place of the C library's function for librdkafka, which sends a request a call. */
+/* This takes the place of the C library's function for librdkafka, which sends a request a call.
+   It sees no request under TLS, so these tests need a broker without. */
 __attribute__((visibility("default"))) ssize_t sendmsg(int fd, const struct msghdr *message,
                                                        int flags)
 {
@@ -80,6 +81,7 @@ Test(kafka_fence, a_late_first_request_does_not_fence_its_own_producer)
     char topic[NAME_SIZE], id[NAME_SIZE];
     cluster_topic(broker, topic, 1, NULL, 0);
     cluster_name(id, "id");
+    producer_close(cluster_producer(broker, id)); /* A new coordinator would refuse the request. */
     assert_writes(open_late(broker, id, 1), topic);
     broker_close(broker);
 }
@@ -87,9 +89,7 @@ Test(kafka_fence, a_late_first_request_does_not_fence_its_own_producer)
 /* The first request is answered with CONCURRENT_TRANSACTIONS, so there is a second. */
 Test(kafka_fence, nor_does_a_late_second_request_over_an_open_transaction)
 {
-    struct broker_settings settings = cluster_settings();
-    settings.transaction_timeout_ms = PATIENCE_MS;
-    struct broker *broker = cluster_open_with(&settings);
+    struct broker *broker = cluster_open();
     char topic[NAME_SIZE], id[NAME_SIZE];
     cluster_topic(broker, topic, 1, NULL, 0);
     cluster_name(id, "id");

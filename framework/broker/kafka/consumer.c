@@ -477,8 +477,7 @@ static void kafka_close(struct consumer *base)
         rd_kafka_queue_destroy(consumer->queue);
     }
     kafka_handle_close(&consumer->reader);
-    kafka_group_forget(consumer);
-    kafka_handle_close(&consumer->member);
+    kafka_group_close(consumer);
     free(consumer->group);
     free(consumer);
 }

@@ -24,6 +24,7 @@ struct kafka_consumer {
     bool reported;                      /* the caller has seen it */
     bool answered;                      /* the last assignment was, by consumer_assign */
     bool lost;                          /* librdkafka said so once; its flag is cleared by assign */
+    bool dynamic;                       /* a member without a group.instance.id */
     bool closing, uncommitted;
     size_t records;
     struct broker_partition *partitions; /* of the last assignment */
@@ -36,8 +37,8 @@ enum status kafka_group_join(struct kafka_consumer *consumer,
 /** Assigns the slots that the member reads, each at its next offset. */
 enum status kafka_group_assign(struct kafka_consumer *consumer, struct error *error);
 enum status kafka_group_unassign(struct kafka_consumer *consumer, struct error *error);
-/** Drops what was recorded of the last assignment, its metadata included. */
-void kafka_group_forget(struct kafka_consumer *consumer);
+/** Closes `member`, at any stage of a rebalance. Only a dynamic member leaves the group. */
+void kafka_group_close(struct kafka_consumer *consumer);
 /** Operations of the seam. */
 enum status kafka_committed(struct consumer *, struct broker_offset *, size_t, int64_t,
                             struct error *);

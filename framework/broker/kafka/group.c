@@ -11,6 +11,7 @@
  *    together with that assignment.
  */
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "broker/kafka/consumer.h"
 #include "broker/kafka/error.h"
@@ -23,7 +24,7 @@ static struct kafka_consumer *of(struct consumer *base)
     return (struct kafka_consumer *)base;
 }
 
-void kafka_group_forget(struct kafka_consumer *consumer)
+static void forget(struct kafka_consumer *consumer)
 {
     ensure(consumer->partition_count == 0 || consumer->partitions != NULL);
     for (size_t i = 0; i < consumer->partition_count; i++) {
@@ -52,8 +53,8 @@ static bool is_member(const struct kafka_consumer *consumer)
 static void record_assignment(struct kafka_consumer *consumer,
                               const rd_kafka_topic_partition_list_t *list)
 {
-    ensure(!consumer->closing && list != NULL);
-    kafka_group_forget(consumer);
+    ensure(list != NULL);
+    forget(consumer);
     ensure(consumer->metadata == NULL && !consumer->answered);
     size_t count = (size_t)list->cnt;
     consumer->partitions = memory_allocate((count + 1) * sizeof *consumer->partitions);
@@ -71,10 +72,10 @@ static void record_assignment(struct kafka_consumer *consumer,
 
 static void record_revocation(struct kafka_consumer *consumer)
 {
-    ensure(!consumer->closing && consumer->member.rk != NULL);
+    ensure(consumer->member.rk != NULL);
     bool unseen = consumer->rebalance == CONSUMER_ASSIGNED && !consumer->reported;
     if (unseen) { /* given and taken between two polls */
-        kafka_group_forget(consumer);
+        forget(consumer);
         consumer->rebalance = CONSUMER_NOTHING;
         rd_kafka_assign(consumer->member.rk, NULL);
         return;
@@ -91,9 +92,7 @@ static void on_rebalance(rd_kafka_t *rk, rd_kafka_resp_err_t code,
     struct kafka_handle *handle = opaque;
     struct kafka_consumer *consumer = handle->owner;
     ensure(consumer != NULL && consumer->member.rk == rk);
-    if (consumer->closing) {
-        rd_kafka_assign(rk, NULL);
-    } else if (code == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
+    if (code == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
         record_assignment(consumer, list);
         rd_kafka_topic_partition_list_t *nothing = rd_kafka_topic_partition_list_new(0);
         rd_kafka_assign(rk, nothing);
@@ -154,7 +153,7 @@ enum status kafka_group_assign(struct kafka_consumer *consumer, struct error *er
 enum status kafka_group_unassign(struct kafka_consumer *consumer, struct error *error)
 {
     ensure(consumer->member.rk != NULL);
-    kafka_group_forget(consumer);
+    forget(consumer);
     consumer->rebalance = CONSUMER_NOTHING;
     consumer->lost = false;
     return kafka_status(error, rd_kafka_assign(consumer->member.rk, NULL), NULL, "unassign");
@@ -227,7 +226,7 @@ enum status kafka_commit_offsets(struct consumer *base, const struct broker_offs
                  : kafka_status(error, code, NULL, "commit of group %s", consumer->group);
 }
 
-/* ---- Joining ---- */
+/* ---- Joining and leaving ---- */
 
 static enum status subscribe(struct kafka_consumer *consumer,
                              const struct consumer_options *options, struct error *error)
@@ -259,8 +258,41 @@ enum status kafka_group_join(struct kafka_consumer *consumer,
                                   .instance_id = options->instance_id,
                                   .set_callbacks = set_callbacks};
     consumer->member.owner = consumer;
+    consumer->dynamic = options->instance_id == NULL;
     TRY(kafka_handle_open(&consumer->member, consumer->broker, use, error));
     rd_kafka_poll_set_consumer(consumer->member.rk);
     consumer->queue = rd_kafka_queue_get_consumer(consumer->member.rk);
     return subscribe(consumer, options, error);
+}
+
+/* librdkafka sends LeaveGroup when a rebalance under way is over and its revocation is answered. It
+   empties the member id before it sends, and sends nothing while the coordinator is away. */
+static void leave(struct kafka_consumer *consumer)
+{
+    enum { REBALANCE_MS = 5000, ANSWER_MS = 1000 };
+    rd_kafka_t *rk = consumer->member.rk;
+    unsigned leaves = atomic_load(&consumer->member.leaves);
+    (void)rd_kafka_unsubscribe(rk);
+    int64_t end = clock_monotonic_ms(clock_system()) + REBALANCE_MS;
+    while (is_member(consumer) && clock_monotonic_ms(clock_system()) < end) {
+        (void)rd_kafka_assign(rk, NULL);
+        rd_kafka_message_t *unwanted = rd_kafka_consumer_poll(rk, 1);
+        if (unwanted != NULL) {
+            rd_kafka_message_destroy(unwanted);
+        }
+    }
+    end = clock_monotonic_ms(clock_system()) + kafka_patience(consumer->broker, ANSWER_MS, 1);
+    while (atomic_load(&consumer->member.leaves) == leaves &&
+           clock_monotonic_ms(clock_system()) < end) {
+        clock_sleep_ms(clock_system(), 1);
+    }
+}
+
+void kafka_group_close(struct kafka_consumer *consumer)
+{
+    if (consumer->member.rk != NULL && consumer->dynamic && is_member(consumer)) {
+        leave(consumer);
+    }
+    forget(consumer);
+    kafka_handle_close(&consumer->member);
 }

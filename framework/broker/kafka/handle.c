@@ -371,6 +371,7 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         FETCH,
         METADATA = 3,
         OFFSET_COMMIT = 8,
+        LEAVE_GROUP = 13,
         API_VERSIONS = 18,
         ADD_PARTITIONS = 24,
         ADD_OFFSETS = 25,
@@ -386,6 +387,8 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         note_round_trip(handle->broker, rtt);
     } else if (key == ADD_PARTITIONS) {
         note_partitions(handle);
+    } else if (key == LEAVE_GROUP) {
+        atomic_fetch_add(&handle->leaves, 1);
     } else if (key == FETCH && size >= SMALL_FETCH_SIZE) {
         atomic_store_explicit(&handle->parsing, true, memory_order_relaxed);
     } else if (key == FETCH && code == RD_KAFKA_RESP_ERR_NO_ERROR &&
@@ -499,7 +502,9 @@ void kafka_handle_close(struct kafka_handle *handle)
     pthread_t thread;
     bool watched = event >= 0 && pthread_create(&thread, NULL, watch, &watchdog) == 0;
 
-    rd_kafka_destroy(handle->rk); /* closes a member too */
+    /* librdkafka's own close of a group can hang during a rebalance. It waits for the answer to
+       some events, and drops the answer to others, whose sender then waits forever. */
+    rd_kafka_destroy_flags(handle->rk, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
     handle->rk = NULL;
     atomic_store(&handle->parsing, false);
 

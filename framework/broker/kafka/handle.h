@@ -44,6 +44,7 @@ struct kafka_handle {
     atomic_bool suspect; /* A request that writes got no answer, and may still arrive. */
     atomic_bool busy;    /* of a member: its owner does something else than wait for records */
     atomic_bool parsing; /* A large fetch response has come, and no request was sent since. */
+    atomic_uint leaves;  /* LeaveGroup requests that have ended, with or without an answer */
     /* Of the present transaction: when the broker first answered about its partitions (0 = not
        yet), and whether it refused them. */
     atomic_llong added_us;
@@ -111,7 +112,7 @@ enum status kafka_conf_set(rd_kafka_conf_t *conf, const char *name, const char *
 
 enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *broker,
                               struct kafka_use use, struct error *error);
-/** Destroys it (a member leaves its group first); nothing on a closed one. Bounded: see above. */
+/** Destroys it, without leaving a group; nothing on a closed one. Bounded: see above. */
 void kafka_handle_close(struct kafka_handle *handle);
 
 /** The value of a property as the user set it for `role`; NULL if it is not set. */
