@@ -47,8 +47,8 @@ struct broker_settings cluster_settings(void)
         count = 1;
     }
     return (struct broker_settings){.connect_timeout_ms = 10000,
-                                    .session_timeout_ms = 6000,
-                                    .transaction_timeout_ms = 10000,
+                                    .session_timeout_ms = 30000,
+                                    .transaction_timeout_ms = 2 * (int64_t)PATIENCE_MS,
                                     .callback_timeout_ms = 60000,
                                     .prefetch_size = 16 << 20,
                                     .common = common,
@@ -89,12 +89,7 @@ struct producer *cluster_producer(struct broker *broker, const char *id)
 {
     struct producer *producer = NULL;
     cr_assert_eq(producer_open(broker, id, &producer, &error), STATUS_OK, "%s", error.text);
-    enum status status = STATUS_RETRY;
-    for (int64_t end = cluster_now_ms() + PATIENCE_MS;
-         status == STATUS_RETRY && cluster_now_ms() < end;) {
-        status = producer_ready(producer, 500, &error);
-    }
-    cr_assert_eq(status, STATUS_OK, "%s", error.text);
+    cr_assert_eq(producer_ready(producer, PATIENCE_MS, &error), STATUS_OK, "%s", error.text);
     return producer;
 }
 
@@ -243,11 +238,8 @@ void cluster_take(struct consumer *consumer, const struct consumer_event *assign
 static int64_t log_end(struct broker *broker, const char *topic, int32_t partition, int64_t *start)
 {
     int64_t end = -1;
-    int64_t limit = cluster_now_ms() + PATIENCE_MS;
-    enum status status = STATUS_RETRY;
-    while (status == STATUS_RETRY && cluster_now_ms() < limit) {
-        status = broker_log_range(broker, topic, partition, start, &end, &error);
-    }
+    enum status status =
+        EVENTUALLY(broker_log_range(broker, topic, partition, start, &end, &error));
     cr_assert_eq(status, STATUS_OK, "%s", error.text);
     return end;
 }

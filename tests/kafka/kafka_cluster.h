@@ -13,7 +13,8 @@
 
 enum { NAME_SIZE = 64 };
 
-/** Settings of the tests: session 6 s, transactions 10 s, callbacks 60 s. */
+/** Settings of the tests. A transaction outlasts their patience, so its timeout cannot stand in for
+ *  a fencing. */
 struct broker_settings cluster_settings(void);
 /** Opens the broker; a failure fails the test. */
 struct broker *cluster_open(void);

@@ -30,7 +30,8 @@ ParameterizedTest(const size_t *number, broker_kafka, keeps_the_contract)
     const struct broker_contract_case *each = &broker_contract_cases[*number];
     char prefix[NAME_SIZE];
     cluster_name(prefix, "contract");
-    struct broker_contract contract = {.open = open_kafka, .prefix = prefix, .patience_ms = 15000};
+    struct broker_contract contract = {
+        .open = open_kafka, .prefix = prefix, .patience_ms = PATIENCE_MS};
     cr_log_info("%s", each->name);
     each->run(&contract);
 }

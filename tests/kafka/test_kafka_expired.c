@@ -36,7 +36,8 @@ static void delete_offsets(void)
     rd_kafka_queue_t *answers = rd_kafka_queue_new(client);
     rd_kafka_DeleteGroup_t *group = rd_kafka_DeleteGroup_new(in);
     rd_kafka_DeleteGroups(client, &group, 1, NULL, answers);
-    rd_kafka_event_t *answer = rd_kafka_queue_poll(answers, 10000);
+    rd_kafka_event_t *answer = rd_kafka_queue_poll(answers, PATIENCE_MS);
+    cr_assert_not_null(answer);
     size_t count = 0;
     const rd_kafka_group_result_t **results =
         rd_kafka_DeleteGroups_result_groups(rd_kafka_event_DeleteGroups_result(answer), &count);
@@ -85,6 +86,7 @@ Test(kafka_expired, offsets_do_not_make_it_count_twice, .timeout = 300)
     cr_assert_eq(run_with("--continue-from state"), 1, "%s", run.log);
     set_offset(1);
     cr_assert_eq(run_with("--continue-from offsets"), 0, "%s", run.log);
+    cluster_settle(run.broker, out, 0);
     run_expect(&run, out, "k=one\nk=x=1\n");
     run_finish(&run);
 }

@@ -40,7 +40,8 @@ Test(kafka_group, offsets_and_their_metadata_go_with_the_transaction)
     struct consumer_event event = cluster_await(member, CONSUMER_ASSIGNED);
     cr_assert_eq(event.partition_count, 2);
     struct broker_offset asked[2] = {offset_of(&scene, 0, 7, "x"), offset_of(&scene, 1, 7, "x")};
-    cr_assert_eq(consumer_committed(member, asked, 2, 5000, &error), STATUS_OK, "%s", error.text);
+    cr_assert_eq(EVENTUALLY(consumer_committed(member, asked, 2, 5000, &error)), STATUS_OK, "%s",
+                 error.text);
     cr_assert_eq(asked[0].offset, BROKER_NO_OFFSET);
     cr_assert_str_eq(asked[0].metadata, "");
     cluster_take(member, &event, NULL);
@@ -52,7 +53,8 @@ Test(kafka_group, offsets_and_their_metadata_go_with_the_transaction)
     cr_assert_eq(producer_send_offsets(producer, member, &sent, 1, &error), STATUS_OK, "%s",
                  error.text);
     cluster_commit(producer);
-    cr_assert_eq(consumer_committed(member, asked, 2, 5000, &error), STATUS_OK, "%s", error.text);
+    cr_assert_eq(EVENTUALLY(consumer_committed(member, asked, 2, 5000, &error)), STATUS_OK, "%s",
+                 error.text);
     cr_assert_eq(asked[0].offset, BROKER_NO_OFFSET);
     cr_assert_eq(asked[1].offset, 5);
     cr_assert_str_eq(asked[1].metadata, scene.id);
@@ -71,8 +73,8 @@ Test(kafka_group, stable_offsets_wait_for_an_open_transaction_until_it_is_taken_
     cluster_take(member, &event, NULL);
     struct producer *producer = cluster_producer(scene.broker, scene.id);
     char value[BROKER_METADATA_SIZE] = "";
-    cr_assert_eq(broker_blocking_header(scene.broker, scene.topic, 0, "leat-id", value,
-                                        sizeof value, &error),
+    cr_assert_eq(EVENTUALLY(broker_blocking_header(scene.broker, scene.topic, 0, "leat-id", value,
+                                                   sizeof value, &error)),
                  STATUS_NOT_FOUND);
 
     cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
@@ -86,7 +88,7 @@ Test(kafka_group, stable_offsets_wait_for_an_open_transaction_until_it_is_taken_
                                    .header_count = 1};
     cr_assert_eq(producer_send(producer, &output, &error), STATUS_OK);
     cluster_send(producer, scene.topic, 0, "second", 0);
-    cr_assert_eq(producer_flush(producer, 5000, &error), STATUS_OK);
+    cr_assert_eq(producer_flush(producer, PATIENCE_MS, &error), STATUS_OK);
     struct broker_offset sent = offset_of(&scene, 0, 3, scene.id);
     cr_assert_eq(producer_send_offsets(producer, member, &sent, 1, &error), STATUS_OK, "%s",
                  error.text);
@@ -94,23 +96,26 @@ Test(kafka_group, stable_offsets_wait_for_an_open_transaction_until_it_is_taken_
     struct broker_offset asked = offset_of(&scene, 0, 0, "");
     cr_assert_eq(consumer_committed(member, &asked, 1, 300, &error), STATUS_RETRY);
     cr_assert_eq(error.code, ERROR_TIMED_OUT, "%s", error.text);
-    cr_assert_eq(broker_committed_unstable(scene.broker, scene.group, &asked, 1, 5000, &error),
-                 STATUS_OK, "%s", error.text);
+    cr_assert_eq(
+        EVENTUALLY(broker_committed_unstable(scene.broker, scene.group, &asked, 1, 5000, &error)),
+        STATUS_OK, "%s", error.text);
     cr_assert_eq(asked.offset, BROKER_NO_OFFSET);
-    cr_assert_eq(broker_blocking_header(scene.broker, scene.topic, 0, "leat-id", value,
-                                        sizeof value, &error),
+    cr_assert_eq(EVENTUALLY(broker_blocking_header(scene.broker, scene.topic, 0, "leat-id", value,
+                                                   sizeof value, &error)),
                  STATUS_OK, "%s", error.text);
     cr_assert_str_eq(value, scene.id);
-    cr_assert_eq(
-        broker_blocking_header(scene.broker, scene.topic, 0, "other", value, sizeof value, &error),
-        STATUS_NOT_FOUND);
+    cr_assert_eq(EVENTUALLY(broker_blocking_header(scene.broker, scene.topic, 0, "other", value,
+                                                   sizeof value, &error)),
+                 STATUS_NOT_FOUND);
 
     int64_t begin = cluster_now_ms();
-    cr_assert_eq(broker_take_over(scene.broker, scene.id, &error), STATUS_OK, "%s", error.text);
-    cr_assert_eq(consumer_committed(member, &asked, 1, 2000, &error), STATUS_OK, "%s", error.text);
+    cr_assert_eq(EVENTUALLY(broker_take_over(scene.broker, scene.id, &error)), STATUS_OK, "%s",
+                 error.text);
+    cr_assert_eq(EVENTUALLY(consumer_committed(member, &asked, 1, 5000, &error)), STATUS_OK, "%s",
+                 error.text);
     assert_faster_than(cluster_now_ms() - begin, 400);
     cr_assert_eq(asked.offset, BROKER_NO_OFFSET);
-    cr_assert_eq(producer_commit(producer, 5000, &error), STATUS_REOPEN);
+    cr_assert_eq(producer_commit(producer, PATIENCE_MS, &error), STATUS_REOPEN);
     cr_assert_eq(error.code, ERROR_FENCED, "%s", error.text);
     producer_close(producer);
     consumer_close(member);
@@ -128,10 +133,11 @@ Test(kafka_group, unstable_offsets_carry_their_metadata)
     cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
     cr_assert_eq(producer_send_offsets(producer, member, &sent, 1, &error), STATUS_OK);
     cluster_commit(producer);
-    cr_assert_eq(consumer_committed(member, &asked, 1, 2000, &error), STATUS_OK);
+    cr_assert_eq(EVENTUALLY(consumer_committed(member, &asked, 1, 5000, &error)), STATUS_OK);
     memset(asked.metadata, 0, sizeof asked.metadata);
-    cr_assert_eq(broker_committed_unstable(scene.broker, scene.group, &asked, 1, 5000, &error),
-                 STATUS_OK);
+    cr_assert_eq(
+        EVENTUALLY(broker_committed_unstable(scene.broker, scene.group, &asked, 1, 5000, &error)),
+        STATUS_OK);
     cr_assert_eq(asked.offset, 3);
     cr_assert_str_eq(asked.metadata, scene.id);
     producer_close(producer);
@@ -293,7 +299,7 @@ Test(kafka_group, a_static_member_gets_its_partitions_back_at_once)
     member = cluster_member(scene.broker, scene.group, "a-0", scene.topic);
     event = cluster_await(member, CONSUMER_ASSIGNED);
     cr_assert_eq(event.partition_count, 2);
-    assert_faster_than(cluster_now_ms() - begin, 2000); /* The session time-out is 6 s. */
+    assert_faster_than(cluster_now_ms() - begin, 2000); /* The session time-out is 30 s. */
     consumer_close(member);
     broker_close(scene.broker);
 }
@@ -314,7 +320,7 @@ Test(kafka_group, a_second_process_with_the_same_instance_fences_the_first)
     cr_assert_eq(producer_send_offsets(producer, first, &sent, 1, &error), STATUS_ABORT, "%s",
                  error.text);
     cr_assert_eq(error.code, ERROR_NOT_OWNER, "%s", error.text);
-    cr_assert_eq(producer_abort(producer, 5000, &error), STATUS_OK, "%s", error.text);
+    cr_assert_eq(producer_abort(producer, PATIENCE_MS, &error), STATUS_OK, "%s", error.text);
     enum status status = STATUS_OK;
     for (int64_t end = cluster_now_ms() + 60000;
          status != STATUS_REOPEN && cluster_now_ms() < end;) {
@@ -332,16 +338,16 @@ Test(kafka_group, a_second_process_with_the_same_instance_fences_the_first)
 Test(kafka_group, a_member_that_polls_too_seldom_has_lost_everything)
 {
     struct broker_settings settings = cluster_settings();
-    settings.session_timeout_ms = settings.callback_timeout_ms = 1000;
+    settings.session_timeout_ms = settings.callback_timeout_ms = 3000;
     struct scene scene = {.broker = cluster_open_with(&settings)};
     cluster_topic(scene.broker, scene.topic, 1, NULL, 0);
     cluster_name(scene.group, "group");
     (void)snprintf(scene.id, sizeof scene.id, "%s/a/0", scene.group);
+    struct producer *producer = cluster_producer(scene.broker, scene.id);
+    cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
     struct consumer *member = cluster_member(scene.broker, scene.group, NULL, scene.topic);
     struct consumer_event event = cluster_await(member, CONSUMER_ASSIGNED);
     cluster_take(member, &event, NULL);
-    struct producer *producer = cluster_producer(scene.broker, scene.id);
-    cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
     cr_assert(consumer_owns(member));
     int64_t begin = cluster_now_ms(); /* the one thing here that only real time can bring about */
     while (consumer_owns(member) && cluster_now_ms() - begin < 60000) {

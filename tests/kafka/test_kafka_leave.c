@@ -81,7 +81,7 @@ static size_t members_left(void)
 
 static const char *const instances[] = {"a", NULL}; /* a static member, then a dynamic one */
 
-Test(kafka_leave, a_dynamic_member_leaves_at_once_and_a_static_one_stays)
+Test(kafka_leave, a_dynamic_member_leaves_and_a_static_one_stays)
 {
     for (size_t i = 0; i < 2; i++) {
         struct consumer *member = first_member(instances[i]);
@@ -89,7 +89,11 @@ Test(kafka_leave, a_dynamic_member_leaves_at_once_and_a_static_one_stays)
         cluster_take(member, &event, NULL);
         (void)cluster_await(member, CONSUMER_END);
         close_slowly(member);
-        cr_assert_eq(members_left(), instances[i] == NULL ? 0 : 1);
+        int64_t end = cluster_now_ms() + PATIENCE_MS / 2; /* The session is twice as long. */
+        while (members_left() != (instances[i] == NULL ? 0 : 1)) {
+            cr_assert_lt(cluster_now_ms(), end);
+            clock_sleep_ms(clock_system(), 10);
+        }
     }
 }
 

@@ -104,7 +104,7 @@ Test(kafka_log, an_open_transaction_hides_its_records_and_moves_no_end)
     cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
     cluster_send(producer, topic, 0, "d", 1);
     cluster_send(producer, topic, 0, "e", 2);
-    cr_assert_eq(producer_flush(producer, 5000, &error), STATUS_OK);
+    cr_assert_eq(producer_flush(producer, PATIENCE_MS, &error), STATUS_OK);
     uint32_t number;
     int32_t partitions;
     cr_assert_eq(producer_topic(producer, topic, &number, &partitions, &error), STATUS_OK);
@@ -123,7 +123,7 @@ Test(kafka_log, an_open_transaction_hides_its_records_and_moves_no_end)
     cr_assert_eq(start, 0);
     cr_assert_eq(high, 6, "the range ends at the high watermark: %lld", (long long)high);
 
-    cr_assert_eq(producer_commit(producer, 5000, &error), STATUS_OK);
+    cr_assert_eq(producer_commit(producer, PATIENCE_MS, &error), STATUS_OK);
     cluster_settle(broker, topic, 0);
     cluster_read_to_end(reader, text, sizeof text, &end);
     cr_assert_str_eq(text, "d,e");
@@ -143,8 +143,8 @@ Test(kafka_log, aborted_records_are_never_read)
     struct producer *producer = cluster_producer(broker, id);
     cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
     cluster_send(producer, topic, 0, "never", 1);
-    cr_assert_eq(producer_flush(producer, 5000, &error), STATUS_OK);
-    cr_assert_eq(producer_abort(producer, 5000, &error), STATUS_OK, "%s", error.text);
+    cr_assert_eq(producer_flush(producer, PATIENCE_MS, &error), STATUS_OK);
+    cr_assert_eq(producer_abort(producer, PATIENCE_MS, &error), STATUS_OK, "%s", error.text);
     cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
     cluster_send(producer, topic, 0, "ever", 1);
     cluster_commit(producer);
@@ -206,7 +206,7 @@ Test(kafka_log, keys_values_headers_and_timestamps_come_back_as_written)
         outputs[i].topic = number;
         cr_assert_eq(producer_send(producer, &outputs[i], &error), STATUS_OK, "%s", error.text);
     }
-    cr_assert_eq(producer_flush(producer, 10000, &error), STATUS_OK, "%s", error.text);
+    cr_assert_eq(producer_flush(producer, PATIENCE_MS, &error), STATUS_OK, "%s", error.text);
     producer_close(producer);
 
     struct consumer *reader = cluster_reader(broker, topic, 0, 0, false);
@@ -275,7 +275,6 @@ static void read_through_a_small_queue(int64_t prefetch, int records, const char
     const struct broker_property one_batch = {"fetch.message.max.bytes", "1000", false};
     struct broker_settings settings = cluster_settings();
     settings.prefetch_size = prefetch; /* a reader's queue holds a quarter of it */
-    settings.transaction_timeout_ms = 60000;
     settings.consumer = &one_batch;
     settings.consumer_count = 1;
     struct broker *broker = cluster_open_with(&settings);
@@ -287,7 +286,8 @@ static void read_through_a_small_queue(int64_t prefetch, int records, const char
     for (int i = 0; i < records; i++) {
         cluster_send(producer, name, 0, value, 0);
         if ((i + 1) % (records / BATCHES) == 0) {
-            cr_assert_eq(producer_flush(producer, 30000, &error), STATUS_OK, "%s", error.text);
+            cr_assert_eq(producer_flush(producer, PATIENCE_MS, &error), STATUS_OK, "%s",
+                         error.text);
         }
     }
     cluster_commit(producer);

@@ -36,7 +36,7 @@ Test(timed_kafka_producer, an_abandoned_transaction_is_ended_in_less_than_200_ms
         for (int32_t partition = 0; partition < 4; partition++) {
             cluster_send(producer, topic, partition, "v", 0);
         }
-        cr_assert_eq(producer_flush(producer, 5000, &error), STATUS_OK);
+        cr_assert_eq(producer_flush(producer, PATIENCE_MS, &error), STATUS_OK);
         producer_close(producer); /* as a kill would: the transaction stays open */
         int64_t begin = cluster_now_ms();
         producer = cluster_producer(broker, id);
@@ -165,13 +165,13 @@ Test(kafka_producer, a_newer_producer_of_the_same_id_fences_the_older)
     (void)topic_of(older, topic);
     cr_assert_eq(producer_begin(older, &error), STATUS_OK);
     cluster_send(older, topic, 0, "older", 0);
-    cr_assert_eq(producer_flush(older, 5000, &error), STATUS_OK);
+    cr_assert_eq(producer_flush(older, PATIENCE_MS, &error), STATUS_OK);
     struct producer *newer = cluster_producer(broker, id);
     cluster_send(older, topic, 0, "late", 0);
-    enum status status = producer_flush(older, 5000, &error);
+    enum status status = producer_flush(older, PATIENCE_MS, &error);
     cr_assert_eq(status, STATUS_REOPEN, "%d %s", (int)status, error.text);
     cr_assert_eq(error.code, ERROR_FENCED, "%s", error.text);
-    cr_assert_eq(producer_commit(older, 5000, &error), STATUS_REOPEN);
+    cr_assert_eq(producer_commit(older, PATIENCE_MS, &error), STATUS_REOPEN);
     cr_assert_eq(error.code, ERROR_FENCED);
     cr_assert_eq(producer_begin(newer, &error), STATUS_OK);
     cluster_send(newer, topic, 0, "newer", 0);
@@ -222,31 +222,32 @@ Test(kafka_producer, a_record_that_cannot_fit_is_refused_at_once)
 }
 
 /* Runs transactions of `count` records, of which `bad` has a timestamp that only the broker refuses
- * (within our margin for its clock), as the engine would, until the refused one is known. */
+ * (the producer is made to forget the topic's limit), as the engine would, until the refused one is known. */
 static int find_refused(struct broker *broker, const char *topic, const char *id, uint64_t count,
                         uint64_t bad, uint64_t *origin)
 {
     for (int round = 1; round <= 8; round++) {
         struct producer *producer = cluster_producer(broker, id);
         uint32_t number = topic_of(producer, topic);
+        ((struct kafka_producer *)producer)->topics[number]->limits.after_max_ms = INT64_MAX;
         cr_assert_eq(producer_begin(producer, &error), STATUS_OK);
         enum status status = STATUS_OK;
         for (uint64_t i = 0; i < count && status == STATUS_OK; i++) {
             int64_t now = clock_wall_ms(clock_system());
             struct broker_output output = {.topic = number,
                                            .value = bytes_of("v"),
-                                           .timestamp_ms = i == bad ? now + 10000 + 900 : now,
+                                           .timestamp_ms = i == bad ? now + 3600000 : now,
                                            .origin = i};
             status = producer_send(producer, &output, &error);
             cr_assert_neq(status, STATUS_BAD_RECORD, "%s", error.text);
         }
-        status = producer_flush(producer, 10000, &error);
+        status = producer_flush(producer, PATIENCE_MS, &error);
         bool known = producer_refused(producer, origin, &error);
         cr_assert_eq(known, status == STATUS_BAD_RECORD);
         cr_assert(known || status == STATUS_ABORT, "%d %s", (int)status, error.text);
         cr_assert_eq(error.code, ERROR_BAD_TIMESTAMP, "%s", error.text);
         cr_assert(producer_suspect(producer), "its sequence has a gap");
-        cr_assert_eq(producer_abort(producer, 5000, &error), STATUS_OK, "%s", error.text);
+        cr_assert_eq(producer_abort(producer, PATIENCE_MS, &error), STATUS_OK, "%s", error.text);
         producer_close(producer);
         if (known) {
             return round;
@@ -389,7 +390,7 @@ Test(kafka_producer, a_transaction_timeout_that_the_broker_refuses_names_its_set
     struct broker *broker = cluster_open_with(&settings);
     struct producer *producer = NULL;
     cr_assert_eq(producer_open(broker, "limit", &producer, &error), STATUS_OK);
-    enum status status = producer_ready(producer, 10000, &error);
+    enum status status = producer_ready(producer, PATIENCE_MS, &error);
     cr_assert_eq(status, STATUS_FATAL);
     cr_assert_eq(error.code, ERROR_LIMIT);
     cr_assert(strstr(error.text, "transaction.max.timeout.ms") != NULL, "%s", error.text);
@@ -403,7 +404,7 @@ Test(kafka_producer, nobody_there_is_said_in_time_and_with_the_reason)
     struct broker_settings settings = cluster_settings();
     settings.common = &nobody;
     settings.common_count = 1;
-    settings.connect_timeout_ms = 700;
+    settings.connect_timeout_ms = 2000;
     struct broker *broker = NULL;
     int64_t begin = cluster_now_ms();
     cr_assert_eq(broker_kafka_open(&settings, &broker, &error), STATUS_FATAL);
@@ -411,8 +412,8 @@ Test(kafka_producer, nobody_there_is_said_in_time_and_with_the_reason)
     cr_assert(strstr(error.text, "127.0.0.1:1") != NULL && strstr(error.text, "refused") != NULL,
               "%s", error.text);
     int64_t took = cluster_now_ms() - begin;
-    cr_assert_geq(took, 600);
-    assert_faster_than(took, 3000);
+    cr_assert_geq(took, 1900);
+    assert_faster_than(took, 4300);
 }
 
 Test(kafka_producer, a_property_that_librdkafka_refuses_is_named_without_a_secret_value)

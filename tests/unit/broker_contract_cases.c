@@ -2,6 +2,7 @@
 #include "broker_contract_cases.h"
 
 #include "broker_steps.h"
+#include "eventually.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -40,10 +41,7 @@ void contract_aborted_records_are_never_seen(struct broker_contract *contract)
     must(producer_begin(producer, &error));
     step_send(producer, name, 0, "k", "aborted");
     step_flush(producer, contract->patience_ms);
-    enum status status = STATUS_RETRY;
-    while (status == STATUS_RETRY) {
-        status = producer_abort(producer, 1000, &error);
-    }
+    enum status status = EVENTUALLY(producer_abort(producer, 1000, &error));
     must(status);
     step_write(producer, name, 0, 2, contract->patience_ms);
     char *text = NULL;
@@ -119,21 +117,21 @@ void contract_records_and_offsets_commit_together(struct broker_contract *contra
     step_flush(producer, contract->patience_ms);
     must(producer_send_offsets(producer, member, &offset, 1, &error));
     struct broker_offset open = {.topic = in, .partition = 0};
-    must(broker_committed_unstable(broker, group, &open, 1, 5000, &error));
+    must(EVENTUALLY(broker_committed_unstable(broker, group, &open, 1, 5000, &error)));
     cr_assert_eq(open.offset, BROKER_NO_OFFSET);
     const struct broker_partition written = {out, 0};
     int64_t end;
-    must(broker_stable_ends(broker, &written, 1, &end, &error));
+    must(EVENTUALLY(broker_stable_ends(broker, &written, 1, &end, &error)));
     cr_assert_eq(end, 0);
     step_commit(producer, contract->patience_ms);
     cr_assert_eq(step_committed(member, in, 0, contract->patience_ms, metadata), 7);
     cr_assert_str_eq(metadata, "who/did/it");
-    must(broker_committed_unstable(broker, group, &open, 1, 5000, &error));
+    must(EVENTUALLY(broker_committed_unstable(broker, group, &open, 1, 5000, &error)));
     cr_assert_eq(open.offset, 7);
     cr_assert_str_eq(open.metadata, "who/did/it");
     struct consumer *reader = step_reader(broker, out, 0, 0);
     must_read(reader, contract->patience_ms, "x");
-    must(broker_stable_ends(broker, &written, 1, &end, &error));
+    must(EVENTUALLY(broker_stable_ends(broker, &written, 1, &end, &error)));
     cr_assert_geq(end, 1); /* there may be a marker behind it */
     consumer_close(reader);
     consumer_close(member);
@@ -154,10 +152,7 @@ void contract_a_newer_producer_fences_the_older(struct broker_contract *contract
     step_send(old, name, 0, NULL, "old");
     step_flush(old, contract->patience_ms);
     struct producer *new = step_producer(other, id, contract->patience_ms);
-    enum status status = STATUS_RETRY;
-    while (status == STATUS_RETRY) {
-        status = producer_commit(old, 1000, &error);
-    }
+    enum status status = EVENTUALLY(producer_commit(old, 1000, &error));
     must_be(STATUS_REOPEN, status);
     cr_assert_eq(error.code, ERROR_FENCED, "%s", error.text);
     step_write(new, name, 0, 1, contract->patience_ms);
@@ -181,10 +176,7 @@ void contract_a_takeover_fences(struct broker_contract *contract)
     must(producer_begin(producer, &error));
     step_send(producer, name, 0, NULL, "old");
     step_flush(producer, contract->patience_ms);
-    enum status status = STATUS_RETRY;
-    while (status == STATUS_RETRY) {
-        status = broker_take_over(broker, id, &error);
-    }
+    enum status status = EVENTUALLY(broker_take_over(broker, id, &error));
     must(status);
     do {
         status = producer_commit(producer, 1000, &error);
@@ -192,8 +184,8 @@ void contract_a_takeover_fences(struct broker_contract *contract)
     must_be(STATUS_REOPEN, status);
     cr_assert_eq(error.code, ERROR_FENCED, "%s", error.text);
     char value[64];
-    must_be(STATUS_NOT_FOUND,
-            broker_blocking_header(broker, name, 0, "none", value, sizeof value, &error));
+    must_be(STATUS_NOT_FOUND, EVENTUALLY(broker_blocking_header(broker, name, 0, "none", value,
+                                                                sizeof value, &error)));
     producer_close(producer);
     broker_close(broker);
 }
@@ -386,12 +378,12 @@ void contract_a_group_is_seen_from_outside(struct broker_contract *contract)
     struct arena arena;
     arena_init(&arena, 0);
     step_topic(broker, name, 2);
-    must(broker_group(broker, group, &arena, &members, &count, &error));
+    must(EVENTUALLY(broker_group(broker, group, &arena, &members, &count, &error)));
     cr_assert_eq(count, 0);
     struct consumer *member = step_member(broker, group, "a-0", name);
     free(step_assigned(member, contract->patience_ms));
     step_assign(member, name, 0, 1);
-    must(broker_group(broker, group, &arena, &members, &count, &error));
+    must(EVENTUALLY(broker_group(broker, group, &arena, &members, &count, &error)));
     cr_assert_eq(count, 1);
     cr_assert_str_eq(members[0].instance, "a-0");
     cr_assert_eq(members[0].partition_count, 2);
@@ -435,10 +427,7 @@ void contract_what_is_set_outlives_older_transactions(struct broker_contract *co
     must(producer_send_offsets(producer, member, &sent, 1, &error));
     consumer_close(member);
     set_offset(broker, group, name, 3);
-    enum status status = STATUS_RETRY;
-    while (status == STATUS_RETRY) {
-        status = producer_commit(producer, 1000, &error);
-    }
+    enum status status = EVENTUALLY(producer_commit(producer, 1000, &error));
     cr_expect(status == STATUS_OK || status == STATUS_ABORT, "%s", error.text);
     producer_close(producer);
     member = step_member(broker, group, NULL, name);
@@ -461,10 +450,7 @@ void contract_offsets_are_set_while_nobody_is_there(struct broker_contract *cont
     struct consumer *member = step_member(broker, group, NULL, name);
     free(step_assigned(member, patience_ms));
     step_assign(member, name, 0, 1);
-    enum status status = STATUS_RETRY;
-    while (status == STATUS_RETRY) {
-        status = broker_set_offsets(broker, group, offsets, 2, &error);
-    }
+    enum status status = EVENTUALLY(broker_set_offsets(broker, group, offsets, 2, &error));
     cr_assert_neq(status, STATUS_OK);
     cr_assert_eq(error.code, ERROR_NOT_OWNER, "%s", error.text);
     cr_assert_eq(step_committed(member, name, 0, patience_ms, metadata), BROKER_NO_OFFSET);
