@@ -222,7 +222,7 @@ Test(kafka_producer, a_record_that_cannot_fit_is_refused_at_once)
 }
 
 /* Runs transactions of `count` records, of which `bad` has a timestamp that only the broker refuses
- * (the producer is made to forget the topic's limit), as the engine would, until the refused one is known. */
+ * (the producer forgets the limit), as the engine would, until the refused one is known. */
 static int find_refused(struct broker *broker, const char *topic, const char *id, uint64_t count,
                         uint64_t bad, uint64_t *origin)
 {
