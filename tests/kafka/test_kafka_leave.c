@@ -81,6 +81,15 @@ static size_t members_left(void)
 
 static const char *const instances[] = {"a", NULL}; /* a static member, then a dynamic one */
 
+static void assert_only_a_static_member_stays(const char *instance)
+{
+    int64_t end = cluster_now_ms() + PATIENCE_MS / 2; /* The session is twice as long. */
+    while (members_left() != (instance == NULL ? 0 : 1)) {
+        cr_assert_lt(cluster_now_ms(), end);
+        clock_sleep_ms(clock_system(), 10);
+    }
+}
+
 Test(kafka_leave, a_dynamic_member_leaves_and_a_static_one_stays)
 {
     for (size_t i = 0; i < 2; i++) {
@@ -89,11 +98,7 @@ Test(kafka_leave, a_dynamic_member_leaves_and_a_static_one_stays)
         cluster_take(member, &event, NULL);
         (void)cluster_await(member, CONSUMER_END);
         close_slowly(member);
-        int64_t end = cluster_now_ms() + PATIENCE_MS / 2; /* The session is twice as long. */
-        while (members_left() != (instances[i] == NULL ? 0 : 1)) {
-            cr_assert_lt(cluster_now_ms(), end);
-            clock_sleep_ms(clock_system(), 10);
-        }
+        assert_only_a_static_member_stays(instances[i]);
     }
 }
 
@@ -103,6 +108,7 @@ Test(kafka_leave, an_unread_assignment_does_not_hang_the_close)
         struct consumer *member = first_member(instances[i]);
         await_unread_event(member);
         close_slowly(member);
+        assert_only_a_static_member_stays(instances[i]);
     }
 }
 

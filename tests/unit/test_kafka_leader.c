@@ -5,6 +5,7 @@
  */
 #include "base/clock.h"
 #include "broker/broker.h"
+#include "eventually.h"
 #include "time_bound.h"
 
 #include <criterion/criterion.h>
@@ -33,7 +34,7 @@ static void begin_at(struct cluster *cluster, int round_trip_ms)
     cluster->servers = (struct broker_property){
         .name = "bootstrap.servers", .value = rd_kafka_mock_cluster_bootstraps(cluster->mock)};
     const struct broker_settings settings = {.connect_timeout_ms = 10000,
-                                             .session_timeout_ms = 6000,
+                                             .session_timeout_ms = 60000,
                                              .transaction_timeout_ms = 10000,
                                              .callback_timeout_ms = 60000,
                                              .prefetch_size = 16 << 20,
@@ -108,6 +109,34 @@ Test(kafka_leader, limits_of_time_grow_with_the_distance_to_the_cluster)
     struct cluster cluster = {0};
     begin_at(&cluster, 300);
     cr_assert_eq(broker_take_over(cluster.broker, "id", &error), STATUS_OK, "%s", error.text);
+    end(&cluster);
+}
+
+/* librdkafka keeps such a commit for the coordinator, and a handle that is being destroyed does not
+   look for one. A close that hangs ends the process, which fails the test. */
+Test(kafka_leader, a_commit_from_an_outage_does_not_hang_the_close)
+{
+    struct cluster cluster = {0};
+    begin(&cluster);
+    const char *topic = "pair";
+    struct consumer_options options = {
+        .group = "group", .instance_id = "a", .topics = &topic, .topic_count = 1};
+    struct consumer *member = NULL;
+    cr_assert_eq(consumer_open(cluster.broker, &options, &member, &error), STATUS_OK);
+    int64_t end_ms = clock_monotonic_ms(clock_system()) + PATIENCE_MS;
+    for (struct consumer_event event = {0}; event.kind != CONSUMER_ASSIGNED;) {
+        cr_assert_lt(clock_monotonic_ms(clock_system()), end_ms);
+        cr_assert_eq(EVENTUALLY(consumer_poll(member, 100, &event, &error)), STATUS_OK);
+    }
+    cr_assert_eq(consumer_assign(member, NULL, 0, &error), STATUS_OK, "%s", error.text);
+    cr_assert_eq(rd_kafka_mock_broker_set_down(cluster.mock, 1), 0);
+    struct broker_offset offset = {.topic = topic, .offset = 1};
+    for (int i = 0; i < 2; i++) { /* The first may be sent before the outage is noticed. */
+        cr_assert_eq(consumer_commit(member, &offset, 1, 300, &error), STATUS_RETRY, "%s",
+                     error.text);
+    }
+    cr_assert_eq(rd_kafka_mock_broker_set_up(cluster.mock, 1), 0);
+    consumer_close(member);
     end(&cluster);
 }
 

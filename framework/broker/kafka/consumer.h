@@ -26,6 +26,12 @@ struct kafka_consumer {
     bool lost;                          /* librdkafka said so once; its flag is cleared by assign */
     bool dynamic;                       /* a member without a group.instance.id */
     bool closing, uncommitted;
+    struct {
+        rd_kafka_queue_t *answers;
+        uintptr_t sent, ended;
+        rd_kafka_resp_err_t code; /* of the one that was sent last */
+        bool answered;            /* that one is */
+    } commits;                    /* of offsets, outside of a transaction */
     size_t records;
     struct broker_partition *partitions; /* of the last assignment */
     size_t partition_count;

@@ -2,11 +2,11 @@
 /*
  * Over an open transaction the coordinator answers the first InitProducerId with
  * CONCURRENT_TRANSACTIONS while it aborts. librdkafka sleeps 500 ms before it asks again, but a new
- * call ends that sleep, so the first calls are short: 50 ms in all. They double, so that a slow
- * cluster is not asked again and again.
+ * call ends that sleep, so the first call lasts 40 ms and the fencing about 50. The calls double in
+ * length, so that a slow cluster is not asked again and again.
  *
- * All calls use one handle. The request of a handle that was given up could arrive after that of
- * its successor, and fence it.
+ * A producer uses one handle for all of them. The request of a handle that was given up could
+ * arrive after that of its successor, and fence it.
  */
 #include "broker/kafka/fence.h"
 

@@ -50,6 +50,13 @@ static bool is_member(const struct kafka_consumer *consumer)
     return member;
 }
 
+static bool is_dead(const struct kafka_consumer *consumer)
+{
+    char words[1];
+    return rd_kafka_fatal_error(consumer->member.rk, words, sizeof words) !=
+           RD_KAFKA_RESP_ERR_NO_ERROR;
+}
+
 static void record_assignment(struct kafka_consumer *consumer,
                               const rd_kafka_topic_partition_list_t *list)
 {
@@ -122,11 +129,8 @@ bool kafka_owns(struct consumer *base)
     if (!consumer->lost && rd_kafka_assignment_lost(consumer->member.rk)) {
         consumer->lost = true;
     }
-    char words[1];
-    bool dead = rd_kafka_fatal_error(consumer->member.rk, words, sizeof words) !=
-                RD_KAFKA_RESP_ERR_NO_ERROR;
-    return !dead && consumer->answered && !consumer->lost && consumer->metadata != NULL &&
-           is_member(consumer);
+    return !is_dead(consumer) && consumer->answered && !consumer->lost &&
+           consumer->metadata != NULL && is_member(consumer);
 }
 
 /* ---- Answers and questions ---- */
@@ -179,12 +183,43 @@ enum status kafka_committed(struct consumer *base, struct broker_offset *offsets
 static void on_commit(rd_kafka_t *rk, rd_kafka_resp_err_t code,
                       rd_kafka_topic_partition_list_t *list, void *opaque)
 {
-    (void)rk;
+    struct kafka_consumer *consumer = ((struct kafka_handle *)rd_kafka_opaque(rk))->owner;
+    consumer->commits.ended++;
+    if ((uintptr_t)opaque != consumer->commits.sent) {
+        return; /* Its caller has given up. */
+    }
     /* The broker may refuse some partitions alone. */
     for (int i = 0; list != NULL && i < list->cnt && code == RD_KAFKA_RESP_ERR_NO_ERROR; i++) {
         code = list->elems[i].err;
     }
-    *(rd_kafka_resp_err_t *)opaque = code;
+    consumer->commits.code = code;
+    consumer->commits.answered = true;
+}
+
+/* Serves answers to commits; false once `end_ms` has passed. */
+static bool poll_commits(struct kafka_consumer *consumer, int64_t end_ms)
+{
+    int64_t rest_ms = end_ms - clock_monotonic_ms(clock_system());
+    (void)rd_kafka_queue_poll_callback(consumer->commits.answers, kafka_timeout(rest_ms));
+    return rest_ms > 0;
+}
+
+static rd_kafka_resp_err_t commit(struct kafka_consumer *consumer,
+                                  const rd_kafka_topic_partition_list_t *list, int64_t timeout_ms)
+{
+    rd_kafka_resp_err_t code =
+        rd_kafka_commit_queue(consumer->member.rk, list, consumer->commits.answers, on_commit,
+                              (void *)(consumer->commits.sent + 1));
+    if (code != RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return code;
+    }
+    consumer->commits.sent++;
+    consumer->commits.answered = false;
+    int64_t end_ms =
+        clock_monotonic_ms(clock_system()) + kafka_patience(consumer->broker, timeout_ms, 2);
+    while (!consumer->commits.answered && poll_commits(consumer, end_ms)) {
+    }
+    return consumer->commits.answered ? consumer->commits.code : RD_KAFKA_RESP_ERR__TIMED_OUT;
 }
 
 static enum status left_behind(const struct kafka_consumer *consumer, struct error *error)
@@ -201,19 +236,10 @@ enum status kafka_commit_offsets(struct consumer *base, const struct broker_offs
     if (!kafka_owns(base) && consumer->rebalance != CONSUMER_REVOKED) {
         return left_behind(consumer, error);
     }
-    rd_kafka_queue_t *queue = rd_kafka_queue_new(consumer->member.rk);
     AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);
-    rd_kafka_resp_err_t code = RD_KAFKA_RESP_ERR__TIMED_OUT;
     atomic_store(&consumer->member.suspect, false);
-    rd_kafka_resp_err_t sent =
-        rd_kafka_commit_queue(consumer->member.rk, list, queue, on_commit, &code);
-    if (sent == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        (void)rd_kafka_queue_poll_callback(queue, kafka_patience(consumer->broker, timeout_ms, 2));
-    } else {
-        code = sent;
-    }
-    rd_kafka_queue_destroy(queue);
+    rd_kafka_resp_err_t code = commit(consumer, list, timeout_ms);
     /* librdkafka has sent the request again, and reports only the answer to the last copy. */
     if (code == RD_KAFKA_RESP_ERR_NO_ERROR && atomic_load(&consumer->member.suspect)) {
         code = RD_KAFKA_RESP_ERR__TIMED_OUT;
@@ -262,6 +288,7 @@ enum status kafka_group_join(struct kafka_consumer *consumer,
     TRY(kafka_handle_open(&consumer->member, consumer->broker, use, error));
     rd_kafka_poll_set_consumer(consumer->member.rk);
     consumer->queue = rd_kafka_queue_get_consumer(consumer->member.rk);
+    consumer->commits.answers = rd_kafka_queue_new(consumer->member.rk);
     return subscribe(consumer, options, error);
 }
 
@@ -281,6 +308,13 @@ static void leave(struct kafka_consumer *consumer)
             rd_kafka_message_destroy(unwanted);
         }
     }
+    if (is_member(consumer)) {
+        log_warn("broker",
+                 "could not leave group %s during its rebalance: it waits for this member until "
+                 "broker.session_timeout",
+                 consumer->group);
+        return;
+    }
     end = clock_monotonic_ms(clock_system()) + kafka_patience(consumer->broker, ANSWER_MS, 1);
     while (atomic_load(&consumer->member.leaves) == leaves &&
            clock_monotonic_ms(clock_system()) < end) {
@@ -288,9 +322,24 @@ static void leave(struct kafka_consumer *consumer)
     }
 }
 
+/* A destroy waits for open commits but looks for no coordinator, so they have to end before it.
+   librdkafka gives one up after the session timeout. */
+static void await_commits(struct kafka_consumer *consumer)
+{
+    enum { LONGEST_MS = 20000 };
+    int64_t end_ms = clock_monotonic_ms(clock_system()) + LONGEST_MS;
+    while (consumer->commits.ended < consumer->commits.sent && poll_commits(consumer, end_ms)) {
+    }
+}
+
 void kafka_group_close(struct kafka_consumer *consumer)
 {
-    if (consumer->member.rk != NULL && consumer->dynamic && is_member(consumer)) {
+    if (consumer->member.rk == NULL) {
+        return;
+    }
+    await_commits(consumer);
+    rd_kafka_queue_destroy(consumer->commits.answers);
+    if (consumer->dynamic && is_member(consumer) && !is_dead(consumer)) {
         leave(consumer);
     }
     forget(consumer);
