@@ -36,9 +36,9 @@ struct kafka_producer {
     struct kafka_handle handle;
 
     /* The fencing thread, until ready. */
+    bool fencing, ready; /* gcc reads both as one word, so no atomic may lie beside them. */
     pthread_t thread;
     atomic_bool fenced; /* The thread has written fence_status and fence_error. */
-    bool fencing, ready;
     atomic_bool stop;
     enum status fence_status;
     struct error fence_error;
