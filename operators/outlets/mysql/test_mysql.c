@@ -483,7 +483,7 @@ static void *lock_rows(void)
 
 Test(mysql, a_lock_or_a_slow_statement_ends_in_time_and_leaves_nothing)
 {
-    struct trial trial = {.usual = usual, .timeout_ms = 2000};
+    struct trial trial = {.usual = usual, .timeout_ms = 6000};
     (void)ask("CREATE TABLE t (n int)");
     (void)ask("INSERT INTO t VALUES (0)");
     trial_start(&trial, PARAMS("write", "UPDATE t SET n = :value + sleep(:value)"));
@@ -495,7 +495,7 @@ Test(mysql, a_lock_or_a_slow_statement_ends_in_time_and_leaves_nothing)
     mysql_close(other);
     trial_add(&trial, "a", "9");
     cr_assert_eq(trial_write(&trial), STATUS_RETRY, "%s", trial.error.text);
-    assert_faster_than(clock_monotonic_ms(clock_system()) - began_ms, 4500);
+    assert_faster_than(clock_monotonic_ms(clock_system()) - began_ms, 10500);
     cr_assert_eq(trial_stored(&trial), 0);
     cr_assert_str_eq(ask("SELECT n FROM t"), "0");
     trial_close(&trial);

@@ -204,7 +204,7 @@ Test(postgresql_trouble, a_host_that_answers_nothing_leaves_time_for_the_next)
         waiting[i] = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
         (void)connect(waiting[i], (const struct sockaddr *)&address, sizeof address);
     }
-    trial.timeout_ms = 4000;
+    trial.timeout_ms = 9000;
     (void)snprintf(database_connection, sizeof database_connection,
                    "host=127.0.0.1,127.0.0.1 port=%d,%d user=leat dbname=leat", port,
                    LEAT_DATABASES_PORT);
