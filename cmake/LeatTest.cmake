@@ -32,6 +32,7 @@ function(leat_add_test name)
     endif()
     add_executable(test_${name} test_${name}.c ${T_SOURCES})
     target_link_libraries(test_${name} PRIVATE leat_flags ${T_LINK})
+    target_include_directories(test_${name} PRIVATE "${PROJECT_SOURCE_DIR}")
     target_link_options(test_${name} PRIVATE ${LEAT_TEST_LINKER})
     if(LEAT_SANITIZE STREQUAL "address")
         # Optimising the tests' own code takes longer than it saves. Only gcc defines the macro by itself.

@@ -19,7 +19,7 @@ function(leat_room name)
 endfunction()
 
 add_library(leat_framework INTERFACE)
-foreach(room base codec topology registry plugin broker state metrics policy task engine outlet admin serve testing cli)
+foreach(room record base codec topology registry plugin broker state metrics policy task engine outlet admin serve testing cli)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt")
         add_subdirectory(${room})
         if(TARGET leat_${room})

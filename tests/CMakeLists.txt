@@ -3,6 +3,7 @@ set(test_kinds unit engine serve history simulation power sweep model kafka data
 if(LEAT_SANITIZE STREQUAL "thread")
     set(test_kinds stress history crash) # Criterion's programs die under it
 endif()
+include_directories("${PROJECT_SOURCE_DIR}") # Helpers of another folder are included as "tests/...".
 add_link_options(${LEAT_TEST_LINKER})
 if(LEAT_SANITIZE STREQUAL "address") # Optimising instrumented code takes longer than it saves the tests.
     add_compile_options(-O0)
@@ -12,7 +13,7 @@ endif()
 add_library(test_support STATIC engine/engine_run.c unit/broker_steps.c unit/config_case.c unit/local_process.c
     unit/memory_outlet.c unit/test_folder.c unit/writer_case.c)
 target_link_libraries(test_support PRIVATE leat_flags)
-target_include_directories(test_support PRIVATE ../framework ../include ../operators
+target_include_directories(test_support PRIVATE ../framework ../include
     $<TARGET_PROPERTY:Criterion::Criterion,INTERFACE_INCLUDE_DIRECTORIES>)
 target_compile_definitions(test_support PRIVATE
     LEAT_SOURCE_DIR="${PROJECT_SOURCE_DIR}" LEAT_BINARY_DIR="${CMAKE_BINARY_DIR}")

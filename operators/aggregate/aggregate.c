@@ -4,7 +4,7 @@
  * columns and windows are in windows.c, and tables in tables.c.
  * Per record one get, one put, one forward; the text is made and read by hand, it is the hot path.
  */
-#include "../base/stored.h"
+#include "base/stored.h"
 #include "parameters.h"
 #include "tables.h"
 

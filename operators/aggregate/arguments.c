@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "arguments.h"
 
-#include "../base/fields.h"
-#include "../sql/expressions.h"
+#include "base/fields.h"
 #include "record/json.h"
+#include "sql_base/expressions.h"
 #include "syntax.h"
 
 #include <ctype.h>

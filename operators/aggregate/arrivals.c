@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "arrivals.h"
 
-#include "../base/stored.h"
+#include "base/stored.h"
 
 enum { HASH_SIZE = 4, TIME_SIZE = 8 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "deviation.h"
 
-#include "../base/stored.h"
+#include "base/stored.h"
 
 /* A square is below 2^253 and a count below 2^64, so a sum of squares has 317 bits. The largest
  * intermediate result is four times that sum times the count, which has 383. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "distinct.h"
 
-#include "../base/stored.h"
+#include "base/stored.h"
 #include "equality.h"
 
 static const leat_bytes empty = {"", 0};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "lists.h"
 
-#include "../base/stored.h"
+#include "base/stored.h"
 #include "equality.h"
 
 /* ---- list ---- */

@@ -3,7 +3,7 @@
 #ifndef LEAT_AGGREGATE_NUMBERS_H
 #define LEAT_AGGREGATE_NUMBERS_H
 
-#include "../base/decimal.h"
+#include "base/decimal.h"
 
 enum { NUMBERS_DEFAULT_PLACES = 9, NUMBERS_MOST_PLACES = 18 };
 

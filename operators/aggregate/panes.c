@@ -11,7 +11,7 @@
  * Starts and ends are local times here, in the store and in timers' keys, so that every day has 24
  * hours. `instant` converts them where they meet timestamps. In UTC the two are the same.
  */
-#include "../base/stored.h"
+#include "base/stored.h"
 #include "windows.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "results.h"
 
-#include "../base/decimal.h"
-#include "../base/stored.h"
-#include "../sql/expressions.h"
+#include "base/decimal.h"
+#include "base/stored.h"
+#include "sql_base/expressions.h"
 
 #include <stdlib.h>
 #include <string.h>

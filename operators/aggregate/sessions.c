@@ -3,7 +3,7 @@
  * Sessions: those of a key lie more than `gap` apart from each other. Their timers are lazy: a
  * session that has grown still has its first timer, which then sets itself anew.
  */
-#include "../base/stored.h"
+#include "base/stored.h"
 #include "windows.h"
 
 enum { TOUCHED = 2 /* sessions that a record can join, since they lie apart */ };

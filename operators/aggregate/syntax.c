@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "syntax.h"
 
-#include "../sql/expressions.h"
 #include "record/json.h"
+#include "sql_base/expressions.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a column may name, and how it reads numbers and cuts lists. */
-#include "../test_expect.h"
+#include "test_expect.h"
 
 static void expect_result(leat_driver *driver, const char *value, const char *result)
 {

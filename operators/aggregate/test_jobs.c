@@ -3,8 +3,8 @@
  * Expressions, the functions beyond list, `having`, `window_key` and tables, as a topology file has
  * them. Every case ends with leat_driver_prove. In the texts here ' stands for " and ` for '.
  */
-#include "../test_expect.h"
 #include "record/partials.h"
+#include "test_expect.h"
 
 #include <stdlib.h>
 #include <unistd.h>

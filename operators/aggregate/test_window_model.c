@@ -4,7 +4,7 @@
  * knows all records of a run, and looks for those of each window anew. All windows of a run are
  * closed at its end. The driver restarts now and then.
  */
-#include "../test_expect.h"
+#include "test_expect.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

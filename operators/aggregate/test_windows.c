@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Columns and windows by cases that were worked out by hand. */
-#include "../test_expect.h"
+#include "test_expect.h"
 #include "windows.h"
 
 #include <stdlib.h>

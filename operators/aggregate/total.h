@@ -3,7 +3,7 @@
 #ifndef LEAT_AGGREGATE_TOTAL_H
 #define LEAT_AGGREGATE_TOTAL_H
 
-#include "../base/decimal.h"
+#include "base/decimal.h"
 
 #include <string.h>
 

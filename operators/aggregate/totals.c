@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "totals.h"
 
-#include "../base/stored.h"
+#include "base/stored.h"
 #include "deviation.h"
 #include "equality.h"
 #include "lists.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "windows.h"
 
-#include "../base/stored.h"
+#include "base/stored.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -4,10 +4,10 @@
  * Topology files do not name it: framework/topology/config/clauses.c adds it where these keys
  * stand, and docs/configuration.md describes them.
  */
-#include "../sql/expressions.h"
-#include "../sql/statement.h"
 #include "list_key.h"
 #include "record/partials.h"
+#include "sql_base/expressions.h"
+#include "sql_base/statement.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,8 +5,8 @@
  * With a ttl the ids lie in buckets, by the stream time at which they were passed. So a whole
  * bucket is over at once, and one timer removes it.
  */
-#include "../base/fields.h"
-#include "../base/stored.h"
+#include "base/fields.h"
+#include "base/stored.h"
 
 #include <stdlib.h>
 #include <string.h>

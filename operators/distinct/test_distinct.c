@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "../test_expect.h"
+#include "test_expect.h"
 
 Test(distinct, passes_the_first_of_each_key_unchanged)
 {

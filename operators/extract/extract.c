@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* extract: makes fields of a JSON value the key, the value, or both. See README.md. */
-#include "../base/fields.h"
+#include "base/fields.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* filter: passes the records whose key or value matches a pattern, or whose JSON value has a field
  * that holds a given value, unchanged. See README.md. */
-#include "../base/fields.h"
+#include "base/fields.h"
 #include "record/json.h"
 
 #include <regex.h>

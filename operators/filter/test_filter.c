@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "../test_expect.h"
+#include "test_expect.h"
 
 static void expect_pass(leat_driver *driver, const char *key, const char *value, bool passes)
 {

@@ -9,7 +9,7 @@
  *    one, so they stay in the store a little longer than they are held.
  *  - It is reported without a partner only when it leaves, so never before or beside a match.
  */
-#include "../base/joined.h"
+#include "base/joined.h"
 
 #include <stdlib.h>
 #include <string.h>

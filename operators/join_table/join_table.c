@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* join_table: joins each record of a stream with a row of a table. See README.md. */
-#include "../base/joined.h"
+#include "base/joined.h"
 #include "versions.h"
 
 #include <stdlib.h>

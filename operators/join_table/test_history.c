@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* join_table with `history`. */
-#include "../test_joined.h"
+#include "test_joined.h"
 
 #include <sqlite3.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "../test_joined.h"
+#include "test_joined.h"
 
 Test(join_table, joins_with_the_newest_row)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "versions.h"
 
-#include "../base/joined.h"
+#include "base/joined.h"
 
 enum { TIME_SIZE = 8, KEY_END_SIZE = 2, NONE = -1 };
 

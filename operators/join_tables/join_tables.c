@@ -6,7 +6,7 @@
  * has a timer REPORT of its own, so that a bad result takes only itself down. The first BATCH are
  * set at once, and a timer MORE sets those that follow. All fire before the next record.
  */
-#include "../base/joined.h"
+#include "base/joined.h"
 
 #include <stdlib.h>
 #include <string.h>

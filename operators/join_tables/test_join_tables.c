@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "../test_joined.h"
+#include "test_joined.h"
 
 #include <inttypes.h>
 #include <stdio.h>

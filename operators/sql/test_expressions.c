@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* expressions.h and result columns on their own, as other operators use them. */
-#include "../test_expect.h"
-#include "statement.h"
+#include "sql_base/statement.h"
+#include "test_expect.h"
 
 /* An operator that makes the expression the value. If the key is "skip" it computes nothing. */
 static leat_status probe_init(leat_context *ctx, void **self)

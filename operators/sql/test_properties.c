@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A random statement with fields by name gives what the same one gives with -> and ->>. */
-#include "../test_joined.h"
-#include "json_text.h"
+#include "sql_base/json_text.h"
+#include "test_joined.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 #ifndef LEAT_OPERATORS_TEST_SELECT_H
 #define LEAT_OPERATORS_TEST_SELECT_H
 
-#include "../test_expect.h"
+#include "test_expect.h"
 
 static inline leat_driver *open_select(const char *select)
 {

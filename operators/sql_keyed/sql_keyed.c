@@ -7,9 +7,9 @@
  *  - A state that ends has a timer at that time or earlier. The timer may be too early, or be left
  *    from a state that is gone: its callback looks.
  */
-#include "../base/decimal.h"
-#include "../sql/shortcut.h"
-#include "../sql/statement.h"
+#include "base/decimal.h"
+#include "sql_base/shortcut.h"
+#include "sql_base/statement.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "../test_expect.h"
+#include "test_expect.h"
 
 #include <stdlib.h>
 

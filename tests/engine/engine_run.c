@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine_run.h"
 
-#include "../unit/test_folder.h"
 #include "base/clock.h"
+#include "tests/unit/test_folder.h"
 
 #include <criterion/criterion.h>
 #include <fcntl.h>

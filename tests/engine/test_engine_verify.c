@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `topology verify`: finds each kind of damage that is done here on purpose, and nothing where
  * there is none, also beside an application that works and is killed. */
-#include "../unit/test_folder.h"
 #include "base/clock.h"
 #include "broker/local/log.h"
 #include "broker/local/opening.h"
 #include "engine_run.h"
 #include "state/store.h"
+#include "tests/unit/test_folder.h"
 
 #include <criterion/criterion.h>
 #include <signal.h>

@@ -97,7 +97,7 @@ endfunction()
 leat_add_planted(changelog IN engine/changelog.c FROM "reader.left != 0 || " TO "" LINK leat_engine)
 leat_add_planted(properties IN broker/kafka/properties.c FROM "{\"check.crcs\", "
     TO "{\"request.required.acks\", ANYWHERE}, {\"check.crcs\", " LINK leat_broker)
-leat_add_planted(record_format IN ../operators/record/utf8.c FROM "value <= 0xdfff" TO "false"
+leat_add_planted(record_format IN record/utf8.c FROM "value <= 0xdfff" TO "false"
     SOURCES ${cli}/record_format.c ${cli}/text.c LINK leat_base Jansson::Jansson)
 leat_add_planted(config IN topology/config/json.c FROM "reading->last = c;" TO ""
     LINK leat_topology Jansson::Jansson)

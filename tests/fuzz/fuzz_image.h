@@ -10,8 +10,8 @@
 
 #include "base/lmdb_check.h"
 
-#include "../unit/test_folder.h"
 #include "fuzz_input.h"
+#include "tests/unit/test_folder.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -11,8 +11,8 @@
 #include "broker/local/log.h"
 #include "broker/local/opening.h"
 
-#include "../unit/test_folder.h"
 #include "fuzz_input.h"
+#include "tests/unit/test_folder.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
  * a statement, result columns or an expression. The rest is the value of a record.
  */
 #include "record/utf8.h"
-#include "sql/statement.h"
-#include "sql/tokens.h"
+#include "sql_base/statement.h"
+#include "sql_base/tokens.h"
 
 #include "fuzz_input.h"
 

@@ -3,7 +3,7 @@
  * The store as a whole against a sorted array (tests/unit/store_steps.h): the bytes of an input
  * choose the operations. One byte a choice below 256, two where it has more.
  */
-#include "../unit/store_steps.h"
+#include "tests/unit/store_steps.h"
 
 #include "fuzz_input.h"
 

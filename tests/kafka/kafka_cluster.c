@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kafka_cluster.h"
 
-#include "../unit/await_leaders.h"
 #include "base/clock.h"
+#include "tests/unit/await_leaders.h"
 
 #include <criterion/criterion.h>
 #include <stdatomic.h>

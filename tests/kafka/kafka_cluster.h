@@ -8,8 +8,8 @@
 #ifndef LEAT_TESTS_KAFKA_CLUSTER_H
 #define LEAT_TESTS_KAFKA_CLUSTER_H
 
-#include "../unit/eventually.h"
 #include "broker/broker.h"
+#include "tests/unit/eventually.h"
 
 enum { NAME_SIZE = 64 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A group whose offsets Kafka has deleted, as it does when nobody uses them for a week. */
-#include "../engine/engine_run.h"
 #include "kafka_cluster.h"
+#include "tests/engine/engine_run.h"
 
 #include <criterion/criterion.h>
 #include <librdkafka/rdkafka.h>

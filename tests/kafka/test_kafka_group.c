@@ -2,8 +2,8 @@
 /* Groups of a real Kafka: assignment, rebalances, stable offsets, restore queues, restarts. */
 #include "kafka_cluster.h"
 
-#include "../unit/time_bound.h"
 #include "base/clock.h"
+#include "tests/unit/time_bound.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

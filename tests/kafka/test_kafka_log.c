@@ -2,8 +2,8 @@
 /* Topics and logs of a real Kafka: what readers see of transactions, ends, ranges, lost offsets. */
 #include "kafka_cluster.h"
 
-#include "../unit/time_bound.h"
 #include "base/clock.h"
+#include "tests/unit/time_bound.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
 #include "broker/kafka/producer.h"
 #include "kafka_cluster.h"
 
-#include "../unit/time_bound.h"
 #include "base/clock.h"
+#include "tests/unit/time_bound.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The engine on a real Kafka: a callback that outlives a transaction runs once more. */
-#include "../engine/engine_run.h"
 #include "kafka_cluster.h"
+#include "tests/engine/engine_run.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

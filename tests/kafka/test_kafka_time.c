@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Event time on a real Kafka, whose logs have markers. */
-#include "../engine/engine_run.h"
 #include "kafka_cluster.h"
+#include "tests/engine/engine_run.h"
 
 #include <criterion/criterion.h>
 #include <signal.h>

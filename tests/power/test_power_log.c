@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The power log itself: what it saw is what happened, and images keep its promises. */
-#include "../unit/test_folder.h"
 #include "base/bytes.h"
 #include "power_log.h"
 #include "store_life.h"
+#include "tests/unit/test_folder.h"
 
 #include <criterion/criterion.h>
 #include <dirent.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What power_images found, each by itself. */
-#include "../unit/test_folder.h"
 #include "base/bytes.h"
 #include "content.h"
 #include "power_log.h"
+#include "tests/unit/test_folder.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "point.h"
 
-#include "../simulation/error_name.h"
 #include "loss.h"
+#include "tests/simulation/error_name.h"
 #include "turns.h"
 
 #include <signal.h>

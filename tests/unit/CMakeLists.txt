@@ -16,6 +16,8 @@ endif()
 leat_add_test(store_lmdb_model SOURCES store_steps.c store_model.c LINK test_support leat_state TIMEOUT 300)
 leat_add_test(sorted_load SOURCES store_model.c LINK test_support leat_state)
 
+add_subdirectory(record)
+
 # plugin/
 leat_add_test(plugin LINK leat_plugin)
 add_dependencies(test_plugin split filter extract aggregate sqlite)

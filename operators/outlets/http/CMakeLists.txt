@@ -4,6 +4,5 @@ target_link_libraries(http PRIVATE outlets_network outlets_sql CURL::libcurl)
 if(LEAT_TESTS)
     leat_add_test(http LABEL operator SOURCES http.c template.c ../testing_trial.c
         LINK leat_testing outlets_network outlets_sql CURL::libcurl MicroHttpd::MicroHttpd)
-    target_include_directories(test_http PRIVATE "${PROJECT_SOURCE_DIR}/operators")
     leat_add_script_test(https LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_https.py")
 endif()

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/testing_cases.h"
 
-#include "../../../tests/unit/time_bound.h"
 #include "base/clock.h"
+#include "tests/unit/time_bound.h"
 
 #include <criterion/criterion.h>
 #include <mysql.h>

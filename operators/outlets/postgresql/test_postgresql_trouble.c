@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lost connections and answers, stopped writers, and pgbouncer between. */
-#include "../../../tests/unit/time_bound.h"
 #include "base/clock.h"
 #include "test_database.h"
+#include "tests/unit/time_bound.h"
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "../../../tests/unit/time_bound.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "outlets/testing_trial.h"
+#include "tests/unit/time_bound.h"
 
 #include <criterion/criterion.h>
 #include <hiredis/hiredis.h>

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Tests of the record library.
+leat_add_test(json LABEL operator LINK leat::json)
 leat_add_test(partitioner LINK leat_base RdKafka::RdKafka)
 add_executable(test_time_lines test_time_lines.c)
 target_link_libraries(test_time_lines PRIVATE leat_flags leat_json)
@@ -7,8 +7,3 @@ leat_add_script_test(time_properties LABEL unit
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_time_properties.py" $<TARGET_FILE:test_time_lines> 10)
 leat_add_script_test(time_properties_all LABEL prove
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_time_properties.py" $<TARGET_FILE:test_time_lines> 1)
-add_executable(test_fields_probe test_fields_probe.c)
-target_link_libraries(test_fields_probe PRIVATE leat_flags operators_base)
-set_target_properties(test_fields_probe PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
-leat_add_script_test(fields LABEL unit
-    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_fields.py" $<TARGET_FILE:test_fields_probe>)

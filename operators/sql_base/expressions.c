@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "../base/decimal.h"
+#include "base/decimal.h"
 #include "shortcut.h"
 #include "statement.h"
 #include "tokens.h"

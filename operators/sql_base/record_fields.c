@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "record_fields.h"
 
-#include "../base/fields.h"
+#include "base/fields.h"
 #include "record/picks.h"
 #include "record/utf8.h"
 

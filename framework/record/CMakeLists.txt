@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: Apache-2.0
+# The lowest layer: the framework and the plugins both link it. It is installed as leat::json.
+add_library(leat_json STATIC
+    json.c
+    number.c
+    partitioner.c
+    path.c
+    picks.c
+    similar.c
+    time.c
+    time_format.c
+    time_standard.c
+    time_text.c
+    utf8.c
+    zone.c
+    zone_file.c)
+target_include_directories(leat_json PUBLIC "$<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/framework>")
+add_library(leat::json ALIAS leat_json)
+set_target_properties(leat_json PROPERTIES EXPORT_NAME json POSITION_INDEPENDENT_CODE ON
+    C_VISIBILITY_PRESET hidden)
+target_link_libraries(leat_json PUBLIC leat::operator PRIVATE $<BUILD_INTERFACE:leat_flags>)
