@@ -40,7 +40,7 @@
 /** The plugin ABI. A host runs every plugin of its major whose minor is not above its own, with the
  *  meaning that the calls had in that minor. A refusal names both versions. */
 #define LEAT_ABI_MAJOR 0
-#define LEAT_ABI_MINOR 3
+#define LEAT_ABI_MINOR 4
 #define LEAT_ABI_VERSION ((LEAT_ABI_MAJOR << 16) | LEAT_ABI_MINOR)
 
 #if defined(__GNUC__) || defined(__clang__)

@@ -8,8 +8,8 @@
 #define LEAT_VERSION_H
 
 #define LEAT_VERSION_MAJOR 0
-#define LEAT_VERSION_MINOR 2
+#define LEAT_VERSION_MINOR 3
 #define LEAT_VERSION_PATCH 0
-#define LEAT_VERSION "0.2.0"
+#define LEAT_VERSION "0.3.0"
 
 #endif
