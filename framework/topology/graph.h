@@ -104,8 +104,16 @@ struct graph_output {
     const char *name;         /* port name; NULL for sources and repartitions */
     struct graph_edge *edges; /* in file order of the readers */
     uint32_t edge_count;
-    bool assigns; /* the nodes behind it follow the timestamps that it forwards */
-    bool inner;   /* it links two parts of a node, so the node's metrics do not count it */
+    bool assigns;     /* the nodes behind it follow the timestamps that it forwards */
+    bool inner;       /* it links two parts of a node, so the node's metrics do not count it */
+    int64_t delay_ms; /* as the operator has declared it with leat_declare_output */
+};
+
+/** What the plan has decided about the time of an operator. All zero: nothing waits. */
+struct graph_waiting {
+    bool sorter;            /* Its records pass a sorter, but for lookup and `first` inputs. */
+    int64_t order_ms;       /* The sorter also repairs so much disorder within a partition. */
+    int64_t extra_grace_ms; /* Its timers fire so much later, and its stream time is earlier. */
 };
 
 struct graph_node {
@@ -126,6 +134,7 @@ struct graph_node {
     uint32_t follow_count;
     uint32_t name_hash; /* stands for it where its times are committed */
     uint32_t grouping;  /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
+    struct graph_waiting waiting; /* Only the plan writes it. */
 };
 
 struct graph_sub_topology {
