@@ -70,7 +70,8 @@ function(leat_add_test name)
     endif()
 endfunction()
 
-# leat_add_script_test(NAME LABEL l COMMAND ... [TIMEOUT s]): a script as a test.
+# leat_add_script_test(NAME LABEL l COMMAND ... [TIMEOUT s]): a script as a test. One in Python can
+# import tests/support/harness.py.
 function(leat_add_script_test name)
     cmake_parse_arguments(T "" "TIMEOUT" "LABEL;COMMAND" ${ARGN})
     if(NOT T_TIMEOUT GREATER LEAT_TEST_TIMEOUT)
@@ -78,8 +79,16 @@ function(leat_add_script_test name)
     endif()
     add_test(NAME ${name} COMMAND ${T_COMMAND} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(${name} PROPERTIES LABELS "${T_LABEL}" TIMEOUT ${T_TIMEOUT}
-        ENVIRONMENT "LEAT_BUILD=${CMAKE_BINARY_DIR}"
+        ENVIRONMENT "LEAT_BUILD=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONPYCACHEPREFIX=${CMAKE_BINARY_DIR}/pycache"
         ENVIRONMENT_MODIFICATION "PATH=path_list_append:${PROJECT_SOURCE_DIR}/build/tools")
+endfunction()
+
+# leat_add_cases(NAME FOLDER): the jobs of a folder with their cases of `topology test`, as one test.
+# tests/support/cases says what the folder holds.
+function(leat_add_cases name folder)
+    cmake_path(ABSOLUTE_PATH folder)
+    leat_add_script_test(${name} LABEL engine
+        COMMAND "${PROJECT_SOURCE_DIR}/tests/support/cases" "${CMAKE_BINARY_DIR}/topology" "${folder}")
 endfunction()
 
 # leat_needs_fixture(NAME FIXTURE): the test, and its timed variant, run while the fixture is up.
