@@ -54,7 +54,7 @@ macro(leat_outlet_package name server)
         set(CPACK_DEBIAN_${component}_PACKAGE_SECTION database)
         set(CPACK_DEBIAN_${component}_PACKAGE_DEPENDS "leat (= ${leat_package_version})")
         set(CPACK_COMPONENT_${component}_DESCRIPTION
-            "The outlet ${name} writes records into ${server}, each exactly once.")
+            "The sink plugin ${name} writes records into ${server}, each exactly once.")
         install(FILES "${documents}/link" RENAME leat-${name} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc
             COMPONENT ${name} EXCLUDE_FROM_ALL)
     endif()

@@ -21,7 +21,7 @@ groups:
         annotations:
           summary: Leat at {{ $labels.instance }} was started {{ $value }} times in half an hour.
           description: >-
-            Read the last error lines in its log. A bad record that stops the run stops it again at each start: repair the
+            Read the last error lines in its log. A failed record that stops the run stops it again at each start: repair the
             cause, or set on_error to dead_letter for the operator that the error names. If the kernel killed the
             process, give it more memory.
       - alert: LeatNotReady
@@ -62,7 +62,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.application }}: {{ $labels.node }} skipped bad records.'
+          summary: '{{ $labels.application }}: {{ $labels.node }} skipped failed records.'
           description: >-
             They are missing in the results. The log names topic, partition, offset and reason of each. Repair what writes them.
             To keep such records and to send them again later, set on_error to dead_letter.

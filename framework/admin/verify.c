@@ -324,7 +324,7 @@ static void take_marker(struct verify_task *task, const struct broker_record *re
         audit->torn =
             audit_note(audit->why, sizeof audit->why,
                        "changelog %s partition %" PRId32 ": transaction %" PRIu64 " wrote %" PRIu32
-                       " records, and %" PRIu64 " lie before its stamp at offset %" PRId64
+                       " records, and %" PRIu64 " lie before its commit marker at offset %" PRId64
                        ": does something else write to this topic?",
                        audit->changelog, audit->partition, marker.sequence, marker.record_count,
                        task->unmarked, record->offset);
@@ -568,8 +568,8 @@ static enum status check_task(struct verify_task *task, struct error *error)
     if (!audit->torn && task->ended && task->unmarked > 0) {
         audit->torn =
             audit_note(audit->why, sizeof audit->why,
-                       "changelog %s partition %" PRId32 ": what lies behind its last stamp, up to "
-                       "offset %" PRId64
+                       "changelog %s partition %" PRId32
+                       ": what lies after its last commit marker, up to offset %" PRId64
                        ", belongs to no transaction: does something else write to this topic?",
                        audit->changelog, audit->partition, audit->last_offset);
     }

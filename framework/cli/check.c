@@ -62,7 +62,8 @@ static void print_good(const struct command_line *line, const struct program *pr
     ensure(parts + outlets > 0);
     char written[40] = "";
     if (outlets > 0) {
-        (void)snprintf(written, sizeof written, ", %zu outlet%s", outlets, outlets == 1 ? "" : "s");
+        (void)snprintf(written, sizeof written, ", %zu sink plugin%s", outlets,
+                       outlets == 1 ? "" : "s");
     }
     if (!command_json(line)) {
         for (size_t i = 0; i < json_array_size(warnings); i++) {

@@ -195,7 +195,7 @@ static json_t *describe_sink(const struct config_sink *sink, struct buffer *text
     json_t *from = json_array();
     buffer_format(text, "  sink         %s: topic %s, from ", sink->name, sink->topic);
     describe_feeds(&sink->from, from, text);
-    buffer_append_text(text, sink->use != NULL ? ", where its outlet reads it\n"
+    buffer_append_text(text, sink->use != NULL ? ", where its plugin reads it\n"
                              : sink->partition == CONFIG_PARTITION_SOURCE
                                  ? ", keeps the partition of the source\n"
                                  : "\n");
@@ -465,8 +465,8 @@ static int run_describe(const struct command_line *line)
 const struct command command_describe = {
     .name = "describe",
     .arguments = "FILE",
-    .summary =
-        "Shows sub-topologies, tasks, stores, outlets, internal topics and effective settings.",
+    .summary = "Shows sub-topologies, tasks, stores, sink plugins, internal topics and effective "
+               "settings.",
     .options = options,
     .argument_min = 1,
     .argument_max = 1,

@@ -67,7 +67,7 @@ static void print_json(const struct plugin *plugin)
 {
     const leat_operator *descriptor = &plugin->descriptor;
     bool outlet = plugin->kind == PLUGIN_OUTLET;
-    const char *kind = plugin_kind_name(plugin->kind);
+    const char *kind = outlet ? "outlet" : "operator"; /* Scripts read these released names. */
     uint32_t version = outlet ? plugin->outlet.abi_version : descriptor->abi_version;
     json_t *params = json_array();
     for (uint32_t i = 0; i < plugin->param_count; i++) {
@@ -122,12 +122,11 @@ static void print_text(const struct plugin *plugin)
     ensure(outlet || plugin->input_count > 0);
     (void)printf("%s %s\n%s\n\n", plugin->name, descriptor->version, descriptor->summary);
     if (strcmp(plugin->name, descriptor->name) != 0) {
-        print_row(plugin_kind_name(plugin->kind), descriptor->name, "");
+        print_row(outlet ? "sink" : "operator", descriptor->name, "");
     }
     if (outlet) {
         bool exact = plugin->outlet.flags & LEAT_OUTLET_POSITIONS;
-        print_row("kind", "outlet",
-                  exact ? "writes exactly once" : "its sink must say \"delivery\"");
+        print_row("kind", "sink", exact ? "writes exactly once" : "its sink must say \"delivery\"");
     }
     print_row("file", plugin->file, "");
     for (uint32_t i = 0; i < plugin->input_count; i++) {
@@ -182,7 +181,7 @@ static int show_all(const struct command_line *line)
             print_json(plugins[i]);
         } else {
             (void)printf("%-*s  %-8s  %s  %s\n", width, plugins[i]->name, descriptor->version,
-                         plugins[i]->kind == PLUGIN_OUTLET ? "outlet  " : "operator",
+                         plugins[i]->kind == PLUGIN_OUTLET ? "sink    " : "operator",
                          descriptor->summary);
         }
         plugin_unload(plugins[i]);
@@ -205,9 +204,8 @@ static int run_operators(const struct command_line *line)
 const struct command command_operators = {
     .name = "operators",
     .arguments = "[NAME]",
-    .summary =
-        "Lists the operators and outlets that are found, or tells all of one: parameters, ports, "
-        "stores.",
+    .summary = "Lists the operators and sink plugins that are found, or tells all of one: "
+               "parameters, ports, stores.",
     .argument_max = 1,
     .run = run_operators,
 };

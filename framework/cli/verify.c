@@ -234,8 +234,8 @@ static void append_outputs(struct buffer *out, const struct graph *graph)
     free(names);
     for (uint32_t i = 0; i < graph->outlet_count; i++) {
         buffer_append_text(out, i > 0           ? ""
-                                : out->size > 0 ? "; what outlets have written for "
-                                                : "what outlets have written for ");
+                                : out->size > 0 ? "; what sink plugins have written for "
+                                                : "what sink plugins have written for ");
         append_listed(out, i, graph->outlet_count, graph->nodes[graph->outlets[i].node].name);
     }
 }

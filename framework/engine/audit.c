@@ -58,8 +58,8 @@ void audit_marker(struct audit *audit, int64_t offset, const struct commit_marke
 {
     if (!audit->torn && audit->sequence != 0 && marker->sequence <= audit->sequence) {
         audit->torn = audit_note(audit->why, sizeof audit->why,
-                                 "changelog %s partition %" PRId32 ": stamp %" PRIu64
-                                 " at offset %" PRId64 " follows stamp %" PRIu64,
+                                 "changelog %s partition %" PRId32 ": commit marker %" PRIu64
+                                 " at offset %" PRId64 " follows commit marker %" PRIu64,
                                  audit->changelog, audit->partition, marker->sequence, offset,
                                  audit->sequence);
     }
@@ -67,7 +67,7 @@ void audit_marker(struct audit *audit, int64_t offset, const struct commit_marke
         audit->torn =
             audit_note(audit->why, sizeof audit->why,
                        "changelog %s partition %" PRId32 ": the records before offset %" PRId64
-                       " are not those its stamp names",
+                       " are not those its commit marker names",
                        audit->changelog, audit->partition, offset);
     }
     audit->run = audit->sequence + 1 == marker->sequence ? audit->run + 1 : 1;
@@ -89,8 +89,8 @@ void audit_end(struct audit *audit)
     if (!audit->torn && audit->run < CHANGELOG_MARKERS && audit->run < audit->markers) {
         audit->torn =
             audit_note(audit->why, sizeof audit->why,
-                       "the newest stamps of changelog %s partition %" PRId32
-                       " are not dense: a transaction is missing before stamp %" PRIu64,
+                       "the newest commit markers of changelog %s partition %" PRId32
+                       " are not dense: a transaction is missing before commit marker %" PRIu64,
                        audit->changelog, audit->partition, audit->sequence - audit->run + 1);
     }
 }

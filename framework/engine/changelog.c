@@ -136,8 +136,8 @@ enum status marker_decode(struct bytes value, struct arena *arena, struct commit
     uint8_t format = *bytes_read(&reader, 1);
     if (!reader.bad && format != STAMP_FORMAT && format != STAMP_FORMAT_WATERMARKS) {
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
-                         "a stamp of format %u: this version reads formats up to %d", format,
-                         STAMP_FORMAT_WATERMARKS);
+                         "a commit marker of format %u: this version reads formats up to %d",
+                         format, STAMP_FORMAT_WATERMARKS);
     }
     *marker = (struct commit_marker){0};
     memcpy(marker->incarnation, bytes_read(&reader, 16), 16);
@@ -149,8 +149,8 @@ enum status marker_decode(struct bytes value, struct arena *arena, struct commit
     marker->transactional_id = read_text(&reader, arena);
     marker->offset_count = bytes_read_u32(&reader);
     if (reader.bad || marker->offset_count > reader.left / 14) {
-        return error_set(error, STATUS_FATAL, ERROR_CORRUPT, "a malformed stamp of %zu bytes",
-                         value.size);
+        return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
+                         "a malformed commit marker of %zu bytes", value.size);
     }
     struct marker_offset *offsets = arena_take(arena, marker->offset_count * sizeof *offsets);
     for (uint32_t i = 0; i < marker->offset_count; i++) {
@@ -163,8 +163,8 @@ enum status marker_decode(struct bytes value, struct arena *arena, struct commit
         read_watermarks(&reader, arena, marker);
     }
     if (reader.bad || reader.left != 0 || marker->sequence == 0) {
-        return error_set(error, STATUS_FATAL, ERROR_CORRUPT, "a malformed stamp of %zu bytes",
-                         value.size);
+        return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
+                         "a malformed commit marker of %zu bytes", value.size);
     }
     return STATUS_OK;
 }

@@ -40,8 +40,8 @@ enum status partitioners_check(const struct graph *graph, const struct graph_top
     }
     return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                      "repartition \"%s\" was written with \"partitioner\": \"%.*s\" and now has "
-                     "\"%s\", but there is state behind it: keys would move away from their state. "
-                     "Nothing was processed. To go on: set the old partitioner again; or run "
-                     "topology reset; or run under another \"application\"",
+                     "\"%s\", but there is state downstream of it: keys would move away from their "
+                     "state. Nothing was processed. To go on: set the old partitioner again; or "
+                     "run topology reset; or run under another \"application\"",
                      graph->nodes[topic->node].name, (int)size, used, wanted);
 }

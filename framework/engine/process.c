@@ -79,7 +79,7 @@ static enum status prepare_retry(struct process *process, const struct task *tas
     }
     if (env_stop(env)) {
         return error_set(error, STATUS_RETRY, ERROR_STOPPED,
-                         "stopped before a bad record was tried for the last time");
+                         "stopped before a failed record was tried for the last time");
     }
     process->retries += 1;
     recorder_count(env->recorder, task->failed_node, METER_RETRIES, 1);

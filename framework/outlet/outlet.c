@@ -258,7 +258,7 @@ enum status outlet_write(struct outlet *outlet, leat_batch *batch, struct error 
     if (status == LEAT_MOVED || (status == LEAT_ERR_RECORD && batch->count > 0)) {
         const char *text = outlet->context.text;
         return error_set(error, status == LEAT_MOVED ? STATUS_ABORT : STATUS_BAD_RECORD,
-                         ERROR_OTHER, "%s", *text != 0 ? text : "the outlet refused it");
+                         ERROR_OTHER, "%s", *text != 0 ? text : "the sink plugin refused it");
     }
     const leat_record *failed = batch->bad < batch->count ? &batch->records[batch->bad] : NULL;
     return answer(outlet, status, "write", failed, error);

@@ -78,7 +78,7 @@ static enum status send_dead_letter(struct rejects *rejects, const leat_record *
     arena_finish(&arena);
     if (status == STATUS_BAD_RECORD) {
         error->status = STATUS_FATAL;
-        return error_prefix(error, "sink \"%s\": topic %s takes no letter for %s",
+        return error_prefix(error, "sink \"%s\": topic %s takes no dead letter for %s",
                             sink->config->name, config->dead_letter, place);
     }
     if (status == STATUS_ABORT) { /* To the writer, STATUS_ABORT means that the position moved. */

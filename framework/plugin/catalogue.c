@@ -184,8 +184,8 @@ static enum status refuse_unknown(const char *name, const struct catalogue_direc
     for (size_t i = 0; i < PACKAGED_COUNT; i++) {
         if (strcmp(name, packaged[i]) == 0) {
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                             "the outlet \"%s\" is not installed: install the package leat-%s (in "
-                             "a clone: scripts/setup, then configure and build again)",
+                             "the sink plugin \"%s\" is not installed: install the package leat-%s "
+                             "(in a clone: scripts/setup, then configure and build again)",
                              name, name);
         }
     }

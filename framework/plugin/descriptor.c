@@ -326,8 +326,8 @@ enum status descriptor_take_outlet(const leat_outlet *from, struct plugin *plugi
     if (outlet->open == NULL || outlet->write == NULL ||
         ((outlet->flags & LEAT_OUTLET_POSITIONS) != 0 && outlet->position == NULL)) {
         return REFUSE(plugin, error,
-                      "\"open\", \"write\" or \"position\" is NULL; an outlet needs the first two, "
-                      "and all three with LEAT_OUTLET_POSITIONS");
+                      "\"open\", \"write\" or \"position\" is NULL; a sink plugin needs the first "
+                      "two, and all three with LEAT_OUTLET_POSITIONS");
     }
     plugin->descriptor = (leat_operator){.abi_version = outlet->abi_version,
                                          .param_size = outlet->param_size,

@@ -183,7 +183,7 @@ enum status plugin_adopt_outlet(const leat_outlet *descriptor, const char *file,
 
 const char *plugin_kind_name(enum plugin_kind kind)
 {
-    return kind == PLUGIN_OUTLET ? "outlet" : "operator";
+    return kind == PLUGIN_OUTLET ? "sink plugin" : "operator";
 }
 
 void plugin_unload(struct plugin *plugin)

@@ -53,7 +53,7 @@ enum status plugin_adopt(const leat_operator *descriptor, const char *file, stru
 enum status plugin_adopt_outlet(const leat_outlet *descriptor, const char *file,
                                 struct plugin **plugin, struct error *error);
 void plugin_unload(struct plugin *plugin);
-/** "operator" or "outlet". */
+/** "operator" or "sink plugin", for messages. */
 const char *plugin_kind_name(enum plugin_kind kind);
 
 /** All plugins that plugin_load would find, in byte order of their names, the first of a name

@@ -59,10 +59,10 @@ static void print_counters(struct page *page)
         [METER_IN] = {"leat_records_in_total", "Records into a node; of a source: read; of a "
                                                "repartition or sink: written."},
         [METER_OUT] = {"leat_records_out_total", "Records out of a node; of a repartition: read."},
-        [METER_SKIPPED] = {"leat_skipped_records_total", "Bad records that were skipped."},
+        [METER_SKIPPED] = {"leat_skipped_records_total", "Failed records that were skipped."},
         [METER_LETTERS] = {"leat_dead_letters_total",
-                           "Bad records that went to the dead letter topic."},
-        [METER_RETRIES] = {"leat_retries_total", "Further tries of bad records."},
+                           "Failed records that went to the dead letter topic."},
+        [METER_RETRIES] = {"leat_retries_total", "Further tries of failed records."},
         [METER_LATE_FORWARDED] = {"leat_late_forwarded_records_total",
                                   "Late records that another node took from the output late."},
         [METER_LATE_DROPPED] = {"leat_late_dropped_records_total",
@@ -252,7 +252,7 @@ static void print_sub_topologies(struct page *page)
 {
     const struct graph *graph = page->view->program->graph;
     family(page, "leat_time_lag_seconds", "gauge",
-           "How far the slowest task's event time is behind its newest record.");
+           "How far the slowest task's watermark is behind its newest record.");
     for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
         int64_t most_ms = 0;
         for (size_t i = 0; i < page->view->task_count; i++) {

@@ -67,8 +67,8 @@ void late_note_backdating(struct late *late, uint32_t node)
     if (!graph->nodes[node].time_use.declared && feeds_timed_repartition(graph, node)) {
         log_warn("task",
                  "node \"%s\" gives records an older timestamp than they came with, and a "
-                 "repartition with windows or timers behind it follows: they may be late there; "
-                 "set \"timestamp\" of the source, or let the operator declare LEAT_TIME_ASSIGNS",
+                 "repartition with windows or timers after it follows: they may be late there; set "
+                 "\"timestamp\" of the source, or let the operator declare LEAT_TIME_ASSIGNS",
                  graph->nodes[node].name);
     }
 }

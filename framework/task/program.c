@@ -52,11 +52,12 @@ static enum status check_kind(const struct config *config, size_t index,
     struct user user = user_of(config, index);
     char text[400];
     if (plugin->kind != user.kind) {
-        (void)snprintf(text, sizeof text,
-                       user.kind == PLUGIN_OUTLET
-                           ? "expected an outlet, found the operator \"%s\"; name it in operators"
-                           : "expected an operator, found the outlet \"%s\"; name it in sinks",
-                       plugin->descriptor.name);
+        (void)snprintf(
+            text, sizeof text,
+            user.kind == PLUGIN_OUTLET
+                ? "expected a sink plugin, found the operator \"%s\"; name it in operators"
+                : "expected an operator, found the sink plugin \"%s\"; name it in sinks",
+            plugin->descriptor.name);
         return refuse_use(&user, error, text);
     }
     if (user.kind == PLUGIN_OUTLET && (plugin->outlet.flags & LEAT_OUTLET_POSITIONS) == 0 &&

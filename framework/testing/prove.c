@@ -321,12 +321,13 @@ static bool refuses_record(struct seat *seat, const char *text, size_t index)
         return false;
     }
     if (batch.bad != index && batch.bad != batch.count) {
-        return prove_broken(seat->proof, "the bad record is number %zu of %zu, but \"bad\" is %zu",
-                            index, batch.count, batch.bad);
+        return prove_broken(seat->proof,
+                            "the failed record is number %zu of %zu, but \"bad\" is %zu", index,
+                            batch.count, batch.bad);
     }
     if (found.offset > records[index].offset) {
         return prove_broken(seat->proof,
-                            "the bad record has offset %" PRId64 ", but position tells %" PRId64,
+                            "the failed record has offset %" PRId64 ", but position tells %" PRId64,
                             records[index].offset, found.offset);
     }
     size_t written = 0;
@@ -457,11 +458,11 @@ static bool bad_not_kept(struct seat *seat)
         return false;
     }
     if (batch.bad != 2 && batch.bad != batch.count) {
-        return prove_broken(seat->proof, "the bad record is number 2 of 4, but \"bad\" is %zu",
+        return prove_broken(seat->proof, "the failed record is number 2 of 4, but \"bad\" is %zu",
                             batch.bad);
     }
     if (batch.written > 2) {
-        return prove_broken(seat->proof, "the bad record is number 2, but \"written\" is %zu",
+        return prove_broken(seat->proof, "the failed record is number 2, but \"written\" is %zu",
                             batch.written);
     }
     add_rows(seat->proof, records, batch.written);
@@ -487,7 +488,7 @@ static const struct {
     {"elsewhere", "a batch from another position is refused", elsewhere, POSITIONS},
     {"again", "what is sent again is not written again", sent_again, POSITIONS},
     {"opened", "the position is there after close and open", opened_again, POSITIONS},
-    {"bad", "nothing is written from a bad record on", bad_record, POSITIONS | BAD},
+    {"bad", "nothing is written from a failed record on", bad_record, POSITIONS | BAD},
     {"apart", "each application, sink, topic and partition has a position of its own", apart,
      POSITIONS},
     {"cut", "a cut connection doubles and loses nothing", cut, POSITIONS | CUT},
@@ -495,8 +496,8 @@ static const struct {
     {"kill", "writers that are killed double and lose nothing", killed, POSITIONS | LASTING},
     {"not-kept", "with LEAT_NOT_KEPT records are written and no position", not_kept, ANY},
     {"bad-not-kept",
-     "with LEAT_NOT_KEPT as much is written before a bad record as \"written\" says", bad_not_kept,
-     BAD},
+     "with LEAT_NOT_KEPT as much is written before a failed record as \"written\" says",
+     bad_not_kept, BAD},
 };
 
 static bool prove_all(struct proof *proof)

@@ -26,7 +26,7 @@ static enum status refuse(const struct graph *graph, uint32_t node, const struct
     return place_error(
         source->place, error,
         "expected equal keys to lie in equal partitions of the topics that feed the state of "
-        "\"%.60s\", found the key_format %s in %.80s and %s in %.80s%s; put a repartition behind "
+        "\"%.60s\", found the key_format %s in %.80s and %s in %.80s%s; put a repartition after "
         "source \"%.60s\"",
         graph->nodes[node].name, config_format_name(key_format(graph, topic)), topic->name,
         config_format_name(key_format(graph, other)), other->name,

@@ -196,8 +196,8 @@ static void warn_of_failure(struct arguments *arguments, leat_context *ctx, size
         arguments->list[index].warned_of_failure = true;
         warn(ctx, "argument", arguments->fields[index].name,
              "is no member of a record, and gives no value for it as an expression, as when the "
-             "key is no JSON. Such records do not count for the column. To make them bad records, "
-             "put the argument in a second pair of brackets");
+             "key is no JSON. Such records do not count for the column. To make them fail, put the "
+             "argument in a second pair of brackets");
     }
 }
 

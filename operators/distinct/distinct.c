@@ -179,7 +179,7 @@ static const leat_param params[] = {
     {"field", LEAT_PARAM_STRING, "",
      "field of the JSON value that tells records apart; \"\" is the record key"},
     {"ttl", LEAT_PARAM_DURATION, "0ms",
-     "how long a record is remembered once it was passed, in stream time; 0ms = for ever"},
+     "how long a record is remembered once it was passed, in event time; 0ms = for ever"},
     {0},
 };
 

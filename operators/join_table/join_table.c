@@ -214,7 +214,7 @@ static const leat_param params[] = {
     {"key", LEAT_PARAM_STRING, "",
      "field of the left value that names the row; \"\" is the record key"},
     {"wait", LEAT_PARAM_DURATION, "0ms",
-     "how long a left record is held for rows that come late, in stream time"},
+     "how long a left record is held for rows that come late, in event time"},
     {"history", LEAT_PARAM_DURATION, "0ms",
      "above 0, a left record joins the row of its time, and may be this far out of order"},
     {0},

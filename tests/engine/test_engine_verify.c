@@ -183,8 +183,8 @@ Test(engine_verify, finds_a_missing_stamp)
 {
     work();
     lose_record((struct bytes){".stamp\0\0\3", 9}, 0);
-    expect_damage("the newest stamps of changelog " CHANGELOG
-                  " partition 0 are not dense: a transaction is missing before stamp 4");
+    expect_damage("the newest commit markers of changelog " CHANGELOG
+                  " partition 0 are not dense: a transaction is missing before commit marker 4");
 }
 
 Test(engine_verify, finds_a_transaction_that_is_there_twice)
@@ -203,15 +203,17 @@ Test(engine_verify, finds_a_transaction_that_is_there_twice)
         consumer_release(consumer, &event.record);
     }
     consumer_close(consumer);
-    expect_damage("changelog " CHANGELOG " partition 0: stamp 2 at offset 14 follows stamp 6");
+    expect_damage("changelog " CHANGELOG
+                  " partition 0: commit marker 2 at offset 14 follows commit marker 6");
 }
 
 Test(engine_verify, finds_what_others_wrote_to_the_changelog)
 {
     work();
     write_changelog((struct bytes){"n/a\0x", 5}, bytes_of("7"));
-    expect_damage("changelog " CHANGELOG " partition 0: what lies behind its last stamp, up to "
-                  "offset 13, belongs to no transaction: does something else write to this topic?");
+    expect_damage("changelog " CHANGELOG
+                  " partition 0: what lies after its last commit marker, up to offset 13, belongs "
+                  "to no transaction: does something else write to this topic?");
     write_changelog(bytes_of("garbage"), bytes_of("7"));
     expect_damage("changelog " CHANGELOG " partition 0 offset 14 is no changelog record");
 }

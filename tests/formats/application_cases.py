@@ -509,7 +509,7 @@ class Mistakes(Case):
         )
         self.app.run_command("check")
         self.assertIn(
-            'a repartition behind source "a"', self.app.run_command("check", "--set", "sources.b.key_format=raw", code=2)
+            'a repartition after source "a"', self.app.run_command("check", "--set", "sources.b.key_format=raw", code=2)
         )
         both = "--set", "sources.a.key_format=avro", "--set", "sources.b.key_format=avro"
         self.assertIn("repartition", self.app.run_command("check", *both, code=2))

@@ -94,8 +94,9 @@ TestSuite(outlet_commands, .init = set_up, .fini = tear_down);
 
 Test(outlet_commands, check_counts_them_and_tries_their_statements)
 {
-    must_say("check both.json", "good: application app, 4 nodes, 1 sub-topology, 2 outlets\n");
-    must_say("check alone.json", "good: application app, 2 nodes, 0 sub-topologies, 1 outlet\n");
+    must_say("check both.json", "good: application app, 4 nodes, 1 sub-topology, 2 sink plugins\n");
+    must_say("check alone.json",
+             "good: application app, 2 nodes, 0 sub-topologies, 1 sink plugin\n");
     must_say("check alone.json --json", "\"sub_topologies\":0,\"outlets\":1,");
     must_say("check both.json --online", ", topics and databases as they must be\n");
     cr_assert_eq(run("check both.json --online --set 'sinks.rows.params.write=INSRT' --set "
@@ -260,11 +261,11 @@ Test(outlet_commands, the_others_find_nothing_of_theirs)
 {
     must_run("run alone.json --until-end");
     cr_assert_eq(run("verify alone.json"), 1);
-    cr_expect_str_eq(out, "nothing is proved: no task has state\n"
-                          "not covered: what outlets have written for rows\n");
+    cr_expect_str_eq(out, "nothing is proved: no task has state\nnot covered: what sink plugins "
+                          "have written for rows\n");
     cr_assert_eq(run("state alone.json list"), 1);
     cr_expect_not_null(strstr(err, "no state yet under "), "%s", err);
     must_say("topics alone.json list", "lines\n");
-    must_say("operators sqlite", "\nkind       outlet  writes exactly once\n");
-    must_say("operators", " 1.0       outlet    Writes records into an SQLite database");
+    must_say("operators sqlite", "\nkind       sink  writes exactly once\n");
+    must_say("operators", " 1.0       sink      Writes records into an SQLite database");
 }

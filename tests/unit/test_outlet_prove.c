@@ -91,9 +91,10 @@ Test(outlet_prove, says_which_promise_is_broken_and_how)
                                   "expected LEAT_MOVED"},
         {MEMORY_COMPARES_NO_HASH, "a batch from another position is refused: "},
         {MEMORY_COMPARES_BEFORE, "several writers of one partition double and lose nothing: "},
-        {MEMORY_MOVES_AFTER_BAD, "the bad record has offset 5000000004, but position tells "},
-        {MEMORY_KEEPS_AFTER_BAD, "nothing is written from a bad record on: the destination holds "},
-        {MEMORY_NAMES_ANOTHER_BAD, "the bad record is number 2 of 4, but \"bad\" is 3"},
+        {MEMORY_MOVES_AFTER_BAD, "the failed record has offset 5000000004, but position tells "},
+        {MEMORY_KEEPS_AFTER_BAD,
+         "nothing is written from a failed record on: the destination holds "},
+        {MEMORY_NAMES_ANOTHER_BAD, "the failed record is number 2 of 4, but \"bad\" is 3"},
         {MEMORY_SHARES_POSITIONS, "each application, sink, topic and partition has a position"},
         {MEMORY_IGNORES_CASE, "each application, sink, topic and partition has a position"},
         {MEMORY_FORGETS_POSITIONS, "the position is there after close and open: position tells "},
@@ -110,9 +111,9 @@ Test(outlet_prove, says_which_promise_is_broken_and_how)
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         expect_broken(&trial, wrong[i].flaw, wrong[i].part);
     }
-    expect_broken(&plain_trial, MEMORY_PASSES_BAD, "as much is written before a bad record as ");
+    expect_broken(&plain_trial, MEMORY_PASSES_BAD, "as much is written before a failed record as ");
     expect_broken(&plain_trial, MEMORY_KEEPS_AFTER_BAD,
-                  "as much is written before a bad record as ");
+                  "as much is written before a failed record as ");
 }
 
 Test(outlet_prove, names_parameters_that_the_outlet_does_not_have)

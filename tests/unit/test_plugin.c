@@ -376,7 +376,7 @@ static void outlet_refused(const leat_outlet *descriptor, const char *part)
 {
     cr_assert_eq(plugin_adopt_outlet(descriptor, "FILE.so", &plugin, &error), STATUS_BAD_CONFIG);
     cr_assert_null(plugin);
-    expect_text("outlet FILE.so: ");
+    expect_text("sink plugin FILE.so: ");
     expect_text(part);
 }
 
@@ -408,10 +408,10 @@ Test(plugin, refuses_an_outlet_that_is_none)
     plugin_unload(plugin);
     plugin = NULL;
     descriptor.write = NULL;
-    outlet_refused(&descriptor, "an outlet needs the first two");
+    outlet_refused(&descriptor, "a sink plugin needs the first two");
     descriptor = good_outlet();
     descriptor.open = NULL;
-    outlet_refused(&descriptor, "an outlet needs the first two");
+    outlet_refused(&descriptor, "a sink plugin needs the first two");
     descriptor = good_outlet();
     descriptor.name = "a b";
     outlet_refused(&descriptor, "it is called \"a b\"");

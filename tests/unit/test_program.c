@@ -81,13 +81,13 @@ Test(program, says_where_an_operator_is_unknown)
 Test(program, says_where_an_operator_and_an_outlet_stand_in_each_others_place)
 {
     expect_refused("\"last\": {\"use\": \"sqlite\", \"from\": \"s\"}",
-                   "t.json:3: $.operators.last.use: expected an operator, found the outlet "
+                   "t.json:3: $.operators.last.use: expected an operator, found the sink plugin "
                    "\"sqlite\"; name it in sinks");
     config_destroy(config);
     cr_assert_eq(load_with("\"last\": {\"use\": \"split\", \"from\": \"s\"}",
                            "sinks.k={\"use\": \"split\", \"from\": \"last\"}"),
                  STATUS_BAD_CONFIG);
-    cr_assert_str_eq(error.text, "--set sinks.k: $.sinks.k.use: expected an outlet, found the "
+    cr_assert_str_eq(error.text, "--set sinks.k: $.sinks.k.use: expected a sink plugin, found the "
                                  "operator \"split\"; name it in operators");
 }
 

@@ -150,8 +150,8 @@ static enum status read_error(struct kafka_consumer *consumer, rd_kafka_t *rk,
         /* librdkafka would fetch the batch for ever, or skip it and lose its records. */
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
                          "topic %s partition %d: the batch at offset %lld is damaged or cannot be "
-                         "decoded: %s. Nothing behind it was read. Make a sound replica the "
-                         "leader, or move the group's offset past the batch",
+                         "decoded: %s. Nothing after it was read. Make a sound replica the leader, "
+                         "or move the group's offset past the batch",
                          rd_kafka_topic_name(from->rkt), from->partition,
                          (long long)(from->offset < 0 ? slot->next : from->offset),
                          rd_kafka_message_errstr(from));

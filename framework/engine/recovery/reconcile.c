@@ -98,9 +98,9 @@ enum status reconciler_check_offsets(struct reconciler *reconciler, bool started
         graph_feeds_state(env->graph, task->sub_index)) {
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                          "task %s: offset %" PRId64 " of topic %s partition %" PRId32
-                         " was not committed by Leat (by a tool?), and there is state behind this "
-                         "task: records would count twice there, or not at all. Nothing was "
-                         "processed. To accept these offsets: run --continue-from offsets",
+                         " was not committed by Leat (by a tool?), and there is state downstream "
+                         "of this task: records would count twice there, or not at all. Nothing "
+                         "was processed. To accept these offsets: run --continue-from offsets",
                          task->name, foreign->committed, foreign->topic, foreign->partition);
     }
     log_info("recovery",

@@ -269,7 +269,7 @@ static enum status replay_marker(struct restore *restore, const struct broker_re
         return STATUS_OK;
     }
     if (restore->unverified && !continues_store(checkpoint, record->offset, &marker)) {
-        return diverge(restore, "its last stamp is not the one the changelog holds");
+        return diverge(restore, "its last commit marker is not the one the changelog holds");
     }
     restore->unverified = false;
     audit_marker(&restore->audit, record->offset, &marker);
@@ -323,7 +323,7 @@ static enum status replay(struct restore *restore, const struct broker_record *r
     if (restore->sorted == NULL && restore->changes == 0) {
         bool is_new = record->offset >= checkpoint_offset(restore->assigned->checkpoint);
         if (restore->unverified && !is_new && !is_marker) {
-            return diverge(restore, "the changelog has another record where its stamp was");
+            return diverge(restore, "the changelog has another record where its commit marker was");
         }
         if (is_new && tombstones_may_be_gone(restore)) {
             return diverge(restore,
@@ -351,7 +351,7 @@ static enum status at_end(struct restore *restore, struct error *error)
         return fence_take_over(restore->fence, restore->assigned, restore->blockage, error);
     }
     if (restore->unverified) {
-        return diverge(restore, "the changelog no longer holds its stamp");
+        return diverge(restore, "the changelog no longer holds its commit marker");
     }
     restore->head_ms = env_wall_ms(env);
     restore->building = restore->sorted != NULL;

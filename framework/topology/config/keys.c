@@ -56,11 +56,11 @@ static const struct config_key broker_keys[] = {
      .choices = broker_kinds,
      .default_text = "local",
      MEMBER(struct config, broker.kind),
-     .summary = "the embedded durable log in `broker.directory`, or Apache Kafka"},
+     .summary = "the embedded broker in `broker.directory`, or Apache Kafka"},
     {.name = "directory",
      .type = KEY_PATH,
      MEMBER(struct config, broker.directory),
-     .summary = "folder of the embedded log; `<application>.data` when absent"},
+     .summary = "folder of the embedded broker; `<application>.data` when absent"},
     {.name = "session_timeout",
      .type = KEY_DURATION,
      .default_text = "10s",
@@ -166,7 +166,7 @@ static const struct config_key commit_keys[] = {
      .minimum = 1,
      .maximum = 4 * GIB,
      MEMBER(struct config, commit.size),
-     .summary = "or after so much input"},
+     .summary = "or when the keys and values of input, output and changed state reach this size"},
     {0}};
 
 static const struct config_key internal_keys[] = {
@@ -254,9 +254,8 @@ static const struct config_key source_keys[] = {
      .minimum = 0,
      .maximum = 365 * DAY_MS,
      MEMBER(struct config_source, max_ahead_ms),
-     .summary =
-         "a record whose timestamp is further ahead of the clock is bad; 0ms = no limit; `1h` "
-         "with `timestamp` and no limit without it when absent"},
+     .summary = "a record whose timestamp is further ahead of the clock fails; 0ms = no limit; "
+                "`1h` with `timestamp` and no limit without it when absent"},
     {0}};
 
 static const struct config_key operator_keys[] = {
@@ -278,14 +277,14 @@ static const struct config_key operator_keys[] = {
      .type = KEY_CHOICE,
      .choices = policies,
      MEMBER(struct config_operator, on_error),
-     .summary = "policy for a bad record here; the file's `on_error` when absent"},
+     .summary = "policy for a failed record here; the file's `on_error` when absent"},
     {.name = "retries",
      .type = KEY_INTEGER,
      .default_text = "0",
      .minimum = 0,
      .maximum = 1000000,
      MEMBER(struct config_operator, retries),
-     .summary = "how often a bad record is tried again before the policy applies"},
+     .summary = "how often a failed record is tried again before the policy applies"},
     {.name = "backoff",
      .type = KEY_DURATION,
      .default_text = "100ms",
@@ -403,8 +402,8 @@ static const struct config_key sink_keys[] = {
     {.name = "use",
      .type = KEY_USE,
      MEMBER(struct config_sink, use),
-     .summary = "the outlet that writes it into a database or a service: a name, or with a slash "
-                "the path of its file. The keys from `params` on are for outlets"},
+     .summary = "the sink plugin that writes it into a database or a service: a name, or with a "
+                "slash the path of its file. The keys from `params` on are for sink plugins"},
     {.name = "from",
      .type = KEY_FROM,
      .required = true,
@@ -438,7 +437,8 @@ static const struct config_key sink_keys[] = {
     {.name = "params",
      .type = KEY_SECRET_PARAMS,
      COUNTED(struct config_sink, params, param_count),
-     .summary = "parameters of the outlet; a secret is `{\"env\": NAME}` or `{\"file\": PATH}`"},
+     .summary =
+         "parameters of the sink plugin; a secret is `{\"env\": NAME}` or `{\"file\": PATH}`"},
     {.name = "delivery",
      .type = KEY_CHOICE,
      .choices = deliveries,
@@ -457,8 +457,8 @@ static const struct config_key sink_keys[] = {
      .minimum = 1,
      .maximum = 10000,
      MEMBER(struct config_sink, partitions),
-     .summary = "of the internal topic between operators and outlet; as many as the largest source "
-                "above it when absent"},
+     .summary = "of the internal topic between operators and the sink plugin; as many as the "
+                "largest source above it when absent"},
     {.name = "commit",
      .type = KEY_OBJECT,
      .keys = batch_keys,
@@ -501,7 +501,7 @@ const struct config_key config_keys[] = {
      .maximum = CONFIG_NAME_SIZE,
      MEMBER(struct config, instance),
      .summary = "stable identity of this process; the host name when absent"},
-    {.name = "broker", .type = KEY_OBJECT, .keys = broker_keys, .summary = "the log"},
+    {.name = "broker", .type = KEY_OBJECT, .keys = broker_keys, .summary = "where the topics are"},
     {.name = "registry",
      .type = KEY_OBJECT,
      .keys = config_registry_keys,
@@ -528,29 +528,28 @@ const struct config_key config_keys[] = {
      .minimum = 1,
      .maximum = DAY_MS,
      MEMBER(struct config, callback_timeout_ms),
-     .summary = "time limit for one call of an operator; a record that exceeds it three times is a "
-                "bad record"},
+     .summary =
+         "time limit for one call of an operator; a record that exceeds it three times fails"},
     {.name = "idle_advance",
      .type = KEY_DURATION,
      .default_text = "0ms",
      .minimum = 0,
      .maximum = DAY_MS,
      MEMBER(struct config, idle_advance_ms),
-     .summary =
-         "when all that a task reads has brought nothing for this time, its stream time goes on "
-         "with the clock, so that windows close; 0ms = it stands still"},
+     .summary = "when all that a task reads has brought nothing for this time, its watermark goes "
+                "on with the clock, so that windows close; 0ms = it stands still"},
     {.name = "on_error",
      .type = KEY_CHOICE,
      .choices = policies,
      .default_text = "fail",
      MEMBER(struct config, on_error),
-     .summary = "policy for a bad record: stop, leave it out, or write it to `dead_letter`"},
+     .summary = "policy for a failed record: stop, leave it out, or write it to `dead_letter`"},
     {.name = "dead_letter",
      .type = KEY_TEXT,
      .extra = "._-",
      .maximum = CONFIG_TOPIC_SIZE,
      MEMBER(struct config, dead_letter),
-     .summary = "the topic for bad records of the policy `dead_letter`"},
+     .summary = "the topic for failed records of the policy `dead_letter`"},
     {.name = "internal_topics",
      .type = KEY_OBJECT,
      .keys = internal_keys,

@@ -487,11 +487,11 @@ static enum status check_dead_letter(const struct config_reader *reader,
     wanted = wanted == NULL ? wants_letters(reader, config, "operators") : wanted;
     wanted = wanted == NULL ? wants_letters(reader, config, "sinks") : wanted;
     if (config->dead_letter == NULL) {
-        return wanted == NULL ? STATUS_OK
-                              : config_node_error(reader, wanted, error,
-                                                  "expected the key \"dead_letter\" with a topic "
-                                                  "for bad records beside \"application\", found "
-                                                  "none");
+        return wanted == NULL
+                   ? STATUS_OK
+                   : config_node_error(reader, wanted, error,
+                                       "expected the key \"dead_letter\" with a topic for failed "
+                                       "records beside \"application\", found none");
     }
     const char *owner = internal_owner(config, config->dead_letter);
     for (size_t i = 0; i < config->source_count && owner == NULL; i++) {
@@ -504,7 +504,7 @@ static enum status check_dead_letter(const struct config_reader *reader,
                ? STATUS_OK
                : config_node_error(reader, find(reader, "dead_letter", NULL), error,
                                    "expected a topic that this application does not read, found "
-                                   "that of \"%s\": a bad record would come back for ever",
+                                   "that of \"%s\": a failed record would come back for ever",
                                    owner);
 }
 

@@ -589,9 +589,9 @@ static const leat_param params[] = {
     {"tombstones", LEAT_PARAM_ENUM, "write",
      "write|skip|delete: a null value is an empty POST, is left out, or is a DELETE"},
     {"retries", LEAT_PARAM_INT, "-1",
-     "how often a record that gets a server error is posted again before it is bad; -1 = always"},
+     "how often a record that gets a server error is posted again before it fails; -1 = always"},
     {"accepted", LEAT_PARAM_LIST, "", "further statuses that mean success, like \"409\""},
-    {"rejected", LEAT_PARAM_LIST, "", "further statuses that make a record bad, like \"404\""},
+    {"rejected", LEAT_PARAM_LIST, "", "further statuses that make a record fail, like \"404\""},
     {0}};
 
 static const leat_outlet descriptor = {

@@ -76,7 +76,7 @@ leat_status template_read(leat_context *ctx, enum template_kind kind, const char
         bool in_word = is_letter_or_digit(text[at - 1]);
         if (in_word && query_is_parameter(text + at) && strchr("kvh", text[at + 1]) != NULL) {
             leat_warn_once(ctx, label,
-                           "\"%s\" has :%.*s directly behind a letter or digit, so it is no "
+                           "\"%s\" has :%.*s directly after a letter or digit, so it is no "
                            "parameter and is sent as it stands",
                            label, (int)strcspn(text + at + 1, "/?&:; "), text + at + 1);
         }

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 find_package(OpenSSL 3.0 QUIET)
 if(NOT OpenSSL_FOUND)
-    message(STATUS "Outlet redis is left out: no OpenSSL 3.0 (scripts/setup installs it)")
+    message(STATUS "Sink redis is left out: no OpenSSL 3.0 (scripts/setup installs it)")
     return()
 endif()
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME redis) # the package leat-redis

@@ -123,7 +123,7 @@ static leat_status check_end(leat_context *ctx, const char *name,
     }
     size_t size = strcspn(rest, " \t\r\n,);");
     return leat_fail(ctx, LEAT_ERR_FATAL,
-                     "\"%s\" has %s%.*s, but the parameter ends behind %s. Put the name of such a "
+                     "\"%s\" has %s%.*s, but the parameter ends after %s. Put the name of such a "
                      "field in double quotes, as in :value.\"unit-price\", and write an item of a "
                      "list as :value.items[0]%s",
                      name, parameter->name, (int)(size > 60 ? 60 : size), rest, parameter->name,

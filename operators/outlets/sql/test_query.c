@@ -216,7 +216,7 @@ Test(query, refuses_a_name_that_goes_on_behind_the_parameter)
                                         ":value.$oid",   ":value.@stamp", ":value.a@b",
                                         ":header.größe", ":value.a[i]",   ":value[0]"};
     expect_refused(QUERY_SQLITE, "SET price = :value.unit-price WHERE",
-                   "\"write\" has :value.unit-price, but the parameter ends behind :value.unit. ");
+                   "\"write\" has :value.unit-price, but the parameter ends after :value.unit. ");
     expect_refused(QUERY_MYSQL, ":value.a-b", "put spaces around the minus sign");
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         expect_refused(QUERY_POSTGRESQL, texts[i], "as in :value.\"unit-price\"");
