@@ -34,6 +34,7 @@ enum {
 struct store;
 struct store_table;
 struct store_cursor;
+struct store_held;
 
 struct store_options {
     bool durable;   /* MDB_NOMETASYNC; else MDB_NOSYNC */
@@ -67,10 +68,12 @@ struct store_ops {
     enum status (*append)(struct store_table *, struct bytes key, struct bytes value,
                           struct error *); /* NULL: as put */
     enum status (*copy)(struct store *, const char *directory, struct error *);
+    void (*end_views)(struct store *); /* It is called only while `held` is set. */
 };
 
 struct store {
     const struct store_ops *ops;
+    struct store_held *held; /* values that the store has copied to keep their views valid */
 };
 struct store_table {
     struct store *store;
@@ -179,6 +182,14 @@ static inline enum status store_get(struct store_table *table, struct bytes key,
                                     struct bytes *value, struct error *error)
 {
     return table->store->ops->get(table, key, value, error);
+}
+/** Ends all views but those of open cursors, and frees what the store has copied for them. Call it
+ * regularly in a transaction that reads much. Takes NULL. */
+static inline void store_end_views(struct store *store)
+{
+    if (store != NULL && store->held != NULL) {
+        store->ops->end_views(store);
+    }
 }
 /** Inside a transaction. Sizes are the caller's to check (STORE_KEY_LIMIT, STORE_VALUE_LIMIT).
  * `key` and `value` may not be views into this store. */

@@ -172,10 +172,16 @@ static enum status lmdb_begin(struct store *base, struct error *error)
     return STATUS_OK;
 }
 
-/* Forgets the MDB_cursors of the write transaction, which ends now. */
+static void lmdb_end_views(struct store *base)
+{
+    lmdb_long_release(&base->held);
+}
+
+/* Forgets the MDB_cursors and the views of the write transaction, which ends now. */
 static void forget_cursors(struct lmdb_store *store)
 {
     ensure(store->write != NULL);
+    lmdb_end_views(&store->base);
     lmdb_cursors_detach(store);
     for (size_t i = 0; i < store->table_count; i++) {
         struct lmdb_table *table = store->tables[i];
@@ -475,6 +481,9 @@ static enum status lmdb_get(struct store_table *base, struct bytes key, struct b
                                             : lmdb_long_get(table, txn, key, &found);
             lmdb_read_end(store);
         }
+        if (code == 0 && store->write != NULL) {
+            lmdb_long_hold(&store->base.held, &found);
+        }
     }
     if (code == 0) {
         *value = (struct bytes){found.mv_data, found.mv_size};
@@ -579,6 +588,7 @@ static void lmdb_close(struct store *base)
     struct lmdb_store *store = store_of(base);
     ensure(store->cursors == NULL);
     lmdb_abort(base);
+    lmdb_end_views(base);
     struct error error;
     if (store->unsynced && lmdb_sync(base, &error) != STATUS_OK) {
         log_error("state", "%s", error.text);
@@ -609,4 +619,5 @@ const struct store_ops lmdb_store_ops = {
     .sync = lmdb_sync,
     .append = lmdb_append,
     .copy = lmdb_copy,
+    .end_views = lmdb_end_views,
 };

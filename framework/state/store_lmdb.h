@@ -13,6 +13,8 @@
  *    than a segment.
  *  - `write` is the only transaction alive between two calls. The reader is reset at the end of
  *    each call, except in a read-only store, where it is the snapshot that store_refresh renews.
+ *  - In `write`, no view points into "=long": all tables share its pages, and a write moves the
+ *    other entries of its page. Such a value is copied, and *held* until its view ends.
  *  - No MDB_cursor outlives the transaction it was opened in, except the ones of the reader.
  */
 #ifndef LEAT_STATE_STORE_LMDB_H
@@ -56,8 +58,9 @@ struct lmdb_cursor {
     bool reverse, started, ended;
     bool from_open, to_open;
     struct buffer from, to;
-    struct buffer last; /* the key that the last call returned */
-    struct buffer work; /* where the next one is put together */
+    struct buffer last;      /* the key that the last call returned */
+    struct buffer work;      /* where the next one is put together */
+    struct store_held *held; /* the value that the last call returned, if it is a copy */
     MDB_cursor *top, *deep;
     bool of_write;    /* top and deep belong to the write transaction */
     bool on_direct;   /* top stands on `last`, if the two numbers are still right */
@@ -127,6 +130,13 @@ int lmdb_long_seek(struct lmdb_cursor *cursor, struct bytes key, bool open, bool
                    MDB_val *value);
 /** The key at cursor->top with its value, or the nearest key under it when it is a link. */
 int lmdb_long_enter(struct lmdb_cursor *cursor, MDB_val key, MDB_val *value);
+
+/** Points `value` to a copy of it, which is put in front of the list. */
+void lmdb_long_hold(struct store_held **list, MDB_val *value);
+/** Moves the copies of one list to another. */
+void lmdb_long_hand_over(struct store_held **from, struct store_held **to);
+/** Frees the copies of a list. */
+void lmdb_long_release(struct store_held **list);
 
 /* store_lmdb_scan.c */
 

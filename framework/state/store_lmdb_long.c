@@ -265,6 +265,40 @@ int lmdb_long_remove(struct lmdb_table *table, struct bytes key)
     return code != 0 || top ? code : add_surplus(table, -1);
 }
 
+/* Copies of values, for views that must outlast writes to other tables. */
+
+struct store_held {
+    struct store_held *next;
+    uint8_t data[];
+};
+
+void lmdb_long_hold(struct store_held **list, MDB_val *value)
+{
+    struct store_held *held = memory_resize(NULL, sizeof *held + value->mv_size);
+    held->next = *list;
+    *list = held;
+    value->mv_data = memcpy(held->data, value->mv_data, value->mv_size);
+}
+
+void lmdb_long_hand_over(struct store_held **from, struct store_held **to)
+{
+    while (*from != NULL) {
+        struct store_held *held = *from;
+        *from = held->next;
+        held->next = *to;
+        *to = held;
+    }
+}
+
+void lmdb_long_release(struct store_held **list)
+{
+    while (*list != NULL) {
+        struct store_held *held = *list;
+        *list = held->next;
+        free(held);
+    }
+}
+
 /* Walking. The key found is put together in the cursor's `work`. */
 
 static MDB_cursor *cursor_of(const struct lmdb_cursor *cursor, uint64_t node)

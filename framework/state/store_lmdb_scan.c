@@ -175,6 +175,10 @@ enum status lmdb_next(struct store_cursor *base, struct bytes *key, struct bytes
         cursor->ended = true;
         return STATUS_NOT_FOUND;
     }
+    if (next.size > LMDB_SEGMENT && store->write != NULL) {
+        lmdb_long_release(&cursor->held);
+        lmdb_long_hold(&cursor->held, &found);
+    }
     struct buffer old = cursor->last;
     cursor->last = cursor->work;
     cursor->work = old;
@@ -199,6 +203,9 @@ void lmdb_cursor_close(struct store_cursor *base)
     }
     if (!cursor->of_write) {
         close_inner(cursor);
+    }
+    if (cursor->held != NULL) {
+        lmdb_long_hand_over(&cursor->held, &store->base.held); /* The view outlives its cursor. */
     }
     lmdb_cursor_free(cursor->table->idle);
     cursor->table->idle = cursor;

@@ -220,6 +220,7 @@ void task_end_unit(struct task *task)
     task->timer = (struct bytes){0};
     task->tick = NULL;
     arena_reset(&task->arena);
+    store_end_views(task->store);
 }
 
 void task_begin_unit(struct task *task, int64_t wall_ms)

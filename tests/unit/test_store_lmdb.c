@@ -535,3 +535,39 @@ Test(store_lmdb, a_copy_is_as_long_as_its_last_commit_says)
     cr_assert_str_eq(get("a"), "2");
     free(data);
 }
+
+static struct bytes long_key(char last)
+{
+    static char key[450];
+    memset(key, 'k', sizeof key);
+    key[sizeof key - 1] = last;
+    return (struct bytes){key, sizeof key};
+}
+
+/* The long keys of all tables share pages, in which a write moves its neighbours. */
+Test(store_lmdb, a_view_under_a_long_key_outlasts_writes_to_other_tables)
+{
+    struct store_table *other;
+    struct store_cursor *open;
+    struct store_cursor *closed;
+    struct bytes key;
+    struct bytes views[3];
+    ok(store_table_open(store, "other", &other, &error));
+    ok(store_begin(store, &error));
+    ok(store_put(other, long_key('a'), bytes_of("short"), &error));
+    ok(store_put(table, long_key('a'), bytes_of("the row"), &error));
+    ok(store_get(table, long_key('a'), &views[0], &error));
+    ok(store_scan(table, (struct bytes){0}, (struct bytes){0}, 0, &open, &error));
+    ok(store_next(open, &key, &views[1], &error));
+    ok(store_scan(table, (struct bytes){0}, (struct bytes){0}, 0, &closed, &error));
+    ok(store_next(closed, &key, &views[2], &error));
+    store_cursor_close(closed);
+    ok(store_remove(other, long_key('a'), &error));
+    for (char last = 'b'; last <= 'z'; last++) {
+        ok(store_put(other, long_key(last), bytes_of("a row of the other table"), &error));
+    }
+    for (size_t i = 0; i < sizeof views / sizeof *views; i++) {
+        cr_expect(bytes_equal(views[i], bytes_of("the row")), "view %zu has changed", i);
+    }
+    store_cursor_close(open);
+}
