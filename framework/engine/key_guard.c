@@ -35,7 +35,11 @@ struct guarded_node {
     int64_t ttl_ms;
 
     uint64_t compared_version; /* the sum over the samples at the last comparison */
-    bool warned;
+    bool warned;               /* The node only warns, and has done so. */
+    /* One shared key is allowed, since a heartbeat with one key in every partition is the usual way
+       to advance event time. */
+    bool has_allowed;
+    uint64_t allowed_hash;
     /* A missed row counts only if it is still missing after its task has caught up again. */
     bool has_suspect;
     struct shared_key suspect;
@@ -224,6 +228,11 @@ static struct holder *find_holder(const struct holders *holders, const struct sa
     return &holders->slots[at];
 }
 
+static bool is_allowed(const struct guarded_node *node, const struct sampled_key *key)
+{
+    return node->has_allowed && key->hash == node->allowed_hash;
+}
+
 /* Adds the states and rows of one task. True: another task holds one of these states. */
 static bool add_holders(const struct guarded_node *node, int32_t partition, struct holders *holders,
                         struct shared_key *shared)
@@ -233,7 +242,7 @@ static bool add_holders(const struct guarded_node *node, int32_t partition, stru
     bool found = false;
     for (size_t i = 0; i < count && !found; i++) {
         const struct sampled_key *key = &keys[i];
-        if (key->use != LEAT_KEY_STATE && key->use != LEAT_KEY_ROW) {
+        if ((key->use != LEAT_KEY_STATE && key->use != LEAT_KEY_ROW) || is_allowed(node, key)) {
             continue;
         }
         struct holder *holder = find_holder(holders, key, node->ttl_ms);
@@ -407,6 +416,12 @@ static void report(struct key_guard *guard, struct guarded_node *node,
         node->warned = true;
         warnings_once(guard->program->warnings, node->graph_node->name, "shared_key", "%s",
                       buffer_text(&text));
+    } else if (!node->has_allowed) {
+        node->has_allowed = true;
+        node->allowed_hash = shared->key.hash;
+        warnings_once(guard->program->warnings, node->graph_node->name, "shared_key",
+                      "%s. One such key may be a heartbeat; a second one stops the run",
+                      buffer_text(&text));
     } else {
         (void)error_set(&guard->failure, STATUS_FATAL, ERROR_MISMATCH, "node \"%s\": %s",
                         node->graph_node->name, buffer_text(&text));
@@ -428,7 +443,8 @@ static bool compare_node(struct key_guard *guard, struct guarded_node *node,
     }
     node->compared_version = version;
     struct shared_key shared;
-    if (find_shared(node, comparison, now_us, &shared)) {
+    while (!node->warned && guard->failure.status == STATUS_OK &&
+           find_shared(node, comparison, now_us, &shared)) {
         report(guard, node, &shared);
     }
     return true;

@@ -6,8 +6,8 @@
  *
  * A process has one guard. It owns the samples of all tasks (task/key_sample.h) and compares them.
  * A key is *shared* if two tasks have used its state, or if one task has missed a row of a lookup
- * table that only another task has. A shared key stops the run, or gives a warning where it may be
- * on purpose. key_watch.h connects the guard with a task. Any thread.
+ * table that only another task has. A node's first shared key gives a warning. The second stops the
+ * run, unless it may be on purpose. key_watch.h connects the guard with a task. Any thread.
  */
 #ifndef LEAT_ENGINE_KEY_GUARD_H
 #define LEAT_ENGINE_KEY_GUARD_H

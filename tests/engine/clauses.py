@@ -361,7 +361,7 @@ class State(OnBroker):
     def test_the_key_guard_names_by(self):
         self.write(COUNT)
         self.create(a=2)
-        lines = "".join(f'{{"key":"k","value":"","partition":{partition}}}\n' for partition in (0, 1))
+        lines = "".join(f'{{"key":"{key}","value":"","partition":{partition}}}\n' for key in "jk" for partition in (0, 1))
         self.call("produce", "a", "--format", "json", given=lines)
         self.assertIn('with "by"', self.call("run", "--until-end", code=1))
 

@@ -68,12 +68,26 @@ class Guard(unittest.TestCase):
         for text in texts:
             self.assertIn(text, log)
 
+    def warns(self, text):
+        log = self.call("run", "--until-end").stderr
+        self.assertEqual(log.count("a second one stops the run"), 1, log)
+        self.assertIn(text, log.replace('\\"', '"'))
+
+    def test_a_heartbeat_in_every_partition_only_warns(self):
+        self.topology(COUNT | {"params": {"window": "tumbling", "size": "1s"}})
+        self.send("left", ("ann", 0), ("ann", 0), ("bob", 1))
+        self.send("left", *(("tick", place) for place in range(PARTITIONS)), at=5000)
+        self.warns('key "tick" is in partition 0 and in partition 1')
+        self.assertEqual({one["key"]: json.loads(one["value"])["count"] for one in self.results()}, {"ann": 2, "bob": 1})
+
     def test_samples_outlast_a_restart_and_go_with_a_reset(self):
         self.topology(COUNT)
         self.send("left", ("ann", 0), ("bob", 1))
         self.passes()
         self.send("left", ("ann", 2))
-        message = 'node "n": key "ann" is in partition 0 and in partition 2; earlier results may be partial'
+        self.warns('key "ann" is in partition 0 and in partition 2')
+        self.send("left", ("bob", 2))
+        message = 'topology: node "n": key "bob" is in partition 1 and in partition 2; earlier results may be partial'
         self.stops(message)
         self.stops(message)
         self.call("reset", "--to", "end", "--execute")
@@ -85,8 +99,8 @@ class Guard(unittest.TestCase):
         self.send("left", ("ann", 0), ("bob", 1))
         self.passes()
         shutil.rmtree(self.folder / "state")
-        self.send("left", ("cat", 0), ("cat", 1))
-        self.stops('key "cat"')
+        self.send("left", ("cat", 0), ("cat", 1), ("dog", 0), ("dog", 1))
+        self.stops("is in partition 0 and in partition 1")
 
     def test_a_damaged_sample_is_ignored(self):
         self.topology(COUNT)
@@ -139,7 +153,7 @@ class Guard(unittest.TestCase):
         self.send("left", (None, 1), value='{"id":"x7"}', at=12000)
         self.passes()
         self.send("left", (None, 2), value='{"id":"x7"}', at=20000)
-        self.stops('key "x7" is in partition 1 and in partition 2')
+        self.warns('key "x7" is in partition 1 and in partition 2')
 
     def test_only_a_miss_counts_in_a_table_join(self):
         self.topology(JOIN)
@@ -148,7 +162,10 @@ class Guard(unittest.TestCase):
         self.send("left", ("copied", 0), ("copied", 1), ("gone", 1), ("gone", 2), at=2000)
         self.passes()
         self.send("left", ("copied", 2), at=3000)
-        self.stops('key "copied" found no row in partition 2, but has one in partition 0', options=())
+        self.warns('key "copied" found no row in partition 2, but has one in partition 0')
+        self.send("right", ("alone", 1))
+        self.send("left", ("alone", 2), at=4000)
+        self.stops("found no row in partition 2, but has one in partition", options=())
 
     def test_the_message_names_the_partitioner(self):
         self.topology(JOIN)
