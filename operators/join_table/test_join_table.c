@@ -87,6 +87,7 @@ Test(join_table, refuses_what_it_cannot_join)
 {
     leat_driver *driver = open_driver(NULL);
     expect_bad(driver, "right", 1, "", "1", "the key has 0 bytes");
+    expect_bad(driver, "right", 1, "", "1", "If a \"by\" above makes the key from an empty text");
     expect_bad(driver, "right", 1, NULL, "1", "the key is null");
     expect_bad(driver, "left", 1, "a", NULL, "the value is null");
     expect_bad(driver, "left", 1, "a", "x", "the value \"x\" is not JSON");
