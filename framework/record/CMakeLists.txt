@@ -7,6 +7,7 @@ add_library(leat_json STATIC
     path.c
     picks.c
     similar.c
+    sql_lexer.c
     time.c
     time_format.c
     time_standard.c

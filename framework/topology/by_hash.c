@@ -2,40 +2,20 @@
 #include "topology/by_hash.h"
 
 #include "base/hash.h"
+#include "record/sql_lexer.h"
 
-#include <ctype.h>
-#include <string.h>
-#include <strings.h>
-
-static const char *behind(const char *at, const char *end)
+/* The hash cuts some tokens into pieces: a symbol into its characters, and a text or name in quotes
+ * in the middle of each doubled quote. */
+static size_t piece_size(struct sql_token token, size_t from)
 {
-    const char *found = strstr(at, end);
-    return found == NULL ? at + strlen(at) : found + strlen(end);
-}
-
-static const char *skip_blanks_and_comments(const char *at)
-{
-    for (;;) {
-        at += strspn(at, " \t\r\n\f");
-        if (strncmp(at, "--", 2) != 0 && strncmp(at, "/*", 2) != 0) {
-            return at;
+    bool quoted = token.kind == SQL_STRING || (token.kind == SQL_NAME && *token.text != '[');
+    size_t size = 1;
+    while (token.kind != SQL_SYMBOL && from + size < token.size) {
+        if (token.text[from + size++] == *token.text && quoted) {
+            break;
         }
-        at = behind(at + 2, *at == '-' ? "\n" : "*/");
     }
-}
-
-/* A token is a text or name in quotes, a word, or else one character. */
-static const char *end_of_token(const char *at)
-{
-    if (strchr("'\"`[", *at) != NULL) {
-        const char quote[] = {(char)(*at == '[' ? ']' : *at), 0};
-        return behind(at + 1, quote);
-    }
-    const char *end = at;
-    while (isalnum((unsigned char)*end) || *end == '_' || *end == '$' || (*end & 0x80) != 0) {
-        end++;
-    }
-    return end == at ? at + 1 : end;
+    return size;
 }
 
 uint32_t by_hash(const struct value *by, bool *reads_key)
@@ -43,11 +23,13 @@ uint32_t by_hash(const struct value *by, bool *reads_key)
     uint32_t hash = 0;
     *reads_key = false;
     for (size_t i = 0; i < by->item_count; i++) {
-        for (const char *at = skip_blanks_and_comments(by->items[i]); *at != 0;) {
-            size_t size = (size_t)(end_of_token(at) - at);
-            hash = hash_crc32c(hash_crc32c(hash, at, size), " ", 1);
-            *reads_key = *reads_key || (size == 3 && strncasecmp(at, "key", 3) == 0);
-            at = skip_blanks_and_comments(at + size);
+        struct sql_token token = {.text = by->items[i]};
+        while ((token = leat_sql_next(token.text + token.size, SQL_SQLITE)).kind != SQL_END) {
+            for (size_t from = 0, size; from < token.size; from += size) {
+                size = piece_size(token, from);
+                hash = hash_crc32c(hash_crc32c(hash, token.text + from, size), " ", 1);
+            }
+            *reads_key = *reads_key || leat_sql_is_one_of(token.text, token.size, "key");
         }
         hash = hash_crc32c(hash, ",", 1);
     }

@@ -6,10 +6,8 @@
 #include "sql_base/expressions.h"
 #include "syntax.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 struct argument {
     enum argument_kind kind;
@@ -59,15 +57,19 @@ static bool compiles(leat_context *ctx, const char *text)
     return valid;
 }
 
-/* Whether a bracket follows a word directly, as in `round(x)` but not in `price (EUR)`. */
-static bool has_call(const char *text)
+/* A bracket makes a call if it follows a word directly, as in `round(x)` but not in `price (EUR)`. */
+static bool looks_computed(const char *text)
 {
-    for (const char *at = strchr(text, '('); at != NULL; at = strchr(at + 1, '(')) {
-        if (at > text && isalnum((unsigned char)at[-1])) {
+    bool may_be_sql = false;
+    for (struct sql_token token = {.text = text};
+         (token = syntax_token(token.text + token.size)).kind != SQL_END;) {
+        if (leat_sql_is_one_of(token.text, token.size, "* -> ->>")) {
             return true;
         }
+        may_be_sql |=
+            *token.text == '"' || (token.kind == SQL_WORD && token.text[token.size] == '(');
     }
-    return false;
+    return may_be_sql && expressions_is_sql(text);
 }
 
 /* What SQLite refuses is a field, since names need no quotes. But what looks computed is taken as
@@ -78,12 +80,11 @@ enum argument_kind arguments_kind_of(leat_context *ctx, const char *text, bool r
     if (syntax_is_name(text) && !reads_column(text)) {
         return ARGUMENT_FIELD;
     }
-    bool computed = strchr(text, '*') != NULL || strstr(text, "->") != NULL ||
-                    ((has_call(text) || strchr(text, '"') != NULL) && expressions_is_sql(text));
+    bool computed = looks_computed(text);
     if (!released) {
         return computed || compiles(ctx, text) ? ARGUMENT_EXPRESSION : ARGUMENT_FIELD;
     }
-    bool distinct = strncasecmp(text, "distinct ", strlen("distinct ")) == 0;
+    bool distinct = syntax_keyword(text, "distinct", "") > 0;
     if (!distinct && compiles(ctx, text)) {
         return ARGUMENT_AMBIGUOUS;
     }
@@ -170,6 +171,19 @@ leat_status arguments_compile(struct arguments *arguments, leat_context *ctx)
     leat_status status = expressions_compile(ctx, list, count, &arguments->expressions);
     free(list);
     return status;
+}
+
+bool arguments_read_origin(const struct arguments *arguments)
+{
+    for (size_t i = 0; arguments != NULL && i < arguments->count; i++) {
+        const struct argument *argument = &arguments->list[i];
+        if (argument->kind != ARGUMENT_FIELD &&
+            (expressions_uses(arguments->expressions, argument->expression) &
+             (USES_TOPIC | USES_POSITION)) != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- For a record ---- */

@@ -31,6 +31,9 @@ size_t arguments_add(struct arguments *arguments, enum argument_kind kind, const
                      const char *column);
 /** After the last arguments_add. LEAT_ERR_FATAL: an expression has a mistake. */
 leat_status arguments_compile(struct arguments *arguments, leat_context *ctx);
+/** Whether an argument reads `topic`, `partition` or `offset` of the record, which a repartition
+ *  changes. Takes NULL. */
+bool arguments_read_origin(const struct arguments *arguments);
 
 /** Sets the record. Where there is a field, the value must be an object, or null if `nullable`. */
 leat_status arguments_bind(struct arguments *arguments, leat_context *ctx,

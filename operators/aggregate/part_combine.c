@@ -29,19 +29,6 @@ static void combine_close(void *self)
     free(combine);
 }
 
-/* These columns of `record` have other values behind the repartition. */
-static bool may_read_position(leat_context *ctx)
-{
-    for (size_t i = 0; i < leat_param_count(ctx, "columns"); i++) {
-        const char *text = leat_param_item(ctx, "columns", i);
-        if (strcasestr(text, "topic") != NULL || strcasestr(text, "partition") != NULL ||
-            strcasestr(text, "offset") != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Such a list may outgrow the store. And each item of a callback takes memory for a copy of it. */
 static bool has_long_list(const struct columns *columns)
 {
@@ -58,7 +45,7 @@ static bool has_long_list(const struct columns *columns)
 static enum partials_kind choose_kind(const struct windows *windows, leat_context *ctx)
 {
     if (strcmp(leat_param_string(ctx, "function"), "sum") == 0 || windows->columns.distinct ||
-        has_long_list(&windows->columns) || may_read_position(ctx)) {
+        has_long_list(&windows->columns) || arguments_read_origin(windows->columns.arguments)) {
         return PARTIALS_NONE;
     }
     return windows->kind == WINDOW_NONE || windows->update ? PARTIALS_SINGLE : PARTIALS_COMBINABLE;

@@ -6,15 +6,8 @@
 
 #include <ctype.h>
 #include <string.h>
-#include <strings.h>
 
-static char *skip_blanks(char *at)
-{
-    while (isspace((unsigned char)*at)) {
-        at++;
-    }
-    return at;
-}
+#define BLANKS " \t\n\v\f\r"
 
 /* The text without blanks around it, in place. */
 static char *trim(char *text)
@@ -23,38 +16,41 @@ static char *trim(char *text)
     while (end > text && isspace((unsigned char)end[-1])) {
         *--end = 0;
     }
-    return skip_blanks(text);
+    return text + strspn(text, BLANKS);
 }
 
-/* What follows the keyword at `at`, or NULL. It ends at a blank or at one of `ends`. */
-static char *behind_keyword(char *at, const char *keyword, const char *ends)
+struct sql_token syntax_token(const char *at)
 {
-    at = skip_blanks(at);
-    size_t size = strlen(keyword);
-    if (strncasecmp(at, keyword, size) != 0 || at[size] == 0) {
-        return NULL;
+    struct sql_token token = leat_sql_token(at, SQL_SQLITE);
+    bool escaped = false; /* The name of a field has the escapes of JSON. */
+    size_t name = *at == '"' ? leat_json_string_size((leat_bytes){at, strlen(at)}, &escaped) : 0;
+    if (name > 0) {
+        return (struct sql_token){SQL_NAME, at, name};
     }
-    bool ended = isspace((unsigned char)at[size]) || strchr(ends, at[size]) != NULL;
-    return ended ? skip_blanks(at + size) : NULL;
+    bool open = *at == '"' || token.unclosed || (token.kind == SQL_SPACE && at[token.size] == 0);
+    return open ? (struct sql_token){SQL_SYMBOL, at, 1} : token;
 }
 
-/* The size of the name in double quotes that begins at `at`, or 1 for any other character. */
-static size_t unit_size(const char *at)
+size_t syntax_keyword(const char *text, const char *keyword, const char *ends)
 {
-    bool escaped = false;
-    size_t size = *at == '"' ? leat_json_string_size((leat_bytes){at, strlen(at)}, &escaped) : 0;
-    return size == 0 ? 1 : size;
+    struct sql_token word = syntax_token(text + strspn(text, BLANKS));
+    const char *end = word.text + word.size;
+    size_t blanks = strspn(end, BLANKS);
+    bool found = leat_sql_is_one_of(word.text, word.size, keyword) && *end != 0 &&
+                 (blanks > 0 || strchr(ends, *end) != NULL);
+    return found ? (size_t)(end - text) + blanks : 0;
 }
 
 static size_t name_size(const char *text)
 {
     const char *at = text;
-    if (*at == '-') {
-        return 0;
-    }
-    while (isalnum((unsigned char)*at) || (*at & 0x80) != 0 || unit_size(at) > 1 ||
-           (*at != 0 && strchr("_$-.[]", *at) != NULL)) {
-        at += unit_size(at);
+    for (struct sql_token token; *text != '-' && *at != 0;) {
+        token = syntax_token(at);
+        bool whole = token.kind == SQL_WORD || (token.kind == SQL_NAME && *at == '"');
+        if (!whole && strchr("-.[]", *at) == NULL) {
+            break;
+        }
+        at += whole ? token.size : 1;
     }
     return (size_t)(at - text);
 }
@@ -62,9 +58,7 @@ static size_t name_size(const char *text)
 /* The bracket that closes the one before `at`, or NULL. */
 static char *matching_bracket(char *at)
 {
-    for (int depth = 1; *at != 0; at += unit_size(at)) {
-        char *quote = *at == '\'' ? strchr(at + 1, '\'') : NULL;
-        at = quote == NULL ? at : quote;
+    for (int depth = 1; *at != 0; at += syntax_token(at).size) {
         depth += (*at == '(') - (*at == ')');
         if (depth == 0) {
             return at;
@@ -73,10 +67,9 @@ static char *matching_bracket(char *at)
     return NULL;
 }
 
-static bool ends_arguments(char *at)
+static bool ends_arguments(const char *at)
 {
-    return *at == ')' && (behind_keyword(at + 1, "as", "") != NULL ||
-                          behind_keyword(at + 1, "filter", "(") != NULL);
+    return syntax_keyword(at + 1, "as", "") > 0 || syntax_keyword(at + 1, "filter", "(") > 0;
 }
 
 /* The name of a field may have a "(" or a quote without a partner, as in `sum(size 5")`. */
@@ -92,9 +85,10 @@ static char *end_of_arguments(char *at)
 /* Reads what stands behind the call or the field. */
 static bool read_tail(char *at, struct syntax *syntax)
 {
-    char *bracket = behind_keyword(at, "filter", "(");
-    if (bracket != NULL) {
-        char *condition = *bracket == '(' ? behind_keyword(bracket + 1, "where", "('") : NULL;
+    size_t size = syntax_keyword(at, "filter", "(");
+    if (size > 0) {
+        size_t where = at[size] == '(' ? syntax_keyword(at + size + 1, "where", "('") : 0;
+        char *condition = where == 0 ? NULL : at + size + 1 + where;
         char *close = condition == NULL ? NULL : matching_bracket(condition);
         if (close == NULL) {
             return false;
@@ -103,20 +97,20 @@ static bool read_tail(char *at, struct syntax *syntax)
         syntax->filter = trim(condition);
         at = close + 1;
     }
-    char *name = behind_keyword(at, "as", "");
-    if (name == NULL) {
-        return *skip_blanks(at) == 0 && syntax->function == NULL && syntax->filter == NULL;
+    size = syntax_keyword(at, "as", "");
+    if (size == 0) {
+        return at[strspn(at, BLANKS)] == 0 && syntax->function == NULL && syntax->filter == NULL;
     }
-    syntax->name = trim(name);
+    syntax->name = trim(at + size);
     /* A second column in the same text would become a part of the name. */
-    char *comma = strchr(name, ','), *close = comma == NULL ? NULL : strchr(comma, ')');
+    char *comma = strchr(at, ','), *close = comma == NULL ? NULL : strchr(comma, ')');
     return syntax->name[0] != 0 && (close == NULL || !ends_arguments(close));
 }
 
 bool syntax_read(char *text, struct syntax *syntax)
 {
-    char *first = skip_blanks(text), *end = first + name_size(first);
-    char *open = skip_blanks(end);
+    char *first = text + strspn(text, BLANKS), *end = first + name_size(first);
+    char *open = end + strspn(end, BLANKS);
     *syntax = (struct syntax){0};
     if (end == first) {
         return false;
@@ -147,9 +141,9 @@ char *syntax_take_argument(char **arguments)
 
 bool syntax_take_distinct(char **arguments)
 {
-    char *rest = behind_keyword(*arguments, "distinct", "(\"");
-    *arguments = rest == NULL ? *arguments : rest;
-    return rest != NULL;
+    size_t size = syntax_keyword(*arguments, "distinct", "(\"");
+    *arguments += size;
+    return size > 0;
 }
 
 bool syntax_is_name(const char *text)

@@ -7,8 +7,7 @@
 #ifndef LEAT_AGGREGATE_SYNTAX_H
 #define LEAT_AGGREGATE_SYNTAX_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "record/sql_lexer.h"
 
 /** Each part points into the text, without blanks around it, or is NULL. */
 struct syntax {
@@ -18,6 +17,12 @@ struct syntax {
     char *name;
 };
 
+/** The token at `at`. A column may name any field without quotes, as in `sum(size 5")`, so a quote
+ *  or comment that is not closed is a symbol of one character. */
+struct sql_token syntax_token(const char *at);
+/** The size of the keyword that the text begins with, and of the space around it. It must end at a
+ *  blank or at one of `ends`. 0 if it is not there. */
+size_t syntax_keyword(const char *text, const char *keyword, const char *ends);
 /** Cuts the text in place. Returns false if it is no column. */
 bool syntax_read(char *text, struct syntax *syntax);
 /** Cuts the first of the arguments off. `*arguments` becomes NULL after the last one. */

@@ -705,3 +705,35 @@ Test(partials, of_several_records_give_their_sessions)
     cr_assert(leat_driver_prove(driver, 1, 8), "%s", leat_driver_error(driver));
     leat_driver_destroy(driver);
 }
+
+/* A repartition changes these three columns of `record`, but no field that is named like them. */
+Test(partials, are_off_only_where_the_origin_of_a_record_is_read)
+{
+    static const struct {
+        const char *column;
+        enum partials_kind kind;
+    } cases[] = {
+        {"sum(topic_amount) AS a", PARTIALS_COMBINABLE},
+        {"sum(utc_offset * 2) AS partitions", PARTIALS_COMBINABLE},
+        {"max(offset) AS a", PARTIALS_COMBINABLE},
+        {"count(*) FILTER (WHERE value.topic <> `offset` /* partition */) AS a",
+         PARTIALS_COMBINABLE},
+        {"max(record.offset) AS a", PARTIALS_NONE},
+        {"max(PARTITION + 1) AS a", PARTIALS_NONE},
+        {"count(*) FILTER (WHERE topic = `in`) AS a", PARTIALS_NONE},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char operators[512];
+        (void)snprintf(operators, sizeof operators,
+                       "'test':{'use':'aggregate','from':'in','by':'key','params':"
+                       "{'window':'tumbling','size':'1s','columns':['%s']}}",
+                       cases[i].column);
+        leat_driver *driver = load_operators(operators);
+        cr_assert_str_empty(leat_driver_error(driver));
+        step(driver, "k", "{'topic_amount':1,'utc_offset':2}", 60, "");
+        leat_record record;
+        cr_assert(leat_driver_read(driver, "jobs-test_by-repartition", &record));
+        cr_expect_eq(partials_kind_of(record.value), cases[i].kind, "%s", cases[i].column);
+        leat_driver_destroy(driver);
+    }
+}

@@ -157,7 +157,7 @@ static void observe_item(const struct clause *clause, leat_context *ctx, size_t 
     if (is_null) {
         leat_expect_text(ctx, id, "by: \"%.100s\" was NULL for every record, so %s%s", item,
                          clause->join ? "none can match" : "it tells no groups apart",
-                         strcasestr(item, "date(") != NULL || strcasestr(item, "time(") != NULL
+                         (expressions_uses(clause->expressions, index) & USES_DATES) != 0
                              ? "; SQL's date functions read only ISO 8601, such as 2024-05-01"
                              : "");
     }

@@ -2,6 +2,7 @@
 #include "database.h"
 
 #include "record/similar.h"
+#include "record/sql_lexer.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -62,16 +63,17 @@ static int end_statement(void *unused)
     return 1;
 }
 
+static bool is_one_of(const char *name, const char *names)
+{
+    return leat_sql_is_one_of(name, strlen(name), names);
+}
+
 /* The same record must give the same rows, and nothing of the machine may be reached. */
 static bool function_allowed(const struct database *database, const char *name)
 {
-    static const char *const refused[] = {"random",        "randomblob",        "changes",
-                                          "total_changes", "last_insert_rowid", "load_extension",
-                                          "fts3_tokenizer"};
-    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
-        if (strcasecmp(name, refused[i]) == 0) {
-            return false;
-        }
+    if (is_one_of(name, "random randomblob changes total_changes last_insert_rowid load_extension "
+                        "fts3_tokenizer")) {
+        return false;
     }
     return !database->state_alone || strcasecmp(name, "header") != 0;
 }
@@ -93,10 +95,9 @@ static bool column_allowed(const struct database *database, const char *table, c
 {
     if (strcmp(table, "record") == 0) {
         column = source_of(database, column);
-        return !database->state_alone || column[0] == 0 || strcmp(column, "key") == 0 ||
-               strcmp(column, "state") == 0;
+        return !database->state_alone || column[0] == 0 || is_one_of(column, "key state");
     }
-    return column[0] == 0 || strcmp(table, "json_each") == 0 || strcmp(table, "json_tree") == 0;
+    return column[0] == 0 || is_one_of(table, "json_each json_tree");
 }
 
 static void note_read(struct database *database, const char *table, const char *column)
@@ -106,7 +107,8 @@ static void note_read(struct database *database, const char *table, const char *
         ++*(of_record ? &database->record_reads : &database->other_reads);
     }
     if (of_record && column[0] != 0 && strcmp(source_of(database, column), "key") != 0) {
-        database->beyond_key = true;
+        database->uses |= USES_MORE_THAN_KEY | (is_one_of(column, "topic") ? USES_TOPIC : 0) |
+                          (is_one_of(column, "partition offset") ? USES_POSITION : 0);
     }
 }
 
@@ -121,8 +123,9 @@ static int authorize(void *self, int action, const char *first, const char *seco
     }
     if (action == SQLITE_READ) {
         note_read(database, first, second);
-    } else if (action == SQLITE_FUNCTION && strcasecmp(second, "header") == 0) {
-        database->beyond_key = true;
+    } else if (action == SQLITE_FUNCTION) {
+        bool dates = is_one_of(second, "date time datetime julianday unixepoch strftime");
+        database->uses |= dates ? USES_DATES : is_one_of(second, "header") ? USES_MORE_THAN_KEY : 0;
     }
     bool allowed = action == SQLITE_SELECT || action == SQLITE_RECURSIVE ||
                    (action == SQLITE_FUNCTION && function_allowed(database, second)) ||

@@ -12,6 +12,7 @@
 #define LEAT_OPERATORS_DATABASE_H
 
 #include "record_fields.h"
+#include "uses.h"
 
 #include <regex.h>
 #include <sqlite3.h>
@@ -51,7 +52,7 @@ struct database {
     /* The authorizer counts how often this column of `record`, and of other tables, is read. */
     const char *counted;
     int record_reads, other_reads;
-    bool beyond_key;      /* The authorizer has met a read of more than the key. */
+    unsigned uses;        /* The authorizer adds the flags of `enum uses`. */
     const char *mentions; /* leat_names() unescapes the names in this text, or all if NULL. */
     struct database_pattern patterns[8];
     unsigned next_pattern; /* the one to go when there is a new one */
@@ -87,12 +88,13 @@ bool record_table_integer(leat_bytes text, int64_t *integer);
 const char *record_table_field(struct database *database, int field,
                                const struct leat_json_pick **found);
 
+struct token;
 /** Whether the statement applies a path to JSON, so that the next two concern it. */
-bool escapes_concern(const char *sql);
+bool escapes_concern(const struct token *tokens);
 /** Whether JSON in the row may have a name with escapes. */
 bool escapes_in_row(const struct database_row *row);
-/** The statement for such rows, for sqlite3_free; NULL if memory is short. Sets `*computed` if a
- *  path is no literal, so that any name may be read. */
-char *escapes_variant(const char *sql, bool *computed);
+/** The statement for such rows, for sqlite3_free; NULL if memory is short. Sets `*literals` to the
+ *  statement's strings, for sqlite3_free, or to NULL if a computed path may read any name. */
+char *escapes_variant(const char *sql, char **literals);
 
 #endif

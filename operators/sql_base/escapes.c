@@ -3,7 +3,7 @@
  * SQLite before 3.45 compares the names in JSON byte for byte, so it misses one with escapes. For
  * a record with a backslash a variant of the statement runs, in which each text that a path is
  * applied to first goes through leat_names(). That function unescapes only the names which the
- * statement mentions, so all else keeps its bytes.
+ * statement has in strings, so all else keeps its bytes.
  */
 #include "database.h"
 #include "record/json.h"
@@ -14,7 +14,7 @@
 
 /* ---- The function ---- */
 
-static bool is_wanted(const char *sql, const char *name, size_t size)
+static bool is_wanted(const char *literals, const char *name, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
         if ((unsigned char)name[i] < ' ' || name[i] == '"' || name[i] == '\\') {
@@ -24,7 +24,7 @@ static bool is_wanted(const char *sql, const char *name, size_t size)
     /* A statement doubles an apostrophe, so the name is looked for up to its first one. */
     const char *apostrophe = memchr(name, '\'', size);
     size = apostrophe == NULL ? size : (size_t)(apostrophe - name);
-    return sql == NULL || memmem(sql, strlen(sql), name, size) != NULL;
+    return literals == NULL || memmem(literals, strlen(literals), name, size) != NULL;
 }
 
 static void call_names(sqlite3_context *context, int count, sqlite3_value **arguments)
@@ -72,11 +72,6 @@ int escapes_add(struct database *database)
 static bool has_backslash(leat_bytes bytes)
 {
     return bytes.size > 0 && memchr(bytes.data, '\\', bytes.size) != NULL;
-}
-
-bool escapes_concern(const char *sql)
-{
-    return strstr(sql, "->") != NULL || strcasestr(sql, "json_") != NULL;
 }
 
 bool escapes_in_row(const struct database_row *row)
@@ -132,6 +127,15 @@ static bool takes_paths(const struct token *token)
            token_is(token + 1, "(") && !token_is(token + 2, ")");
 }
 
+bool escapes_concern(const struct token *tokens)
+{
+    const struct token *token = tokens + 1;
+    while (token->kind != TOKEN_END && token->kind != TOKEN_ARROW && !takes_paths(token)) {
+        token++;
+    }
+    return token->kind != TOKEN_END;
+}
+
 static const struct token *argument_end(const struct token *token)
 {
     for (int depth = 0; token->kind != TOKEN_END; depth += depth_of(token++)) {
@@ -162,26 +166,32 @@ static void find_wraps(const struct token *tokens, struct wraps *wraps, bool *co
             bool has_path = end->kind != TOKEN_END && !token_is(end, ")");
             *computed =
                 *computed ||
-                (has_path && (end[1].kind != TOKEN_STRING || (!arrow && token_is(end + 2, "|"))));
+                (has_path && (end[1].kind != TOKEN_STRING || (!arrow && token_is(end + 2, "||"))));
         }
     }
 }
 
-char *escapes_variant(const char *sql, bool *computed)
+char *escapes_variant(const char *sql, char **literals)
 {
+    bool computed = false;
     struct token *tokens = tokens_read(sql);
     struct wraps *wraps = calloc(strlen(sql) + 2, sizeof *wraps);
-    sqlite3_str *text = sqlite3_str_new(NULL);
+    sqlite3_str *text = sqlite3_str_new(NULL), *strings = sqlite3_str_new(NULL);
     if (tokens != NULL && wraps != NULL) {
-        find_wraps(tokens, wraps, computed);
+        find_wraps(tokens, wraps, &computed);
         for (size_t i = 1; tokens[i].kind != TOKEN_END; i++) {
             sqlite3_str_appendchar(text, wraps[i].end, ')');
             for (int n = 0; n < wraps[i].begin; n++) {
                 sqlite3_str_appendall(text, " leat_names(");
             }
             sqlite3_str_append(text, tokens[i].at, (int)(tokens[i + 1].at - tokens[i].at));
+            if (tokens[i].kind == TOKEN_STRING) {
+                sqlite3_str_append(strings, tokens[i].at, tokens[i].size);
+            }
         }
     }
+    *literals = computed ? NULL : sqlite3_mprintf("%s", sqlite3_str_value(strings));
+    sqlite3_free(sqlite3_str_finish(strings));
     free(wraps);
     free(tokens);
     return sqlite3_str_finish(text);

@@ -11,7 +11,6 @@ struct compiled {
     struct statement statement; /* Of a field or member only `field` is set. */
     enum expression_form form;
     char *label;
-    bool reads_key_only;
 };
 
 struct expressions {
@@ -32,11 +31,7 @@ static leat_status compile(struct expressions *expressions, leat_context *ctx,
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     if (item->form != EXPRESSION_FIELD && item->form != EXPRESSION_MEMBER) {
-        leat_status status = statement_prepare_scalar(&item->statement, database, ctx, &expression);
-        item->reads_key_only = !database->beyond_key &&
-                               strcasestr(expression.text, "'now'") == NULL &&
-                               strcasestr(expression.text, "current_time") == NULL;
-        return status;
+        return statement_prepare_scalar(&item->statement, database, ctx, &expression);
     }
     int field = record_fields_add(database->fields, FIELD_OF_VALUE, expression.text,
                                   item->form == EXPRESSION_MEMBER);
@@ -198,9 +193,15 @@ leat_status expressions_field(struct expressions *expressions, size_t index,
     return wrong == NULL ? LEAT_OK : leat_fail(database->row.ctx, LEAT_ERR_RECORD, "%s", wrong);
 }
 
+unsigned expressions_uses(const struct expressions *expressions, size_t index)
+{
+    return expressions->items[index].statement.uses;
+}
+
 bool expressions_read_key_only(const struct expressions *expressions, size_t index)
 {
-    return expressions->items[index].reads_key_only;
+    const struct statement *statement = &expressions->items[index].statement;
+    return statement->plain != NULL && (statement->uses & USES_MORE_THAN_KEY) == 0;
 }
 
 /* The text as a SELECT with a name for each path, or NULL if it is not one item without parameters.

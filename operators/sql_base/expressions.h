@@ -7,6 +7,7 @@
 #define LEAT_OPERATORS_EXPRESSIONS_H
 
 #include "leat/json.h"
+#include "uses.h"
 
 /** What an expression gives. NULL gives null data. */
 enum expression_form {
@@ -50,6 +51,8 @@ leat_status expressions_get(struct expressions *expressions, size_t index, leat_
 leat_status expressions_field(struct expressions *expressions, size_t index,
                               const leat_json_field **field);
 
+/** The flags of `enum uses` for one expression. A field or member has none. */
+unsigned expressions_uses(const struct expressions *expressions, size_t index);
 /** Whether the expression reads nothing of the record but its key, such as `key` or `key.id`. */
 bool expressions_read_key_only(const struct expressions *expressions, size_t index);
 /** Whether the text has the syntax of one expression, whatever names and functions it uses. */

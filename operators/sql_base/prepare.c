@@ -129,12 +129,18 @@ static leat_status compile(struct statement *statement, struct draft *draft)
         return leat_fail(draft->ctx, LEAT_ERR_FATAL, "out of memory");
     }
     draft->final = true;
-    draft->database->beyond_key = false;
+    draft->database->uses = 0;
     if (draft_prepare(draft, &statement->plain) != SQLITE_OK) {
         return mistake_of_sqlite(draft, draft_failed_token(draft));
     }
     statement->compiled = statement->plain;
-    statement->applies_paths = escapes_concern(sqlite3_sql(statement->plain));
+    statement->applies_paths = escapes_concern(draft->tokens);
+    statement->uses = draft->database->uses;
+    for (const struct token *token = draft->tokens + 1; token->kind != TOKEN_END; token++) {
+        if (token_is_one_of(token, "'now' current_time current_timestamp")) {
+            statement->uses |= USES_MORE_THAN_KEY;
+        }
+    }
     statement->names_key =
         statement->key >= 0 && (statement->columns[statement->key].token != NULL ||
                                 !has_type(statement, statement->key, "BLOB"));
@@ -167,7 +173,7 @@ static const struct token *find_filter(struct draft *draft)
     for (const struct token *behind; start < end; start = behind + 1) {
         behind = token_column_end(start);
         const struct token *last = behind - (token_is(behind - 2, "as") ? 2 : 0);
-        if (memchr(start->at, '(', (size_t)(last->at - start->at)) != NULL &&
+        if (last > start + 1 && !token_is(last - 1, "*") &&
             draft_prepare_condition(draft, start, last) != SQLITE_OK) {
             return NULL;
         }
@@ -265,6 +271,7 @@ void statement_finish(struct statement *statement)
     columns_free(statement->columns, statement->column_count);
     free(statement->json.data);
     free(statement->shortcut);
+    sqlite3_free(statement->literals);
 }
 
 bool statement_assigns_time(const struct statement *statement)

@@ -112,13 +112,10 @@ static bool take(struct parser *parser, const char *text)
     return found;
 }
 
-/* An operator of two characters may be two tokens. */
 static const struct infix *infix_at(const struct token *token)
 {
     for (size_t i = 0; i < sizeof infixes / sizeof *infixes; i++) {
-        const char *text = infixes[i].text;
-        if (token->kind == TOKEN_OTHER ? strncmp(token->at, text, strlen(text)) == 0
-                                       : token_is(token, text)) {
+        if (token_is(token, infixes[i].text)) {
             return &infixes[i];
         }
     }
@@ -241,10 +238,7 @@ static bool parse(struct parser *parser, enum level level)
         if (infix == NULL || infix->level != level) {
             return true;
         }
-        parser->token += negated;
-        for (const char *end = parser->token->at + strlen(infix->text); parser->token->at < end;) {
-            parser->token++;
-        }
+        parser->token += negated + 1;
         negated = negated || (infix->operation == OP_IS && take(parser, "not"));
         struct instruction instruction = {infix->operation};
         plain = (infix->operation == OP_IN ? parse_list(parser, &instruction.number)

@@ -9,7 +9,7 @@
 
 static void prepare_unescaping(struct statement *statement, leat_context *ctx)
 {
-    char *text = escapes_variant(sqlite3_sql(statement->plain), &statement->computes_paths);
+    char *text = escapes_variant(sqlite3_sql(statement->plain), &statement->literals);
     if (text == NULL ||
         sqlite3_prepare_v3(statement->database->connection, text, -1, SQLITE_PREPARE_PERSISTENT,
                            &statement->unescaping, NULL) != SQLITE_OK) {
@@ -33,8 +33,7 @@ static void begin_run(struct statement *statement, leat_context *ctx)
         prepare_unescaping(statement, ctx);
     }
     statement->compiled = statement->unescaping;
-    statement->database->mentions =
-        statement->computes_paths ? NULL : sqlite3_sql(statement->plain);
+    statement->database->mentions = statement->literals;
 }
 
 leat_status statement_next(struct statement *statement, leat_context *ctx)

@@ -13,7 +13,9 @@
 struct statement {
     sqlite3_stmt *compiled;           /* NULL = none. Each run sets it to one of the next two. */
     sqlite3_stmt *plain, *unescaping; /* The second is made when a row first needs it. */
-    bool applies_paths, computes_paths, running;
+    char *literals;                   /* They are made with it: see escapes_variant. */
+    bool applies_paths, running;
+    unsigned uses; /* the flags of `enum uses` */
     struct database *database;
     const char *name; /* Messages begin with it. */
     struct result_column *columns;

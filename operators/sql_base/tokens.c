@@ -1,45 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tokens.h"
 
-#include <ctype.h>
+#include "record/sql_lexer.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #define DIGITS "0123456789"
 
-/* ---- Characters ---- */
-
-static const char *behind(const char *at, const char *end)
-{
-    const char *found = strstr(at, end);
-    return found == NULL ? at + strlen(at) : found + strlen(end);
-}
-
-static const char *skip_blanks_and_comments(const char *at)
-{
-    for (;;) {
-        at += strspn(at, " \t\r\n\f");
-        if (strncmp(at, "--", 2) != 0 && strncmp(at, "/*", 2) != 0) {
-            return at;
-        }
-        at = behind(at + 2, *at == '-' ? "\n" : "*/");
-    }
-}
-
 static bool is_digit(char byte)
 {
     return byte >= '0' && byte <= '9';
 }
 
-static const char *skip_word(const char *at)
+static const char *skip_space(const char *at)
 {
-    while (isalnum((unsigned char)*at) || *at == '_' || *at == '$' || (*at & 0x80) != 0) {
-        at++;
-    }
-    return at;
+    return leat_sql_next(at, SQL_SQLITE).text;
 }
 
+static const char *skip_word(const char *at)
+{
+    struct sql_token word = leat_sql_token(at, SQL_SQLITE);
+    return word.kind == SQL_WORD ? at + word.size : at;
+}
+
+/* The lexer gives a number in pieces: words, a point and the sign of an exponent. */
 static const char *skip_number(const char *at)
 {
     at += strspn(at, DIGITS "_");
@@ -52,31 +38,18 @@ static const char *skip_number(const char *at)
 
 /* ---- Steps. These functions return the end of the step, or NULL if there is none. ---- */
 
-static const char *take_quoted(const char *at, struct step *step)
+/* `quoted` is the kind of token in quotes that counts as a name. */
+static const char *take_name(const char *at, enum sql_kind quoted, struct step *step)
 {
-    char quote = *at == '[' ? (char)']' : *at;
-    const char *end = strchr(at + 1, quote);
-    while (end != NULL && quote != ']' && end[1] == quote) {
-        end = strchr(end + 2, quote);
-    }
-    if (end == NULL) {
+    struct sql_token name = leat_sql_token(at, SQL_SQLITE);
+    if (name.kind == quoted && !name.unclosed) {
+        *step = (struct step){.at = at + 1, .size = (int)name.size - 2, .quote = at[name.size - 1]};
+    } else if (name.kind == SQL_WORD && !is_digit(*at)) {
+        *step = (struct step){.at = at, .size = (int)name.size};
+    } else {
         return NULL;
     }
-    *step = (struct step){.at = at + 1, .size = (int)(end - at - 1), .quote = quote};
-    return end + 1;
-}
-
-static const char *take_name(const char *at, struct step *step)
-{
-    if (*at == '"' || *at == '`' || *at == '[') {
-        return take_quoted(at, step);
-    }
-    const char *end = skip_word(at);
-    if (end == at || is_digit(*at)) {
-        return NULL;
-    }
-    *step = (struct step){.at = at, .size = (int)(end - at)};
-    return end;
+    return at + name.size;
 }
 
 static const char *take_further_step(const char *at, struct step *step)
@@ -86,15 +59,14 @@ static const char *take_further_step(const char *at, struct step *step)
         *step = (struct step){.at = at + 1, .size = (int)digits, .is_index = true};
         return at + digits + 2;
     }
-    at = skip_blanks_and_comments(at);
-    return *at == '.' ? take_name(skip_blanks_and_comments(at + 1), step) : NULL;
+    at = skip_space(at);
+    return *at == '.' ? take_name(skip_space(at + 1), SQL_NAME, step) : NULL;
 }
 
 bool token_step(const struct token *token, const char **at, struct step *step)
 {
     if (*at == NULL) {
-        *at =
-            token->kind == TOKEN_STRING ? take_quoted(token->at, step) : take_name(token->at, step);
+        *at = take_name(token->at, token->kind == TOKEN_STRING ? SQL_STRING : SQL_NAME, step);
     } else {
         *at = *at < token->at + token->size ? take_further_step(*at, step) : NULL;
     }
@@ -118,34 +90,14 @@ struct step token_last_step(const struct token *token)
     return last;
 }
 
-static bool is_one_of(const char *text, size_t size, const char *words)
-{
-    while (*words != 0) {
-        size_t word = strcspn(words, " ");
-        if (word == size && strncasecmp(text, words, size) == 0) {
-            return true;
-        }
-        words += word + (words[word] == ' ');
-    }
-    return false;
-}
-
 bool step_is_one_of(struct step step, const char *names)
 {
-    return is_one_of(step.at, (size_t)step.size, names);
+    return leat_sql_is_one_of(step.at, (size_t)step.size, names);
 }
 
 char *step_name(struct step step)
 {
-    char *name = malloc((size_t)step.size + 1), *to = name;
-    if (name == NULL) {
-        return NULL;
-    }
-    for (int i = 0; i < step.size; i += step.at[i] == step.quote ? 2 : 1) {
-        *to++ = step.at[i];
-    }
-    *to = 0;
-    return name;
+    return leat_sql_unquote(step.at, (size_t)step.size, step.quote);
 }
 
 /* ---- Tokens ---- */
@@ -158,7 +110,7 @@ bool token_is(const struct token *token, const char *text)
 
 bool token_is_one_of(const struct token *token, const char *words)
 {
-    return is_one_of(token->at, (size_t)token->size, words);
+    return leat_sql_is_one_of(token->at, (size_t)token->size, words);
 }
 
 static struct token token_of(enum token_kind kind, const char *at, const char *end)
@@ -168,33 +120,28 @@ static struct token token_of(enum token_kind kind, const char *at, const char *e
 
 static struct token take(const char *at)
 {
+    struct sql_token first = leat_sql_token(at, SQL_SQLITE);
+    const char *end = at + first.size;
     struct step step;
-    const char *end = NULL;
     if (is_digit(*at) || (*at == '.' && is_digit(at[1]))) {
         return token_of(TOKEN_NUMBER, at, skip_number(at));
     }
-    if (*at == '\'' && (end = take_quoted(at, &step)) != NULL) {
-        return token_of(TOKEN_STRING, at, end);
+    if ((*at | 0x20) == 'x' && at[1] == '\'') { /* a BLOB */
+        return token_of(TOKEN_OTHER, at, end + leat_sql_token(end, SQL_SQLITE).size);
     }
-    if ((*at | 0x20) == 'x' && at[1] == '\'') {
-        return token_of(TOKEN_OTHER, at, behind(at + 2, "'"));
-    }
-    if (strchr("?:@#", *at) != NULL || (*at == '$' && skip_word(at) > at + 1)) {
+    if (strchr("?:@#", *at) != NULL || (*at == '$' && first.size > 1)) {
         return token_of(TOKEN_PARAMETER, at, skip_word(at + 1));
     }
-    if ((end = take_name(at, &step)) != NULL) {
-        enum token_kind kind = TOKEN_NAME;
-        for (const char *further; (further = take_further_step(end, &step)) != NULL;) {
-            kind = TOKEN_PATH;
-            end = further;
-        }
-        return token_of(kind, at, end);
+    if (first.unclosed || first.kind == SQL_SYMBOL) {
+        return token_of(*at == '-' && first.size > 1 ? TOKEN_ARROW : TOKEN_OTHER, at, end);
     }
-    if (strncmp(at, "->", 2) == 0) {
-        return token_of(TOKEN_ARROW, at, at + (at[2] == '>' ? 3 : 2));
+    enum token_kind kind = first.kind == SQL_STRING ? TOKEN_STRING : TOKEN_NAME;
+    for (const char *further;
+         kind != TOKEN_STRING && (further = take_further_step(end, &step)) != NULL;) {
+        kind = TOKEN_PATH;
+        end = further;
     }
-    bool unclosed = strchr("'\"`[", *at) != NULL;
-    return token_of(TOKEN_OTHER, at, at + (unclosed ? strlen(at) : 1));
+    return token_of(kind, at, end);
 }
 
 /* ---- Clauses ---- */
@@ -276,9 +223,9 @@ struct token *tokens_read(const char *sql)
         return NULL;
     }
     tokens->at = sql;
-    for (sql = skip_blanks_and_comments(sql); *sql != 0;) {
+    for (sql = skip_space(sql); *sql != 0;) {
         *++last = take(sql);
-        sql = skip_blanks_and_comments(sql + last->size);
+        sql = skip_space(sql + last->size);
     }
     last[1].at = sql;
     for (struct token *token = tokens + 1; token <= last; token++) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The lexer. It cuts a statement into tokens, of which a whole path is one, and notes the clause
- * that each stands in. It takes any text, and leaves it to SQLite to judge the syntax.
+ * The tokens of a statement over a record. They are those of the lexer (record/sql_lexer.h), but a
+ * whole path or number is one, and each knows the clause that it stands in.
  */
 #ifndef LEAT_OPERATORS_TOKENS_H
 #define LEAT_OPERATORS_TOKENS_H

@@ -42,9 +42,9 @@ static bool read_path(const struct token *value, char *path)
 {
     const struct token *before = value - 1;
     if (token_is(before, "(") && token_is(before - 1, "json_extract") && token_is(value + 1, ",")) {
-        return append_literal(path, value + 2) && !token_is(value + 3, "|") && is_path(path);
+        return append_literal(path, value + 2) && !token_is(value + 3, "||") && is_path(path);
     }
-    if (before->kind == TOKEN_ARROW || token_is(before, "|")) {
+    if (before->kind == TOKEN_ARROW || token_is(before, "||")) {
         return false;
     }
     /* Behind ->> a further arrow reads JSON inside a string, which is no field of the record. */

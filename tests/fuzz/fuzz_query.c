@@ -86,7 +86,7 @@ static void check_values(const struct query *query, leat_bytes key, leat_bytes v
 }
 
 /* Each parameter gets a usage, whatever the text around it is. */
-static void check_usage(const struct query *query, enum query_dialect dialect)
+static void check_usage(const struct query *query, enum sql_dialect dialect)
 {
     struct usage usage;
     ensure(usage_read(&usage, query, dialect));
@@ -99,7 +99,7 @@ static void check_usage(const struct query *query, enum query_dialect dialect)
 }
 
 /* A statement with its parameters replaced has none left. */
-static void check_again(const struct query *query, enum query_dialect dialect)
+static void check_again(const struct query *query, enum sql_dialect dialect)
 {
     struct query again;
     statement = query->text;
@@ -112,7 +112,7 @@ static void check_again(const struct query *query, enum query_dialect dialect)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct fuzz_input input = {data, size > FUZZ_INPUT_MOST ? FUZZ_INPUT_MOST : size};
-    enum query_dialect dialect = (enum query_dialect)(fuzz_byte(&input) % 3);
+    enum sql_dialect dialect = (enum sql_dialect)(fuzz_byte(&input) % 3);
     char *text = fuzz_line(&input);
     char *key = fuzz_line(&input);
     struct bytes rest = {input.at, input.left};
@@ -126,7 +126,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         ensure(strlen(query.text) <= 2 * strlen(text) && query.count <= strlen(text) / 4);
         check_usage(&query, dialect);
         check_values(&query, (leat_bytes){key, strlen(key)}, (leat_bytes){value, rest.size});
-        if (dialect != QUERY_POSTGRESQL) { /* there a number can become a part of a $tag$ */
+        if (dialect != SQL_POSTGRESQL) { /* there a number can become a part of a $tag$ */
             check_again(&query, dialect);
         }
     }

@@ -92,8 +92,9 @@ static void check_tokens(const char *sql)
     ensure(token->at == sql + strlen(sql));
     ensure(expressions_item_size(sql) <= strlen(sql));
     (void)expressions_is_sql(sql);
-    bool computed = false;
-    sqlite3_free(escapes_variant(sql, &computed));
+    char *literals = NULL;
+    sqlite3_free(escapes_variant(sql, &literals));
+    sqlite3_free(literals);
     free(tokens);
 }
 

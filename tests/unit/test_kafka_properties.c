@@ -176,7 +176,7 @@ Test(kafka_properties, a_tls_broker_that_is_starting_is_waited_for)
     cr_assert_eq(error.code, ERROR_NO_BROKER, "%s", error.text);
 }
 
-Test(kafka_properties, a_command_without_a_usable_token_is_named_but_not_its_output)
+Test(kafka_properties, a_command_without_a_usable_leat_sql_is_named_but_not_its_output)
 {
     static const char *const cases[][2] = {
         {"echo canary; exit 3", "exit code 3"},

@@ -52,7 +52,7 @@ static leat_status connect_again(struct outlet *outlet, leat_context *ctx)
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
     if (self == NULL) {
-        return statements_check(QUERY_MYSQL, ctx);
+        return statements_check(SQL_MYSQL, ctx);
     }
     struct outlet *outlet = calloc(1, sizeof *outlet);
     if (outlet == NULL) {
@@ -92,14 +92,13 @@ static leat_status prepare_positions(struct outlet *outlet, leat_context *ctx)
     struct session *session = &outlet->session;
     leat_status status = LEAT_OK;
     for (int i = POSITION_READ; i <= POSITION_MOVE && status == LEAT_OK; i++) {
-        const char *text =
-            position_text(ctx, (enum position_statement)i, QUERY_MYSQL, outlet->table);
+        const char *text = position_text(ctx, (enum position_statement)i, SQL_MYSQL, outlet->table);
         if (session->statements[i] != NULL) {
             continue;
         }
         status = session_prepare(session, ctx, i, text, outlet->table);
         if (status == LEAT_ERR_FATAL && session_error(session, i) == NO_TABLE) {
-            const char *table = position_text(ctx, POSITION_CREATE, QUERY_MYSQL, outlet->table);
+            const char *table = position_text(ctx, POSITION_CREATE, SQL_MYSQL, outlet->table);
             status = session_run(session, ctx, table);
             if (status == LEAT_ERR_FATAL) {
                 (void)leat_fail(ctx, status,

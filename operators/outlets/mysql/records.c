@@ -31,13 +31,13 @@ leat_status records_read(leat_context *ctx, struct records **out)
     if (records == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
-    leat_status status = statements_read(&records->statements, QUERY_MYSQL, ctx);
+    leat_status status = statements_read(&records->statements, SQL_MYSQL, ctx);
     if (status != LEAT_OK) {
         return status;
     }
     size_t most = records->statements.most + 1;
     records->table =
-        (struct upsert_table){.name = records->statements.upsert, .dialect = QUERY_MYSQL};
+        (struct upsert_table){.name = records->statements.upsert, .dialect = SQL_MYSQL};
     records->values = calloc(most, sizeof *records->values);
     records->places[STATEMENT_WRITE] = calloc(most, sizeof(struct place));
     records->places[STATEMENT_DELETE] = calloc(most, sizeof(struct place));

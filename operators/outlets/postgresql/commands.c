@@ -24,13 +24,13 @@ leat_status commands_read(leat_context *ctx, struct commands **out)
     if (commands == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
-    leat_status status = statements_read(&commands->statements, QUERY_POSTGRESQL, ctx);
+    leat_status status = statements_read(&commands->statements, SQL_POSTGRESQL, ctx);
     if (status != LEAT_OK) {
         return status;
     }
     commands->encoding.strips_nul = strcmp(leat_param_string(ctx, "nul"), "strip") == 0;
     commands->table =
-        (struct upsert_table){.name = commands->statements.upsert, .dialect = QUERY_POSTGRESQL};
+        (struct upsert_table){.name = commands->statements.upsert, .dialect = SQL_POSTGRESQL};
     commands->values = calloc(commands->statements.most + 1, sizeof *commands->values);
     return commands->values != NULL ? LEAT_OK : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
 }

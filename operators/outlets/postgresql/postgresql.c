@@ -54,7 +54,7 @@ static leat_status connect_again(struct outlet *outlet, leat_context *ctx)
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
     if (self == NULL) {
-        return statements_check(QUERY_POSTGRESQL, ctx);
+        return statements_check(SQL_POSTGRESQL, ctx);
     }
     struct outlet *outlet = calloc(1, sizeof *outlet);
     if (outlet == NULL) {
@@ -105,13 +105,13 @@ static void send_position(struct outlet *outlet, leat_context *ctx,
         values.count += 2;
     }
     (void)session_send(&outlet->session,
-                       position_text(ctx, statement, QUERY_POSTGRESQL, outlet->table), &values);
+                       position_text(ctx, statement, SQL_POSTGRESQL, outlet->table), &values);
 }
 
 static leat_status create_table(struct outlet *outlet, leat_context *ctx)
 {
     struct session *session = &outlet->session;
-    const char *text = position_text(ctx, POSITION_CREATE, QUERY_POSTGRESQL, outlet->table);
+    const char *text = position_text(ctx, POSITION_CREATE, SQL_POSTGRESQL, outlet->table);
     session_begin(session);
     (void)session_send(session, text, NULL);
     leat_status status = session_end(session, ctx, "");

@@ -39,12 +39,12 @@ static const char check_begin[] = "WITH moved AS (";
 static const char check_end[] = " RETURNING 1) SELECT 1 / count(*) FROM moved";
 
 const char *position_text(leat_context *ctx, enum position_statement statement,
-                          enum query_dialect dialect, const char *table)
+                          enum sql_dialect dialect, const char *table)
 {
-    bool mysql = dialect == QUERY_MYSQL;
+    bool mysql = dialect == SQL_MYSQL;
     const char *text =
         mysql && mysql_texts[statement] != NULL ? mysql_texts[statement] : texts[statement];
-    bool postgresql = dialect == QUERY_POSTGRESQL;
+    bool postgresql = dialect == SQL_POSTGRESQL;
     bool checked = postgresql && statement >= POSITION_FIRST;
     char *whole =
         leat_scratch(ctx, sizeof check_begin + strlen(text) + strlen(table) + sizeof check_end);

@@ -20,7 +20,7 @@ enum position_statement {
  * the key is there. MySQL's parameters have no numbers: in MOVE the new offset and hash come first.
  */
 const char *position_text(leat_context *ctx, enum position_statement statement,
-                          enum query_dialect dialect, const char *table);
+                          enum sql_dialect dialect, const char *table);
 /** LEAT_ERR_FATAL for a table that lacks the columns of positions; `why` is the database's text. */
 leat_status position_refuse(leat_context *ctx, const char *table, const char *why);
 

@@ -69,7 +69,7 @@ static size_t step_size(const char *at)
     size_t size = leat_json_string_size((leat_bytes){at + 1, strlen(at + 1)}, &escaped);
     if (size == 0) {
         size = at[1] == '$' && at[2] == '.';
-        while (token_is_name(at[1 + size]) || (at[1 + size] & 0x80) != 0) {
+        while (leat_sql_is_name(at[1 + size]) || (at[1 + size] & 0x80) != 0) {
             size++;
         }
     }
@@ -79,7 +79,7 @@ static size_t step_size(const char *at)
 static size_t name_size(const char *at)
 {
     size_t size = 0;
-    while (token_is_name(at[size])) {
+    while (leat_sql_is_name(at[size])) {
         size++;
     }
     return size;
@@ -95,7 +95,7 @@ static size_t spelling_size(const char *at)
         whole += step;
     }
     while (header && (at[whole] == '.' || (whole > size && at[whole] == '-')) &&
-           token_is_name(at[whole + 1])) {
+           leat_sql_is_name(at[whole + 1])) {
         whole += 1 + name_size(at + whole + 1);
     }
     return whole;
@@ -117,7 +117,7 @@ static leat_status check_end(leat_context *ctx, const char *name,
 {
     bool dash =
         rest[0] == '-' && query_is_field(parameter) &&
-        ((token_is_name(rest[1]) && (rest[1] < '0' || rest[1] > '9')) || (rest[1] & 0x80) != 0);
+        ((leat_sql_is_name(rest[1]) && (rest[1] < '0' || rest[1] > '9')) || (rest[1] & 0x80) != 0);
     if (!dash && (rest[0] & 0x80) == 0 && (rest[0] == 0 || strchr(".[$@", rest[0]) == NULL)) {
         return LEAT_OK;
     }
@@ -184,11 +184,11 @@ const struct query_parameter *query_parameter_at(const struct query *query, size
 
 /* A string may well hold such a text, so this is no mistake. Within a longer one, :timestamp and
    its like are more often a cast or plain words. */
-static void warn_of_quoted(leat_context *ctx, const char *name, struct token string)
+static void warn_of_quoted(leat_context *ctx, const char *name, struct sql_token string)
 {
     for (size_t i = 1; i + 1 < string.size; i++) {
         const char *at = string.text + i;
-        if (*at == ':' && !token_is_name(at[-1]) && query_is_parameter(at) &&
+        if (*at == ':' && !leat_sql_is_name(at[-1]) && query_is_parameter(at) &&
             (i == 1 || strchr("kvh", at[1]) != NULL)) {
             char id[32];
             (void)snprintf(id, sizeof id, "quoted:%s", name);
@@ -202,23 +202,23 @@ static void warn_of_quoted(leat_context *ctx, const char *name, struct token str
 }
 
 /* Copies the text into the query, with the marks of the database in place of the parameters. */
-static leat_status rewrite(struct query *query, enum query_dialect dialect, leat_context *ctx,
+static leat_status rewrite(struct query *query, enum sql_dialect dialect, leat_context *ctx,
                            const char *name, const char *at)
 {
     char *out = query->text;
     bool ended = false;
-    for (struct token token; (token = token_read(at, dialect)).kind != TOKEN_END;) {
-        if (ended && token.kind != TOKEN_SPACE && *at != ';') {
+    for (struct sql_token token; (token = leat_sql_token(at, dialect)).kind != SQL_END;) {
+        if (ended && token.kind != SQL_SPACE && *at != ';') {
             return leat_fail(ctx, LEAT_ERR_FATAL,
                              "\"%s\" holds a second statement; what must change together goes into "
                              "one, such as a procedure",
                              name);
         }
         ended = ended || *at == ';';
-        if (token.kind == TOKEN_STRING) {
+        if (token.kind == SQL_STRING) {
             warn_of_quoted(ctx, name, token);
         }
-        if (token.kind != TOKEN_PARAMETER) {
+        if (token.kind != SQL_PARAMETER) {
             out = mempcpy(out, at, ended ? 0 : token.size);
             at += token.size;
             continue;
@@ -230,8 +230,8 @@ static leat_status rewrite(struct query *query, enum query_dialect dialect, leat
         }
         struct query_parameter *parameter = &query->parameters[query->count - 1];
         parameter->offset = (size_t)(out - query->text);
-        out += dialect == QUERY_POSTGRESQL ? snprintf(out, NUMBER_SIZE, "$%zu", query->count)
-                                           : snprintf(out, NUMBER_SIZE, "?");
+        out += dialect == SQL_POSTGRESQL ? snprintf(out, NUMBER_SIZE, "$%zu", query->count)
+                                         : snprintf(out, NUMBER_SIZE, "?");
         at += size;
         status = check_end(ctx, name, parameter, at);
         if (status != LEAT_OK) {
@@ -241,7 +241,7 @@ static leat_status rewrite(struct query *query, enum query_dialect dialect, leat
     return LEAT_OK;
 }
 
-leat_status query_read(struct query *query, enum query_dialect dialect, leat_context *ctx,
+leat_status query_read(struct query *query, enum sql_dialect dialect, leat_context *ctx,
                        const char *name)
 {
     const char *text = leat_param_string(ctx, name);

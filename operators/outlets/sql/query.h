@@ -12,7 +12,7 @@
 
 #include "base/fields.h"
 #include "leat/outlet.h"
-#include "outlets/sql/lexer.h"
+#include "record/sql_lexer.h"
 
 /** Which part of a record. Where a part is named twice there are two parameters, because the places
  * may want different types. */
@@ -43,7 +43,7 @@ struct query {
 
 /** Reads the statement in the outlet's parameter `name`. LEAT_ERR_FATAL says what is wrong: an
  * unknown :name, a second statement. */
-leat_status query_read(struct query *query, enum query_dialect dialect, leat_context *ctx,
+leat_status query_read(struct query *query, enum sql_dialect dialect, leat_context *ctx,
                        const char *name);
 void query_finish(struct query *query);
 /** Whether the colon at `at` is followed by the name of a part of a record. */

@@ -8,13 +8,10 @@
 #include <string.h>
 #include <strings.h>
 
-static bool is_update(const char *text, enum query_dialect dialect)
+static bool is_update(const char *text, enum sql_dialect dialect)
 {
-    struct token token = token_read(text, dialect);
-    while (token.kind == TOKEN_SPACE) {
-        token = token_read(token.text + token.size, dialect);
-    }
-    return token.size == strlen("UPDATE") && strncasecmp(token.text, "UPDATE", token.size) == 0;
+    struct sql_token token = leat_sql_next(text, dialect);
+    return leat_sql_is_one_of(token.text, token.size, "UPDATE");
 }
 
 /* Whether a tombstone would turn into NULLs that the statement cannot tell from absent fields. */
@@ -52,7 +49,7 @@ static leat_status choose_for_tombstones(struct statements *statements, leat_con
     return LEAT_OK;
 }
 
-leat_status statements_read(struct statements *statements, enum query_dialect dialect,
+leat_status statements_read(struct statements *statements, enum sql_dialect dialect,
                             leat_context *ctx)
 {
     const char *upsert = leat_param_string(ctx, "upsert");
@@ -90,7 +87,7 @@ void statements_finish(struct statements *statements)
     }
 }
 
-leat_status statements_check(enum query_dialect dialect, leat_context *ctx)
+leat_status statements_check(enum sql_dialect dialect, leat_context *ctx)
 {
     struct statements statements;
     leat_status status = statements_read(&statements, dialect, ctx);

@@ -42,11 +42,11 @@ struct statements {
 };
 
 /** LEAT_ERR_FATAL says what is wrong. Call statements_finish in any case. */
-leat_status statements_read(struct statements *statements, enum query_dialect dialect,
+leat_status statements_read(struct statements *statements, enum sql_dialect dialect,
                             leat_context *ctx);
 void statements_finish(struct statements *statements);
 /** What statements_read would refuse. */
-leat_status statements_check(enum query_dialect dialect, leat_context *ctx);
+leat_status statements_check(enum sql_dialect dialect, leat_context *ctx);
 
 static inline enum statement_kind statements_choose(const struct statements *statements,
                                                     const leat_record *record)

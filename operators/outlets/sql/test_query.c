@@ -70,7 +70,7 @@ static leat_context *const ctx = (leat_context *)(void *)&object;
 
 /* ---- The text ---- */
 
-static void expect_text(enum query_dialect dialect, const char *text, const char *expected,
+static void expect_text(enum sql_dialect dialect, const char *text, const char *expected,
                         size_t count)
 {
     struct query query;
@@ -82,7 +82,7 @@ static void expect_text(enum query_dialect dialect, const char *text, const char
     query_finish(&query);
 }
 
-static void expect_refused(enum query_dialect dialect, const char *text, const char *part)
+static void expect_refused(enum sql_dialect dialect, const char *text, const char *part)
 {
     struct query query;
     statement = text;
@@ -94,29 +94,29 @@ static void expect_refused(enum query_dialect dialect, const char *text, const c
 /* What is no parameter stays as it is, in all dialects. */
 static void expect_same(const char *text)
 {
-    for (int dialect = QUERY_POSTGRESQL; dialect <= QUERY_SQLITE; dialect++) {
-        expect_text((enum query_dialect)dialect, text, text, 0);
+    for (int dialect = SQL_POSTGRESQL; dialect <= SQL_SQLITE; dialect++) {
+        expect_text((enum sql_dialect)dialect, text, text, 0);
     }
 }
 
 Test(query, replaces_parameters_as_each_database_marks_them)
 {
     const char *text = "INSERT INTO t VALUES (:key, :value.a.b,:offset)";
-    expect_text(QUERY_POSTGRESQL, text, "INSERT INTO t VALUES ($1, $2,$3)", 3);
-    expect_text(QUERY_MYSQL, text, "INSERT INTO t VALUES (?, ?,?)", 3);
-    expect_text(QUERY_SQLITE, text, "INSERT INTO t VALUES (?, ?,?)", 3);
+    expect_text(SQL_POSTGRESQL, text, "INSERT INTO t VALUES ($1, $2,$3)", 3);
+    expect_text(SQL_MYSQL, text, "INSERT INTO t VALUES (?, ?,?)", 3);
+    expect_text(SQL_SQLITE, text, "INSERT INTO t VALUES (?, ?,?)", 3);
 }
 
 Test(query, takes_a_header_with_dashes_for_one_name)
 {
-    expect_text(QUERY_SQLITE, ":header.trace-id, :value.a-1, :header.a - 1", "?, ?-1, ? - 1", 3);
+    expect_text(SQL_SQLITE, ":header.trace-id, :value.a-1, :header.a - 1", "?, ?-1, ? - 1", 3);
 }
 
 Test(query, gives_each_place_a_number_of_its_own_where_there_are_numbers)
 {
     const char *text = ":key :value.a :value :value.a :key.a :header.a :key";
-    expect_text(QUERY_POSTGRESQL, text, "$1 $2 $3 $4 $5 $6 $7", 7);
-    expect_text(QUERY_MYSQL, text, "? ? ? ? ? ? ?", 7);
+    expect_text(SQL_POSTGRESQL, text, "$1 $2 $3 $4 $5 $6 $7", 7);
+    expect_text(SQL_MYSQL, text, "? ? ? ? ? ? ?", 7);
 }
 
 Test(query, has_room_for_many_parameters)
@@ -127,14 +127,14 @@ Test(query, has_room_for_many_parameters)
         (void)snprintf(text + strlen(text), 12, ":key.f%d ", i);
         (void)snprintf(expected + strlen(expected), 12, "$%d ", i + 1);
     }
-    expect_text(QUERY_POSTGRESQL, text, expected, 1000);
+    expect_text(SQL_POSTGRESQL, text, expected, 1000);
 }
 
 Test(query, gives_nothing_for_an_empty_text)
 {
     struct query query;
     statement = " \n\t";
-    cr_assert_eq(query_read(&query, QUERY_SQLITE, ctx, "write"), LEAT_OK);
+    cr_assert_eq(query_read(&query, SQL_SQLITE, ctx, "write"), LEAT_OK);
     cr_assert_null(query.text);
     query_finish(&query);
 }
@@ -152,7 +152,7 @@ Test(query, leaves_texts_names_and_comments_alone)
 
 Test(query, knows_the_texts_of_postgresql)
 {
-    const enum query_dialect dialect = QUERY_POSTGRESQL;
+    const enum sql_dialect dialect = SQL_POSTGRESQL;
     expect_text(dialect, "'\\' || :key", "'\\' || $1", 1);
     expect_text(dialect, "E'\\' :key' || :key", "E'\\' :key' || $1", 1);
     expect_text(dialect, "(e'\\\\' || :key)", "(e'\\\\' || $1)", 1);
@@ -169,7 +169,7 @@ Test(query, knows_the_texts_of_postgresql)
 
 Test(query, knows_the_texts_of_mysql)
 {
-    const enum query_dialect dialect = QUERY_MYSQL;
+    const enum sql_dialect dialect = SQL_MYSQL;
     expect_text(dialect, "'\\' :key' \"\\\" :key\" :key", "'\\' :key' \"\\\" :key\" ?", 1);
     expect_text(dialect, "`a\\` = :key", "`a\\` = ?", 1);
     expect_text(dialect, "1 # :key '\n + :key", "1 # :key '\n + ?", 1);
@@ -181,7 +181,7 @@ Test(query, knows_the_texts_of_mysql)
 
 Test(query, knows_the_texts_of_sqlite)
 {
-    const enum query_dialect dialect = QUERY_SQLITE;
+    const enum sql_dialect dialect = SQL_SQLITE;
     expect_text(dialect, "'\\' || :key", "'\\' || ?", 1);
     expect_text(dialect, "[a :key] = :key", "[a :key] = ?", 1);
     expect_text(dialect, "`a :key` = :key", "`a :key` = ?", 1);
@@ -190,24 +190,24 @@ Test(query, knows_the_texts_of_sqlite)
 
 Test(query, takes_one_statement)
 {
-    expect_text(QUERY_SQLITE, "DELETE FROM t; \n;-- done\n/* : */", "DELETE FROM t", 0);
-    expect_text(QUERY_SQLITE, "a ';' \";\"", "a ';' \";\"", 0);
-    expect_refused(QUERY_SQLITE, "DELETE FROM t; DELETE FROM u",
+    expect_text(SQL_SQLITE, "DELETE FROM t; \n;-- done\n/* : */", "DELETE FROM t", 0);
+    expect_text(SQL_SQLITE, "a ';' \";\"", "a ';' \";\"", 0);
+    expect_refused(SQL_SQLITE, "DELETE FROM t; DELETE FROM u",
                    "\"write\" holds a second statement; what must change together goes into one");
-    expect_refused(QUERY_POSTGRESQL, "BEGIN;COMMIT", "second statement");
+    expect_refused(SQL_POSTGRESQL, "BEGIN;COMMIT", "second statement");
 }
 
 Test(query, refuses_unknown_parameters_and_names_the_nearest)
 {
-    expect_refused(QUERY_SQLITE, ":vlaue.a",
+    expect_refused(SQL_SQLITE, ":vlaue.a",
                    "\"write\" has the unknown parameter :vlaue.a, did you mean :value?; there");
-    expect_refused(QUERY_SQLITE, ":keys", "unknown parameter :keys, did you mean :key?;");
-    expect_refused(QUERY_SQLITE, ":Key",
+    expect_refused(SQL_SQLITE, ":keys", "unknown parameter :keys, did you mean :key?;");
+    expect_refused(SQL_SQLITE, ":Key",
                    "unknown parameter :Key, did you mean :key?; there are :key, :value, ");
-    expect_refused(QUERY_SQLITE, ":topic.a", "parameter :topic.a, did you mean :topic?");
-    expect_refused(QUERY_SQLITE, ":header", "parameter :header, did you mean :header.NAME?");
-    expect_refused(QUERY_SQLITE, ":origin", ":origin, did you mean :value.origin?");
-    expect_refused(QUERY_SQLITE, ":order.id", ":order.id, did you mean :value.order.id?");
+    expect_refused(SQL_SQLITE, ":topic.a", "parameter :topic.a, did you mean :topic?");
+    expect_refused(SQL_SQLITE, ":header", "parameter :header, did you mean :header.NAME?");
+    expect_refused(SQL_SQLITE, ":origin", ":origin, did you mean :value.origin?");
+    expect_refused(SQL_SQLITE, ":order.id", ":order.id, did you mean :value.order.id?");
 }
 
 Test(query, refuses_a_name_that_goes_on_behind_the_parameter)
@@ -215,13 +215,13 @@ Test(query, refuses_a_name_that_goes_on_behind_the_parameter)
     static const char *const texts[] = {":key.a-_b",     ":value.a-ä",    ":value['first name']",
                                         ":value.$oid",   ":value.@stamp", ":value.a@b",
                                         ":header.größe", ":value.a[i]",   ":value[0]"};
-    expect_refused(QUERY_SQLITE, "SET price = :value.unit-price WHERE",
+    expect_refused(SQL_SQLITE, "SET price = :value.unit-price WHERE",
                    "\"write\" has :value.unit-price, but the parameter ends after :value.unit. ");
-    expect_refused(QUERY_MYSQL, ":value.a-b", "put spaces around the minus sign");
+    expect_refused(SQL_MYSQL, ":value.a-b", "put spaces around the minus sign");
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-        expect_refused(QUERY_POSTGRESQL, texts[i], "as in :value.\"unit-price\"");
+        expect_refused(SQL_POSTGRESQL, texts[i], "as in :value.\"unit-price\"");
     }
-    expect_text(QUERY_SQLITE, ":value.a-:value.b, :value.a - b, :offset-n, :value.a->>'b'",
+    expect_text(SQL_SQLITE, ":value.a-:value.b, :value.a - b, :offset-n, :value.a->>'b'",
                 "?-?, ? - b, ?-n, ?->>'b'", 5);
 }
 
@@ -229,7 +229,7 @@ Test(query, refuses_a_name_that_goes_on_behind_the_parameter)
 
 /* `expected` has each parameter's role, then its column or position, and < for a comparison of
    order. A role in capitals is bare. It ends with "plain" if the statement is. */
-static void expect_usage(enum query_dialect dialect, const char *text, const char *expected)
+static void expect_usage(enum sql_dialect dialect, const char *text, const char *expected)
 {
     static const char *const roles[][2] = {{"other", "OTHER"},       {"stored", "STORED"},
                                            {"compared", "COMPARED"}, {"computed", "COMPUTED"},
@@ -265,8 +265,8 @@ static enum usage_flow flow_in(const char *text)
     struct query query;
     struct usage usage;
     statement = text;
-    cr_assert_eq(query_read(&query, QUERY_MYSQL, ctx, "write"), LEAT_OK, "%s: %s", text, failure);
-    cr_assert(usage_read(&usage, &query, QUERY_MYSQL));
+    cr_assert_eq(query_read(&query, SQL_MYSQL, ctx, "write"), LEAT_OK, "%s: %s", text, failure);
+    cr_assert(usage_read(&usage, &query, SQL_MYSQL));
     enum usage_flow flow = usage.parameters[0].flow;
     usage_finish(&usage);
     query_finish(&query);
@@ -283,54 +283,53 @@ Test(query, takes_a_parameter_with_a_sign_for_a_factor)
 
 Test(query, finds_the_columns_that_parameters_are_stored_in)
 {
-    expect_usage(QUERY_MYSQL,
+    expect_usage(SQL_MYSQL,
                  "insert ignore into s.`a``b` values (:key, f(1, 2), :key), (:key, 1, 2)",
                  "a`b: STORED(0) STORED(2) STORED(0) plain");
-    expect_usage(QUERY_MYSQL,
+    expect_usage(SQL_MYSQL,
                  "INSERT t (a, `b`) VALUE (:key, :key) ON DUPLICATE KEY UPDATE a = VALUES(a), t.b "
                  "= :key",
                  "t: STORED(a) STORED(b) STORED(b) plain");
-    expect_usage(QUERY_MYSQL, "REPLACE INTO t SET a = :key, b = replace(:key, 'a', 'b')",
+    expect_usage(SQL_MYSQL, "REPLACE INTO t SET a = :key, b = replace(:key, 'a', 'b')",
                  "t: STORED(a) OTHER");
-    expect_usage(QUERY_SQLITE,
+    expect_usage(SQL_SQLITE,
                  "INSERT OR REPLACE INTO [t] (a, b, c) SELECT :key AS x, coalesce((:key), 0), CASE "
                  "WHEN :key THEN :key END WHERE 1",
                  "t: STORED(a) stored(b) COMPARED stored(c)");
-    expect_usage(QUERY_POSTGRESQL,
+    expect_usage(SQL_POSTGRESQL,
                  "WITH n AS (INSERT INTO t AS x (a) OVERRIDING SYSTEM VALUE VALUES (:key) ON "
                  "CONFLICT (a) DO UPDATE SET a = :key RETURNING a) UPDATE u SET b = :key FROM n",
                  "t: STORED(a) STORED(a) STORED(b) plain");
-    expect_usage(QUERY_MYSQL, "INSERT INTO t SELECT u.*, :key FROM u", "t: OTHER");
-    expect_usage(QUERY_MYSQL, "UPDATE t JOIN u USING (k) SET a = :key", ": STORED(a) plain");
+    expect_usage(SQL_MYSQL, "INSERT INTO t SELECT u.*, :key FROM u", "t: OTHER");
+    expect_usage(SQL_MYSQL, "UPDATE t JOIN u USING (k) SET a = :key", ": STORED(a) plain");
 }
 
 Test(query, finds_the_columns_that_parameters_are_compared_with)
 {
-    expect_usage(QUERY_MYSQL,
+    expect_usage(SQL_MYSQL,
                  "DELETE FROM t WHERE t.a=:key AND :key<=>b OR c NOT BETWEEN :key AND :key",
                  "t: COMPARED(a) COMPARED(b) COMPARED<(c) COMPARED<(c) plain");
-    expect_usage(QUERY_MYSQL,
+    expect_usage(SQL_MYSQL,
                  "DELETE FROM t WHERE a NOT IN (1, :key) AND (b, c) = (:key, :key) AND lower(d) = "
                  "(:key) AND :key IN (SELECT e FROM u) AND CASE f WHEN :key THEN 1 END",
                  "t: COMPARED(a) COMPARED(b) COMPARED(c) compared(d) COMPARED(e) COMPARED(f)");
-    expect_usage(QUERY_SQLITE,
+    expect_usage(SQL_SQLITE,
                  "DELETE FROM t WHERE a IS NOT :key AND :key > :key AND a + b = :key AND length(a) "
                  "= :key AND a->>'b' < :key AND max(:key, 1)",
                  "t: COMPARED(a) COMPARED< COMPARED< COMPARED COMPARED COMPARED< COMPARED<");
-    expect_usage(QUERY_POSTGRESQL,
+    expect_usage(SQL_POSTGRESQL,
                  "SELECT a = :key + 1, :key || 'a', :key::int, CAST(:key AS text), f(:key)",
                  ": COMPUTED TEXT CAST TEXT OTHER");
 }
 
 Test(query, calls_a_statement_plain_only_if_nothing_is_computed_once_for_several_records)
 {
-    expect_usage(QUERY_MYSQL, "UPDATE t SET n = n + :key WHERE k = :key",
+    expect_usage(SQL_MYSQL, "UPDATE t SET n = n + :key WHERE k = :key",
                  "t: COMPUTED COMPARED(k) plain");
-    expect_usage(QUERY_MYSQL, "INSERT INTO t VALUES (1 + :key)", "t: COMPUTED");
-    expect_usage(QUERY_MYSQL, "INSERT INTO t VALUES ((SELECT max(n) FROM u), :key)",
-                 "t: STORED(1)");
-    expect_usage(QUERY_MYSQL, "INSERT INTO t VALUES (@n := @n + 1, :key)", "t: STORED(1)");
-    expect_usage(QUERY_MYSQL,
+    expect_usage(SQL_MYSQL, "INSERT INTO t VALUES (1 + :key)", "t: COMPUTED");
+    expect_usage(SQL_MYSQL, "INSERT INTO t VALUES ((SELECT max(n) FROM u), :key)", "t: STORED(1)");
+    expect_usage(SQL_MYSQL, "INSERT INTO t VALUES (@n := @n + 1, :key)", "t: STORED(1)");
+    expect_usage(SQL_MYSQL,
                  "INSERT INTO t VALUES (1) ON DUPLICATE KEY UPDATE s = IF(v < :key, :key, s)",
                  "t: COMPARED<(v) stored(s)");
 }
@@ -362,7 +361,7 @@ static const char *bound(const char *text, const char *key, const char *value)
                                 .offset = 5000000000};
     statement = text;
     failure[0] = shown[0] = 0;
-    cr_assert_eq(query_read(&query, QUERY_SQLITE, ctx, "write"), LEAT_OK, "%s", failure);
+    cr_assert_eq(query_read(&query, SQL_SQLITE, ctx, "write"), LEAT_OK, "%s", failure);
     cr_assert_leq(query.count, 16);
     leat_status status = query_bind(&query, ctx, &record, values);
     cr_assert_eq(status, *failure == 0 ? LEAT_OK : LEAT_ERR_RECORD);
@@ -425,7 +424,7 @@ Test(query, keeps_a_nul_in_a_field)
     struct query query;
     struct query_value value;
     statement = ":value.a";
-    cr_assert_eq(query_read(&query, QUERY_SQLITE, ctx, "write"), LEAT_OK, "%s", failure);
+    cr_assert_eq(query_read(&query, SQL_SQLITE, ctx, "write"), LEAT_OK, "%s", failure);
     cr_assert_eq(query_bind(&query, ctx, &record, &value), LEAT_OK, "%s", failure);
     cr_assert_eq(value.bytes.size, 3);
     cr_assert_arr_eq(value.bytes.data, "x\0y", 4);
@@ -471,7 +470,7 @@ Test(query, takes_every_path_and_prefers_it_to_the_member)
                 ":value.\"first name\"::int, :value.größe, :value.itms)";
     struct query query;
     struct query_value values[7];
-    cr_assert_eq(query_read(&query, QUERY_POSTGRESQL, ctx, "write"), LEAT_OK, "%s", failure);
+    cr_assert_eq(query_read(&query, SQL_POSTGRESQL, ctx, "write"), LEAT_OK, "%s", failure);
     cr_assert_str_eq(query.text, "VALUES ($1, $2, $3, $4, $5::int, $6, $7)");
     const leat_record record = {.value = {json, sizeof json - 1}};
     cr_assert_eq(query_bind(&query, ctx, &record, values), LEAT_OK, "%s", failure);

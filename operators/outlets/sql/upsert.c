@@ -274,11 +274,11 @@ static void put_each(struct writing *w, size_t first, size_t end, const char *pa
                      const char *between)
 {
     enum { MARK_SIZE = 24 };
-    char quote = w->table->dialect == QUERY_MYSQL ? '`' : '"';
+    char quote = w->table->dialect == SQL_MYSQL ? '`' : '"';
     for (size_t i = first; i < end; i++) {
         put(w, i == first ? "" : between);
         for (const char *at = pattern; *at != 0; at++) {
-            if (*at == '?' && w->table->dialect == QUERY_POSTGRESQL) {
+            if (*at == '?' && w->table->dialect == SQL_POSTGRESQL) {
                 w->end += snprintf(w->end, MARK_SIZE, "$%zu", i + 1);
                 continue;
             }

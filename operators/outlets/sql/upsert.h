@@ -22,7 +22,7 @@ enum { UPSERT_WARNINGS = 100 };
 /** A sink reads the columns for each batch, so it notices new ones. */
 struct upsert_table {
     const char *name; /* as the user wrote it */
-    enum query_dialect dialect;
+    enum sql_dialect dialect;
     struct upsert_column *columns;
     size_t count;
     uint64_t warned[UPSERT_WARNINGS]; /* hashes of the fields that had no column */

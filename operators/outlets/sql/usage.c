@@ -17,7 +17,7 @@
 
 /* A token that is no space. Nodes are numbered from 1; all other numbers name the end. */
 struct node {
-    struct token token;
+    struct sql_token token;
     size_t parent;  /* the bracket or CASE that it stands in, or 0 */
     size_t partner; /* the other bracket, or CASE and END; 0: none */
     /* If a stored expression begins here: the node behind it, and its column or position. */
@@ -28,7 +28,7 @@ struct node {
 struct syntax {
     struct node *nodes;
     size_t count;
-    enum query_dialect dialect;
+    enum sql_dialect dialect;
 };
 
 /* The nodes from `first` to `last`, both included. */
@@ -40,29 +40,23 @@ struct span {
 
 static const struct node *at(const struct syntax *s, size_t i)
 {
-    static const struct node end = {.token = {TOKEN_END, "", 0}, .parent = SIZE_MAX};
+    static const struct node end = {.token = {SQL_END, "", 0}, .parent = SIZE_MAX};
     return i >= 1 && i <= s->count ? &s->nodes[i] : &end;
 }
 
 /* Whether the node is one of the words or symbols, which have spaces between them. */
 static bool is(const struct syntax *s, size_t i, const char *words)
 {
-    struct token token = at(s, i)->token;
-    while (*words != 0 && (token.kind == TOKEN_WORD || token.kind == TOKEN_SYMBOL)) {
-        size_t size = strcspn(words, " ");
-        if (size == token.size && strncasecmp(words, token.text, size) == 0) {
-            return true;
-        }
-        words += size + (words[size] == ' ');
-    }
-    return false;
+    struct sql_token token = at(s, i)->token;
+    return (token.kind == SQL_WORD || token.kind == SQL_SYMBOL) &&
+           leat_sql_is_one_of(token.text, token.size, words);
 }
 
 static bool is_name(const struct syntax *s, size_t i)
 {
-    struct token token = at(s, i)->token;
-    return token.kind == TOKEN_NAME ||
-           (token.kind == TOKEN_WORD && (*token.text < '0' || *token.text > '9'));
+    struct sql_token token = at(s, i)->token;
+    return token.kind == SQL_NAME ||
+           (token.kind == SQL_WORD && (*token.text < '0' || *token.text > '9'));
 }
 
 /* The next node of the same level, and the one before. */
@@ -105,34 +99,23 @@ static size_t nth_item(const struct syntax *s, size_t bracket, int number)
     return at(s, i)->parent == bracket ? i : 0;
 }
 
-static char *unquote(struct token token)
+static char *unquote(struct sql_token token)
 {
-    bool quoted = token.kind == TOKEN_NAME && token.size >= 2;
-    char *name = strndup(token.text + quoted, token.size - (quoted ? 2 : 0));
-    size_t size = 0;
-    for (const char *from = name; name != NULL && quoted && *from != 0; from++) {
-        name[size++] = *from;
-        from += *from == *token.text && from[1] == *from;
-    }
-    if (name != NULL && quoted) {
-        name[size] = 0;
-    }
-    return name;
+    return token.kind == SQL_NAME && !token.unclosed
+               ? leat_sql_unquote(token.text + 1, token.size - 2, token.text[token.size - 1])
+               : strndup(token.text, token.size);
 }
 
 static bool read_nodes(struct syntax *s, const char *text)
 {
     s->nodes = calloc(strlen(text) + 1, sizeof *s->nodes);
     size_t level = 0;
-    for (struct token token; s->nodes != NULL && (token = token_read(text, s->dialect)).size > 0;) {
-        text += token.size;
-        if (token.kind == TOKEN_SPACE) {
-            continue;
+    for (struct sql_token token;
+         s->nodes != NULL && (token = leat_sql_next(text, s->dialect)).size > 0;) {
+        if (*token.text == '$' && token.kind == SQL_SYMBOL) { /* $1 is one node. */
+            token.size += strspn(token.text + 1, "0123456789");
         }
-        if (*token.text == '$' && token.kind == TOKEN_SYMBOL) { /* $1 is one node. */
-            token.size += strspn(text, "0123456789");
-            text = token.text + token.size;
-        }
+        text = token.text + token.size;
         size_t i = ++s->count;
         s->nodes[i] = (struct node){.token = token, .parent = level};
         if (is(s, i, "( [ CASE")) {
@@ -241,7 +224,7 @@ static void mark_statements(struct usage *usage, const struct syntax *s)
         }
         if (first != 0 && tables++ == 0 && is_alone(s, last)) {
             const char *begin = at(s, first)->token.text;
-            struct token name = at(s, last)->token;
+            struct sql_token name = at(s, last)->token;
             usage->table = strndup(begin, (size_t)(name.text + name.size - begin));
             usage->table_name = unquote(name);
         }
@@ -313,7 +296,7 @@ static size_t column_at(const struct syntax *s, size_t i)
         return is(s, next(s, i + 1), ":: " ARITHMETIC) ? 0 : i;
     }
     i = last_part(s, i);
-    bool literal = at(s, i + 1)->token.kind == TOKEN_STRING; /* DATE '2024-05-01' */
+    bool literal = at(s, i + 1)->token.kind == SQL_STRING; /* DATE '2024-05-01' */
     return literal || is(s, i + 1, "( -> ->> " ARITHMETIC) ? 0 : i;
 }
 
@@ -405,7 +388,7 @@ static enum usage_role role_of(const struct syntax *s, struct span span)
 {
     size_t before = span.first - 1;
     size_t after = span.last + 1;
-    bool joined = s->dialect != QUERY_MYSQL && (is(s, before, "||") || is(s, after, "||"));
+    bool joined = s->dialect != SQL_MYSQL && (is(s, before, "||") || is(s, after, "||"));
     if (is(s, after, "::") || (is(s, after, "AS") && is(s, before - 1, "CAST"))) {
         return is(s, after + 1, "TEXT CHAR VARCHAR") ? USAGE_TEXT : USAGE_CAST;
     }
@@ -442,8 +425,8 @@ static bool is_outer(const struct syntax *s, size_t i)
 
 static bool is_same_name(const struct syntax *s, size_t i, size_t j)
 {
-    struct token a = at(s, i)->token;
-    struct token b = at(s, j)->token;
+    struct sql_token a = at(s, i)->token;
+    struct sql_token b = at(s, j)->token;
     return is_name(s, i) && a.size == b.size && strncasecmp(a.text, b.text, a.size) == 0;
 }
 
@@ -487,9 +470,9 @@ static void note_comparison(const struct syntax *s, struct span span, struct usa
 {
     struct comparison found = compare(s, span);
     bool by_order = is(s, found.sign, ORDERING);
-    bool whole = (at(s, span.first - 1)->token.kind != TOKEN_SYMBOL ||
+    bool whole = (at(s, span.first - 1)->token.kind != SQL_SYMBOL ||
                   is(s, span.first - 1, "( , " EQUALITY " " ORDER)) &&
-                 (at(s, span.last + 1)->token.kind != TOKEN_SYMBOL ||
+                 (at(s, span.last + 1)->token.kind != SQL_SYMBOL ||
                   is(s, span.last + 1, ") , ; " EQUALITY " " ORDER));
     bool equated = use->bare && is(s, found.sign, EQUALITY) && !is(s, found.sign, "IN");
     if (found.column == 0 && whole && (by_order || equated)) {
@@ -569,7 +552,7 @@ static struct usage_parameter classify(const struct syntax *s, const char *text,
         item--;
     }
     if (item != 0) {
-        struct token last = at(s, at(s, item)->item_end - 1)->token;
+        struct sql_token last = at(s, at(s, item)->item_end - 1)->token;
         use.item_begin = (size_t)(at(s, item)->token.text - text);
         use.item_end = (size_t)(last.text + last.size - text);
         use.flow = flow_of(s, node, item);
@@ -614,7 +597,7 @@ static bool is_plain(const struct syntax *s, const struct usage_parameter *use, 
                                                                     use->role == USAGE_COMPUTED)));
 }
 
-bool usage_read(struct usage *usage, const struct query *query, enum query_dialect dialect)
+bool usage_read(struct usage *usage, const struct query *query, enum sql_dialect dialect)
 {
     struct syntax s = {.dialect = dialect};
     *usage = (struct usage){.parameters = calloc(query->count + 1, sizeof *usage->parameters)};

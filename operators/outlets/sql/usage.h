@@ -61,7 +61,7 @@ struct usage {
 };
 
 /** Analyses a query that has a text. False: out of memory. */
-bool usage_read(struct usage *usage, const struct query *query, enum query_dialect dialect);
+bool usage_read(struct usage *usage, const struct query *query, enum sql_dialect dialect);
 void usage_finish(struct usage *usage);
 
 #endif

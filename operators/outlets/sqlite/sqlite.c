@@ -117,7 +117,7 @@ static leat_status prepare_own(struct outlet *outlet, leat_context *ctx, int own
         return LEAT_OK;
     }
     if (text == NULL) {
-        text = position_text(ctx, (enum position_statement)own, QUERY_SQLITE, outlet->table);
+        text = position_text(ctx, (enum position_statement)own, SQL_SQLITE, outlet->table);
     }
     return prepare(outlet, ctx, text, &outlet->own[own]);
 }
@@ -167,7 +167,7 @@ static leat_status describe_table(struct outlet *outlet, leat_context *ctx)
 
 static leat_status prepare_queries(struct outlet *outlet, leat_context *ctx)
 {
-    leat_status status = statements_read(&outlet->statements, QUERY_SQLITE, ctx);
+    leat_status status = statements_read(&outlet->statements, SQL_SQLITE, ctx);
     for (int i = 0; i < STATEMENT_COUNT && status == LEAT_OK; i++) {
         if (outlet->statements.of[i].query.text != NULL) {
             status = prepare_statement(outlet, ctx, i);
@@ -177,7 +177,7 @@ static leat_status prepare_queries(struct outlet *outlet, leat_context *ctx)
         return status;
     }
     outlet->target.table =
-        (struct upsert_table){.name = outlet->statements.upsert, .dialect = QUERY_SQLITE};
+        (struct upsert_table){.name = outlet->statements.upsert, .dialect = SQL_SQLITE};
     outlet->values = calloc(outlet->statements.most + 1, sizeof *outlet->values);
     return outlet->values != NULL ? describe_table(outlet, ctx)
                                   : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
@@ -249,7 +249,7 @@ static void close_outlet(void *self)
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
     if (self == NULL) {
-        return statements_check(QUERY_SQLITE, ctx);
+        return statements_check(SQL_SQLITE, ctx);
     }
     struct outlet *outlet = calloc(1, sizeof *outlet);
     if (outlet == NULL) {
