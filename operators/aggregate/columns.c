@@ -1,43 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "columns.h"
 
+#include "functions.h"
 #include "record/path.h"
 #include "syntax.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 enum { ARGUMENTS_OF_COLUMN = 3 /* x, y and the filter */ };
-
-static const struct function {
-    const char *name;
-    struct column_parts parts;
-    bool retracts; /* A row of a table can be taken out of it again. */
-} functions[] = {
-    [COLUMN_COUNT] = {"count", {.count = true}, true},
-    [COLUMN_SUM] = {"sum", {.number = true}, true},
-    [COLUMN_MIN] = {"min", {.number = true}},
-    [COLUMN_MAX] = {"max", {.number = true}},
-    [COLUMN_AVG] = {"avg", {.number = true, .count = true}, true},
-    [COLUMN_FIRST] = {"first", {.time = true, .text = true}},
-    [COLUMN_LAST] = {"last", {.time = true, .text = true}},
-    [COLUMN_LIST] = {"list", {.text = true}},
-    [COLUMN_SET] = {"set", {.text = true}},
-    [COLUMN_MIN_TEXT] = {"min_text", {.text = true}},
-    [COLUMN_MAX_TEXT] = {"max_text", {.text = true}},
-    [COLUMN_TOP] = {"top", {.text = true}},
-    [COLUMN_EARLIEST] = {"earliest", {.text = true}},
-    [COLUMN_LATEST] = {"latest", {.text = true}},
-    [COLUMN_STDDEV] = {"stddev", {.number = true, .count = true, .text = true}, true},
-    [COLUMN_DISTINCT] = {"count(DISTINCT)", {.count = true, .time = true}},
-};
-
-const char *column_function_name(enum column_function function)
-{
-    return functions[function].name;
-}
 
 /* ---- One column. `text` is the column as the user wrote it, for messages. ---- */
 
@@ -56,74 +28,47 @@ static leat_status refuse_form(leat_context *ctx, const char *text)
         "Each column is an item of its own, and \"select\" beside \"use\" computes with them");
 }
 
-static bool find_function(const char *name, enum column_function *function)
+static bool counts_records(unsigned traits, const char *argument)
 {
-    for (*function = COLUMN_COUNT; *function < COLUMN_DISTINCT; (*function)++) {
-        if (strcasecmp(name, functions[*function].name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool counts_records(enum column_function function, const char *argument)
-{
-    bool one = strcmp(argument, "1") == 0;
-    return function == COLUMN_COUNT ? one || argument[0] == 0 || strcmp(argument, "*") == 0
-                                    : one && function == COLUMN_SUM;
-}
-
-/* `rest` is what follows the first argument. */
-static leat_status read_top(leat_context *ctx, const char *text, char *rest, struct column *column)
-{
-    const char *count = rest == NULL ? "" : syntax_take_argument(&rest);
-    column->shown.text = rest == NULL ? NULL : syntax_take_argument(&rest);
-    int64_t limit = 0;
-    bool exact = false;
-    if (!leat_json_integer((leat_bytes){count, strlen(count)}, 0, &limit, &exact) || !exact ||
-        limit < 1 || rest != NULL || (column->shown.text != NULL && column->shown.text[0] == 0)) {
-        return refuse(ctx, text,
-                      "must be top(x, n) or top(x, n, y), where n is a whole number of 1 or more");
-    }
-    if ((size_t)limit > column->limit) {
-        return refuse(ctx, text, "asks for more items than `list_limit`; raise that");
-    }
-    column->limit = (size_t)limit;
-    return LEAT_OK;
+    return ((traits & TAKES_ONE) != 0 && strcmp(argument, "1") == 0) ||
+           ((traits & TAKES_STAR) != 0 && (argument[0] == 0 || strcmp(argument, "*") == 0));
 }
 
 static leat_status read_call(leat_context *ctx, const char *text, const struct syntax *syntax,
                              struct column *column)
 {
-    char *rest = syntax->arguments;
-    if (!find_function(syntax->function, &column->function)) {
+    char *rest = syntax->arguments, name[64];
+    const struct function *function = functions_find(syntax->function);
+    if (function == NULL) {
         return refuse_form(ctx, text);
     }
-    column->released = column->function <= COLUMN_LIST && syntax->filter == NULL &&
+    (void)snprintf(name, sizeof name, "%s(DISTINCT)", function->name);
+    const struct function *distinct = functions_find(name);
+    column->released = (function->traits & TAKES_ANY_NAME) != 0 && syntax->filter == NULL &&
                        strchr(rest, ')') == NULL && !leat_param_bool(ctx, "table");
-    if ((column->function == COLUMN_COUNT || !column->released) && syntax_take_distinct(&rest)) {
-        if (column->function != COLUMN_COUNT) {
+    if ((distinct != NULL || !column->released) && syntax_take_distinct(&rest)) {
+        if (distinct == NULL) {
             return refuse(ctx, text,
                           "has DISTINCT, which only count takes; set(x) lists the distinct values");
         }
-        column->function = COLUMN_DISTINCT;
+        function = distinct;
         column->released = false;
     }
-    /* The functions up to list are released with fields whose names may have commas. */
-    bool whole = column->function <= COLUMN_LIST;
+    column->function = function;
+    bool whole = (function->traits & TAKES_ANY_NAME) != 0; /* A name may have commas. */
     column->argument.text = whole ? rest : syntax_take_argument(&rest);
-    if (counts_records(column->function, column->argument.text)) {
+    if (counts_records(function->traits, column->argument.text)) {
         column->source = COLUMN_OF_RECORD;
     } else if (column->argument.text[0] == 0) {
         return refuse_form(ctx, text);
     }
-    if (column->function == COLUMN_TOP) {
-        return read_top(ctx, text, rest, column);
+    const char *wrong = NULL;
+    if (function->parse != NULL) {
+        wrong = function->parse(column, rest);
+    } else if (!whole && rest != NULL) {
+        wrong = "has more than one argument; json_array(a, b) makes one of two";
     }
-    if (!whole && rest != NULL) {
-        return refuse(ctx, text, "has more than one argument; json_array(a, b) makes one of two");
-    }
-    return LEAT_OK;
+    return wrong == NULL ? LEAT_OK : refuse(ctx, text, wrong);
 }
 
 /* Names a field alone by the last part of its path, which is copied to `room`. */
@@ -173,13 +118,13 @@ static leat_status check_window(leat_context *ctx, const char *text, const struc
 {
     const char *window = leat_param_string(ctx, "window");
     bool hopping = strcmp(window, "hopping") == 0;
-    if ((column->function == COLUMN_EARLIEST || column->function == COLUMN_LATEST) &&
-        (hopping || strcmp(window, "session") == 0)) {
+    unsigned traits = column->function->traits;
+    if ((traits & BY_ARRIVAL) != 0 && (hopping || strcmp(window, "session") == 0)) {
         return refuse(ctx, text,
                       "goes by arrival, which the parts of a hopping or session window do not "
                       "keep; use first or last, which go by timestamp");
     }
-    if (column->function == COLUMN_DISTINCT && hopping &&
+    if ((traits & DISTINCT) != 0 && hopping &&
         strcmp(leat_param_string(ctx, "emit"), "update") == 0) {
         return refuse(ctx, text,
                       "does not work with window \"hopping\" and emit \"update\", since each "
@@ -217,12 +162,12 @@ static leat_status fit_to_table(leat_context *ctx, const char *text, const struc
 {
     bool alone = syntax->function == NULL;
     if (alone ? syntax->filter != NULL || !is_field_of_by(ctx, column->argument.text)
-              : !functions[column->function].retracts) {
+              : (column->function->traits & RETRACTS) == 0) {
         return refuse(ctx, text,
                       "does not work with \"table\": true, since a row cannot be taken out of it "
                       "again; use count without DISTINCT, sum, avg, stddev or a field of `by`");
     }
-    column->function = alone ? COLUMN_LATEST : column->function;
+    column->function = alone ? &functions_field_of_row : column->function;
     return LEAT_OK;
 }
 
@@ -235,7 +180,7 @@ static leat_status read_column(leat_context *ctx, const struct columns *columns,
     }
     column->name = syntax.name;
     column->filter.text = syntax.filter;
-    column->function = COLUMN_FIRST;
+    column->function = functions_find("first");
     column->argument.text = syntax.arguments;
     leat_status status = LEAT_OK;
     if (syntax.function != NULL) {
@@ -264,8 +209,7 @@ static leat_status add_arguments(leat_context *ctx, const struct columns *column
                                  struct column *column)
 {
     const char *subject = column->source == COLUMN_OF_VALUE ? NULL : column->argument.text;
-    leat_status status =
-        numbers_open(&column->numbers, ctx, functions[column->function].name, subject);
+    leat_status status = numbers_open(&column->numbers, ctx, column->function->name, subject);
     if (column->source == COLUMN_OF_ARGUMENT) {
         column->numbers.computed =
             add_argument(ctx, columns, text, column->released, &column->argument) != ARGUMENT_FIELD;
@@ -295,18 +239,15 @@ static leat_status add_column(leat_context *ctx, struct columns *columns, const 
     if (status != LEAT_OK) {
         return status;
     }
-    enum column_function function = column->function;
-    if (columns->as_text && function == COLUMN_SUM) {
-        column->source = COLUMN_OF_VALUE;
+    column->parts = column->function->parts;
+    if (columns->table && (column->parts & PART_NUMBER) != 0) {
+        column->parts |= PART_COUNT; /* A sum is null again when its last number has gone. */
+        column->source = columns->as_text ? COLUMN_OF_VALUE : column->source;
     }
     column->name_size = strlen(column->name);
-    column->parts = functions[function].parts;
-    /* The sum of a table is null again when its last number has gone. */
-    column->parts.count |= columns->table && function == COLUMN_SUM;
+    column->arguments = columns->arguments;
     columns->by_record |= column->source == COLUMN_OF_RECORD;
-    columns->by_time |=
-        function == COLUMN_FIRST || function == COLUMN_LAST || column->shown.text != NULL;
-    columns->distinct |= function == COLUMN_DISTINCT;
+    columns->traits |= column->function->traits | (column->shown.text != NULL ? BY_TIME : 0);
     return add_arguments(ctx, columns, text, column);
 }
 
@@ -346,9 +287,8 @@ leat_status columns_open(leat_context *ctx, struct columns *columns)
     }
     columns->shown = columns->count;
     if (columns->table) {
-        columns->column[columns->count++] = (struct column){.function = COLUMN_COUNT,
-                                                            .parts = functions[COLUMN_COUNT].parts,
-                                                            .source = COLUMN_OF_RECORD};
+        columns->column[columns->count++] = (struct column){
+            .function = functions_find("count"), .parts = PART_COUNT, .source = COLUMN_OF_RECORD};
     }
     return arguments_compile(columns->arguments, ctx);
 }

@@ -117,19 +117,23 @@ static double_limb magnitude(decimal number)
     return (double_limb)(number < 0 ? -number : number);
 }
 
-leat_bytes deviation_square(leat_context *ctx, decimal number)
+leat_status deviation_read(const struct call *call, const leat_json_field *field)
 {
-    return store(ctx, square_of(magnitude(number)));
+    leat_status status = column_read_number(call, field);
+    call->total->text = store(call->ctx, square_of(magnitude(call->total->number)));
+    return status;
 }
 
-void deviation_add(leat_context *ctx, struct total *total, leat_bytes squares)
+void deviation_change(const struct call *call, leat_bytes squares, bool adds)
 {
-    total->text = store(ctx, wide_add(load(total->text), load(squares)));
+    struct wide sum = load(call->total->text), more = load(squares);
+    call->total->text = store(call->ctx, adds ? wide_add(sum, more) : wide_subtract(sum, more));
 }
 
-void deviation_subtract(leat_context *ctx, struct total *total, leat_bytes squares)
+leat_status deviation_add(const struct call *call, const struct total *later)
 {
-    total->text = store(ctx, wide_subtract(load(total->text), load(squares)));
+    deviation_change(call, later->text, true);
+    return column_add_sum(call, later);
 }
 
 /* The variance is (n * squares - sum^2) / (n * (n - 1)). The root of four times that is twice the
@@ -146,20 +150,21 @@ static decimal deviation_of(const struct total *total)
     return (decimal)(down + (twice % 2 == 1 && (!tie || down % 2 == 1)));
 }
 
-size_t deviation_write(const struct total *total, int places, char *text)
+char *deviation_write(const struct call *call, char *at)
 {
+    if (call->total->count < 2) {
+        return at;
+    }
     const uint64_t half = UINT64_C(10000000000000000000); /* 10^19 */
     const decimal limit = (decimal)half * half;
-    decimal deviation = deviation_of(total);
+    decimal deviation = deviation_of(call->total);
     if (deviation < limit) {
-        return decimal_write(deviation, places, text);
+        return at + decimal_write(deviation, call->column->numbers.places, at);
     }
     /* It is below 1.5 * 10^38, and has one digit more than a decimal. So half the limit is taken
      * off, which leaves 38 digits, and is put back in the text. */
-    char rest[DECIMAL_SIZE];
-    size_t size = decimal_write(deviation - limit / 2, places, rest);
-    rest[0] = (char)(rest[0] - 5);
-    text[0] = '1';
-    memcpy(text + 1, rest, size);
-    return size + 1;
+    size_t size = decimal_write(deviation - limit / 2, call->column->numbers.places, at + 1);
+    at[0] = '1';
+    at[1] = (char)(at[1] - 5);
+    return at + 1 + size;
 }

@@ -7,14 +7,11 @@
 #ifndef LEAT_AGGREGATE_DEVIATION_H
 #define LEAT_AGGREGATE_DEVIATION_H
 
-#include "total.h"
+#include "column.h"
 
-/** The square of a number as a total keeps it, in scratch memory. */
-leat_bytes deviation_square(leat_context *ctx, decimal number);
-void deviation_add(leat_context *ctx, struct total *total, leat_bytes squares);
-void deviation_subtract(leat_context *ctx, struct total *total, leat_bytes squares);
-/** Writes the deviation of two or more numbers, rounded half to even, and returns the size. That is
- *  at most DECIMAL_SIZE. */
-size_t deviation_write(const struct total *total, int places, char *text);
+leat_status deviation_read(const struct call *call, const leat_json_field *field);
+leat_status deviation_add(const struct call *call, const struct total *later);
+void deviation_change(const struct call *call, leat_bytes squares, bool adds);
+char *deviation_write(const struct call *call, char *at);
 
 #endif

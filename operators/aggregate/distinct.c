@@ -8,7 +8,7 @@ static const leat_bytes empty = {"", 0};
 
 static bool is_distinct(const struct distinct *distinct, size_t column)
 {
-    return distinct->columns->column[column].function == COLUMN_DISTINCT;
+    return (distinct->columns->column[column].function->traits & DISTINCT) != 0;
 }
 
 /* The key of an entry. With an empty value it is the prefix of all entries of that total. */

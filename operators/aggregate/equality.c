@@ -88,3 +88,14 @@ int equality_compare(leat_bytes a, leat_bytes b)
     int order = memcmp(a.data, b.data, a.size < b.size ? a.size : b.size);
     return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
+
+int equality_compare_strings(leat_context *ctx, leat_bytes a, leat_bytes b)
+{
+    if (a.size == 0 || b.size == 0) {
+        return 0;
+    }
+    a = equality_canonical(ctx, a);
+    b = equality_canonical(ctx, b);
+    /* The closing quotes are left out. */
+    return equality_compare((leat_bytes){a.data, a.size - 1}, (leat_bytes){b.data, b.size - 1});
+}

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "lists.h"
 
-#include "base/stored.h"
 #include "equality.h"
 
 /* ---- list ---- */
@@ -63,16 +62,25 @@ static leat_bytes cut_list(leat_context *ctx, struct column *column, leat_bytes 
     return room == 0 ? (leat_bytes){0} : list_begin(later, room, &more);
 }
 
-void list_add(leat_context *ctx, struct column *column, struct total *total, leat_bytes later)
+leat_status list_add(const struct call *call, const struct total *later)
 {
-    later = cut_list(ctx, column, total->text, later);
-    if (later.size == 0) {
-        return;
+    leat_bytes more = cut_list(call->ctx, call->column, call->total->text, later->text);
+    if (more.size > 0 && call->total->text.size > 0) {
+        total_append(call->ctx, call->total, (leat_bytes){",", 1});
     }
-    if (total->text.size > 0) {
-        total_append(ctx, total, (leat_bytes){",", 1});
+    if (more.size > 0) {
+        total_append(call->ctx, call->total, more);
     }
-    total_append(ctx, total, later);
+    return LEAT_OK;
+}
+
+char *list_write(const struct call *call, char *at)
+{
+    if (call->total->text.size == 0) {
+        return at;
+    }
+    return mempcpy(mempcpy(mempcpy(at, "[", 1), call->total->text.data, call->total->text.size),
+                   "]", 1);
 }
 
 /* ---- set ---- */
@@ -97,78 +105,24 @@ static bool is_among(const leat_bytes *items, size_t count, leat_bytes item)
     return false;
 }
 
-void set_add(leat_context *ctx, struct column *column, struct total *total, leat_bytes later)
+leat_status set_add(const struct call *call, const struct total *later)
 {
-    if (total->text.size == 0 || later.size == 0) {
-        list_add(ctx, column, total, later);
-        return;
+    if (call->total->text.size == 0 || later->text.size == 0) {
+        return list_add(call, later);
     }
     size_t count = 0;
-    leat_bytes rest = list_begin(total->text, SIZE_MAX, &count);
-    leat_bytes *known = leat_scratch(ctx, count * sizeof *known);
+    leat_bytes rest = list_begin(call->total->text, SIZE_MAX, &count);
+    leat_bytes *known = leat_scratch(call->ctx, count * sizeof *known);
     for (size_t i = 0; i < count; i++) {
-        known[i] = equality_canonical(ctx, take_item(&rest));
+        known[i] = equality_canonical(call->ctx, take_item(&rest));
     }
     struct total fresh = {0};
-    while (later.size > 0) {
-        leat_bytes item = take_item(&later);
-        if (!is_among(known, count, equality_canonical(ctx, item))) {
-            total_append(ctx, &fresh, (leat_bytes){",", fresh.text.size > 0});
-            total_append(ctx, &fresh, item);
+    for (rest = later->text; rest.size > 0;) {
+        leat_bytes item = take_item(&rest);
+        if (!is_among(known, count, equality_canonical(call->ctx, item))) {
+            total_append(call->ctx, &fresh, (leat_bytes){",", fresh.text.size > 0});
+            total_append(call->ctx, &fresh, item);
         }
     }
-    list_add(ctx, column, total, fresh.text);
-}
-
-/* ---- top ---- */
-
-/* An item begins with its rank, whose bytes sort as the items do: the number with all bits but the
- * sign inverted, then the timestamp. The size of its JSON text and that text follow. */
-enum { RANK_SIZE = 24, HEAD_SIZE = RANK_SIZE + 4 };
-
-leat_bytes top_item(leat_context *ctx, decimal number, int64_t time, leat_bytes json)
-{
-    unsigned char *made = leat_scratch(ctx, HEAD_SIZE + json.size);
-    stored_put(made, (uint64_t)(number >> 64) ^ INT64_MAX, 8);
-    stored_put(made + 8, ~(uint64_t)number, 8);
-    stored_put(made + 16, (uint64_t)time, 8);
-    stored_put(made + RANK_SIZE, json.size, 4);
-    memcpy(made + HEAD_SIZE, json.data, json.size);
-    return (leat_bytes){made, HEAD_SIZE + json.size};
-}
-
-static leat_bytes take_top_item(leat_bytes *items)
-{
-    const char *first = items->data;
-    leat_bytes behind_rank = {first + RANK_SIZE, items->size - RANK_SIZE};
-    uint32_t size = 0;
-    (void)stored_take_number(&behind_rank, &size);
-    *items = (leat_bytes){first + HEAD_SIZE + size, behind_rank.size - size};
-    return (leat_bytes){first, HEAD_SIZE + (size_t)size};
-}
-
-void top_add(leat_context *ctx, const struct column *column, struct total *total, leat_bytes later)
-{
-    leat_bytes earlier = total->text;
-    struct total merged = {.room = earlier.size + later.size};
-    merged.own = leat_scratch(ctx, merged.room);
-    for (size_t count = 0; count < column->limit && earlier.size + later.size > 0; count++) {
-        bool wins = earlier.size == 0 ||
-                    (later.size > 0 && memcmp(later.data, earlier.data, RANK_SIZE) < 0);
-        total_append(ctx, &merged, take_top_item(wins ? &later : &earlier));
-    }
-    *total = merged;
-}
-
-char *top_write(char *at, leat_bytes items)
-{
-    while (items.size > 0) {
-        leat_bytes item = take_top_item(&items);
-        memcpy(at, (const char *)item.data + HEAD_SIZE, item.size - HEAD_SIZE);
-        at += item.size - HEAD_SIZE;
-        if (items.size > 0) {
-            *at++ = ',';
-        }
-    }
-    return at;
+    return list_add(call, &fresh);
 }

@@ -240,7 +240,7 @@ static leat_status remove_values(const struct windows *windows, leat_context *ct
                                  int64_t time)
 {
     const struct distinct distinct = windows_distinct(windows, ctx, key);
-    return windows->columns.distinct ? distinct_remove_pane(&distinct, time) : LEAT_OK;
+    return windows->entries != NULL ? distinct_remove_pane(&distinct, time) : LEAT_OK;
 }
 
 static leat_status add_pane(const struct windows *windows, leat_context *ctx,
@@ -295,7 +295,7 @@ static leat_status close_window(const struct windows *windows, leat_context *ctx
                                 int64_t end)
 {
     struct closing closing = {key, end - windows->size, totals_none(ctx, &windows->columns)};
-    if (windows->columns.distinct) {
+    if (windows->entries != NULL) {
         size_t overlap = (size_t)(windows->size / windows->advance);
         closing.times = leat_scratch(ctx, overlap * sizeof *closing.times);
     }

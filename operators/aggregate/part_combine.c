@@ -33,9 +33,8 @@ static void combine_close(void *self)
 static bool has_long_list(const struct columns *columns)
 {
     for (size_t i = 0; i < columns->count; i++) {
-        enum column_function function = columns->column[i].function;
-        if ((function == COLUMN_LIST || function == COLUMN_SET || function == COLUMN_TOP) &&
-            columns->column[i].limit > ITEM_LIMIT) {
+        const struct column *column = &columns->column[i];
+        if ((column->function->traits & LISTS) != 0 && column->limit > ITEM_LIMIT) {
             return true;
         }
     }
@@ -44,8 +43,9 @@ static bool has_long_list(const struct columns *columns)
 
 static enum partials_kind choose_kind(const struct windows *windows, leat_context *ctx)
 {
-    if (strcmp(leat_param_string(ctx, "function"), "sum") == 0 || windows->columns.distinct ||
-        has_long_list(&windows->columns) || arguments_read_origin(windows->columns.arguments)) {
+    if (strcmp(leat_param_string(ctx, "function"), "sum") == 0 ||
+        (windows->columns.traits & DISTINCT) != 0 || has_long_list(&windows->columns) ||
+        arguments_read_origin(windows->columns.arguments)) {
         return PARTIALS_NONE;
     }
     return windows->kind == WINDOW_NONE || windows->update ? PARTIALS_SINGLE : PARTIALS_COMBINABLE;

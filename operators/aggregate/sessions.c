@@ -71,7 +71,7 @@ static leat_status merge(const struct windows *windows, leat_context *ctx, leat_
     for (int i = joined->count - 1; status == LEAT_OK && i >= 0; i--) {
         leat_bytes value, stored_key = windows_key(ctx, key, joined->starts[i]);
         status = leat_get(windows->store, stored_key, &value);
-        if (status == LEAT_OK && windows->columns.distinct) {
+        if (status == LEAT_OK && windows->entries != NULL) {
             status = merge_distinct(windows, ctx, key, value, totals);
         }
         if (status == LEAT_OK) {
@@ -93,7 +93,7 @@ static bool begins(const struct joined *joined)
 /* Withdraws the starts that the record has ended, earliest first, and forwards its session. */
 static leat_status update(const struct windows *windows, leat_context *ctx,
                           const leat_record *record, const struct joined *joined,
-                          const struct total *totals)
+                          struct total *totals)
 {
     for (int i = joined->count - 1; i >= 0; i--) {
         if (joined->starts[i] == joined->start) {
@@ -194,7 +194,7 @@ leat_status session_timer(const struct windows *windows, leat_context *ctx, cons
     if (status == LEAT_OK) {
         status = leat_remove(windows->store, timer->key);
     }
-    if (status == LEAT_OK && windows->columns.distinct) {
+    if (status == LEAT_OK && windows->entries != NULL) {
         const struct distinct distinct = windows_distinct(windows, ctx, result.key);
         status = distinct_remove(&distinct, totals);
     }

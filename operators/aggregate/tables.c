@@ -2,7 +2,6 @@
 #include "tables.h"
 
 #include "base/stored.h"
-#include "deviation.h"
 #include "equality.h"
 #include "record/flags.h"
 
@@ -226,10 +225,9 @@ static leat_status apply_row(const struct windows *windows, leat_context *ctx, l
         if (__builtin_add_overflow(total->number, more, &total->number)) {
             group->carries[i] += more > 0 ? 1 : -1;
         }
-        if (windows->columns.column[i].function == COLUMN_STDDEV) {
-            (adds ? deviation_add : deviation_subtract)(ctx, total, row[i].text);
-        } else if (adds && row[i].text.size > 0) {
-            total->text = row[i].text; /* It is a field of `by`. */
+        struct column *column = &windows->columns.column[i];
+        if (column->function->change != NULL) {
+            column->function->change(&(struct call){ctx, column, total}, row[i].text, adds);
         }
     }
     return LEAT_OK;

@@ -4,7 +4,6 @@
 #define LEAT_AGGREGATE_TOTALS_H
 
 #include "columns.h"
-#include "total.h"
 
 /** Totals of no records. */
 struct total *totals_none(leat_context *ctx, const struct columns *columns);
@@ -29,7 +28,7 @@ leat_status totals_add_stored(leat_context *ctx, const struct columns *columns,
 
 /** The value of a result: a JSON object of `bounds`, which is empty or members that end with a
  *  comma, and the columns. */
-leat_bytes totals_result(leat_context *ctx, const struct columns *columns,
-                         const struct total *totals, leat_bytes bounds);
+leat_bytes totals_result(leat_context *ctx, const struct columns *columns, struct total *totals,
+                         leat_bytes bounds);
 
 #endif

@@ -133,14 +133,14 @@ static uint32_t add_hash(uint32_t hash, const char *text)
 /* A part that a column lacks adds nothing, so the columns of a release keep their hash. */
 static uint32_t add_column_hash(uint32_t hash, const struct column *column)
 {
-    hash = add_hash(hash, column_function_name(column->function));
+    hash = add_hash(hash, column->function->name);
     hash = add_hash(hash, column->argument.text);
     hash = add_hash(hash, column->name);
-    if (column->function == COLUMN_TOP) {
-        char limit[32];
-        (void)snprintf(limit, sizeof limit, "%zu", column->limit);
-        hash =
-            add_hash(add_hash(hash, limit), column->shown.text == NULL ? "" : column->shown.text);
+    if (column->function->parse != NULL) {
+        char constant[32];
+        (void)snprintf(constant, sizeof constant, "%" PRId64, column->constant);
+        hash = add_hash(hash, constant);
+        hash = add_hash(hash, column->shown.text == NULL ? "" : column->shown.text);
     }
     if (column->filter.text != NULL) {
         hash = add_hash(add_hash(hash, "FILTER"), column->filter.text);
@@ -203,7 +203,7 @@ static leat_status check_store(const struct windows *windows, leat_context *ctx)
 static leat_status open_stores(leat_context *ctx, const char *store, struct windows *windows)
 {
     leat_status status = leat_store_open(ctx, store, &windows->store);
-    if (status == LEAT_OK && windows->columns.distinct) {
+    if (status == LEAT_OK && (windows->columns.traits & DISTINCT) != 0) {
         status = leat_store_open(ctx, "entries", &windows->entries);
     }
     return status == LEAT_OK ? check_store(windows, ctx) : status;
@@ -264,7 +264,7 @@ leat_status windows_process(const struct windows *windows, leat_context *ctx,
                             struct arrivals *arrivals)
 {
     const leat_record *record = arrivals->record;
-    bool timed = windows->kind != WINDOW_NONE || windows->columns.by_time;
+    bool timed = windows->kind != WINDOW_NONE || (windows->columns.traits & BY_TIME) != 0;
     if (record->key.data == NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; aggregate works per key");
     }
@@ -352,7 +352,7 @@ leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
     if (status == LEAT_OK) {
         status = totals_add(ctx, &windows->columns, totals, one);
     }
-    if (status != LEAT_OK || !windows->columns.distinct) {
+    if (status != LEAT_OK || windows->entries == NULL) {
         return status;
     }
     const struct distinct distinct = windows_distinct(windows, ctx, arrivals->record->key);
@@ -360,7 +360,7 @@ leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
 }
 
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
-                            int64_t start, int64_t end, const struct total *totals, bool first)
+                            int64_t start, int64_t end, struct total *totals, bool first)
 {
     char bounds[2 * (sizeof "\"window_start\":," + DECIMAL_SIZE)];
     char *to = bounds;

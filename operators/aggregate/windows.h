@@ -77,7 +77,7 @@ static inline struct distinct windows_distinct(const struct windows *windows, le
 }
 /** Forwards the record with the result as its value. `first` is that of results_forward. */
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
-                            int64_t start, int64_t end, const struct total *totals, bool first);
+                            int64_t start, int64_t end, struct total *totals, bool first);
 /** Forwards the next record, which came too late, unchanged. `end` is when its first window would
  *  close without a grace. */
 leat_status windows_late(const struct windows *windows, leat_context *ctx,

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Column: one item of the parameter `columns`, such as "sum(amount) AS total", and its function. */
+#ifndef LEAT_AGGREGATE_COLUMN_H
+#define LEAT_AGGREGATE_COLUMN_H
+
+#include "arguments.h"
+#include "numbers.h"
+#include "total.h"
+
+/** The members of a total that the store keeps, in this order. */
+enum { PART_NUMBER = 1, PART_COUNT = 2, PART_TIME = 4, PART_TEXT = 8 };
+
+enum {
+    TAKES_ANY_NAME = 1, /* As in 0.1.0, all that stands in the brackets may name one member. */
+    TAKES_STAR = 2,     /* With `*` or no argument it counts records. */
+    TAKES_ONE = 4,      /* With the argument 1 it counts records. */
+    BY_TIME = 8,        /* It needs the records' timestamps. */
+    BY_ARRIVAL = 16,    /* It needs an order of arrival, which panes and sessions do not keep. */
+    RETRACTS = 32,      /* A row of a table can be taken out of it again. */
+    LISTS = 64,         /* Its total has up to `limit` items. */
+    DISTINCT = 128,     /* Its values lie in the store `entries` (distinct.h). */
+    UPPER = 256         /* Of two values it keeps the larger or later one. */
+};
+
+/** What a function works on. */
+struct call {
+    leat_context *ctx;
+    struct column *column;
+    struct total *total;
+};
+
+/** A row of the table in functions.c. */
+struct function {
+    const char *name; /* It is part of the hash of a stored value. */
+    unsigned parts, traits;
+    /** Completes the total of one record, which has the count 1 and the record's time. It may
+     *  keep a view of the field. NULL: that total is complete. */
+    leat_status (*read)(const struct call *call, const leat_json_field *field);
+    /** Adds the total of later records, and keeps no view of it. */
+    leat_status (*add)(const struct call *call, const struct total *later);
+    /** Writes JSON of at most DECIMAL_SIZE bytes more than the total's text, and returns its end.
+     *  A total without a value writes nothing, and is shown as null. */
+    char *(*write)(const struct call *call, char *at);
+    /** Adds a row's text to its group, or takes it out. NULL: counts and sums are all it has. */
+    void (*change)(const struct call *call, leat_bytes text, bool adds);
+    /** Reads the arguments after the first, and returns NULL or what is wrong. `rest` may be
+     *  NULL. A function without `parse` takes one argument. */
+    const char *(*parse)(struct column *column, char *rest);
+};
+
+enum column_source {
+    COLUMN_OF_ARGUMENT,
+    COLUMN_OF_RECORD, /* count(), count(*), count(1) and sum(1) */
+    COLUMN_OF_VALUE   /* the whole value, for `"function": "sum"` */
+};
+
+/** The text of an argument, or NULL, and its index in the arguments. */
+struct column_argument {
+    const char *text;
+    size_t index;
+};
+
+struct column {
+    char *text; /* It owns the name and the texts of the arguments. */
+    const struct function *function;
+    unsigned parts;
+    enum column_source source;
+    const char *name;
+    size_t name_size;
+    struct arguments *arguments; /* All columns share them. */
+    struct column_argument argument, filter;
+    struct column_argument shown; /* y of top(x, n, y) */
+    int64_t constant;             /* n of top(x, n) */
+    size_t limit;                 /* the most items of its total */
+    struct numbers numbers;
+    bool released; /* A release accepted it, and read its argument as the name of a member. */
+    bool warned_of_cut;
+};
+
+/** The JSON text of a field, with the quotes of a string. */
+static inline leat_bytes column_json(const leat_json_field *field)
+{
+    size_t quote = field->kind == LEAT_JSON_STRING;
+    return (leat_bytes){(const char *)field->text.data - quote, field->text.size + 2 * quote};
+}
+
+/** The `read` of a function of numbers. */
+static inline leat_status column_read_number(const struct call *call, const leat_json_field *field)
+{
+    call->total->set = true;
+    return numbers_read(&call->column->numbers, call->ctx, leat_json_bytes(call->ctx, field),
+                        &call->total->number);
+}
+
+/** The `add` of a sum. */
+static inline leat_status column_add_sum(const struct call *call, const struct total *later)
+{
+    call->total->count += later->count;
+    call->total->set = call->total->set || later->set;
+    return numbers_add(&call->column->numbers, call->ctx, &call->total->number, later->number);
+}
+
+#endif
