@@ -209,24 +209,6 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
 
 /* ---- Closing ---- */
 
-/* Whether the key has a pane that begins in [from, to). */
-static leat_status has_pane(const struct windows *windows, leat_context *ctx, leat_bytes key,
-                            int64_t from, int64_t to, bool *has)
-{
-    leat_cursor *cursor = NULL;
-    leat_bytes found, value;
-    leat_status status = from == to
-                             ? LEAT_NOT_FOUND
-                             : leat_scan(windows->store, windows_key(ctx, key, pane_time(from)),
-                                         windows_key(ctx, key, to), 0, &cursor);
-    if (status == LEAT_OK) {
-        status = leat_next(cursor, &found, &value);
-        leat_cursor_close(cursor);
-    }
-    *has = status == LEAT_OK;
-    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
-}
-
 /* A window that closes. */
 struct closing {
     leat_bytes key;
@@ -332,9 +314,10 @@ leat_status pane_timer(const struct windows *windows, leat_context *ctx, const l
     }
     int64_t start = end - windows->size;
     if (timer->id == TIMER_NEXT) {
-        bool more = false;
-        leat_status status = has_pane(windows, ctx, key, start + windows->advance, end, &more);
-        if (status == LEAT_OK && more) {
+        int64_t next = 0;
+        leat_status status =
+            windows_find(windows, ctx, key, pane_time(start + windows->advance), end, &next);
+        if (status == LEAT_OK && next < end) {
             status = set_timer(windows, ctx, TIMER_NEXT, end + windows->advance, key);
             return status == LEAT_OK ? set_timer(windows, ctx, TIMER_REPORT, end, key) : status;
         }

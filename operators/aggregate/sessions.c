@@ -108,22 +108,6 @@ static leat_status update(const struct windows *windows, leat_context *ctx,
                            begins(joined));
 }
 
-/* Where the key's next stored session begins; INT64_MAX if there is none. */
-static leat_status find_next_start(const struct windows *windows, leat_context *ctx, leat_bytes key,
-                                   int64_t last, int64_t *start)
-{
-    leat_cursor *cursor = NULL;
-    leat_bytes found, value;
-    leat_status status = leat_scan(windows->store, windows_key(ctx, key, last + 1),
-                                   windows_key(ctx, key, INT64_MAX), 0, &cursor);
-    if (status == LEAT_OK) {
-        status = leat_next(cursor, &found, &value);
-    }
-    *start = status == LEAT_OK ? windows_time(found) : INT64_MAX;
-    leat_cursor_close(cursor);
-    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
-}
-
 /* Adds the next record, and those after it that keep the start and touch no other session. */
 static leat_status add_records(const struct windows *windows, leat_context *ctx,
                                struct arrivals *arrivals, struct joined *joined,
@@ -134,7 +118,8 @@ static leat_status add_records(const struct windows *windows, leat_context *ctx,
     if (status != LEAT_OK || !arrivals->more || windows->update) {
         return status;
     }
-    status = find_next_start(windows, ctx, arrivals->record->key, joined->last, &next_start);
+    status =
+        windows_find(windows, ctx, arrivals->record->key, joined->last + 1, INT64_MAX, &next_start);
     while (status == LEAT_OK && arrivals->more && arrivals->time >= joined->start &&
            arrivals->time <= joined->last + windows->gap &&
            arrivals->time + windows->gap < next_start) {

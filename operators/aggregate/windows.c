@@ -311,6 +311,22 @@ int64_t windows_time(leat_bytes stored_key)
     return time;
 }
 
+leat_status windows_find(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                         int64_t from, int64_t to, int64_t *time)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes found, value;
+    leat_status status = from >= to ? LEAT_NOT_FOUND
+                                    : leat_scan(windows->store, windows_key(ctx, key, from),
+                                                windows_key(ctx, key, to), 0, &cursor);
+    if (status == LEAT_OK) {
+        status = leat_next(cursor, &found, &value);
+    }
+    *time = status == LEAT_OK ? windows_time(found) : INT64_MAX;
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
 leat_bytes windows_value(const struct windows *windows, leat_context *ctx, int64_t last,
                          const struct total *totals)
 {

@@ -55,6 +55,9 @@ leat_status windows_timer(const struct windows *windows, leat_context *ctx,
 leat_bytes windows_key(leat_context *ctx, leat_bytes key, int64_t time);
 /** T of a store key. */
 int64_t windows_time(leat_bytes stored_key);
+/** Sets `*time` to the T of the key's first pane or session in [from, to), or to INT64_MAX. */
+leat_status windows_find(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                         int64_t from, int64_t to, int64_t *time);
 /** The stored value of totals, in scratch memory. `last` is the last time of a session, else 0. */
 leat_bytes windows_value(const struct windows *windows, leat_context *ctx, int64_t last,
                          const struct total *totals);
