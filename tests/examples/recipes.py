@@ -91,7 +91,7 @@ CASES = [
                       "AS value FROM record r, json_each(r.value, '$.items') i WHERE i.value > 0")},
          [to("a", "k", {"id": "x", "items": [2, -1, 9]}), out("x", "4"), out("x", "big"),
           to("a", "k", {"id": "y", "items": []})]),
-    Case("`selectKey`", "`where`, `by` and `select` on any node",
+    Case("`selectKey`", "`where`, `by` and `select` on any operator",
          keyed(node("aggregate", "a"), where="n > 1", by="shop", select="CAST(value AS INTEGER) AS sales"),
          [*SALES, out("odd", {"sales": 2}), out("even", {"sales": 3})], partitions=3),
     Case("`split().branch()`", "each takes the output `rest` of the one before",
