@@ -49,7 +49,7 @@ def sql_ways(unique=f"INSERT INTO payment {VALUES} ON CONFLICT DO NOTHING",
 
 
 def redis_sum(name, condition, loop=None):
-    return Way(name, f"local payment = cjson.decode(value) if {condition} then redis.call('HINCRBY', 'balances', key, payment.amount) end",
+    return Way(name, f"if {condition} then redis.call('HINCRBY', 'balances', key, :value.amount) end",
                "return redis.call('HGETALL', 'balances')", loop=loop)
 
 
@@ -148,11 +148,11 @@ class Redis(Server):
     name, batch, aim, part = "redis", 1000, 0.6, 1 / 4  # the outlet gives a script no more records than that
     ways = [Way("a row", "redis.call('SET', key, value)",
                 "local all = {} for i, key in ipairs(redis.call('KEYS', 'k*')) do "
-                "all[i] = {key, cjson.decode(redis.call('GET', key)).amount} end return all", "last", "row"),
+                "all[i] = {key, redis.call('GET', key):match('(%d+)}$')} end return all", "last", "row"),
             redis_sum("a sum", "true", "sum"),
-            redis_sum("a set", "redis.call('SADD', 'ids', payment.id) == 1"),
-            redis_sum("SET ... NX", "redis.call('SET', 'id:' .. payment.id, 1, 'NX')"),
-            redis_sum("a bitmap", "redis.call('SETBIT', 'ids', payment.id, 1) == 0")]
+            redis_sum("a set", "redis.call('SADD', 'ids', :value.id) == 1"),
+            redis_sum("SET ... NX", "redis.call('SET', 'id:' .. :value.id, 1, 'NX')"),
+            redis_sum("a bitmap", "redis.call('SETBIT', 'ids', :value.id, 1) == 0")]
 
     def run(self, text):
         return command("redis-cli", "-e", "--user", "leat", "-p", self.where, "EVAL", text, 0,

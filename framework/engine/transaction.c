@@ -187,8 +187,7 @@ const int32_t *transaction_partitions(const struct transaction *transaction)
 
 /* ---- How long a transaction lasts ----
  *
- * All rules are here, and docs/performance.md shows what happens without each. A transaction ends
- * at the first of these:
+ * All rules are here. A transaction ends at the first of these:
  *
  *   limits   commit.records, commit.interval or commit.size is reached. Under a backlog the first
  *            two grow with each commit, up to five times, unless the user has set one of them. Many
