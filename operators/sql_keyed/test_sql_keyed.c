@@ -24,7 +24,7 @@ static void expect_output_at(leat_driver *driver, const char *key, const char *v
     cr_assert_eq(record.timestamp_ms, timestamp_ms, "%lld", (long long)record.timestamp_ms);
 }
 
-/* ---- The table of examples in README.md ---- */
+/* ---- The recipes of README.md ---- */
 
 Test(sql_keyed, tells_of_silence)
 {
