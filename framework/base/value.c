@@ -51,6 +51,20 @@ static bool parse_with_unit(const char *text, const struct unit *units, int64_t 
     return false;
 }
 
+void value_print_duration(int64_t ms, char text[DURATION_TEXT_SIZE])
+{
+    static const struct {
+        int64_t ms;
+        const char *name;
+    } units[] = {{86400000, "d"}, {3600000, "h"}, {60000, "m"}, {1000, "s"}, {1, "ms"}};
+    size_t i = 0;
+    while (units[i].ms > 1 && ms < 10 * units[i].ms && (ms == 0 || ms % units[i].ms != 0)) {
+        i++;
+    }
+    (void)snprintf(text, DURATION_TEXT_SIZE, "%lld%s",
+                   (long long)(ms / units[i].ms + (ms % units[i].ms != 0)), units[i].name);
+}
+
 bool value_parse_duration(const char *text, int64_t *ms)
 {
     ensure(ms != NULL);

@@ -47,6 +47,9 @@ enum status place_error(const struct place *place, struct error *error, const ch
 /** "100ms" "10s" "5m" "1h" "7d" or a bare number of ms. A day is 24 hours. False if malformed,
  * negative or too large. */
 bool value_parse_duration(const char *text, int64_t *ms);
+enum { DURATION_TEXT_SIZE = 24 };
+/** Writes a duration as the topology file takes it, rounded up by less than a tenth. */
+void value_print_duration(int64_t ms, char text[DURATION_TEXT_SIZE]);
 /** "64KiB" "16MiB" "1GiB" "10B" or a bare number of bytes. */
 bool value_parse_size(const char *text, int64_t *size);
 bool value_parse_integer(const char *text, int64_t *integer);
