@@ -9,6 +9,7 @@
 #ifndef LEAT_ENGINE_ENVIRONMENT_H
 #define LEAT_ENGINE_ENVIRONMENT_H
 
+#include "base/bounds.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "base/try.h"
@@ -85,16 +86,6 @@ static inline int64_t env_wall_ms(const struct environment *env)
 static inline int env_stop(const struct environment *env)
 {
     return atomic_load_explicit(env->options.stop, memory_order_relaxed);
-}
-
-static inline int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
-static inline int64_t smaller(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
 }
 
 #endif

@@ -66,6 +66,7 @@ struct input_watch {
     bool repartition;    /* its records may have TIME_HEADER */
     bool idle;           /* of a timed repartition */
     int64_t record_time; /* of a timed repartition: that of its last record */
+    int64_t quiet_us;    /* of a timed repartition: since when the sources above it stand still */
     int64_t idle_end;    /* of another input: the end at which the broker found it idle, or -1 */
     struct pending pending[PENDING_LIMIT];
     size_t pending_count;
@@ -258,11 +259,15 @@ static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
     FOR_EACH_INPUT (input, assigned) {
         const struct input_watch *watch = watch_of(input);
         bool quiet = input->end >= 0 && input->buffered == 0 && (!watch->timed || watch->idle);
-        node_times_set_quiet(task->times, input->position,
-                             quiet ? larger(input->end_us, watermark->awake_us) / 1000 : INT64_MAX);
+        int64_t since_us =
+            larger(watch->timed ? watch->quiet_us : input->end_us, watermark->awake_us);
+        node_times_set_quiet(task->times, input->position, quiet ? since_us / 1000 : INT64_MAX);
     }
     for (size_t i = 0; i < task->instance_count; i++) {
-        node_times_advance_quiet(task->times, task->instances[i].node, now_us / 1000, wait_ms);
+        const struct instance *instance = &task->instances[i];
+        /* The same clock moves the nodes above it, whose results need time to get here. */
+        int64_t behind_ms = (int64_t)instance->graph_node->releases_above * (IDLE_US / 1000);
+        node_times_advance_quiet(task->times, instance->node, now_us / 1000, wait_ms + behind_ms);
     }
 }
 
@@ -969,10 +974,11 @@ enum status watermark_claim_first(struct assigned_task *assigned, struct error *
 /* Whether the time of what it reads matters to a task at present. */
 static bool needs_time(const struct assigned_task *assigned)
 {
+    const struct watermarks *all = assigned->watermark->all;
     return assigned->state == TASK_RUNNING &&
-           (assigned->watermark->all->options->until_end || assigned->task->sub->publishes ||
-            assigned->task->sub->awaits || inputs_read_first(assigned) ||
-            task_waits_for_time(assigned->task));
+           (all->options->until_end || all->graph->config->idle_advance_ms > 0 ||
+            assigned->task->sub->publishes || assigned->task->sub->awaits ||
+            inputs_read_first(assigned) || task_waits_for_time(assigned->task));
 }
 
 static bool needs_fetch(const struct input *input)
@@ -1053,6 +1059,21 @@ static enum table_wait table_wait_of(const struct assigned_task *assigned)
     return most;
 }
 
+/* When a fetch last saw a source above the node move. */
+static int64_t sources_quiet_us(const struct fetch *fetch, uint32_t node)
+{
+    const struct graph *graph = fetch->graph;
+    int64_t since_us = 0;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        bool above = graph->topics[t].role == TOPIC_SOURCE &&
+                     graph_reaches(graph, graph->topics[t].node, node, GRAPH_IN_TIME);
+        for (int32_t p = 0; above && p < partitions_of(fetch, t); p++) {
+            since_us = larger(since_us, fetch->all->topics[t].silences[p].since_us);
+        }
+    }
+    return since_us;
+}
+
 static void take_found(struct fetch *fetch, const struct input *input)
 {
     struct input_watch *watch = watch_of(input);
@@ -1061,6 +1082,7 @@ static void take_found(struct fetch *fetch, const struct input *input)
         const struct found *found = find_time(fetch, input->node);
         int64_t end = fetch->partitions[place_of(fetch, input->index, input->partition)].end;
         note_pending(input, (struct pending){end, found->time, found->idle});
+        watch->quiet_us = sources_quiet_us(fetch, input->node);
         warn_stalled(fetch, input);
         if (fetch->graph->topics[input->index].awaited &&
             table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) { /* T7 */

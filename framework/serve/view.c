@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "serve/view.h"
 
+#include "base/bounds.h"
 #include "base/clock.h"
 
 #include <math.h>
@@ -14,11 +15,6 @@ enum {
     SHARE_SECONDS = 5,
     WRITER_CALLS = 4
 };
-
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
 
 /* ---- Tasks and nodes ---- */
 

@@ -175,6 +175,11 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
         }
     }
     const struct graph_output *port = &instance->graph_node->outputs[output];
+    if (task->firing == instance && passed.timestamp_ms >= 0 &&
+        instance->time_ms - 1 - passed.timestamp_ms > port->delay_ms) {
+        late_warn_delay(task->program->late, task->program->warnings, instance->node, port,
+                        instance->time_ms - 1 - passed.timestamp_ms);
+    }
     if (!port->inner) {
         meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_OUT), 1);
     }
@@ -342,7 +347,7 @@ static int64_t host_stream_time(leat_context *context)
         time = watermark > time ? watermark : time;
     }
     time = time == NO_TIME && instance->task->origin != NULL ? instance->time_ms : time;
-    return time < 0 ? INT64_MIN : time;
+    return time < 0 ? INT64_MIN : instance_time(instance, time);
 }
 static int64_t host_wall_time(leat_context *context)
 {
@@ -493,6 +498,13 @@ static void host_report_late(leat_context *context, uint32_t output, int64_t gra
     struct instance *instance = instance_of(context);
     struct task *task = instance->task;
     if (!allowed(instance, false, true, "leat_report_late")) {
+        return;
+    }
+    grace_ms += smaller(instance->extra_grace_ms, INT64_MAX - larger(grace_ms, 0));
+    if (output == LEAT_LATE_IN_PART || output == LEAT_LATE_BUT_KEPT) {
+        late_warn_backlog(task->program->late, task->program->warnings, instance->node, grace_ms);
+    }
+    if (output == LEAT_LATE_BUT_KEPT) {
         return;
     }
     bool taken = is_late_taken(instance, output);

@@ -12,7 +12,7 @@ enum { WARN_EVERY_MS = 60000 };
 
 struct late_node {
     atomic_llong behind_ms, grace_ms; /* the largest of each */
-    atomic_bool backdates;
+    atomic_bool backdates, delays, keeps_late;
     int64_t warned_count, warned_ms;
 };
 
@@ -46,6 +46,11 @@ void late_note(struct late *late, uint32_t node, int64_t behind_ms, int64_t grac
     raise_to(&late->nodes[node].grace_ms, grace_ms);
 }
 
+static bool is_first(atomic_bool *seen)
+{
+    return !atomic_load_explicit(seen, memory_order_relaxed) && !atomic_exchange(seen, true);
+}
+
 static bool feeds_timed_repartition(const struct graph *graph, uint32_t node)
 {
     bool feeds = false;
@@ -60,8 +65,7 @@ static bool feeds_timed_repartition(const struct graph *graph, uint32_t node)
 void late_note_backdating(struct late *late, uint32_t node)
 {
     const struct graph *graph = late->graph;
-    if (atomic_load_explicit(&late->nodes[node].backdates, memory_order_relaxed) ||
-        atomic_exchange(&late->nodes[node].backdates, true)) {
+    if (!is_first(&late->nodes[node].backdates)) {
         return;
     }
     if (!graph->nodes[node].time_use.declared && feeds_timed_repartition(graph, node)) {
@@ -73,18 +77,63 @@ void late_note_backdating(struct late *late, uint32_t node)
     }
 }
 
-/* Appends a duration as the topology file takes it, rounded up by less than a tenth. */
+/* The first operator with timers of event time that an output leads to, or GRAPH_NONE. */
+static uint32_t timed_reader(const struct graph *graph, const struct graph_output *output)
+{
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        uint32_t node = graph->order[i];
+        for (uint32_t e = 0; graph_has_event_timers(&graph->nodes[node]) && e < output->edge_count;
+             e++) {
+            const struct graph_edge *edge = &output->edges[e];
+            if (edge->counts &&
+                (edge->node == node || graph_reaches(graph, edge->node, node, GRAPH_IN_TIME))) {
+                return node;
+            }
+        }
+    }
+    return GRAPH_NONE;
+}
+
+void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node,
+                     const struct graph_output *output, int64_t delay_ms)
+{
+    const struct graph *graph = late->graph;
+    uint32_t reader =
+        is_first(&late->nodes[node].delays) ? timed_reader(graph, output) : GRAPH_NONE;
+    if (reader != GRAPH_NONE) {
+        char grace[DURATION_TEXT_SIZE];
+        value_print_duration(delay_ms + graph->nodes[node].waiting.extra_grace_ms, grace);
+        warnings_once(warnings, graph->nodes[node].name, "delay",
+                      "a timer has forwarded an earlier timestamp than the operator declares, so "
+                      "the result may be late for \"%s\"; that node needs a \"grace\" of at least "
+                      "\"%s\"",
+                      graph->nodes[reader].name, grace);
+    }
+}
+
+/* After a repartition, lateness goes by the record time, but timers fire by the watermark. That
+   lags under a backlog, so such a record may still find a window that live input has closed. */
+void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t node,
+                       int64_t grace_ms)
+{
+    const struct graph *graph = late->graph;
+    if (is_first(&late->nodes[node].keeps_late) && graph_follows_repartition(graph, node) &&
+        !graph->nodes[node].waiting.sorter) {
+        char grace[DURATION_TEXT_SIZE];
+        value_print_duration(grace_ms, grace);
+        warnings_once(warnings, graph->nodes[node].name, "backlog",
+                      "a record that is more than \"grace\" out of order still counts, so the "
+                      "results of a backlog and of live input can differ; it needed \"grace\": "
+                      "\"%s\"",
+                      grace);
+    }
+}
+
 static void append_duration(struct buffer *text, int64_t ms)
 {
-    static const struct {
-        int64_t ms;
-        const char *name;
-    } units[] = {{86400000, "d"}, {3600000, "h"}, {60000, "m"}, {1000, "s"}, {1, "ms"}};
-    size_t i = 0;
-    while (units[i].ms > 1 && ms < 10 * units[i].ms && (ms == 0 || ms % units[i].ms != 0)) {
-        i++;
-    }
-    buffer_format(text, "%" PRId64 "%s", ms / units[i].ms + (ms % units[i].ms != 0), units[i].name);
+    char duration[DURATION_TEXT_SIZE];
+    value_print_duration(ms, duration);
+    buffer_append_text(text, duration);
 }
 
 static bool sets_time_in_vain(struct late *late, uint32_t index)

@@ -6,6 +6,7 @@
 #ifndef LEAT_TASK_LATE_H
 #define LEAT_TASK_LATE_H
 
+#include "base/warnings.h"
 #include "topology/graph.h"
 
 struct late;
@@ -18,6 +19,13 @@ void late_destroy(struct late *late);
 void late_note(struct late *late, uint32_t node, int64_t behind_ms, int64_t grace_ms);
 /** Any thread. The node has made a timestamp older, and no watermark follows that. */
 void late_note_backdating(struct late *late, uint32_t node);
+
+/** Any thread. A timer has forwarded a timestamp with a longer delay than its output declares. */
+void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node,
+                     const struct graph_output *output, int64_t delay_ms);
+/** Any thread. A record counts although it needed that grace, and its node has less. */
+void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t node,
+                       int64_t grace_ms);
 
 struct late_counts {
     int64_t dropped, partial; /* since the process began */

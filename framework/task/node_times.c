@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/node_times.h"
 
+#include "base/bounds.h"
 #include "base/bytes.h"
 
 #include <stdlib.h>
@@ -22,6 +23,7 @@ struct time_node {
     int64_t watermark, fired;
     int64_t committed_fired;
     int64_t pull;        /* how far it and the timed nodes below it have come by their own clocks */
+    int64_t stream_pull; /* the same for the nodes above its inputs that are no lookup tables */
     int64_t advanced_ms; /* `idle_advance` has counted the wall clock up to here */
 };
 
@@ -37,16 +39,6 @@ struct node_times {
     uint32_t taken_input;
     struct record_time taken;
 };
-
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
-static int64_t smaller(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
 
 struct node_times *node_times_create(const struct graph *graph, uint32_t sub_topology)
 {
@@ -67,7 +59,8 @@ struct node_times *node_times_create(const struct graph *graph, uint32_t sub_top
     }
     for (uint32_t i = 0; i < sub->node_count; i++) {
         const struct graph_node *node = &graph->nodes[sub->nodes[i]];
-        times->nodes[sub->nodes[i]] = (struct time_node){NO_TIME, NO_TIME, NO_TIME, NO_TIME, 0};
+        times->nodes[sub->nodes[i]] =
+            (struct time_node){NO_TIME, NO_TIME, NO_TIME, NO_TIME, NO_TIME, 0};
         times->has_timed |= node->kind == GRAPH_OPERATOR && node->timed;
     }
     return times;
@@ -146,7 +139,9 @@ static int64_t limited(const struct node_times *times, uint32_t clock, int64_t t
     return times->inputs[input].unlimited ? time : smaller(time, times->clocks[input].time);
 }
 
-static int64_t time_of_clocks(const struct node_times *times, const struct graph_node *node)
+/* Without `tables`, the node's lookup tables only hold the time back. */
+static inline int64_t time_of_clocks(const struct node_times *times, const struct graph_node *node,
+                                     bool tables)
 {
     int64_t least = INT64_MAX;
     int64_t most = NO_TIME;
@@ -155,7 +150,7 @@ static int64_t time_of_clocks(const struct node_times *times, const struct graph
         uint32_t clock = node->follows[i].clock;
         int64_t time = limited(times, clock, times->clocks[clock].time);
         int64_t busy = input_of(times, clock)->idle ? INT64_MAX : time;
-        if (node->follows[i].holds) {
+        if (node->follows[i].holds || (node->follows[i].table && !tables)) {
             hold = smaller(hold, busy);
         } else {
             least = smaller(least, busy);
@@ -173,7 +168,8 @@ static int64_t pull_of_readers(const struct node_times *times, const struct grap
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
             if (edge->counts) {
-                pull = larger(pull, times->nodes[edge->node].pull);
+                const struct time_node *reader = &times->nodes[edge->node];
+                pull = larger(pull, edge->lookup ? reader->pull : reader->stream_pull);
             }
         }
     }
@@ -200,8 +196,12 @@ void node_times_update(struct node_times *times)
         const struct graph_node *node = &times->graph->nodes[index];
         if (node->kind == GRAPH_OPERATOR || node->timed) {
             int64_t pull = node->kind == GRAPH_OPERATOR ? pull_of_readers(times, node) : NO_TIME;
-            int64_t time = larger(time_of_clocks(times, node), pull);
-            times->nodes[index].pull = node->timed ? time : pull;
+            int64_t time = larger(time_of_clocks(times, node, true), pull);
+            struct time_node *own = &times->nodes[index];
+            own->pull = own->stream_pull = node->timed ? time : pull;
+            if (node->time_use.lookups != 0 && node->timed && !node->time_use.expires) {
+                own->stream_pull = larger(time_of_clocks(times, node, false), pull);
+            }
             raise_watermark(times, index, time);
         }
     }

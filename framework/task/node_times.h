@@ -12,7 +12,8 @@
  * Invariants
  *  - A watermark falls only when the task begins again from what was committed.
  *  - When a timed node moves on, so do the nodes above it: their results would be late otherwise.
- *    Closing and `idle_advance` move one node alone.
+ *    Closing and `idle_advance` move one node alone. So does the lookup table of a node that keeps
+ *    no history, since such a node takes records of any age.
  *
  * Nodes are named by their index in the graph, inputs by their position in the sub-topology.
  */

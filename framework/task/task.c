@@ -45,6 +45,7 @@ static void task_make_instances(struct task *task)
             .config = &program->config->operators[index],
             .plugin = program->plugins[index],
             .parameters = program->parameters[index],
+            .extra_grace_ms = graph->nodes[graph->nodes[node].owner].waiting.extra_grace_ms,
         };
         uint32_t store_count = instance->plugin->store_count;
         instance->stores = memory_allocate(store_count * sizeof *instance->stores);

@@ -21,6 +21,7 @@
 #ifndef LEAT_TASK_TASK_H
 #define LEAT_TASK_TASK_H
 
+#include "base/bounds.h"
 #include "base/random.h"
 #include "metrics/meters.h"
 #include "record/picks.h"
@@ -100,6 +101,8 @@ struct instance {
     struct schedule *schedules;
     size_t schedule_count;
     struct next_timer next_timer[2]; /* by kind */
+    int64_t extra_grace_ms;          /* A part has that of its node. */
+    int64_t least_time_ms;           /* Its stream time is never earlier. grace.c writes it. */
     struct graph_time_use time_use;  /* as init has declared it */
     char fail_text[512];             /* of leat_fail in the running callback; "" = none */
 };
@@ -169,7 +172,8 @@ struct task {
     uint32_t failed_node;
     struct bytes timer;    /* identity of the timer or tick whose unit runs or ran; null: another */
     struct schedule *tick; /* the schedule, if it was a tick */
-    leat_record given;     /* in a timer's unit: what its failing node was given, or the timer */
+    const struct instance *firing; /* whose timer of stream time runs, or NULL */
+    leat_record given; /* in a timer's unit: what its failing node was given, or the timer */
     struct leat_cursor *cursors;
     bool commit_requested;
 
@@ -205,6 +209,10 @@ void task_destroy(struct task *task);
 enum status task_attach_store(struct task *task, struct store *store, struct error *error);
 /** Closes the store only (after its instances were closed). */
 void task_detach_store(struct task *task);
+
+/** With the claim of a task: notes each node's extra grace in the store, and finds the time that the
+ *  node had reached under the former one. */
+enum status task_settle_grace(struct task *task, struct error *error);
 
 /** Init of every instance, in graph order. STATUS_BAD_CONFIG when one fails, STATUS_RETRY when it
  *  asks for that: none is open then. */
@@ -299,11 +307,17 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record);
 /** Hands a record to every reader of an output. */
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record);
-/** leat_stream_time of a node, or NO_TIME. */
+/** The time of a node before its extra grace is taken off, or NO_TIME. */
 static inline int64_t task_stream_time(const struct task *task, uint32_t node)
 {
     int64_t fired = node_times_fired(task->times, node);
     return fired > task->record_time.ms ? fired : task->record_time.ms;
+}
+/** The stream time that an instance sees at a time of its node, which may be NO_TIME. */
+static inline int64_t instance_time(const struct instance *instance, int64_t time_ms)
+{
+    return time_ms < 0 ? time_ms
+                       : larger(time_ms - instance->extra_grace_ms, instance->least_time_ms);
 }
 /** Enters and leaves a callback of an instance, which handles something of that time (< 0 = none);
  * leave closes its cursors and judges what it returned. */

@@ -130,10 +130,10 @@ enum status timer_schedule(struct instance *instance, leat_time_kind kind, int64
         return task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                          "leat_schedule needs a timer callback, a known kind and an interval > 0");
     }
-    int64_t watermark = node_times_watermark(task->times, instance->node);
+    int64_t now = instance_time(instance, node_times_watermark(task->times, instance->node));
     int64_t next = kind == LEAT_WALL_TIME ? task->wall_ms + interval_ms
-                   : watermark == NO_TIME ? INT64_MIN
-                                          : watermark + interval_ms;
+                   : now == NO_TIME       ? INT64_MIN
+                                          : now + interval_ms;
     instance->schedules = memory_resize(instance->schedules, (instance->schedule_count + 1) *
                                                                  sizeof *instance->schedules);
     instance->schedules[instance->schedule_count++] =
@@ -195,21 +195,32 @@ static enum status timer_seek(struct instance *instance, leat_time_kind kind, in
     return STATUS_OK;
 }
 
+static int64_t due_time(const struct instance *instance, leat_time_kind kind, int64_t time_ms)
+{
+    return kind == LEAT_WALL_TIME || time_ms <= instance->least_time_ms
+               ? time_ms
+               : time_ms + smaller(instance->extra_grace_ms, INT64_MAX - time_ms);
+}
+
 /* The timer or tick that fires next. */
 struct due {
     struct instance *instance; /* NULL: none is due */
     struct schedule *schedule; /* NULL: a durable timer */
-    int64_t time_ms;
-    int64_t now;      /* the watermark of its node, or the wall time */
+    int64_t time_ms;           /* its due time */
+    int64_t now;               /* the stream time of its node by the watermark, or the wall time */
     int64_t earliest; /* of all timers and ticks of the kind, due or not, none is before this */
 };
 
-static void consider(struct due *best, struct due one)
+/* `one` has the time that it was set for. */
+static void consider(struct due *best, leat_time_kind kind, struct due one)
 {
     best->earliest = one.time_ms < best->earliest ? one.time_ms : best->earliest;
-    bool sooner = one.time_ms < best->time_ms ||
-                  (one.time_ms == best->time_ms && best->schedule != NULL && one.schedule == NULL);
-    if (one.time_ms <= one.now && sooner) {
+    if (one.time_ms > one.now) {
+        return;
+    }
+    one.time_ms = due_time(one.instance, kind, one.time_ms);
+    if (one.time_ms < best->time_ms ||
+        (one.time_ms == best->time_ms && best->schedule != NULL && one.schedule == NULL)) {
         one.earliest = best->earliest;
         *best = one;
     }
@@ -227,7 +238,9 @@ static enum status find_due(struct task *task, leat_time_kind kind, int64_t wall
             continue;
         }
         int64_t now =
-            kind == LEAT_WALL_TIME ? wall_ms : node_times_watermark(task->times, instance->node);
+            kind == LEAT_WALL_TIME
+                ? wall_ms
+                : instance_time(instance, node_times_watermark(task->times, instance->node));
         if (kind == LEAT_STREAM_TIME && now == NO_TIME) {
             continue;
         }
@@ -235,14 +248,15 @@ static enum status find_due(struct task *task, leat_time_kind kind, int64_t wall
         if (status != STATUS_OK) {
             return status;
         }
-        consider(due, (struct due){instance, NULL, instance->next_timer[kind].time_ms, now, 0});
+        consider(due, kind,
+                 (struct due){instance, NULL, instance->next_timer[kind].time_ms, now, 0});
         for (size_t s = 0; s < instance->schedule_count; s++) {
             struct schedule *schedule = &instance->schedules[s];
             if (schedule->kind == kind && schedule->next_ms == INT64_MIN) {
                 schedule->next_ms = now + schedule->interval_ms; /* its first watermark */
             }
             if (schedule->kind == kind) {
-                consider(due, (struct due){instance, schedule, schedule->next_ms, now, 0});
+                consider(due, kind, (struct due){instance, schedule, schedule->next_ms, now, 0});
             }
         }
     }
@@ -301,7 +315,7 @@ void task_note_fired(struct task *task)
 
 /* ---- Closing ---- */
 
-/* The next timer that releases results; INT64_MAX: none. INT64_MIN: the store has failed. */
+/* The due time of the next timer that releases results; INT64_MAX: none. INT64_MIN: the store has failed. */
 static int64_t next_release(struct instance *instance)
 {
     struct error error;
@@ -309,7 +323,9 @@ static int64_t next_release(struct instance *instance)
         return INT64_MAX;
     }
     bool known = timer_seek(instance, LEAT_STREAM_TIME, INT64_MAX, NULL, &error) == STATUS_OK;
-    return known ? instance->next_timer[LEAT_STREAM_TIME].time_ms : INT64_MIN;
+    return known ? due_time(instance, LEAT_STREAM_TIME,
+                            instance->next_timer[LEAT_STREAM_TIME].time_ms)
+                 : INT64_MIN;
 }
 
 static bool is_closed_above(struct task *task, uint32_t node)
@@ -385,20 +401,23 @@ static leat_record timer_record(const leat_timer *timer)
 
 /* Timers fire ahead of the record that makes them due, so the time is not yet the record's: it is
    just before the timer's own, and never goes back. */
-static void timer_set_now(struct task *task, const leat_timer *timer)
+static void timer_set_now(const struct instance *instance, const leat_timer *timer)
 {
+    struct task *task = instance->task;
     bool stream = timer->kind == LEAT_STREAM_TIME;
-    node_times_fire_until(task->times, stream ? timer->time_ms : INT64_MAX);
-    task->record_time =
-        (struct record_time){stream && timer->time_ms > 0 ? timer->time_ms - 1 : NO_TIME, true};
+    int64_t due_ms = due_time(instance, timer->kind, timer->time_ms);
+    node_times_fire_until(task->times, stream ? due_ms : INT64_MAX);
+    task->record_time = (struct record_time){stream && due_ms > 0 ? due_ms - 1 : NO_TIME, true};
+    task->firing = stream ? instance : NULL;
 }
 
 static enum status timer_call(struct instance *instance, const leat_timer *timer)
 {
-    timer_set_now(instance->task, timer);
+    timer_set_now(instance, timer);
     task_enter(instance, instance->task->given.timestamp_ms);
     leat_status returned =
         instance->plugin->descriptor.timer(instance->self, &instance->context, timer);
+    instance->task->firing = NULL;
     return task_leave(instance, returned);
 }
 

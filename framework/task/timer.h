@@ -9,7 +9,8 @@
  *      kind, time, node, NUL, id, null mark, key
  *    The sign bit of the time is flipped, so that byte order is numeric order.
  *  - Firing removes the entry in the same unit that runs the callback.
- *  - A timer of stream time is due by the watermark of its node.
+ *  - A timer of stream time is due when the watermark of its node has reached its time plus the
+ *    node's extra grace. That sum is its *due time*, and orders it among the timers of the task.
  *  - Due timers and ticks of one kind fire in order of time; at the same time durable ones first,
  *    of these that of the node nearer to the source.
  *  - A timer of a node that the topology no longer has, or that takes no timers, stays where it is.

@@ -83,6 +83,7 @@ struct graph_clock {
 struct graph_follow {
     uint32_t clock; /* of the sub-topology */
     bool holds;     /* it holds the watermark back, and never moves it */
+    bool table;     /* it reaches the node through a lookup table alone */
 };
 
 /** How records get from one node to another. */
@@ -132,8 +133,9 @@ struct graph_node {
     bool timed; /* an operator with timers that needs time, or a repartition above one */
     struct graph_follow *follows; /* of a repartition: where it is written */
     uint32_t follow_count;
-    uint32_t name_hash; /* stands for it where its times are committed */
-    uint32_t grouping;  /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
+    uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
+    uint32_t name_hash;      /* stands for it where its times are committed */
+    uint32_t grouping; /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
     struct graph_waiting waiting; /* Only the plan writes it. */
 };
 
@@ -193,6 +195,18 @@ bool graph_sets_partitions(const struct graph *graph, const struct graph_topic *
 /** Works out again what depends on `time_use` of the nodes. No task may exist yet. */
 void graph_plan_time(struct graph *graph);
 bool graph_reaches(const struct graph *graph, uint32_t from, uint32_t to, enum graph_reach how);
+/** Whether the node is an operator with a timer callback that may use event time. */
+static inline bool graph_has_event_timers(const struct graph_node *node)
+{
+    return node->kind == GRAPH_OPERATOR && node->has_timers && !node->time_use.unused;
+}
+/** Whether the node keeps results back until time passes, or until --close-windows. */
+static inline bool graph_releases(const struct graph_node *node)
+{
+    return node->time_use.releases || node->waiting.order_ms > 0;
+}
+/** Whether the node has some of its time from a repartition that its task reads. */
+bool graph_follows_repartition(const struct graph *graph, uint32_t node);
 /** Whether the node or one below it has a timer callback. */
 bool graph_leads_to_timers(const struct graph *graph, uint32_t node);
 /** Whether a repartition is read first, up to all that its writers had to read at the start. Its

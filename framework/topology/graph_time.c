@@ -9,6 +9,7 @@
  */
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/try.h"
 #include "topology/graph_build.h"
 
 #include <stdlib.h>
@@ -139,6 +140,7 @@ static void add_follow(struct follows *list, struct graph_follow follow)
     for (uint32_t i = 0; i < list->count; i++) {
         if (list->items[i].clock == follow.clock) {
             list->items[i].holds = list->items[i].holds && follow.holds;
+            list->items[i].table = list->items[i].table && follow.table;
             return;
         }
     }
@@ -165,7 +167,8 @@ static void pass_clock(const struct graph_output *output, struct graph_follow fo
     for (uint32_t e = 0; e < output->edge_count; e++) {
         const struct graph_edge *edge = &output->edges[e];
         if (edge->counts) {
-            add_follow(&own[edge->node], follow);
+            add_follow(&own[edge->node],
+                       (struct graph_follow){follow.clock, follow.holds, edge->lookup});
             add_follow(&passed[edge->node],
                        (struct graph_follow){follow.clock, follow.holds || edge->lookup});
         }
@@ -225,6 +228,38 @@ static void find_clocks(struct graph *graph)
     }
     free(own);
     free(passed);
+}
+
+bool graph_follows_repartition(const struct graph *graph, uint32_t index)
+{
+    const struct graph_node *node = &graph->nodes[index];
+    const struct graph_sub_topology *sub = &graph->sub_topologies[node->sub_topology];
+    bool follows = false;
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        follows |= graph->topics[sub->inputs[sub->clocks[node->follows[i].clock].input]].timed;
+    }
+    return follows;
+}
+
+static void count_releases_above(struct graph *graph)
+{
+    AUTO_FREE bool *released_to = memory_allocate(graph->node_count * sizeof *released_to);
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        graph->nodes[i].releases_above = 0;
+    }
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        bool releases = released_to[graph->order[i]] || graph_releases(node);
+        for (uint32_t o = 0; releases && o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                struct graph_node *reader = &graph->nodes[node->outputs[o].edges[e].node];
+                uint32_t count = node->releases_above + (node->kind == GRAPH_REPARTITION);
+                reader->releases_above =
+                    count > reader->releases_above ? count : reader->releases_above;
+                released_to[node->outputs[o].edges[e].node] = true;
+            }
+        }
+    }
 }
 
 /* ---- What tasks tell each other ---- */
@@ -319,5 +354,6 @@ void graph_plan_time(struct graph *graph)
     find_reach(graph);
     find_tie_winners(graph);
     find_clocks(graph);
+    count_releases_above(graph);
     mark_repartitions(graph);
 }

@@ -135,9 +135,13 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
     const leat_record record = arrivals_next(arrivals);
     struct joined joined;
     leat_status status = find(windows, ctx, arrivals, &joined);
-    if (status == LEAT_OK && session_close_time(windows, joined.last) <= leat_stream_time(ctx)) {
+    int64_t now = leat_stream_time(ctx);
+    if (status == LEAT_OK && session_close_time(windows, joined.last) <= now) {
         return windows_late(windows, ctx, arrivals,
                             session_close_time(windows, joined.last) - windows->grace);
+    }
+    if (arrivals->time + windows->grace < now) {
+        leat_report_late(ctx, LEAT_LATE_BUT_KEPT, now - arrivals->time);
     }
     struct total *totals = totals_none(ctx, &windows->columns);
     leat_bytes key = windows_key(ctx, record.key, joined.start);

@@ -249,12 +249,15 @@ static leat_status streams_process(void *self, leat_context *ctx, const leat_rec
     if (status != LEAT_OK) {
         return status;
     }
-    if (deadline(join, record) <= leat_stream_time(ctx)) {
+    int64_t now = leat_stream_time(ctx);
+    if (deadline(join, record) <= now) {
         leat_count(ctx, "late", 1);
-        leat_report_late(ctx, LATE,
-                         leat_stream_time(ctx) - deadline(join, record) + join->grace + 1);
+        leat_report_late(ctx, LATE, now - deadline(join, record) + join->grace + 1);
         status = leat_forward(ctx, LATE, record);
         return status == LEAT_OK ? leat_forward(ctx, LATE_LEFT + record->input, record) : status;
+    }
+    if (record->timestamp_ms + join->grace < now) {
+        leat_report_late(ctx, LEAT_LATE_BUT_KEPT, now - record->timestamp_ms);
     }
     return take_keyed(join, ctx, record);
 }

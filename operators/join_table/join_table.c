@@ -44,11 +44,15 @@ static leat_status open_versions(struct join_table *join, leat_context *ctx)
 
 static leat_status table_init(leat_context *ctx, void **self)
 {
-    leat_declare_time(ctx,
-                      leat_param_int(ctx, "wait") > 0      ? LEAT_TIME_RELEASES
-                      : leat_param_int(ctx, "history") > 0 ? LEAT_TIME_EXPIRES
-                                                           : LEAT_TIME_UNUSED,
-                      0);
+    bool waits = leat_param_int(ctx, "wait") > 0;
+    if (leat_param_int(ctx, "history") > 0) {
+        leat_declare_time(ctx, LEAT_TIME_EXPIRES, 0);
+    } else if (!waits) {
+        leat_declare_time(ctx, LEAT_TIME_UNUSED, 0);
+    }
+    if (waits) {
+        leat_declare_time(ctx, LEAT_TIME_RELEASES, 0);
+    }
     leat_declare_time(ctx, LEAT_TIME_LOOKUP, JOINED_RIGHT);
     struct join_table *join = calloc(1, sizeof *join);
     if (join == NULL) {

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Grace: keeps the stream time of a node from falling when its extra grace grows, by an upgrade or
+ * a changed file. Closed windows would otherwise open again, and be reported twice.
+ *
+ * FORMAT_TABLE maps "=grace/NODE" to the extra grace and the lower bound of the stream time, 8 bytes
+ * each. No entry means 0 for both.
+ */
+#include "base/try.h"
+#include "task/task.h"
+
+#include <stdlib.h>
+
+enum { ENTRY_SIZE = 16 };
+
+static enum status settle(struct instance *instance, struct error *error)
+{
+    struct task *task = instance->task;
+    AUTO_FREE char *key = memory_format("=grace/%s", instance->graph_node->name);
+    struct bytes value;
+    enum status status = store_get(task->tables[FORMAT_TABLE].table, bytes_of(key), &value, error);
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+        return task_store_failed(task, error);
+    }
+    bool stored = status == STATUS_OK && value.size == ENTRY_SIZE;
+    int64_t extra_ms = stored ? (int64_t)get_u64(value.data) : 0;
+    int64_t least_ms = stored ? (int64_t)get_u64((const uint8_t *)value.data + 8) : 0;
+
+    /* A reset keeps the entry, and takes the watermark away. */
+    int64_t watermark = larger(node_times_watermark(task->times, instance->node), 0);
+    instance->least_time_ms = smaller(least_ms, watermark);
+    if (instance->extra_grace_ms > extra_ms) {
+        instance->least_time_ms = larger(instance->least_time_ms, watermark - extra_ms);
+    }
+    if (instance->extra_grace_ms == extra_ms && instance->least_time_ms == least_ms) {
+        return STATUS_OK;
+    }
+    uint8_t entry[ENTRY_SIZE];
+    put_u64(entry, (uint64_t)instance->extra_grace_ms);
+    put_u64(entry + 8, (uint64_t)instance->least_time_ms);
+    return task_put(task, FORMAT_TABLE, bytes_of(key), (struct bytes){entry, sizeof entry}, error);
+}
+
+enum status task_settle_grace(struct task *task, struct error *error)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        if (node_times_is_saved(instance->graph_node) && instance->config->owner == NULL) {
+            TRY(settle(instance, error));
+        }
+    }
+    return STATUS_OK;
+}
