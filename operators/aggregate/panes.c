@@ -46,13 +46,15 @@ static int64_t pane_time(int64_t start)
     return start < 0 ? 0 : start;
 }
 
+/* Sets a timer for the close of the window that ends at `end`, but not before `earliest`. */
 static leat_status set_timer(const struct windows *windows, leat_context *ctx, uint32_t id,
-                             int64_t end, leat_bytes key)
+                             int64_t end, leat_bytes key, int64_t earliest)
 {
+    int64_t time = instant(windows, end) + windows->grace;
     unsigned char *made = leat_scratch(ctx, 8 + key.size);
     stored_put(made, (uint64_t)end, 8);
     memcpy(made + 8, key.data, key.size);
-    return leat_timer_set(ctx, LEAT_STREAM_TIME, id, instant(windows, end) + windows->grace,
+    return leat_timer_set(ctx, LEAT_STREAM_TIME, id, time > earliest ? time : earliest,
                           (leat_bytes){made, 8 + key.size});
 }
 
@@ -195,7 +197,8 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
     if (status == LEAT_OK && begins && timed) {
         /* Its first window. Even if that is over for this record, another partition of the source
            may still bring some of it. */
-        status = set_timer(windows, ctx, TIMER_NEXT, start + windows->advance, record.key);
+        status =
+            set_timer(windows, ctx, TIMER_NEXT, start + windows->advance, record.key, INT64_MIN);
     }
     if (status != LEAT_OK || !windows->update) {
         return status;
@@ -273,6 +276,18 @@ static leat_status close_distinct(const struct windows *windows, leat_context *c
     return distinct_remove_pane(&distinct, closing->times[0]);
 }
 
+/* A timer keeps the `grace` that it was set with. So the timer of a later window may come first,
+ * and take this one's panes for those of a bad result. */
+static void warn_if_overtaken(const struct windows *windows, leat_context *ctx, int64_t end)
+{
+    if (leat_stream_time(ctx) >= instant(windows, end + windows->advance) + windows->grace) {
+        leat_warn_once(ctx, "grace",
+                       "`grace` was lowered by more than the step of the windows, so a window "
+                       "that was open then may have no result; lower it in smaller steps, or "
+                       "compute the windows again with topology reset");
+    }
+}
+
 static leat_status close_window(const struct windows *windows, leat_context *ctx, leat_bytes key,
                                 int64_t end)
 {
@@ -284,6 +299,9 @@ static leat_status close_window(const struct windows *windows, leat_context *ctx
     leat_status status = add_panes(windows, ctx, &closing);
     if (status == LEAT_OK && closing.count > 0 && closing.times != NULL) {
         status = close_distinct(windows, ctx, &closing);
+    }
+    if (status == LEAT_OK && closing.count == 0 && !windows->update) {
+        warn_if_overtaken(windows, ctx, end);
     }
     if (status != LEAT_OK || closing.count == 0) {
         return status;
@@ -302,15 +320,14 @@ leat_status pane_timer(const struct windows *windows, leat_context *ctx, const l
     leat_bytes key = timer->key;
     int64_t end = 0;
     (void)stored_take_time(&key, &end);
-    if (instant(windows, end) + windows->grace >
-        timer->time_ms) { /* `grace` was less when it was set */
-        return set_timer(windows, ctx, timer->id, end, key);
+    int64_t now = timer->time_ms; /* It is after the close if `grace` was more when it was set. */
+    if (instant(windows, end) + windows->grace > now) { /* `grace` was less when it was set. */
+        return set_timer(windows, ctx, timer->id, end, key, now);
     }
-    int64_t closed = leat_stream_time(ctx) - windows->grace;
-    if (instant(windows, end) <= closed) {
+    if (leat_stream_time(ctx) >= now) {
         /* It was closed before the pane began: on to the first that is open. */
-        end = pane_start(windows, closed) + windows->advance;
-        return set_timer(windows, ctx, timer->id, end, key);
+        end = pane_start(windows, leat_stream_time(ctx) - windows->grace) + windows->advance;
+        return set_timer(windows, ctx, timer->id, end, key, now);
     }
     int64_t start = end - windows->size;
     if (timer->id == TIMER_NEXT) {
@@ -318,8 +335,9 @@ leat_status pane_timer(const struct windows *windows, leat_context *ctx, const l
         leat_status status =
             windows_find(windows, ctx, key, pane_time(start + windows->advance), end, &next);
         if (status == LEAT_OK && next < end) {
-            status = set_timer(windows, ctx, TIMER_NEXT, end + windows->advance, key);
-            return status == LEAT_OK ? set_timer(windows, ctx, TIMER_REPORT, end, key) : status;
+            status = set_timer(windows, ctx, TIMER_NEXT, end + windows->advance, key, now);
+            return status == LEAT_OK ? set_timer(windows, ctx, TIMER_REPORT, end, key, now)
+                                     : status;
         }
         if (status != LEAT_OK) {
             return status;

@@ -473,6 +473,35 @@ Test(windows, are_reported_once_when_grace_grows)
     leat_driver_destroy(driver);
 }
 
+Test(windows, are_reported_when_grace_shrinks)
+{
+    new_grace = 25;
+    leat_driver *driver =
+        open_changing(PARAMS("window", "hopping", "size", "20ms", "advance", "10ms"));
+    send_at(driver, "a", NULL, 15);
+    new_grace = 0;
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    send_at(driver, "b", NULL, 100);
+    expect_at(driver, "a", "{\"window_start\":0,\"window_end\":20,\"count\":1}", 19);
+    expect_at(driver, "a", "{\"window_start\":10,\"window_end\":30,\"count\":1}", 29);
+    expect_nothing(driver);
+    expect_warning(driver, "grace", NULL);
+    leat_driver_destroy(driver);
+}
+
+Test(windows, warn_if_a_later_one_overtakes_them_when_grace_shrinks)
+{
+    new_grace = 25;
+    leat_driver *driver = open_changing(PARAMS("window", "tumbling", "size", "10ms"));
+    send_at(driver, "a", NULL, 5);
+    new_grace = 0;
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    send_at(driver, "a", NULL, 15);
+    send_at(driver, "b", NULL, 100);
+    expect_warning(driver, "grace", "`grace` was lowered");
+    leat_driver_destroy(driver);
+}
+
 Test(windows, a_session_whose_result_was_bad_comes_with_its_next_record)
 {
     leat_driver *driver = open_changing(PARAMS("window", "session", "gap", "10ms"));
