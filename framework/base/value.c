@@ -75,6 +75,12 @@ bool value_parse_duration(const char *text, int64_t *ms)
     return parse_with_unit(text, units, ms);
 }
 
+bool value_parse_period(const char *text, int64_t *period)
+{
+    static const struct unit units[] = {{"mo", -1}, {"y", -12}, {NULL, 0}};
+    return value_parse_duration(text, period) || parse_with_unit(text, units, period);
+}
+
 bool value_parse_size(const char *text, int64_t *size)
 {
     ensure(size != NULL);

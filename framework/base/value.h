@@ -50,6 +50,8 @@ bool value_parse_duration(const char *text, int64_t *ms);
 enum { DURATION_TEXT_SIZE = 24 };
 /** Writes a duration as the topology file takes it, rounded up by less than a tenth. */
 void value_print_duration(int64_t ms, char text[DURATION_TEXT_SIZE]);
+/** A duration in ms, or "3mo" or "1y" as minus the number of months. */
+bool value_parse_period(const char *text, int64_t *period);
 /** "64KiB" "16MiB" "1GiB" "10B" or a bare number of bytes. */
 bool value_parse_size(const char *text, int64_t *size);
 bool value_parse_integer(const char *text, int64_t *integer);

@@ -32,13 +32,20 @@ static json_t *describe_parameter(const struct parameters *parameters, const lea
 {
     const char *name = param->name;
     char number[32];
+    if (param->type == LEAT_PARAM_PERIOD && parameters_int(parameters, name) < 0) {
+        (void)snprintf(number, sizeof number, "%llumo",
+                       0 - (unsigned long long)parameters_int(parameters, name));
+        buffer_append_text(text, number);
+        return json_string(number);
+    }
     switch (param->type) {
     case LEAT_PARAM_INT:
+    case LEAT_PARAM_PERIOD:
     case LEAT_PARAM_DURATION:
     case LEAT_PARAM_SIZE:
-        config_key_format(param->type == LEAT_PARAM_INT        ? KEY_INTEGER
-                          : param->type == LEAT_PARAM_DURATION ? KEY_DURATION
-                                                               : KEY_SIZE,
+        config_key_format(param->type == LEAT_PARAM_INT    ? KEY_INTEGER
+                          : param->type == LEAT_PARAM_SIZE ? KEY_SIZE
+                                                           : KEY_DURATION,
                           parameters_int(parameters, name), number, sizeof number);
         buffer_append_text(text, number);
         return json_integer(parameters_int(parameters, name));

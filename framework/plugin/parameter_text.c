@@ -102,6 +102,8 @@ bool parameter_text_parse(const leat_param *param, const char *text, struct para
         return parse_boolean(text, value);
     case LEAT_PARAM_DURATION:
         return value_parse_duration(text, &value->integer);
+    case LEAT_PARAM_PERIOD:
+        return value_parse_period(text, &value->integer);
     case LEAT_PARAM_SIZE:
         return value_parse_size(text, &value->integer);
     case LEAT_PARAM_LIST:
@@ -146,6 +148,7 @@ void parameter_expectation(const leat_param *param, struct buffer *text)
         [LEAT_PARAM_SIZE] = "a size like \"64MiB\"",
         [LEAT_PARAM_LIST] = "a list of strings like [\"a\", \"b\"]",
         [LEAT_PARAM_SECRET] = "a secret like {\"file\": \"secrets/password\"}",
+        [LEAT_PARAM_PERIOD] = "a duration like \"10s\" or \"1m\", or months like \"1mo\" or \"1y\"",
     };
     if (param->type == LEAT_PARAM_ENUM) {
         expect_choices(param, text);

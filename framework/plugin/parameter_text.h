@@ -13,7 +13,7 @@
 /** One value; which members count depends on the type. Owned: parameter_value_finish. */
 struct parameter_value {
     char *text;      /* STRING, ENUM, SECRET */
-    int64_t integer; /* INT, DURATION (ms), SIZE (bytes) */
+    int64_t integer; /* INT, DURATION (ms), PERIOD, SIZE (bytes) */
     double real;     /* DOUBLE */
     bool boolean;    /* BOOL */
     char **items;    /* LIST; NULL when empty */

@@ -28,7 +28,7 @@ const char *parameter_type_name(leat_param_type type)
         [LEAT_PARAM_DOUBLE] = "double",     [LEAT_PARAM_BOOL] = "bool",
         [LEAT_PARAM_DURATION] = "duration", [LEAT_PARAM_SIZE] = "size",
         [LEAT_PARAM_LIST] = "list",         [LEAT_PARAM_ENUM] = "enum",
-        [LEAT_PARAM_SECRET] = "secret",
+        [LEAT_PARAM_SECRET] = "secret",     [LEAT_PARAM_PERIOD] = "period",
     };
     ensure(type >= 0 && (size_t)type < sizeof names / sizeof *names);
     return names[type];
@@ -188,7 +188,9 @@ static bool take_value(const leat_param *param, const struct value *from,
         value->integer = from->integer;
         value->real = (double)from->integer;
         return type == LEAT_PARAM_INT || type == LEAT_PARAM_DOUBLE ||
-               ((type == LEAT_PARAM_DURATION || type == LEAT_PARAM_SIZE) && from->integer >= 0);
+               ((type == LEAT_PARAM_DURATION || type == LEAT_PARAM_PERIOD ||
+                 type == LEAT_PARAM_SIZE) &&
+                from->integer >= 0);
     case VALUE_REAL:
         value->real = from->real;
         return type == LEAT_PARAM_DOUBLE;
@@ -326,7 +328,8 @@ const char *parameters_string(const struct parameters *parameters, const char *n
 
 int64_t parameters_int(const struct parameters *parameters, const char *name)
 {
-    unsigned types = 1U << LEAT_PARAM_INT | 1U << LEAT_PARAM_DURATION | 1U << LEAT_PARAM_SIZE;
+    unsigned types = 1U << LEAT_PARAM_INT | 1U << LEAT_PARAM_DURATION | 1U << LEAT_PARAM_PERIOD |
+                     1U << LEAT_PARAM_SIZE;
     return find(parameters, name, types)->integer;
 }
 

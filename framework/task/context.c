@@ -4,6 +4,7 @@
  * the engine's statuses into the operator's; what a call does is in task.c and timer.c.
  */
 #include "base/log.h"
+#include "task/declare.h"
 #include "task/task.h"
 #include "task/timer.h"
 
@@ -408,6 +409,9 @@ static const char *host_node(leat_context *context)
 }
 static const void *host_extension(leat_context *context, const char *id)
 {
+    if (strcmp(id, LEAT_PARTS) == 0) {
+        return &declare_parts;
+    }
     return strcmp(id, LEAT_SHARED_PICKS) == 0 ? &instance_of(context)->task->shared : NULL;
 }
 
@@ -449,30 +453,6 @@ static void host_report_key(leat_context *context, leat_bytes key, leat_key_use 
 }
 
 /* ---- Event time ---- */
-
-static void host_declare_time(leat_context *context, leat_time_use use, uint32_t port)
-{
-    struct instance *instance = instance_of(context);
-    struct graph_time_use *declared = &instance->time_use;
-    uint32_t ports = use == LEAT_TIME_LOOKUP    ? instance->plugin->input_count
-                     : use == LEAT_TIME_ASSIGNS ? instance->plugin->output_count
-                                                : 1;
-    if (!allowed(instance, true, false, "leat_declare_time")) {
-        return;
-    }
-    if (use < LEAT_TIME_UNUSED || use > LEAT_TIME_ASSIGNS || port >= ports ||
-        port >= GRAPH_TIME_PORTS) {
-        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
-                        "leat_declare_time has no use %d with port %u", use, port);
-        return;
-    }
-    declared->declared = true;
-    declared->expires |= use == LEAT_TIME_EXPIRES;
-    declared->releases |= use == LEAT_TIME_RELEASES;
-    declared->unused = !declared->releases && (declared->unused || use == LEAT_TIME_UNUSED);
-    declared->lookups |= use == LEAT_TIME_LOOKUP ? UINT64_C(1) << port : 0;
-    declared->assigns |= use == LEAT_TIME_ASSIGNS ? UINT64_C(1) << port : 0;
-}
 
 /* An output such as `late_left` takes the records of `late` that came through the input `left`. */
 static bool is_late_taken(const struct instance *instance, uint32_t output)
@@ -555,6 +535,9 @@ const leat_host context_host = {
     .declare_keys = host_declare_keys,
     .report_key = host_report_key,
     .param_given = host_param_given,
-    .declare_time = host_declare_time,
+    .declare_time = declare_time,
     .report_late = host_report_late,
+    .declare_input = declare_input,
+    .declare_output = declare_output,
+    .declare_note = declare_note,
 };

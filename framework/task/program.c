@@ -249,6 +249,11 @@ static enum status check_init(const struct program *program, uint32_t index,
     struct program part_of = *program;
     part_of.graph = &graph;
     part_of.time_planned = false;
+    const struct plugin *plugin = program->plugins[index];
+    struct declared declared = {
+        .inputs = memory_allocate((plugin->input_count + 1) * sizeof *declared.inputs),
+        .outputs = memory_allocate((plugin->output_count + 1) * sizeof *declared.outputs)};
+    part_of.declaring = &declared;
     int32_t partitions = 0;
     struct random random;
     random_init(&random, 1);
@@ -258,6 +263,10 @@ static enum status check_init(const struct program *program, uint32_t index,
     ensure(task->store == NULL); /* reads of its tables find nothing */
     enum status status = task_open_instances(task, clock_wall_ms(clock_system()), error);
     *time_use = task->instances[0].time_use;
+    free(declared.inputs);
+    free(declared.outputs);
+    free(declared.note);
+    free(declared.advice);
     if (status != STATUS_OK &&
         node_parts_blame(node, task->instances[0].fail_text, error) == STATUS_NOT_FOUND) {
         (void)place_error(node->place, error, "%s", error->text);

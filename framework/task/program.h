@@ -10,7 +10,7 @@
 #include "base/warnings.h"
 #include "plugin/plugin.h"
 #include "task/late.h"
-#include "topology/graph.h"
+#include "topology/declared.h"
 
 struct program {
     const struct config *config;
@@ -22,6 +22,8 @@ struct program {
     struct late *late;
     bool time_planned; /* program_plan_time has run */
     bool silent;       /* what operators log is dropped */
+    struct declared
+        *declaring; /* It takes what the one operator of a trial declares, or is NULL. */
 };
 
 /** Loads every plugin of `config` (each file once), checks the parameters, builds the graph.

@@ -134,6 +134,15 @@ enum {
 #define LEAT_LATE_IN_PART UINT32_MAX
 #define LEAT_LATE_BUT_KEPT (UINT32_MAX - 1)
 
+/** What an operator says of a port: see leat_declare_input and leat_declare_output. */
+enum {
+    LEAT_PORT_TABLE = 1,       /**< the same as LEAT_TABLE, where parameters decide it */
+    LEAT_PORT_NEEDS_ORDER = 2, /**< input: results depend on the order of a key's records */
+    LEAT_PORT_ADDS_UP = 4,     /**< input: every record counts, so an update would count again */
+    LEAT_PORT_KEEPS_KEY = 8,   /**< output: results have the key of the input record */
+    LEAT_PORT_AT_CLOSE = 16    /**< output: only timers write to it */
+};
+
 /** What an operator does with a key that it reports: see leat_report_key. */
 typedef int32_t leat_key_use;
 enum {
@@ -189,6 +198,10 @@ typedef struct leat_host {
     bool (*param_given)(leat_context *, const char *name);
     void (*declare_time)(leat_context *, leat_time_use use, uint32_t port);
     void (*report_late)(leat_context *, uint32_t output, int64_t grace_ms);
+    /* Since 0.4. */
+    void (*declare_input)(leat_context *, uint32_t input, uint32_t flags, int64_t grace_ms);
+    void (*declare_output)(leat_context *, uint32_t output, uint32_t flags, int64_t delay_ms);
+    void (*declare_note)(leat_context *, const char *text);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -210,7 +223,8 @@ enum {
     LEAT_PARAM_DURATION = 4, /**< ms, "10s" in the file; read with leat_param_int */
     LEAT_PARAM_SIZE = 5,     /**< bytes, "64MiB" in the file; read with leat_param_int */
     LEAT_PARAM_LIST = 6,     /**< strings; read with leat_param_count and leat_param_item */
-    LEAT_PARAM_ENUM = 7      /**< read with leat_param_string; summary begins "a|b|c: " */
+    LEAT_PARAM_ENUM = 7,     /**< read with leat_param_string; summary begins "a|b|c: " */
+    LEAT_PARAM_PERIOD = 9    /**< a duration, "3mo" or "1y"; leat_param_int gives ms, or -months */
 };
 
 /** A parameter. `default_value` is text ("a,b" for LIST, "true", "10s", "64MiB"; "" = empty);
@@ -271,8 +285,8 @@ LEAT_EXPORT const leat_operator *leat_operator_entry(void);
 
 /* ---- Parameters: in init only -------------------------------------------------------------- */
 
-/* Checked before init, so they cannot fail: STRING serves ENUM too, INT serves DURATION (ms) and
- * SIZE (bytes). An unknown name is a bug: the host aborts with a line. Strings live until close. */
+/* Checked before init, so they cannot fail: STRING serves ENUM too, INT serves DURATION, PERIOD
+ * and SIZE. An unknown name is a bug: the host aborts with a line. Strings live until close. */
 
 static inline const char *leat_param_string(leat_context *ctx, const char *name)
 {
@@ -502,7 +516,7 @@ static inline void leat_expect_text(leat_context *ctx, const char *id, const cha
 /* ---- Event time ------------------------------------------------------------------------------ */
 
 /** In init, before anything that may fail, and by the parameters alone: the host also calls init
- *  and close once on empty stores to learn this. `port` is the input of LEAT_TIME_LOOKUP or the
+ *  and close on empty stores to learn this. `port` is the input of LEAT_TIME_LOOKUP or the
  *  output of LEAT_TIME_ASSIGNS, below 64; else 0. `run --close-windows` fires all timers of a node
  *  with LEAT_TIME_RELEASES, new ones included, until none is left. */
 static inline void leat_declare_time(leat_context *ctx, leat_time_use use, uint32_t port)
@@ -517,6 +531,35 @@ static inline void leat_declare_time(leat_context *ctx, leat_time_use use, uint3
 static inline void leat_report_late(leat_context *ctx, uint32_t output, int64_t grace_ms)
 {
     LEAT_HOST(ctx)->report_late(ctx, output, grace_ms);
+}
+
+/* ---- Ports: in init only, and by the parameters alone, like leat_declare_time ----------------- */
+
+/* From these the host plans the job (docs/jobs.md). A port that is not declared has no flags, the
+ * grace_ms -1 and the delay_ms 0. */
+
+/** `flags` are LEAT_PORT_TABLE, LEAT_PORT_NEEDS_ORDER and LEAT_PORT_ADDS_UP. Without the second, the
+ *  input takes records in any order; with it, the host sorts them by time where that is needed.
+ *  It takes records up to `grace_ms` behind its stream time: INT64_MAX means of any age, and -1 that
+ *  the operator has no such setting. If the job itself delays records by more, the node's timers
+ *  fire that much later. */
+static inline void leat_declare_input(leat_context *ctx, uint32_t input, uint32_t flags,
+                                      int64_t grace_ms)
+{
+    LEAT_HOST(ctx)->declare_input(ctx, input, flags, grace_ms);
+}
+/** `flags` are LEAT_PORT_TABLE, LEAT_PORT_KEEPS_KEY and LEAT_PORT_AT_CLOSE. A timer set for T
+ *  forwards no timestamp before T - 1 - `delay_ms` to this output. */
+static inline void leat_declare_output(leat_context *ctx, uint32_t output, uint32_t flags,
+                                       int64_t delay_ms)
+{
+    LEAT_HOST(ctx)->declare_output(ctx, output, flags, delay_ms);
+}
+/** Says why the same records may give other results in another run, and the cure. `topology check`
+ *  prints the first such text of a node, 1 KiB at most. */
+static inline void leat_declare_note(leat_context *ctx, const char *text)
+{
+    LEAT_HOST(ctx)->declare_note(ctx, text);
 }
 
 /* ---- The guard on keys ----------------------------------------------------------------------- */
@@ -549,5 +592,6 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        leat_stream_time in a timer is the time just before it, no longer the largest timestamp.
  *   0.3  leat_warn_once, leat_expect, leat_expect_text, leat_declare_keys, leat_report_key,
  *        leat_param_given, leat_declare_time, leat_report_late. LEAT_TABLE.
+ *   0.4  leat_declare_input, leat_declare_output, leat_declare_note. LEAT_PARAM_PERIOD.
  */
 #endif

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # What aggregate shares with its halves before a repartition: part_rows for a table, and part_combine for a stream.
 add_library(operators_aggregate STATIC arguments.c arrivals.c columns.c deviation.c distinct.c equality.c functions.c
-    lists.c numbers.c panes.c parameters.c results.c sessions.c syntax.c tables.c top.c totals.c windows.c)
+    declarations.c lists.c numbers.c panes.c parameters.c results.c sessions.c syntax.c tables.c top.c totals.c windows.c)
 set_target_properties(operators_aggregate PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_aggregate PUBLIC operators_sql PRIVATE leat_flags)
 

@@ -5,6 +5,7 @@
  * Per record one get, one put, one forward; the text is made and read by hand, it is the hot path.
  */
 #include "base/stored.h"
+#include "declarations.h"
 #include "parameters.h"
 #include "tables.h"
 
@@ -65,10 +66,6 @@ static leat_status running_open(leat_context *ctx, struct aggregate *aggregate)
 
 static leat_status aggregate_init(leat_context *ctx, void **self)
 {
-    bool windowed = strcmp(leat_param_string(ctx, "window"), "none") != 0;
-    bool updates = strcmp(leat_param_string(ctx, "emit"), "update") == 0;
-    leat_time_use timers = updates ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES;
-    leat_declare_time(ctx, windowed ? timers : LEAT_TIME_UNUSED, 0);
     leat_declare_keys(ctx, 0);
     struct aggregate *aggregate = calloc(1, sizeof *aggregate);
     if (aggregate == NULL) {
@@ -79,6 +76,7 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
     aggregate->regrouped = leat_param_count(ctx, "by") > 0;
     leat_status status =
         running ? running_open(ctx, aggregate) : windows_open(ctx, "windows", &aggregate->windows);
+    declarations_make(ctx, &aggregate->windows.columns);
     if (status == LEAT_OK && (running || table)) {
         status = tables_check_state(ctx, table);
     }

@@ -53,6 +53,7 @@ static enum partials_kind choose_kind(const struct windows *windows, leat_contex
 
 static leat_status combine_init(leat_context *ctx, void **self)
 {
+    leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
     struct combine *combine = calloc(1, sizeof *combine);
     if (combine == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

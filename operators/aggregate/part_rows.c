@@ -25,6 +25,8 @@ static leat_status rows_init(leat_context *ctx, void **self)
     }
     rows->grouped = leat_param_count(ctx, "by") > 0;
     leat_declare_keys(ctx, 0);
+    leat_declare_input(ctx, 0, LEAT_PORT_TABLE, INT64_MAX);
+    leat_declare_output(ctx, 0, rows->grouped ? 0 : LEAT_PORT_KEEPS_KEY, 0);
     leat_status status = windows_open(ctx, "rows", &rows->windows);
     if (status != LEAT_OK) {
         rows_close(rows);

@@ -144,6 +144,8 @@ static leat_status clause_init(leat_context *ctx, void **self)
         clause_close(clause);
         return status;
     }
+    bool sets_key = (clause->by_count > 0 && !clause->group_header) || clause->select.names_key;
+    leat_declare_output(ctx, 0, sets_key ? 0 : LEAT_PORT_KEEPS_KEY, 0);
     *self = clause;
     return LEAT_OK;
 }

@@ -3,6 +3,7 @@
  * that holds a given value, unchanged. See README.md. */
 #include "base/fields.h"
 #include "record/json.h"
+#include "record/parts.h"
 
 #include <regex.h>
 #include <stdlib.h>
@@ -44,6 +45,8 @@ static bool params_fit(leat_context *ctx, const struct filter *filter)
 
 static leat_status filter_init(leat_context *ctx, void **self)
 {
+    leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
+    leat_declare_parts(ctx, LEAT_PARTS_DROPS_ROWS, 0);
     struct filter *filter = calloc(1, sizeof *filter);
     if (filter == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

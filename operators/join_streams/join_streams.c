@@ -33,6 +33,21 @@ struct join_streams {
     struct matching matching;
 };
 
+static void declare_ports(const struct join_streams *join, leat_context *ctx)
+{
+    int64_t delay = 0;
+    for (uint32_t input = 0; input < 2; input++) {
+        const struct side *side = &join->sides[input];
+        leat_declare_input(ctx, input, 0, join->grace);
+        if (side->reported && side->ahead + join->grace > delay) {
+            delay = side->ahead + join->grace;
+        }
+    }
+    for (uint32_t output = OUT; output <= LATE_RIGHT; output++) {
+        leat_declare_output(ctx, output, LEAT_PORT_KEEPS_KEY, output == OUT ? delay : 0);
+    }
+}
+
 static leat_status streams_init(leat_context *ctx, void **self)
 {
     const char *type = leat_param_string(ctx, "type");
@@ -48,6 +63,7 @@ static leat_status streams_init(leat_context *ctx, void **self)
         (struct side){.back = before, .ahead = after, .reported = strcmp(type, "inner") != 0};
     join->sides[JOINED_RIGHT] =
         (struct side){.back = after, .ahead = before, .reported = strcmp(type, "outer") == 0};
+    declare_ports(join, ctx);
     leat_status status = leat_store_open(ctx, "left", &join->sides[JOINED_LEFT].held);
     if (status == LEAT_OK) {
         status = leat_store_open(ctx, "right", &join->sides[JOINED_RIGHT].held);

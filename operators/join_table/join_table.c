@@ -42,6 +42,21 @@ static leat_status open_versions(struct join_table *join, leat_context *ctx)
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
+static void declare_ports(const struct join_table *join, leat_context *ctx)
+{
+    leat_declare_input(ctx, JOINED_LEFT, 0, join->history > 0 ? join->history : INT64_MAX);
+    leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE, INT64_MAX);
+    leat_declare_output(ctx, OUT, LEAT_PORT_KEEPS_KEY, join->wait);
+    leat_declare_output(ctx, LATE, LEAT_PORT_KEEPS_KEY, 0);
+    if (join->history == 0) {
+        leat_declare_note(ctx, "a record is joined with the row that has arrived by then; set "
+                               "\"history\" to join the row of its time");
+    } else if (join->wait > 0) {
+        leat_declare_note(ctx, "with \"wait\", the time of the table releases records too, so a "
+                               "result can depend on which input was read first");
+    }
+}
+
 static leat_status table_init(leat_context *ctx, void **self)
 {
     bool waits = leat_param_int(ctx, "wait") > 0;
@@ -63,6 +78,7 @@ static leat_status table_init(leat_context *ctx, void **self)
     join->history = joined_duration(ctx, "history");
     join->inner = strcmp(leat_param_string(ctx, "type"), "inner") == 0;
     leat_declare_keys(ctx, 0);
+    declare_ports(join, ctx);
     leat_status status = leat_store_open(ctx, "table", &join->table);
     if (status == LEAT_OK) {
         status = leat_store_open(ctx, "waiting", &join->waiting);

@@ -27,6 +27,9 @@ struct join_tables {
 static leat_status tables_init(leat_context *ctx, void **self)
 {
     leat_declare_time(ctx, LEAT_TIME_UNUSED, 0);
+    leat_declare_input(ctx, JOINED_LEFT, LEAT_PORT_TABLE, INT64_MAX);
+    leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE, INT64_MAX);
+    leat_declare_output(ctx, 0, LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY, 0);
     const char *type = leat_param_string(ctx, "type"), *key = leat_param_string(ctx, "key");
     bool outer = strcmp(type, "outer") == 0;
     if (outer && key[0] != 0) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sql: runs one SELECT for each record and forwards its rows. See README.md. */
+#include "record/parts.h"
 #include "sql_base/statement.h"
 
 #include <stdlib.h>
@@ -35,6 +36,20 @@ static leat_status prepare(struct sql *sql, leat_context *ctx)
     return LEAT_OK;
 }
 
+static void declare_ports(const struct sql *sql, leat_context *ctx)
+{
+    uint32_t table = sql->table ? LEAT_PORT_TABLE : 0;
+    leat_declare_input(ctx, 0, table, INT64_MAX);
+    leat_declare_output(ctx, OUT, table | (sql->select.names_key ? 0 : LEAT_PORT_KEEPS_KEY), 0);
+    leat_declare_output(ctx, REST, LEAT_PORT_KEEPS_KEY, 0);
+    if (statement_assigns_time(&sql->select)) {
+        leat_declare_time(ctx, LEAT_TIME_ASSIGNS, OUT);
+    }
+    if (!leat_param_given(ctx, "table")) {
+        leat_declare_parts(ctx, LEAT_PARTS_DROPS_ROWS, 0);
+    }
+}
+
 static leat_status sql_init(leat_context *ctx, void **self)
 {
     struct sql *sql = calloc(1, sizeof *sql);
@@ -50,9 +65,7 @@ static leat_status sql_init(leat_context *ctx, void **self)
         sql_close(sql);
         return status;
     }
-    if (statement_assigns_time(&sql->select)) {
-        leat_declare_time(ctx, LEAT_TIME_ASSIGNS, OUT);
-    }
+    declare_ports(sql, ctx);
     *self = sql;
     return LEAT_OK;
 }

@@ -136,6 +136,10 @@ static leat_status compile(struct statement *statement, struct draft *draft)
     statement->compiled = statement->plain;
     statement->applies_paths = escapes_concern(draft->tokens);
     statement->uses = draft->database->uses;
+    if ((statement->uses & USES_POSITION) != 0) {
+        leat_declare_note(draft->ctx, "its SQL reads partition or offset, which depend on how the "
+                                      "records are spread over partitions");
+    }
     for (const struct token *token = draft->tokens + 1; token->kind != TOKEN_END; token++) {
         if (token_is_one_of(token, "'now' current_time current_timestamp")) {
             statement->uses |= USES_MORE_THAN_KEY;

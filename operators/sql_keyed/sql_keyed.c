@@ -82,6 +82,12 @@ static leat_status keyed_init(leat_context *ctx, void **self)
         keyed_close(keyed);
         return status;
     }
+    bool sets_key = keyed->select.names_key || keyed->end.names_key;
+    leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, -1);
+    leat_declare_output(ctx, 0,
+                        (sets_key ? 0 : LEAT_PORT_KEEPS_KEY) |
+                            (is_given(ctx, "select") ? 0 : LEAT_PORT_AT_CLOSE),
+                        0);
     *self = keyed;
     return LEAT_OK;
 }

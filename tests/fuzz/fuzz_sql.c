@@ -63,13 +63,20 @@ static const void *host_extension(leat_context *ctx, const char *id)
     return NULL;
 }
 
+static void host_note(leat_context *ctx, const char *text)
+{
+    (void)ctx;
+    ensure(text[0] != 0);
+}
+
 static const leat_host host = {.fail = host_fail,
                                .extension = host_extension,
                                .scratch = host_scratch,
                                .forward = host_forward,
                                .warn_once = host_warn,
                                .expect = host_expect,
-                               .expect_text = host_warn};
+                               .expect_text = host_warn,
+                               .declare_note = host_note};
 static leat_host_object object = {&host};
 static leat_context *const context = (leat_context *)(void *)&object;
 

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Parts: what shipped operators ask of the plan (topology/plan.h) beyond the declarations of
+ * leat/operator.h. It is an extension, and no part of the ABI: raise the number when it changes.
+ *
+ * The plan first calls init with the parameters of the file. If it then hands over `by` or `having`,
+ * it calls init again, and the second declarations count. So an operator must declare
+ * LEAT_PARTS_CLAUSES and LEAT_PARTS_ROWS even if init fails.
+ */
+#ifndef LEAT_RECORD_PARTS_H
+#define LEAT_RECORD_PARTS_H
+
+#include "leat/operator.h"
+
+#define LEAT_PARTS "leat.parts/1"
+
+enum {
+    /* The operator gets the texts of the node's `by` and `having` as parameters of these names, and
+     * applies `having` itself. */
+    LEAT_PARTS_CLAUSES = 1,
+    /* The plugin part_rows keeps the rows of its input, and sends it the changes of groups. */
+    LEAT_PARTS_ROWS = 2,
+    /* The plugin part_combine may send it partials (partials.h) through the repartition of `by`.
+     * Leave the flag out to decline them. A node with a sorter gets none. */
+    LEAT_PARTS_COMBINE = 4,
+    /* The node gets a sorter whatever its input is. The sorter repairs disorder of up to `order_ms`
+     * or the delay of the input, whichever is larger. The key `order` is then a mistake. */
+    LEAT_PARTS_SORTER = 8,
+    /* It forwards no tombstone for a row of a table that it drops. */
+    LEAT_PARTS_DROPS_ROWS = 16
+};
+
+struct leat_parts {
+    void (*declare)(leat_context *, uint32_t flags, int64_t order_ms);
+    void (*advise)(leat_context *, const char *text);
+};
+
+/** In init, and by the parameters alone. `order_ms` is for LEAT_PARTS_SORTER, and else 0. */
+static inline void leat_declare_parts(leat_context *ctx, uint32_t flags, int64_t order_ms)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    if (parts != NULL) {
+        parts->declare(ctx, flags, order_ms);
+    }
+}
+
+/** In init. Gives a warning that `topology check` prints, and a run does not. */
+static inline void leat_advise(leat_context *ctx, const char *text)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    if (parts != NULL) {
+        parts->advise(ctx, text);
+    }
+}
+
+#endif

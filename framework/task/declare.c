@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/declare.h"
+
+#include "base/bytes.h"
+#include "task/task.h"
+
+#include <inttypes.h>
+
+enum {
+    INPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP,
+    OUTPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE
+};
+
+/* Where the declaration goes. NULL if nobody asks for it, or if this is no init. */
+static struct declared *declared_of(const leat_context *context, const char *call)
+{
+    const struct instance *instance = context->instance;
+    if (instance->phase != INSTANCE_INIT) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "%s is not allowed here (see operator.h for when each call is)", call);
+        return NULL;
+    }
+    return instance->task->program->declaring;
+}
+
+void declare_time(leat_context *context, leat_time_use use, uint32_t port)
+{
+    struct instance *instance = context->instance;
+    (void)declared_of(context, "leat_declare_time");
+    uint32_t ports = use == LEAT_TIME_LOOKUP    ? instance->plugin->input_count
+                     : use == LEAT_TIME_ASSIGNS ? instance->plugin->output_count
+                                                : 1;
+    if (use < LEAT_TIME_UNUSED || use > LEAT_TIME_ASSIGNS || port >= ports ||
+        port >= GRAPH_TIME_PORTS) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_time has no use %d with port %u", use, port);
+    } else if (instance->phase == INSTANCE_INIT) {
+        struct graph_time_use *time =
+            &instance->time_use; /* Each task compares it with the plan. */
+        time->declared = true;
+        time->expires |= use == LEAT_TIME_EXPIRES;
+        time->releases |= use == LEAT_TIME_RELEASES;
+        time->unused = !time->releases && (time->unused || use == LEAT_TIME_UNUSED);
+        time->lookups |= use == LEAT_TIME_LOOKUP ? UINT64_C(1) << port : 0;
+        time->assigns |= use == LEAT_TIME_ASSIGNS ? UINT64_C(1) << port : 0;
+    }
+}
+
+void declare_input(leat_context *context, uint32_t input, uint32_t flags, int64_t grace_ms)
+{
+    const struct instance *instance = context->instance;
+    struct declared *declared = declared_of(context, "leat_declare_input");
+    if (input >= instance->plugin->input_count || (flags & ~(uint32_t)INPUT_FLAGS) != 0 ||
+        grace_ms < -1) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_input needs an input below %u, flags of an input and a "
+                        "grace_ms of at least -1; found %u, %u and %" PRId64,
+                        instance->plugin->input_count, input, flags, grace_ms);
+    } else if (declared != NULL) {
+        declared->has_input = true;
+        declared->inputs[input].flags |= flags;
+        declared->inputs[input].grace_ms = grace_ms;
+    }
+}
+
+void declare_output(leat_context *context, uint32_t output, uint32_t flags, int64_t delay_ms)
+{
+    const struct instance *instance = context->instance;
+    struct declared *declared = declared_of(context, "leat_declare_output");
+    if (output >= instance->plugin->output_count || (flags & ~(uint32_t)OUTPUT_FLAGS) != 0 ||
+        delay_ms < 0) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_output needs an output below %u, flags of an output and a "
+                        "delay_ms of at least 0; found %u, %u and %" PRId64,
+                        instance->plugin->output_count, output, flags, delay_ms);
+    } else if (declared != NULL) {
+        declared->outputs[output].flags |= flags;
+        declared->outputs[output].delay_ms = delay_ms;
+    }
+}
+
+/* Keeps the first text, as one line. */
+static void keep_text(char **kept, const char *text)
+{
+    if (*kept != NULL || text == NULL) {
+        return;
+    }
+    *kept = memory_format("%.1024s", text);
+    for (char *at = *kept; *at != 0; at++) {
+        if ((unsigned char)*at < 0x20) {
+            *at = ' ';
+        }
+    }
+}
+
+void declare_note(leat_context *context, const char *text)
+{
+    struct declared *declared = declared_of(context, "leat_declare_note");
+    if (declared != NULL) {
+        keep_text(&declared->note, text);
+    }
+}
+
+static void ask_for_parts(leat_context *context, uint32_t flags, int64_t order_ms)
+{
+    struct declared *declared = declared_of(context, "leat_declare_parts");
+    if (declared != NULL) {
+        declared->parts |= flags;
+        declared->order_ms = order_ms > 0 ? order_ms : 0;
+    }
+}
+
+static void advise(leat_context *context, const char *text)
+{
+    struct declared *declared = declared_of(context, "leat_advise");
+    if (declared != NULL) {
+        keep_text(&declared->advice, text);
+    }
+}
+
+const struct leat_parts declare_parts = {ask_for_parts, advise};

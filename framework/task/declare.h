@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Declare: the calls by which an operator describes itself in init. They are checked in every init,
+ * and recorded in program->declaring if that is set.
+ */
+#ifndef LEAT_TASK_DECLARE_H
+#define LEAT_TASK_DECLARE_H
+
+#include "topology/declared.h"
+
+void declare_time(leat_context *context, leat_time_use use, uint32_t port);
+void declare_input(leat_context *context, uint32_t input, uint32_t flags, int64_t grace_ms);
+void declare_output(leat_context *context, uint32_t output, uint32_t flags, int64_t delay_ms);
+void declare_note(leat_context *context, const char *text);
+
+/** The extension LEAT_PARTS. */
+extern const struct leat_parts declare_parts;
+
+#endif
