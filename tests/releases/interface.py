@@ -6,7 +6,7 @@ import socket
 import urllib.request
 
 import stored
-from program import HANG_SECONDS, expect, scratch, wait_until
+from harness import HANG_SECONDS, ROOT, objects, wait_until
 
 # Only speed and memory depend on this default.
 TUNED = {"broker.prefetch"}
@@ -26,11 +26,11 @@ def header_names(include):
             yield f"header {name} has {len(members)} members"
 
 
-def command_names(program, folder):
-    commands = re.search(r"^commands:\n(.*?)\n\n", program.call(folder, "--help").stdout, re.S | re.M)[1]
+def command_names(job):
+    commands = re.search(r"^commands:\n(.*?)\n\n", job.execute("--help").stdout, re.S | re.M)[1]
     for command in re.findall(r"^  ([a-z]+)", commands, re.M):
         yield f"command {command}"
-        text = program.call(folder, command, "--help").stdout
+        text = job.execute(command, "--help").stdout
         for verb in re.findall(r"\b[a-z]+\b", text.split("[options]")[0].split(command, 1)[1]):
             yield f"command {command} {verb}"
         for option, about in re.findall(r"^  (--[a-z-]+)(.*(?:\n    .*)*)", text, re.M):
@@ -55,8 +55,8 @@ def key_names(schema, definitions, path=()):
         yield from key_names(schema["additionalProperties"], definitions, (*path, "*"))
 
 
-def plugin_names(program, folder):
-    for plugin in program.objects(folder, "operators", "--json"):
+def plugin_names(job):
+    for plugin in objects(job.execute("operators", "--json").stdout):
         start = f"plugin {plugin['name']}"
         if plugin["name"].startswith("probe"):
             continue
@@ -94,56 +94,57 @@ def port_names(port):
         yield from (f"metric {name} label {label}" for label in re.findall(r'(\w+)="(?:\\.|[^"\\])*"', labels))
 
 
-def live_names(program, folder, wanted):
+def live_names(job, wanted):
     """What the port shows of a run that meets a bad record, until it has shown all that is `wanted`."""
-    stored.feed(program, folder, stored.load(folder, "input.json")[3])
-    program.produce(folder, "events", [{"key": "ann", "value": "no JSON", "timestamp_ms": stored.END}])
+    stored.feed(job, stored.load(job, "input.json")[3])
+    job.produce("events", [{"key": "ann", "value": "no JSON", "timestamp_ms": stored.END}])
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))
         port = free.getsockname()[1]
     names = set()
-    with program.running(folder, "--http", str(port), "--set", "on_error=skip") as process:
-        def seen():
-            expect(process.poll() is None, "the run with a port has ended")
-            names.update(port_names(port))
-            return wanted <= names
-        wait_until(seen, lambda: f"the port never shows {sorted(wanted - names)}")
+    process = job.start("run", "--log-level", "error", "--http", port, "--set", "on_error=skip")
+
+    def seen():
+        assert process.poll() is None, "the run with a port has ended"
+        names.update(port_names(port))
+        return wanted <= names
+    wait_until(seen, lambda: f"the port never shows {sorted(wanted - names)}")
     return names
 
 
-def output_names(program, folder, commands):
+def output_names(job, commands):
     """The fields of the statistics line, and of what each command prints as JSON."""
-    statistics = [line for line in program.drain(folder).splitlines() if "component=statistics" in line][-1]
+    statistics = [line for line in job.run().splitlines() if "component=statistics" in line][-1]
     yield from (f"statistics {name}" for name in re.findall(r"([\w.]+)=", statistics))
     for words in ("version", "operators", "check FILE --online", "describe FILE", "topics FILE list", "state FILE list",
                   "state FILE count count/state", "state FILE scan count/state", "state FILE get count/state ann",
                   "consume FILE count --until-end", "lag FILE", "verify FILE", "reset FILE --to beginning"):
         if f"command {words.split()[0]}" in commands:
-            printed = program.objects(folder, *words.replace("FILE", "topology.json").split(), "--json")
+            printed = objects(job.execute(*words.replace("FILE", job.file).split(), "--json").stdout)
             yield from field_names(printed, f"output of {words}: ")
 
 
-def program_names(program, release, wanted):
-    with scratch(release / "stopped.tar.gz") as folder:
-        names = set(command_names(program, folder))
-        schema = json.loads(program.call(folder, "schema").stdout)
-        names.update(key_names(schema, schema["$defs"]), plugin_names(program, folder), output_names(program, folder, names))
+def program_names(release, wanted):
+    with release.job("stopped") as job:
+        names = set(command_names(job))
+        schema = json.loads(job.execute("schema").stdout)
+        names.update(key_names(schema, schema["$defs"]), plugin_names(job), output_names(job, names))
         if "option run --http" in names:
-            names |= live_names(program, folder, wanted)
+            names |= live_names(job, wanted)
         return names
 
 
-def record(program, release):
-    lines = sorted(program_names(program, release, {"status .errors.text", "metric leat_operator_total label name"}))
-    (release / "interface.txt").write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
+def record(release):
+    lines = sorted(program_names(release, {"status .errors.text", "metric leat_operator_total label name"}))
+    (release.folder / "interface.txt").write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
 
 
-def check(program, release, include, unbuilt=()):
+def check(release, unbuilt=()):
     """`unbuilt` are the sink plugins whose client libraries this build lacks."""
-    released = {line for line in (release / "interface.txt").read_text(encoding="utf-8").splitlines()
+    released = {line for line in (release.folder / "interface.txt").read_text(encoding="utf-8").splitlines()
                 if not (line.startswith("plugin ") and line.split()[1] in unbuilt)}
-    released.update(header_names(release / "include"))
+    released.update(header_names(release.folder / "include"))
     live = {line for line in released if line.startswith(("status ", "metric "))}
-    gone = released - program_names(program, release, live) - set(header_names(include))
-    expect(not gone, f"gone since {release.name}:\n" + "\n".join(sorted(gone)))
+    gone = released - program_names(release, live) - set(header_names(ROOT / "include"))
+    assert not gone, f"gone since {release.name}:\n" + "\n".join(sorted(gone))
     print(f"all {len(released)} names of {release.name} are there" + "".join(f"; {name} is not built" for name in unbuilt))

@@ -47,7 +47,7 @@ def json_lines(objects):
 
 
 def objects(text):
-    return [json.loads(line) for line in text.splitlines()]
+    return [json.loads(line) for line in text.split("\n") if line]  # splitlines would also split at U+2028.
 
 
 def wait_until(condition, what):
@@ -124,11 +124,11 @@ class Job:
         """Creates the named topics, or all that the file needs."""
         self.call("topics", "create", *words, "--partitions", partitions)
 
-    def produce(self, topic, records):
+    def produce(self, topic, records, *words):
         """A record has "key" and "value", and may have "timestamp_ms", "partition" and "headers"."""
         texts = ({name: text_of(part) if name in ("key", "value") else part for name, part in record.items()}
                  for record in records)
-        self.call("produce", topic, "--format", "json", given=json_lines(texts))
+        self.call("produce", topic, "--format", "json", *words, given=json_lines(texts))
 
     def run(self, *words, code=0):
         """Runs to the end of the input and returns the log."""
