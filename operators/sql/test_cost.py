@@ -5,7 +5,6 @@
 The figure is the difference between a long and a short run under callgrind, so the start does not count.
 """
 import json
-import os
 import pathlib
 import re
 import subprocess
@@ -13,8 +12,9 @@ import tarfile
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-TOPOLOGY = pathlib.Path(os.environ.get("LEAT_BUILD", ROOT / "build" / "dev")).resolve() / "topology"
+from harness import BUILD, ROOT
+
+TOPOLOGY = BUILD / "topology"
 NEXMARK = ROOT / "bench" / "nexmark"
 IN_LIST = "SELECT * FROM record WHERE Bid.channel IN ('Google', 'Facebook', 'Baidu')"
 

@@ -2,15 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The keys where, by, having and select of a node, through the `topology` program."""
 import json
-import os
-import pathlib
 import shutil
 import subprocess
-import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(os.environ.get("LEAT_BUILD", ROOT / "build" / "dev")).resolve()
+import harness
+from harness import out, to
+
 BOTH = {"left": "a", "right": "b"}
 COUNT = {"use": "aggregate", "from": "a"}
 PASS = {"use": "sql", "from": "a", "params": {"select": "SELECT * FROM record"}}
@@ -18,44 +16,29 @@ JOIN = {"use": "join_table", "from": BOTH}
 TABLES = {"use": "join_tables", "from": BOTH}
 
 
-def to(topic, key, value, ms=1):
-    return {"to": topic, "key": key, "value": value, "timestamp_ms": ms}
-
-
-def out(key, value, topic="out", **fields):
-    return {"from": topic, "key": key, "value": value, **fields}
-
-
 def pair(left, right):
     return {"left": left, "right": right}
 
 
-class Job(unittest.TestCase):
-    def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="leat-clauses."))
-        self.addCleanup(shutil.rmtree, self.folder)
-
-    def call(self, command, *words, given="", code=0):
-        done = subprocess.run([BUILD / "topology", command, "t.json", *words], cwd=self.folder, input=given, text=True,
-                              capture_output=True, timeout=120, check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+class Job(harness.TestCase):
+    def call(self, *words, code=0, **options):
+        done = self.job.call(*words, code=code, **options)
         return done.stdout + done.stderr if code else done.stdout
 
     def write(self, node, others=None, **more):
         """The node `n` between the topics a and b, and out. Each key of the file has a line of its own."""
         operators = {"n": node, **(others or {})}
         sources = ("a", "b") if '"b"' in json.dumps(operators) else ("a",)
-        (self.folder / "t.json").write_text(json.dumps({
+        self.job.write({
             "application": "t", "instance": "i", "broker": {"membership": "dynamic"},
             "sources": {name: {"topic": name} for name in sources}, "operators": operators,
-            "sinks": {"out": {"topic": "out", "from": "n"}}, **more}, indent=1))
+            "sinks": {"out": {"topic": "out", "from": "n"}}, **more})
 
 
 class Results(Job):
     def case(self, node, *steps, others=None, **more):
         self.write(node, others, **more)
-        (self.folder / "case.jsonl").write_text("".join(json.dumps(step) + "\n" for step in steps))
-        self.call("test", "case.jsonl", "--restart-between")
+        self.job.test(steps, "--restart-between")
 
     def test_all_four_in_order_on_any_operator(self):
         self.case({"use": "distinct", "from": "a", "where": "n > 0", "by": "shop.id", "having": "n < 9",
@@ -73,9 +56,7 @@ class Results(Job):
         self.write({**COUNT, "by": ["shop", "date(day)"]})
         self.call("topics", "create")
         self.call("produce", "a", given='{"shop":null,"day":"2001/01/01"}\n{"shop":1,"day":"2001/01/02"}\n')
-        done = subprocess.run([BUILD / "topology", "run", "t.json", "--until-end"], cwd=self.folder, text=True,
-                              capture_output=True, timeout=120, check=True)
-        (warning,) = (line for line in done.stderr.splitlines() if "NULL for every record" in line)
+        (warning,) = (line for line in self.job.run().splitlines() if "NULL for every record" in line)
         self.assertRegex(warning, r"date\(day\).*ISO 8601")
 
     def test_a_list_is_compact_and_escaped_in_one_way(self):
@@ -139,9 +120,9 @@ class Mistakes(Job):
     def refused(self, node, key, *texts, command="check"):
         self.write(node)
         message = self.call(command, code=2)
-        lines = (self.folder / "t.json").read_text().splitlines()
+        lines = (self.job.folder / self.job.file).read_text().splitlines()
         line = max(i for i, text in enumerate(lines, 1) if f'"{key.split(".")[-1]}":' in text)
-        for text in (f"t.json:{line}: $.operators.n.{key}: ", *texts):
+        for text in (f"job.json:{line}: $.operators.n.{key}: ", *texts):
             self.assertIn(text, message)
         self.assertNotIn("clause", message)
 
@@ -193,7 +174,7 @@ class RefusedResults(Job):
         for rows in (self.ROWS[:2], self.ROWS[2:]):
             self.call("produce", "a", "--format", "json", given="".join(
                 json.dumps({"key": key, "value": row and json.dumps(row)}) + "\n" for key, row in rows))
-            self.call("run", "--until-end")
+            self.job.run()
         lines = self.call("consume", "out", "--until-end", "--format", "json").splitlines()
         self.assertEqual([json.loads(line)["value"] for line in lines], ['{"n":1}', '{"n":3}', '{"n":1}', None])
         self.call("verify")
@@ -236,7 +217,7 @@ class OnBroker(Job):
 
 class Partitions(OnBroker):
     def counts(self):
-        self.call("run", "--until-end")
+        self.job.run()
         topics = map(json.loads, self.call("topics", "list", "--json").splitlines())
         return {topic["topic"].split("-")[1]: topic["partitions"] for topic in topics if topic["topic"].endswith("-repartition")}
 
@@ -262,11 +243,11 @@ class State(OnBroker):
         self.write({**COUNT, "where": "n > 0", "by": "shop"})
         self.create(a=2)
         self.send("a", *((f"sale{n}", {"shop": f"s{n % 2}", "n": n}) for n in range(6)))
-        self.call("run", "--until-end")
+        self.job.run()
         self.assertEqual(sorted(self.call("state", "scan", "n/state").splitlines()), ["s0\t2", "s1\t3"])
         self.call("verify")
         self.call("reset", "--to", "beginning", "--execute")
-        self.call("run", "--until-end")
+        self.job.run()
         self.assertEqual(self.call("state", "get", "n/state", "s1"), "s1\t3\n")
 
     def ran(self, node, others=None, **more):
@@ -274,7 +255,7 @@ class State(OnBroker):
         self.create(a=2, b=2)
         self.send("a", ("k", {"shop": "s"}))
         self.send("b", ("k", {"shop": "s"}))
-        self.call("run", "--until-end")
+        self.job.run()
 
     def stops(self, node, others=None):
         self.write(node, others)
@@ -285,18 +266,18 @@ class State(OnBroker):
         self.ran(COUNT)
         self.send("a", ("k", {"shop": "s"}))
         self.stops({**COUNT, "by": "shop"})
-        shutil.rmtree(self.folder / "t.state")
+        shutil.rmtree(self.job.folder / "t.state")
         self.stops({**COUNT, "from": "pass"}, {"pass": {**PASS, "by": "shop"}})
         self.write({**COUNT, "where": "shop IS NOT NULL", "select": "value AS value"})
-        self.call("run", "--until-end")
+        self.job.run()
         self.assertEqual(self.results(), [("k", 1), ("k", 2)])
 
     def test_removing_by_stops_the_run_until_a_reset(self):
         self.ran({**COUNT, "by": "shop"})
         self.stops(COUNT)
         self.call("reset", "--to", "beginning", "--execute")
-        self.call("run", "--until-end")
-        self.call("run", "--until-end")
+        self.job.run()
+        self.job.run()
         self.stops({**COUNT, "by": "shop"})
         self.assertEqual(self.results(), [("s", 1), ("k", 1)])
 
@@ -307,7 +288,7 @@ class State(OnBroker):
             self.stops({**COUNT, "by": other})
         self.write({**COUNT, "by": [" shop\n|| ' a' -- it's the shop", "NOT/* */\tx "]})
         self.send("a", ("k", {"shop": "s"}))
-        self.call("run", "--until-end")
+        self.job.run()
         self.assertEqual(self.results(), [('["s a",null]', 1), ('["s a",null]', 2)])
 
     def test_another_expression_on_a_table_stops_the_run_but_white_space_does_not(self):
@@ -315,7 +296,7 @@ class State(OnBroker):
         self.ran({**rows, "by": "upper(shop)"})
         self.write({**rows, "by": ["upper( shop )"]})
         self.send("a", ("j", {"shop": "s"}))
-        self.call("run", "--until-end")
+        self.job.run()
         self.assertEqual(self.results(), [("S", 1), ("S", 2)])
         self.stops({**rows, "by": "lower(shop)"})
 
@@ -332,7 +313,7 @@ class State(OnBroker):
         node = {**COUNT, "from": "pass", "by": "shop"}
         self.ran(node, {"pass": {**PASS, "by": "shop"}})
         self.write(node, {"pass": {**PASS, "by": "town"}})
-        self.call("run", "--until-end")
+        self.job.run()
 
     def test_the_long_form_does_not_become_the_short_one_in_silence(self):
         self.ran({**COUNT, "from": "shops"}, repartitions={"shops": {"from": "a"}})
@@ -347,15 +328,15 @@ class State(OnBroker):
         self.ran(rows)
         self.stops({**rows, "table": True})
         self.call("reset", "--to", "beginning", "--execute")
-        self.call("run", "--until-end")
+        self.job.run()
         self.stops(rows)
 
     def test_a_node_without_state_may_get_by(self):
         self.ran({**COUNT, "where": "0"}, {"other": COUNT})
         self.write({**COUNT, "by": "shop"}, {"other": COUNT, "new": {**COUNT, "by": "shop"}})
         self.send("a", ("k", {"shop": "s"}))
-        self.call("run", "--until-end")
-        self.call("run", "--until-end")
+        self.job.run()
+        self.job.run()
         self.assertEqual(self.results(), [("s", 1)])
 
     def test_the_key_guard_names_by(self):
@@ -373,27 +354,26 @@ class RegroupedTable(OnBroker):
         self.create(a=1, b=partitions)
         self.send("a", ("1", 5, 5))
         self.send("b", ('{"id":1}', 10, 10))
-        self.call("run", "--until-end")
+        self.job.run()
         self.assertEqual(self.results(), [("1", {"at": 5, "row": 10})])
 
     def test_a_backlog_joins_the_row_of_its_time(self):
         self.start(1)
         self.send("b", *(('{"id":1}', ms, ms) for ms in (20, 30, 40)))
         self.send("a", *(("1", ms, ms) for ms in (19, 20, 35, 41)))
-        self.call("run", "--until-end")
+        self.job.run()
         self.assertEqual([value["row"] for _, value in self.results()[1:]], [10, 20, 30, 40])
 
     def test_more_rows_than_the_buffer_holds(self):
         self.start(3)
         self.send("b", *((f'{{"id":{n}}}', n, 100 + n) for n in range(12000)), ('{"id":"last"}', 7, 20))
         self.send("a", ("last", 20, 20), ("11999", 0, 99999))
-        self.call("run", "--until-end")
+        self.job.run()
         self.assertEqual([value["row"] for _, value in self.results()[1:]], [7, 11999])
 
     def test_a_live_record_finds_the_row_that_was_produced_before_it(self):
         self.start(2)
-        with subprocess.Popen([BUILD / "topology", "run", "t.json", "--set", "commit.interval=500ms"], cwd=self.folder,
-                              stderr=subprocess.DEVNULL) as run:
+        with self.job.start("run", "--set", "commit.interval=500ms", stderr=subprocess.DEVNULL) as run:
             try:
                 self.send("a", ("1", 11, 11))
                 self.results("--count", "2")  # The table is idle now.

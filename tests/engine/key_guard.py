@@ -2,16 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The key guard and partitioners, through the `topology` program on the embedded broker."""
 import json
-import os
-import pathlib
 import shutil
-import subprocess
-import tempfile
 import unittest
 import zlib
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(os.environ.get("LEAT_BUILD", ROOT / "build" / "dev")).resolve()
+import harness
+
 PARTITIONS = 3
 COUNT = {"use": "aggregate", "from": "left", "params": {"function": "count"}}
 JOIN = {"use": "join_table", "from": {"left": "left", "right": "right"}}
@@ -28,48 +24,37 @@ def fnv1a(key):
     return min(value, 2**32 - value) % PARTITIONS
 
 
-class Guard(unittest.TestCase):
-    def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="leat-keys."))
-        self.addCleanup(shutil.rmtree, self.folder)
-
-    def call(self, command, *words, given="", code=0):
-        done = subprocess.run([BUILD / "topology", command, "t.json", *words], cwd=self.folder, input=given, text=True,
-                              capture_output=True, timeout=120, check=False)
-        self.assertEqual(done.returncode, code, done.stderr)
-        return done
-
+class Guard(harness.TestCase):
     def topology(self, node, sink=None, **more):
         """The node `n` between the topics left and right, and out."""
         sources = ("left", "right") if "right" in json.dumps(node) else ("left",)
-        file = self.folder / "t.json"
-        new = not file.exists()
-        file.write_text(json.dumps({
+        new = not (self.job.folder / self.job.file).exists()
+        self.job.write({
             "application": "t", "instance": "a", "workers": 2, "state": {"directory": "state"},
             "sources": {name: {"topic": name} for name in sources}, "operators": {"n": node},
-            "sinks": {"out": {"topic": "out", "from": "n", **(sink or {})}}, **more}))
+            "sinks": {"out": {"topic": "out", "from": "n", **(sink or {})}}, **more})
         if new:
-            self.call("topics", "create", "left", "right", "out", "--partitions", str(PARTITIONS))
+            self.job.create_topics("left", "right", "out", partitions=PARTITIONS)
 
     def send(self, topic, *records, value="{}", at=1000):
         """Records are (key, partition); None leaves the partition to murmur2."""
         lines = [{"key": key, "value": value, "timestamp_ms": at} | ({} if place is None else {"partition": place})
                  for key, place in records]
-        self.call("produce", topic, "--format", "json", given="".join(json.dumps(line) + "\n" for line in lines))
+        self.job.produce(topic, lines)
 
     def results(self):
-        return [json.loads(line) for line in self.call("consume", "out", "--until-end", "--format", "json").stdout.splitlines()]
+        return self.job.consume("out")
 
     def passes(self):
-        self.assertNotIn("per_partition", self.call("run", "--until-end").stderr)
+        self.assertNotIn("per_partition", self.job.run())
 
     def stops(self, *texts, options=("--until-end",)):
-        log = self.call("run", *options, code=1).stderr
+        log = self.job.call("run", *options, code=1).stderr
         for text in texts:
             self.assertIn(text, log)
 
     def warns(self, text):
-        log = self.call("run", "--until-end").stderr
+        log = self.job.run()
         self.assertEqual(log.count("a second one stops the run"), 1, log)
         self.assertIn(text, log.replace('\\"', '"'))
 
@@ -90,7 +75,7 @@ class Guard(unittest.TestCase):
         message = 'topology: node "n": key "bob" is in partition 1 and in partition 2; earlier results may be partial'
         self.stops(message)
         self.stops(message)
-        self.call("reset", "--to", "end", "--execute")
+        self.job.call("reset", "--to", "end", "--execute")
         self.send("left", ("bob", 2))
         self.passes()
 
@@ -98,7 +83,7 @@ class Guard(unittest.TestCase):
         self.topology(COUNT)
         self.send("left", ("ann", 0), ("bob", 1))
         self.passes()
-        shutil.rmtree(self.folder / "state")
+        shutil.rmtree(self.job.folder / "state")
         self.send("left", ("cat", 0), ("cat", 1), ("dog", 0), ("dog", 1))
         self.stops("is in partition 0 and in partition 1")
 
@@ -106,7 +91,7 @@ class Guard(unittest.TestCase):
         self.topology(COUNT)
         self.send("left", ("ann", 0), ("bob", 1))
         self.passes()
-        first, second = sorted(self.folder.glob("state/t/a/*/keys-n"))
+        first, second = sorted(self.job.folder.glob("state/t/a/*/keys-n"))
         first.write_bytes(first.read_bytes()[:-1] + b"x")
         second.write_bytes(second.read_bytes()[:10])
         self.send("left", ("ann", 2), ("bob", 2))
@@ -122,7 +107,7 @@ class Guard(unittest.TestCase):
     def test_a_sink_by_source_partition_only_warns(self):
         self.topology(COUNT, {"partition": "source"})
         self.send("left", ("ann", 0), ("ann", 1), ("bob", 1), ("bob", 2))
-        self.assertEqual(self.call("run", "--until-end").stderr.count("earlier results may be partial"), 1)
+        self.assertEqual(self.job.run().count("earlier results may be partial"), 1)
         self.topology(COUNT | {"per_partition": True})
         self.send("left", ("ann", 2))
         self.passes()
@@ -135,7 +120,7 @@ class Guard(unittest.TestCase):
                 self.topology(COUNT | {"per_partition": per_partition}, {"from": "merged"},
                               repartitions={"merged": {"from": "n"}})
                 self.send("left", *((key, place) for key in ("ann", "bob") for place in range(PARTITIONS)))
-                log = self.call("run", "--until-end").stderr
+                log = self.job.run()
                 self.assertEqual(log.count("earlier results may be partial"), warnings, log)
                 self.assertEqual(log.count('"per_partition": true'), warnings, log)
                 self.assertEqual(sorted((one["key"], one["value"]) for one in self.results()),
@@ -184,7 +169,7 @@ class Guard(unittest.TestCase):
         self.assertEqual({one["key"]: one["partition"] for one in self.results()}, {key: fnv1a(key) for key in keys})
         self.topology(join, repartitions={"keyed": {"from": "left"}})
         self.stops('repartition "keyed" was written with "partitioner": "crc32" and now has "murmur2"')
-        self.call("reset", "--to", "beginning", "--execute")
+        self.job.call("reset", "--to", "beginning", "--execute")
         self.stops('Keys of input "right" follow CRC32')
 
 

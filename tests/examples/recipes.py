@@ -9,16 +9,12 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import json
-import os
-import pathlib
 import re
 import sqlite3
-import subprocess
 import sys
-import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-TOPOLOGY = pathlib.Path(os.environ["LEAT_BUILD"]).resolve() / "topology"
+from harness import ROOT, Job, out, text_of, to
+
 PAGE = (ROOT / "docs" / "from-kafka-streams.md").read_text(encoding="utf-8")
 SHOWN = json.loads(re.search(r"^```json recipes\.json\n(.*?)^```", PAGE, re.S | re.M)[1])["operators"]
 
@@ -33,14 +29,6 @@ class Case:
     partitions: int = 0  # If set, the case runs on the embedded broker, and the last value of each key is compared.
     commands: tuple = ()  # Pairs of a command that follows the run and a pattern for what it prints.
     balances: tuple = ()  # The rows that the database must hold after the run.
-
-
-def to(topic, key, value, ms=1):
-    return {"to": topic, "key": key, "value": value, "timestamp_ms": ms}
-
-
-def out(key, value, topic="out", **fields):
-    return {"from": topic, "key": key, "value": value, **fields}
 
 
 def node(use, source, **params):
@@ -222,57 +210,41 @@ CASES = [
 ]
 
 
-def topology(directory, command, lines=()):
-    name, *arguments = command.split()
-    result = subprocess.run([TOPOLOGY, name, "topology.json", *arguments], cwd=directory, capture_output=True, text=True,
-                            input="".join(json.dumps(line) + "\n" for line in lines), timeout=120, check=False)
-    assert result.returncode == 0, f"topology {command} exited with {result.returncode}\n{result.stdout}{result.stderr}"
-    return result.stdout
-
-
-def text(value):
-    return value if value is None or isinstance(value, str) else json.dumps(value, separators=(",", ":"))
-
-
-def run_on_broker(case, directory, sources):
-    topology(directory, f"topics create --partitions {case.partitions}")
+def run_on_broker(case, job, sources):
+    job.create_topics(partitions=case.partitions)
     for topic in sources:
-        topology(directory, f"produce {topic} --format json",
-                 [{"key": step["key"], "value": text(step["value"])} for step in case.steps if step.get("to") == topic])
-    with contextlib.closing(sqlite3.connect(directory / "shop.db")) as database:
+        job.produce(topic, [{"key": step["key"], "value": step["value"]} for step in case.steps if step.get("to") == topic])
+    with contextlib.closing(sqlite3.connect(job.folder / "shop.db")) as database:
         if case.balances:
             database.executescript("CREATE TABLE account (id text, n integer); INSERT INTO account VALUES ('ann', 0)")
-        topology(directory, "run --until-end --close-windows")
+        job.run("--close-windows")
         if case.balances:
             found = tuple(database.execute("SELECT * FROM account"))
             assert found == case.balances, f"expected {case.balances}, found {found}"
             return
-    records = map(json.loads, topology(directory, "consume out --until-end --format json").splitlines())
-    found = {record["key"]: text(record["value"]) for record in records}
-    expected = {step["key"]: text(step["value"]) for step in case.steps if "from" in step}
+    found = {record["key"]: record["value"] for record in job.consume("out")}
+    expected = {step["key"]: text_of(step["value"]) for step in case.steps if "from" in step}
     assert found == expected, f"expected {expected}, found {found}"
     for command, pattern in case.commands:
-        printed = topology(directory, command)
+        printed = job.call(*command.split()).stdout
         assert re.search(pattern, printed), f"topology {command} does not print {pattern}:\n{printed}"
 
 
-def run(case, directory):
+def run(case, job):
     sources = {step["to"]: {"topic": step["to"]} for step in case.steps if "to" in step}
     topics = {step["from"] for step in case.steps if "from" in step} - {case.more.get("dead_letter")}
     sinks = {f"to_{topic}": {"topic": topic, "from": topic} for topic in sorted(topics)}
-    file = {"application": "recipe", "sources": sources, "operators": case.operators, "sinks": sinks, **case.more}
-    (directory / "topology.json").write_text(json.dumps(file), encoding="utf-8")
+    job.write({"application": "recipe", "sources": sources, "operators": case.operators, "sinks": sinks, **case.more})
     if case.partitions:
-        run_on_broker(case, directory, sources)
-        return
-    (directory / "case.jsonl").write_text("".join(json.dumps(step) + "\n" for step in case.steps), encoding="utf-8")
-    topology(directory, "test case.jsonl")
+        run_on_broker(case, job, sources)
+    else:
+        job.test(case.steps)
 
 
 def failure(case):
-    with tempfile.TemporaryDirectory() as directory:
+    with Job() as job:
         try:
-            run(case, pathlib.Path(directory))
+            run(case, job)
         except AssertionError as error:
             return f"{case.term}: {error}"
     return None

@@ -11,7 +11,8 @@ import unittest
 import zlib
 
 sys.dont_write_bytecode = True
-from broker import HANG_SECONDS, Broker
+from broker import Broker
+from harness import HANG_SECONDS
 
 TABLE = ['{"a":1,"b":"x"}', '{"a":2.5,"b":"ü"}']
 
@@ -20,16 +21,16 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.broker = self.new_broker()
 
-    def new_broker(self, *topic_options):
-        broker = Broker(*topic_options)
+    def new_broker(self, *options, partitions=1):
+        broker = Broker(*options, partitions=partitions)
         self.addCleanup(broker.close)
         return broker
 
     def reads(self, name, content, values, *options, warns=()):
         """`name` is None for standard input. Each of `warns` is part of one warning, and there are no others."""
         with self.subTest(content=content[:80], options=options):
-            done = self.broker.produce(*options, stdin=content) if name is None else \
-                self.broker.produce(self.broker.write(name, content), *options)
+            done = self.broker.load(*options, stdin=content) if name is None else \
+                self.broker.load(self.broker.write_file(name, content), *options)
             self.assertEqual(self.broker.values(), values, done.stderr)
             self.assertEqual(done.returncode, 0, done.stderr)
             warnings = done.stderr.splitlines()
@@ -40,7 +41,7 @@ class Case(unittest.TestCase):
 
     def refuses(self, name, content, parts, *options):
         with self.subTest(content=content[:80], options=options):
-            done = self.broker.produce(self.broker.write(name, content), *options)
+            done = self.broker.load(self.broker.write_file(name, content), *options)
             self.assertEqual(done.returncode, 1, done.stderr)
             for part in [f"topology: {name}: ", *parts, "nothing was written"]:
                 self.assertIn(part, done.stderr)
@@ -161,7 +162,7 @@ class Lines(Case):
         self.reads(None, "\ufeffa\r\n\nb", ["\ufeffa\r", "", "b"], "--raw")
         self.reads("t.jsonl", '{ }\r\n\n', ["{ }\r", ""], "--raw")
         self.reads(None, '\ufeff{"value":"v"}\r\n\r\n', ["v"], "--json")
-        self.broker.produce("--format", "key-value", stdin="\ufeffk\tv\r\n\r\n\t\r\n")
+        self.broker.load("--format", "key-value", stdin="\ufeffk\tv\r\n\r\n\t\r\n")
         self.assertEqual([(r["key"], r["value"]) for r in self.broker.records()], [("k", "v"), ("", "")])
 
     def test_blank_lines_are_skipped_only_among_objects(self):
@@ -192,7 +193,7 @@ class Encodings(Case):
         container = b"Obj\1\2\x16avro.schema\x0a\"int\"\0"
         self.refuses("t.avro", container, ["Avro container"], "--raw")
         for options in (), ("--raw",):
-            done = self.broker.produce(*options, stdin=container)
+            done = self.broker.load(*options, stdin=container)
             self.assertEqual(done.returncode, 1)
             self.assertIn("Avro container", done.stderr)
         self.assert_nothing_written()
@@ -211,12 +212,12 @@ class Encodings(Case):
 
 class Keys(Case):
     def keys(self, *words, stdin=b""):
-        done = self.broker.produce(*words, stdin=stdin)
+        done = self.broker.load(*words, stdin=stdin)
         self.assertEqual(done.returncode, 0, done.stderr)
         return [record["key"] for record in self.broker.records()]
 
     def test_every_format_takes_a_path_or_a_name(self):
-        self.assertEqual(self.keys(self.broker.write("t.csv", "unit price,b\n1.50,x\n007,y\n"), "--key", "unit price"),
+        self.assertEqual(self.keys(self.broker.write_file("t.csv", "unit price,b\n1.50,x\n007,y\n"), "--key", "unit price"),
                          ["1.50", "007"])
         self.assertEqual(self.keys("--key", "a.b[1]", stdin='{"a":{"b":[0,"\\u00fc"]}}\n{"a.b[1]":true}'), ["ü", "true"])
         self.assertEqual(self.keys("--key", "id", "--format", "key-value", stdin='old\t{"id":""}'), [""])
@@ -235,24 +236,24 @@ class Keys(Case):
             return min(value, 2**32 - value)
 
         for name, hash_of in (("crc32", zlib.crc32), ("fnv1a", fnv1a)):
-            broker = self.new_broker("--partitions", "7")
-            broker.produce("--key", "k", "--partitioner", name, stdin="".join(f'{{"k":"key{i}"}}\n' for i in range(40)))
+            broker = self.new_broker(partitions=7)
+            broker.load("--key", "k", "--partitioner", name, stdin="".join(f'{{"k":"key{i}"}}\n' for i in range(40)))
             self.assertEqual({r["key"]: r["partition"] for r in broker.records()},
                              {f"key{i}": hash_of(b"key%d" % i) % 7 for i in range(40)})
 
 
 class Inputs(Case):
     def test_all_files_are_checked_before_the_first_is_written(self):
-        good = [self.broker.write("a.csv", "a,b\n1,x\n"), self.broker.write("b.json", '[{"a":2.5,"b":"ü"}]')]
-        self.broker.write("large.txt", "x\n" + "x" * 2000000)
-        self.broker.write("short.csv", "a,b\n" + "1,2\n" * 5000 + "1\n")
+        good = [self.broker.write_file("a.csv", "a,b\n1,x\n"), self.broker.write_file("b.json", '[{"a":2.5,"b":"ü"}]')]
+        self.broker.write_file("large.txt", "x\n" + "x" * 2000000)
+        self.broker.write_file("short.csv", "a,b\n" + "1,2\n" * 5000 + "1\n")
         for bad, part in (("short.csv", "line 5002"), ("large.txt", "line 2: a record of"),
                           ("none.csv", "No such"), (".", "directory")):
-            done = self.broker.produce(*good, bad)
+            done = self.broker.load(*good, bad)
             self.assertEqual(done.returncode, 1)
             self.assertIn(part, done.stderr)
         self.assert_nothing_written()
-        self.assertEqual(self.broker.produce(*good, "--transactional").returncode, 0)
+        self.assertEqual(self.broker.load(*good, "--transactional").returncode, 0)
         self.assertEqual(self.broker.values(), TABLE)
 
     def test_a_compacted_topic_needs_every_key(self):
@@ -262,35 +263,35 @@ class Inputs(Case):
 
     def test_inputs_that_can_be_read_only_once(self):
         lines = [f"line {i}" for i in range(30000)]
-        self.assertEqual(self.broker.produce("/dev/stdin", stdin="\n".join(lines)).returncode, 0)
+        self.assertEqual(self.broker.load("/dev/stdin", stdin="\n".join(lines)).returncode, 0)
         self.assertEqual(self.broker.values(), lines)
-        self.assertEqual(self.broker.produce("-", "--format", "csv", stdin="a,b\n1,2\n3\n").returncode, 1)
+        self.assertEqual(self.broker.load("-", "--format", "csv", stdin="a,b\n1,2\n3\n").returncode, 1)
         self.assert_nothing_written()
-        os.mkfifo(self.broker.directory / "fifo.csv.gz")
+        os.mkfifo(self.broker.folder / "fifo.csv.gz")
         pipe, writer = os.pipe()
         os.write(writer, b"last")
         os.close(writer)
-        with self.broker.start("produce", "job.json", "in", "fifo.csv.gz", f"/dev/fd/{pipe}", pass_fds=[pipe]) as producer:
-            self.broker.write("fifo.csv.gz", gzip.compress("a,b\n1,x\n2.5,ü\n".encode()))
+        with self.broker.start("produce", "in", "fifo.csv.gz", f"/dev/fd/{pipe}", pass_fds=[pipe]) as producer:
+            self.broker.write_file("fifo.csv.gz", gzip.compress("a,b\n1,x\n2.5,ü\n".encode()))
             self.assertEqual(producer.wait(HANG_SECONDS), 0)
         os.close(pipe)
         self.assertEqual(self.broker.values(), [*TABLE, "last"])
 
     def between_the_passes(self, action):
         """Opening the FIFO waits until `produce` has checked the file before it."""
-        os.mkfifo(self.broker.directory / "fifo")
-        words = ("produce", "job.json", "in", self.broker.write("t.log", "a\n"), "fifo")
+        os.mkfifo(self.broker.folder / "fifo")
+        words = ("produce", "in", self.broker.write_file("t.log", "a\n"), "fifo")
         with self.broker.start(*words, stderr=subprocess.PIPE, text=True) as producer:
-            with open(self.broker.directory / "fifo", "wb"):
+            with open(self.broker.folder / "fifo", "wb"):
                 action(producer)
             errors = producer.communicate(timeout=HANG_SECONDS)[1]
         return producer.returncode, errors, self.broker.values()
 
     def test_a_file_that_grows_is_written_as_it_was_checked(self):
-        self.assertEqual(self.between_the_passes(lambda _: self.broker.write("t.log", "a\nb\n")), (0, "", ["a"]))
+        self.assertEqual(self.between_the_passes(lambda _: self.broker.write_file("t.log", "a\nb\n")), (0, "", ["a"]))
 
     def test_a_file_that_changes_otherwise_is_refused(self):
-        self.assertEqual(self.between_the_passes(lambda _: self.broker.write("t.log", "b")),
+        self.assertEqual(self.between_the_passes(lambda _: self.broker.write_file("t.log", "b")),
                          (1, "topology: t.log: it changed after it was checked\n", []))
 
     def test_a_signal_before_the_end_is_a_failure(self):
@@ -299,29 +300,29 @@ class Inputs(Case):
         self.assertIn("stopped before the end: nothing was written", errors)
 
     def test_rows_of_an_open_pipe_arrive(self):
-        with self.broker.start("produce", "job.json", "in", "--format", "csv", stdin=subprocess.PIPE) as producer:
+        with self.broker.start("produce", "in", "--format", "csv", stdin=subprocess.PIPE) as producer:
             producer.stdin.write(b"a;b\n1;x\n")
             producer.stdin.flush()
-            self.assertEqual(self.broker.run("consume", "job.json", "in", "--count", "1").stdout, b'{"a":1,"b":"x"}\n')
+            self.assertEqual(self.broker.call("consume", "in", "--count", "1", given=b"").stdout, b'{"a":1,"b":"x"}\n')
 
     def test_wrong_usage(self):
         for words in (["--separator", ";"], ["t.csv", "--separator", ";;"], ["--encoding", "none"], ["--key", ""],
                       ["--encoding", "latin1//IGNORE"], ["--raw", "--encoding", "latin1"], ["--raw", "--format", "csv"]):
-            self.assertEqual(self.broker.produce(*words).returncode, 2, words)
+            self.assertEqual(self.broker.load(*words).returncode, 2, words)
 
 
 class CsvOutput(Case):
     def test_columns_quotes_and_formulas(self):
-        self.broker.produce(stdin='{"a":1.50,"=b":"x, \\"y\\"\\n","c":{"d":[1]}}\n{"c":-1,"\\u0061":"-1","=b":null}\n'
+        self.broker.load(stdin='{"a":1.50,"=b":"x, \\"y\\"\\n","c":{"d":[1]}}\n{"c":-1,"\\u0061":"-1","=b":null}\n'
                                   '{"a":"=1+1","=b":"@x,y","c":"+"}\n{"a":true}\n')
-        done = self.broker.consume("--format", "csv")
+        done = self.broker.dump("--format", "csv")
         self.assertEqual(done.stdout.decode(),
                          'a,\'=b,c\n1.50,"x, ""y""\n","{""d"":[1]}"\n\'-1,,-1\n\'=1+1,"\'@x,y",\'+\ntrue,,\n')
         self.assertEqual(done.stderr, "")
 
     def test_what_is_left_out_is_warned_of(self):
-        self.broker.produce(stdin='text\n{"a":null}\n{"a":1,"b":2}\n{"b":3}\n[1]\n')
-        done = self.broker.consume("--format", "csv")
+        self.broker.load(stdin='text\n{"a":null}\n{"a":1,"b":2}\n{"b":3}\n[1]\n')
+        done = self.broker.dump("--format", "csv")
         self.assertEqual(done.stdout, b'a\n""\n1\n""\n')
         self.assertRegex(done.stderr,
                          r"^.*offset 0: the record is left out.*\n.*offset 2: the field \W+b\W.*\n.*2 records in all.*\n$")

@@ -10,7 +10,8 @@ import sys
 import time
 
 sys.dont_write_bytecode = True
-from broker import HANG_SECONDS, Broker
+from broker import Broker
+from harness import HANG_SECONDS
 
 MIB = 1 << 20
 ROW = '2024-05-01T12:00:00.000Z,62.229,-145.7631,8.6,2.5,ml,,,ak,"17km NW of Somewhere, Alaska",earthquake\n'
@@ -20,10 +21,11 @@ OBJECT = '{"time": "2024-05-01T12:00:00.000Z", "place": "17km NW of Somewhere, A
 def measure(name, head, item, tail, count):
     """Returns the CPU seconds and the peak of the process's own memory. Pages of the broker's file do not count."""
     broker = Broker()
-    with open(broker.directory / name, "w", encoding="utf-8") as file:
+    with open(broker.folder / name, "w", encoding="utf-8") as file:
         file.writelines(itertools.chain([head], itertools.repeat(item, count), [tail]))
     # ASan would keep freed memory in its quarantine.
-    producer = broker.start("produce", "job.json", "in", name, env={**os.environ, "ASAN_OPTIONS": "quarantine_size_mb=0"})
+    broker.environment["ASAN_OPTIONS"] = "quarantine_size_mb=0"
+    producer = broker.start("produce", "in", name)
     peak = 0
     while True:
         found = re.search(r"RssAnon:\s*(\d+)", pathlib.Path(f"/proc/{producer.pid}/status").read_text(encoding="utf-8"))
@@ -33,7 +35,7 @@ def measure(name, head, item, tail, count):
             break
         time.sleep(0.002)
     assert status == 0
-    assert len(broker.consume("--from", str(count - 1)).stdout.splitlines()) == 1 + tail.count("}")
+    assert len(broker.dump("--from", str(count - 1)).stdout.splitlines()) == 1 + tail.count("}")
     broker.close()
     return usage.ru_utime + usage.ru_stime, peak
 
@@ -50,7 +52,7 @@ def check_refusal(format_name, head, filler, limit, message):
     """The input has no end. `produce` must close it soon after the limit."""
     broker = Broker()
     written = 0
-    with broker.start("produce", "job.json", "in", "/dev/stdin", "--format", format_name, stdin=subprocess.PIPE,
+    with broker.start("produce", "in", "/dev/stdin", "--format", format_name, stdin=subprocess.PIPE,
                       stderr=subprocess.PIPE, bufsize=0) as producer:
         try:
             producer.stdin.write(head)

@@ -66,7 +66,7 @@ def object_of(rng, depth=0):
 
 def saved(rng, broker, name, text):
     data = rng.choice([text.encode(), text.encode("utf-8-sig"), text.encode("utf-16"), ("\ufeff" + text).encode("utf-16-be")])
-    return broker.write(name + ".gz", gzip.compress(data)) if rng.random() < 0.3 else broker.write(name, data)
+    return broker.write_file(name + ".gz", gzip.compress(data)) if rng.random() < 0.3 else broker.write_file(name, data)
 
 
 def cell_value(cell, separator):
@@ -101,7 +101,7 @@ def json_file(rng):
 
 def check_reading(rng, broker, make, ending):
     files = [make(rng) for _ in range(FILES)]
-    done = broker.produce(*[saved(rng, broker, f"{i}{ending}", text) for i, (text, _) in enumerate(files)])
+    done = broker.load(*[saved(rng, broker, f"{i}{ending}", text) for i, (text, _) in enumerate(files)])
     assert done.returncode == 0, done.stderr
     expected = [item for _, objects in files for item in objects]
     for value, item in zip(broker.values(), expected, strict=True):
@@ -119,7 +119,7 @@ def check_damaged_json(rng, broker):
         expected = [dump(item) for item in items] if all(isinstance(item, tuple) for item in items) else None
     except ValueError:
         expected = None
-    done = broker.produce(broker.write("damaged.json", text))
+    done = broker.load(broker.write_file("damaged.json", text))
     assert done.returncode == (1 if expected is None else 0), f"{text}: {done.stderr}"
     assert [dump(parse(value)) for value in broker.values()] == (expected or []), text
 
@@ -133,8 +133,8 @@ def check_writing(rng, broker):
     names = list(dict.fromkeys(text_of(rng) for _ in range(rng.randint(1, 5))))
     rows = [{name: value_of(rng, 3) for name in (rng.sample(names, rng.randint(0, len(names))) if i else names)}
             for i in range(20)]
-    assert broker.produce(stdin="\n".join(dump(tuple(row.items())) for row in rows)).returncode == 0
-    text = broker.consume("--format", "csv", "--from", str(broker.seen)).stdout.decode()
+    assert broker.load(stdin="\n".join(dump(tuple(row.items())) for row in rows)).returncode == 0
+    text = broker.dump("--format", "csv", "--from", str(broker.seen)).stdout.decode()
     broker.seen += len(rows)
     expected = [[cell(name) for name in names]] + [[cell(row.get(name)) for name in names] for row in rows]
     assert list(csv.reader(io.StringIO(text, newline=""), strict=True)) == expected, text

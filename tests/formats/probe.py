@@ -4,9 +4,10 @@ import datetime
 import decimal
 import json
 import math
-import os
 import struct
 import subprocess
+
+from harness import BUILD
 
 TYPES = ["raw", "avro", "protobuf", "json_schema", "connect_json", "csv", "regex", "short", "int", "long", "float",
          "double"]
@@ -21,7 +22,7 @@ class Refused(Exception):
 
 class Probe:
     def __init__(self):
-        program = os.path.join(os.environ["LEAT_BUILD"], "tests", "codec_probe")
+        program = BUILD / "tests" / "codec_probe"
         self.process = subprocess.Popen([program], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     def ask(self, command, number, data):
