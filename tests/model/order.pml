@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Order and delay (docs/protocol.md, "Order" and "Delay"). time.pml shows that a published time
+ * reaches its reader safely, so a fetch is one step here.
+ *
+ * SORTER: two writers send two records each through a repartition to a sorter, which may die. The
+ * node must get every record once, in order of record time, partition and offset, and all of them
+ * before the run ends.
+ *   ARRIVAL   of equal times, the record that came first goes first
+ *   AT        a record is released at the watermark, and not after it
+ *   NOFLUSH   idle inputs release nothing
+ *   MEMORY    what waits is not stored
+ *   NOLAST    a restart forgets which record of a block was released last
+ *   NOENTRY   the offsets do not say that records wait
+ *
+ * DELAY: a node holds each record for DELAY ticks, and a window follows. No result may be late, and
+ * no window may close twice. The window begins without extra grace, as an older release ran it.
+ *   NOGRACE   the window gets no extra grace
+ *   NOBOUND   its stream time falls when it gets it
+ */
+#define MAX(a, b) ((a) > (b) -> (a) : (b))
+#define MIN(a, b) ((a) < (b) -> (a) : (b))
+#define NEVER 99
+
+#ifdef SORTER
+/* Record r is offset r % 2 of partition r / 2. */
+#define KEY(r) (time[r] * 4 + (r))
+#define PUBLISHED(p) (sent[p] == 0 -> 0 : time[2 * (p) + sent[p] - 1])
+#define BUSY(p) (sent[p] == 2 -> NEVER : PUBLISHED(p))
+
+byte time[4], sent[2];
+byte log[4], end;                    /* the repartition */
+byte fetched, bar;                   /* a watermark that holds from offset `bar` on */
+bool fetched_idle, pending;
+byte position, watermark, waiting, done, last; /* `waiting` and `done` have a bit for each record */
+bool idle;
+byte c_position, c_watermark, c_waiting, c_done, c_last; /* as committed */
+byte block;                          /* the stored records, of which some may be released */
+byte crashes;
+bool ended;
+
+/* The waiting record that comes first. */
+inline find_first()
+{
+    first = NEVER;
+    for (i : 0 .. 3) {
+        if
+#ifdef ARRIVAL
+        :: i < position && (waiting >> log[i] & 1) && (first == NEVER || time[log[i]] < time[first]) ->
+#else
+        :: i < position && (waiting >> log[i] & 1) && (first == NEVER || KEY(log[i]) < KEY(first)) ->
+#endif
+           first = log[i]
+        :: else
+        fi
+    }
+    i = 0
+}
+
+#ifdef AT
+#define PASSED (time[first] <= watermark)
+#else
+#define PASSED (time[first] < watermark)
+#endif
+#ifdef NOFLUSH
+#define DUE PASSED
+#else
+#define DUE (PASSED || idle)
+#endif
+#ifdef NOENTRY
+#define ENTRY false
+#else
+#define ENTRY (c_waiting != 0)
+#endif
+
+active [2] proctype writer()
+{
+    byte r;
+    do
+    :: atomic { sent[_pid] < 2 ->
+                r = 2 * _pid + sent[_pid];
+                if
+                :: time[r] = MAX(PUBLISHED(_pid), 1)
+                :: time[r] = MAX(PUBLISHED(_pid), 1) + 1
+                fi;
+                log[end] = r; end++; sent[_pid]++; r = 0 }
+    :: sent[_pid] == 2 -> break
+    od
+}
+
+active proctype sorter()
+{
+    byte i, first = NEVER;
+    do
+    :: d_step { !pending && !idle -> pending = true; bar = end;
+                fetched = MIN(BUSY(0), BUSY(1)); fetched_idle = fetched == NEVER;
+                fetched = (fetched_idle -> MAX(PUBLISHED(0), PUBLISHED(1)) : fetched) }
+    :: d_step { pending && position >= bar -> pending = false;
+                watermark = MAX(watermark, fetched); idle = fetched_idle; fetched = 0; bar = 0 }
+    :: d_step { position < end -> waiting = waiting | 1 << log[position]; position++; idle = false;
+                find_first() }
+    :: d_step { first != NEVER && DUE ->
+                assert(KEY(first) > last && !(done >> first & 1));
+                last = KEY(first); done = done | 1 << first; waiting = waiting & ~(1 << first);
+                find_first() }
+    :: d_step { c_position != position || c_watermark != watermark || c_done != done ->
+                c_position = position; c_watermark = watermark; c_done = done; c_last = last;
+                c_waiting = waiting; block = (waiting == 0 -> 0 : block | waiting) }
+    :: d_step { crashes == 0 -> crashes++; pending = false; idle = false;
+                position = c_position; watermark = c_watermark; done = c_done; last = c_last;
+                waiting = 0;
+#ifndef MEMORY
+                for (i : 0 .. 3) {
+                    if
+#ifdef NOLAST
+                    :: block >> i & 1 ->
+#else
+                    :: (block >> i & 1) && KEY(i) > last ->
+#endif
+                       waiting = waiting | 1 << i
+                    :: else
+                    fi
+                }
+#endif
+                find_first() }
+    /* --until-end sees the committed offsets and their metadata. */
+    :: d_step { c_position == 4 && c_watermark >= MAX(PUBLISHED(0), PUBLISHED(1)) && !ENTRY ->
+                assert(c_done == 15); ended = true }
+       break
+    od
+}
+#endif
+
+#ifdef DELAY
+byte watermark;     /* Record t has the timestamp t, and comes when the watermark is t. */
+byte reported;      /* The first node has forwarded the records before this one. */
+byte closed;        /* Window w holds the timestamp w. Those before this one are closed. */
+byte extra, bound;
+byte exact_from = NEVER; /* From this timestamp on nothing may be late. */
+
+#define STREAM_TIME(time) MAX(((time) > extra -> (time) - extra : 0), bound)
+#define RESULT_DUE (reported + DELAY + 1 <= watermark)
+
+active proctype task()
+{
+end:
+    do
+    :: d_step { watermark < 8 && !RESULT_DUE && closed >= STREAM_TIME(watermark) -> watermark++ }
+    /* Timers run in order of their due times, and of equal ones the upstream node's first. */
+    :: d_step { RESULT_DUE && (closed >= bound || reported + DELAY <= closed) && reported + DELAY <= closed + extra ->
+                if
+                :: reported + 1 <= STREAM_TIME(reported + DELAY) -> assert(reported < exact_from)
+                :: else -> assert(reported >= closed)
+                fi;
+                reported++ }
+    :: d_step { closed < STREAM_TIME(watermark) && (!RESULT_DUE || closed < bound || closed + extra < reported + DELAY) ->
+                closed++ }
+    :: d_step { exact_from == NEVER ->
+#ifndef NOBOUND
+                bound = watermark;
+#endif
+#ifndef NOGRACE
+                extra = DELAY;
+#endif
+                exact_from = watermark }
+    od
+}
+#endif
