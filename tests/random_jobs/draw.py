@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Draws a job, node by node. A job is plain data: its "topology", and the "records" of each source.
+
+Only what the manual determines is drawn. For that each output has the facts of a `Flow`, and each node gets the `by`, `grace`
+and `order` that the manual asks for, often exactly. The oracle then sees the node, and refuses it if the records leave a choice.
+"""
+import copy
+import dataclasses
+import random
+
+import data
+import draw_nodes
+from draw_nodes import Flow
+from oracle import Oracle
+from results import Undetermined
+
+MOST_RESULTS = 800
+
+
+class Drawing:
+    """A job that is being drawn."""
+
+    def __init__(self, seed):
+        self.random = random.Random(f"job {seed}")
+        self.data = data.Data(self.random)
+        self.topology = {"sources": {}, "repartitions": {}, "operators": {}, "sinks": {}}
+        self.job = {"topology": self.topology, "records": {}}
+        self.oracle = Oracle(self.job)
+        self.flows = []
+        self.name_count = 0
+
+    def chance(self, probability):
+        return self.random.random() < probability
+
+    def add(self, section, definition):
+        self.name_count += 1
+        name = f"{section[0]}{self.name_count}"
+        self.topology[section][name] = definition
+        return name
+
+    # ---- Inputs ----
+
+    def source(self, records, **facts):
+        name = self.add("sources", {})
+        self.topology["sources"][name]["topic"] = name
+        self.job["records"][name] = records
+        return Flow(name, data.FIELDS, **facts)
+
+    def stream(self):
+        """Mostly the newest stream, so that jobs grow deep."""
+        streams = [flow for flow in self.flows if not flow.is_table]
+        if streams and self.chance(0.85):
+            return streams[-1] if self.chance(0.6) else self.random.choice(streams)
+        keyed = self.chance(0.4)
+        flow = self.source(self.data.stream(keyed), placement="hashed" if keyed else "scattered",
+                           disorder_ms=self.data.disorder_ms, in_time_order=self.data.disorder_ms == 0)
+        if self.chance(0.5):
+            self.topology["sources"][flow.name]["timestamp"] = "t"
+        self.flows.append(flow)
+        return flow
+
+    def streams(self):
+        """One stream, or two that are merged."""
+        one = self.stream()
+        if self.chance(0.85):
+            return one
+        other = self.stream()
+        shared = {name: kind for name, kind in one.fields.items() if other.fields.get(name) == kind}
+        if one.name == other.name or not shared or one.own_width or other.own_width:
+            return one
+        delay_ms, disorder_ms = max(one.delay_ms, other.delay_ms), max(one.disorder_ms, other.disorder_ms)
+        return Flow([one.name, other.name], shared, placement="hashed" if one.placement == other.placement == "hashed"
+                    else "scattered", disorder_ms=disorder_ms, delay_ms=delay_ms, in_time_order=delay_ms + disorder_ms == 0)
+
+    def table(self):
+        tables = [flow for flow in self.flows if flow.is_table]
+        if tables and self.chance(0.7):
+            return self.random.choice(tables)
+        if "order" in draw_nodes.LANDED and self.chance(0.5) and (flow := self.rekeyed_stream()):
+            return flow
+        return self.source(self.data.table(), is_table=True, placement="hashed")
+
+    def rekeyed_stream(self):
+        """A table whose row is the last record of a stream with that new key."""
+        flow = self.stream()
+        field = self.field(flow, "group")
+        if field is None or flow.disorder_ms or flow.delay_ms:
+            return None
+        statement = f"SELECT {field} AS key FROM record WHERE {field} <> ''"
+        name = self.add("operators", {"use": "sql", "from": flow.name, "params": {"select": statement}})
+        return Flow(self.add("repartitions", {"from": name}), flow.fields, is_table=True, placement="hashed")
+
+    # ---- Expressions ----
+
+    def field(self, flow, *kinds):
+        names = [name for name, kind in flow.fields.items() if kind in kinds]
+        return self.random.choice(names) if names else None
+
+    def integer(self, flow):
+        one, other = self.field(flow, "integer") or "1", self.field(flow, "integer") or "2"
+        return self.random.choice((one, one, f"{one} % 7 + {other} % 5", f"coalesce({one}, 0) % 100 * 3"))
+
+    def condition(self, flow):
+        number, text = self.field(flow, "integer") or "1", self.field(flow, "text", "group") or "key"
+        return self.random.choice((f"{number} % 4 <> 1", f"{number} > 1", f"{text} IS NOT NULL", f"{text} < 'p'",
+                                   f"{number} % 2 = 0 OR {text} <> 'oak'"))
+
+    def grouping(self, flow):
+        group, number = self.field(flow, "group") or "key", f"{self.field(flow, 'integer') or 1} % 3"
+        return self.random.choice((group, group, group, "key", number, [group, number], "'all'"))
+
+    # ---- Nodes ----
+
+    def add_clauses(self, node, flow):
+        """Draws `having` and `select`, and returns the flow after them."""
+        is_table_of_ranks = flow.is_table and node["use"] == "aggregate" and "rank" in flow.fields
+        if self.chance(0.15) and not is_table_of_ranks:
+            node.setdefault("having", self.condition(flow))
+        if self.chance(0.75):
+            return flow
+        names = self.random.sample(list(flow.fields), min(len(flow.fields), 4))
+        node["select"] = [f"{name} AS f{i}" for i, name in enumerate(names)] + [f"{self.integer(flow)} AS computed"]
+        fields = {f"f{i}": flow.fields[name] for i, name in enumerate(names)}
+        return dataclasses.replace(flow, fields=fields | {"computed": "integer"})
+
+    def try_node(self):
+        """A node that is refused stays in the topology, until `prune` finds that nothing reads it."""
+        (draw_node,) = self.random.choices(list(draw_nodes.WEIGHTS), draw_nodes.WEIGHTS.values())
+        node, flow = draw_node(self)
+        flow = dataclasses.replace(self.add_clauses(node, flow), name=self.add("operators", node))
+        try:
+            if not 0 < len(self.oracle.output(flow.name)) <= MOST_RESULTS:
+                return None
+        except Undetermined:
+            return None
+        self.flows.append(flow)
+        return flow.name
+
+
+def feeds_of(node):
+    feeds = node.get("from", [])
+    return [feeds] if isinstance(feeds, str) else list(feeds.values() if isinstance(feeds, dict) else feeds)
+
+
+def prune(job, names):
+    """A copy of the job with a sink for each of these nodes, and only what they need."""
+    topology = job["topology"]
+    nodes = topology["sources"] | topology["repartitions"] | topology["operators"]
+    needed = list(names)
+    for name in needed:
+        needed += [feed for feed in feeds_of(nodes[name]) if feed not in needed]
+    kept = {section: {name: copy.deepcopy(node) for name, node in topology[section].items() if name in needed}
+            for section in ("sources", "repartitions", "operators")}
+    kept["sinks"] = {f"to_{name}": {"topic": f"from_{name}", "from": name} for name in names}
+    return {"topology": kept, "records": {name: job["records"][name] for name in kept["sources"]}}
+
+
+def draw_job(seed):
+    drawing = Drawing(seed)
+    count, names = drawing.random.choice((1, 2, 2, 3, 3, 4, 5)), []
+    while len(names) < count:
+        names += filter(None, [drawing.try_node()])
+    job = prune(drawing.job, names)
+    read = {feed for section in ("repartitions", "operators") for node in job["topology"][section].values()
+            for feed in feeds_of(node)}
+    return prune(job, [name for name in names if name not in read or drawing.chance(0.3)])

@@ -1,0 +1,283 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The kinds of nodes that jobs are made of. Each function takes the `Drawing`, and returns a node and the flow of its results."""
+import dataclasses
+import os
+from dataclasses import replace
+
+from data import DAY_MS
+
+LANDED = set(os.environ.get("LANDED", "").split(","))
+
+
+@dataclasses.dataclass(frozen=True)
+class Flow:
+    """What is known of an output without a look at its records."""
+    name: str | list[str]
+    fields: dict[str, str]  # The kind of each field, by its path.
+    is_table: bool = False
+    # "hashed": each key is where murmur2 puts it. "together": each key is in one task. Else "scattered".
+    placement: str = "scattered"
+    own_width: bool = False  # It has another number of tasks than the sources have partitions.
+    disorder_ms: int = 0  # How far the data leave timestamps behind the watermark. The next node's `grace` must cover it.
+    delay_ms: int = 0  # How far the job does so. The next node waits for that by itself.
+    in_time_order: bool = False  # A node that needs order gets it by timestamp, without a duration in `order`.
+
+
+def ms(duration_ms):
+    return f"{duration_ms}ms"
+
+
+# ---- What the manual asks of a node ----
+
+def keyed_node(drawing, use, flow, params):
+    """A node with one input and state per key. It gets `by` where it must, and mostly where it need not."""
+    node = {"use": use, "from": flow.name, "params": params}
+    if drawing.chance(0.2):
+        node["where"] = drawing.condition(flow)
+    if flow.placement != "scattered" and drawing.chance(0.25):
+        return node, flow
+    node["by"] = drawing.grouping(flow)
+    if drawing.chance(0.1):
+        node["partitions"] = drawing.random.randint(1, 5)
+    return node, replace(flow, placement="hashed", own_width="partitions" in node)
+
+
+def grace_ms(drawing, *flows):
+    if "grace" not in LANDED:
+        return max(max(flow.disorder_ms, flow.delay_ms) for flow in flows)
+    return max(flow.disorder_ms for flow in flows) + drawing.data.duration_ms(0, 0, 0, 1, 15)
+
+
+def ordered(drawing, node, flow, has_timers=False):
+    """Gives a node that needs order its records by timestamp."""
+    if flow.in_time_order and not (has_timers and flow.delay_ms) and drawing.chance(0.8):
+        return flow
+    wait_ms = max(flow.disorder_ms, flow.delay_ms) + drawing.data.duration_ms(0, 0, 0, 5)
+    node["order"] = ms(wait_ms) if wait_ms else "time"
+    return replace(flow, disorder_ms=0, delay_ms=wait_ms, in_time_order=wait_ms == 0)
+
+
+# ---- sql, sql_keyed and distinct ----
+
+def stateless(drawing):
+    flow = drawing.streams()
+    key = drawing.field(flow, "group") if drawing.chance(0.4) else None
+    statement = f"SELECT {key} AS key FROM record" if key else f"SELECT * FROM record WHERE {drawing.condition(flow)}"
+    node = {"use": "sql", "from": flow.name, "params": {"select": statement}}
+    return node, replace(flow, placement="scattered") if key else flow
+
+
+def filtered_table(drawing):
+    flow = drawing.table()
+    statement = f"SELECT * FROM record WHERE {drawing.condition(flow)}"
+    return {"use": "sql", "from": flow.name, "params": {"select": statement, "table": True}}, flow
+
+
+def record_before(drawing):
+    flow = drawing.streams()
+    number, group = drawing.integer(flow), drawing.field(flow, "group") or "key"
+    state = drawing.random.choice((number, f"(coalesce(state, 0) * 31 + coalesce({number}, 0)) % 1009", "timestamp"))
+    condition = drawing.random.choice(("", "", " WHERE state > before"))
+    params = {"state": state, "select": f"SELECT state AS now, before AS was, {group} AS g FROM record{condition}"}
+    node, flow = keyed_node(drawing, "sql_keyed", flow, params)
+    return node, replace(ordered(drawing, node, flow), fields={"now": "integer", "was": "integer", "g": "group"})
+
+
+def silence(drawing):
+    """A state that ends some time after its last record, or after its first."""
+    params = {"state": drawing.random.choice(("timestamp", "coalesce(state, timestamp)")),
+              "until": f"state + {drawing.data.duration_ms(2, 5, 12, 30)}", "end": "SELECT state AS since FROM record",
+              "select": drawing.random.choice(("", "", "SELECT before AS since FROM record"))}
+    node, flow = keyed_node(drawing, "sql_keyed", drawing.streams(), params)
+    return node, replace(ordered(drawing, node, flow, has_timers=True), fields={"since": "integer"})
+
+
+def distinct(drawing):
+    params = {"ttl": ms(drawing.data.duration_ms(3, 10, 40))} if drawing.chance(0.6) else {}
+    node, flow = keyed_node(drawing, "distinct", drawing.streams(), params)
+    return node, ordered(drawing, node, flow, has_timers=True)
+
+
+# ---- aggregate ----
+
+# A column, the kinds of field that it takes, and the kind of its result. None stands for the kind of the field.
+NUMBERS, SHORT, SCALARS = ("integer", "number"), ("integer", "text"), ("integer", "number", "text", "group")
+SUMS = [("count({})", SCALARS, "integer"), ("sum({})", NUMBERS, None), ("avg({})", NUMBERS, "number")]
+EXTREMES = [("min({})", NUMBERS, None), ("max({})", NUMBERS, None), ("min_text({})", ("text", "group"), None),
+            ("max_text({})", ("text", "group"), None), ("count(DISTINCT {})", SCALARS, "integer")]
+OF_EVENTS = [("first({})", SCALARS, None), ("last({})", SCALARS, None), ("top({}, 3)", NUMBERS, "list")]
+LISTS = [("list({})", SHORT, "list"), ("set({})", SHORT, "list")]
+BY_ARRIVAL = [("earliest({})", SCALARS, None), ("latest({})", SCALARS, None)]
+PERCENTILES = [("median({})", NUMBERS, "number"), ("percentile({}, 0.95)", NUMBERS, "number"),
+               ("percentile({}, 0.3)", NUMBERS, "number")]
+
+
+def add_columns(drawing, node, flow, choices):
+    """Returns the fields that the columns give."""
+    columns, fields = ["count(*) AS records"], {"records": "integer"}
+    for i in range(drawing.random.randint(1, 3)):
+        text, kinds, kind = drawing.random.choice(choices)
+        if field := drawing.field(flow, *kinds):
+            argument = f"{field} % 10 + 1" if flow.fields[field] == "integer" and drawing.chance(0.2) else field
+            condition = f" FILTER (WHERE {drawing.condition(flow)})" if drawing.chance(0.15) else ""
+            columns.append(f"{text.format(argument)}{condition} AS c{i}")
+            fields[f"c{i}"] = kind or flow.fields[field]
+    node["params"]["columns"] = columns
+    return fields
+
+
+def rank_column(drawing, flow, function):
+    x, y = drawing.field(flow, *NUMBERS) or "1", drawing.field(flow, "integer") or "1"
+    return f"{function}({x}, {drawing.random.randint(1, 3)}, coalesce({y}, 0)) AS ranked"
+
+
+def draw_shape(drawing):
+    """The parameters of a window, and how long after its last timestamp it closes, apart from `grace`."""
+    random, duration_ms = drawing.random, drawing.data.duration_ms
+    shape = random.choice(("tumbling", "tumbling", "hopping", "session"))
+    if shape == "session":
+        gap_ms = duration_ms(1, 3, 8, 20)
+        return {"window": shape, "gap": ms(gap_ms)}, gap_ms
+    if shape == "tumbling" and drawing.data.unit_ms >= DAY_MS // 4 and drawing.chance(0.6):
+        return {"window": shape, "size": random.choice(("1d", "1mo", "3mo") if "months" in LANDED else ("1d",)),
+                "time_zone": random.choice(("UTC", "Europe/Berlin", "America/New_York"))}, 0
+    step_ms = duration_ms(2, 5, 10, 30)
+    params = {"window": shape, "size": ms(step_ms)}
+    if shape == "hopping":
+        params |= {"advance": ms(step_ms), "size": ms(step_ms * random.randint(2, 4))}
+    if drawing.chance(0.2):
+        params["offset"] = ms(drawing.data.unit_ms)
+    if "fill" in LANDED and drawing.chance(0.2):
+        params["fill"] = ms(step_ms * random.randint(1, 3))
+    return params, 0
+
+
+def window(drawing):
+    params, gap_ms = draw_shape(drawing)
+    node, flow = keyed_node(drawing, "aggregate", drawing.streams(), params)
+    waits_ms = grace_ms(drawing, flow)
+    params["grace"] = ms(waits_ms)
+    choices = SUMS + EXTREMES + OF_EVENTS
+    if "order" in LANDED and drawing.chance(0.25):
+        flow = ordered(drawing, node, flow)
+        choices = LISTS + (BY_ARRIVAL if params["window"] == "tumbling" else [])
+    bounds = {"window_start": "integer", "window_end": "integer"}
+    if "fill" not in params and drawing.chance(0.12):
+        params |= {"emit": "update", "window_key": True}
+        fields = add_columns(drawing, node, flow, [choice for choice in choices if "DISTINCT" not in choice[0]])
+        return node, replace(flow, fields=bounds | fields, is_table=True, placement="together")
+    fields = add_columns(drawing, node, flow, choices + (PERCENTILES if "percentiles" in LANDED else []))
+    if "ranks" in LANDED and drawing.chance(0.2):
+        params["columns"].append(rank_column(drawing, flow, drawing.random.choice(("row_number", "rank"))))
+        fields |= {"ranked": "integer", "rank": "integer"}
+    elif drawing.chance(0.1):
+        # A result that fails is lost alone, and its timer is undone.
+        node |= {"having": "CASE WHEN records % 3 = 2 THEN json('{') ELSE 1 END", "on_error": "skip"}
+    return node, replace(flow, fields=bounds | fields, disorder_ms=0, delay_ms=max(flow.delay_ms, waits_ms) + gap_ms,
+                         in_time_order=True)
+
+
+def sliding(drawing):
+    params = {"window": "sliding", "size": ms(drawing.data.duration_ms(1, 5, 12, 40))}
+    node, flow = keyed_node(drawing, "aggregate", drawing.streams(), params)
+    waits_ms = grace_ms(drawing, flow)
+    params["grace"] = ms(waits_ms)
+    delay_ms = max(flow.delay_ms, waits_ms)
+    return node, replace(flow, fields=add_columns(drawing, node, flow, SUMS + EXTREMES + LISTS), disorder_ms=0,
+                         delay_ms=delay_ms, in_time_order=delay_ms == 0)
+
+
+def running_totals(drawing):
+    node, flow = keyed_node(drawing, "aggregate", drawing.streams(), {})
+    if "ranks" in LANDED and drawing.chance(0.2):
+        node["params"]["columns"] = [rank_column(drawing, flow, "row_number")]
+        return node, replace(flow, fields={"ranked": "integer", "rank": "integer"}, is_table=True, placement="together")
+    choices = SUMS + EXTREMES + OF_EVENTS
+    if "order" in LANDED and drawing.chance(0.5):
+        flow, choices = ordered(drawing, node, flow), LISTS + BY_ARRIVAL
+    return node, replace(flow, fields=add_columns(drawing, node, flow, choices), is_table=True)
+
+
+def totals_of_rows(drawing):
+    flow = drawing.table()
+    node = {"use": "aggregate", "from": flow.name, "by": drawing.grouping(flow), "params": {"table": True}}
+    if drawing.chance(0.2):
+        node["where"] = drawing.condition(flow)
+    fields = add_columns(drawing, node, flow, SUMS + (EXTREMES + LISTS if "rows" in LANDED else []))
+    return node, replace(flow, fields=fields, placement="hashed", own_width=False)
+
+
+# ---- Joins ----
+
+def join_node(drawing, use, left, right, params, keys):
+    """`keys` has the join key of each side that may be regrouped."""
+    node = {"use": use, "from": {"left": left.name, "right": right.name}, "params": params}
+    flows = {"left": left, "right": right}
+    by = {side: key for side, key in keys.items()
+          if key != "key" or flows[side].placement != "hashed" or flows[side].own_width or drawing.chance(0.6)}
+    fields = {f"{side}.{name}": kind for side, flow in flows.items() for name, kind in flow.fields.items()}
+    return node | ({"by": by} if by else {}), fields
+
+
+def join_key(drawing, flow):
+    return drawing.random.choice((drawing.field(flow, "group") or "key", "key"))
+
+
+def broadcast(drawing, flow):
+    return replace(flow, name=drawing.add("repartitions", {"from": flow.name, "partition": "all", "idle": "2s"}))
+
+
+def join_streams(drawing):
+    left, right = drawing.stream(), drawing.stream()
+    before_ms, after_ms = drawing.data.duration_ms(0, 0, 2, 7), drawing.data.duration_ms(0, 2, 7, 15)
+    waits_ms = grace_ms(drawing, left, right)
+    kind = drawing.random.choice(("inner", "left", "left", "outer"))
+    params = {"type": kind, "before": ms(before_ms), "after": ms(after_ms), "grace": ms(waits_ms)}
+    node, fields = join_node(drawing, "join_streams", left, right, params,
+                             {"left": join_key(drawing, left), "right": join_key(drawing, right)})
+    if drawing.chance(0.3):
+        node["where"] = {"left": drawing.condition(left), "right": drawing.condition(right)}
+    delay_ms, disorder_ms = max(left.delay_ms, right.delay_ms), max(left.disorder_ms, right.disorder_ms)
+    if kind != "inner":
+        delay_ms, disorder_ms = max(delay_ms, waits_ms) + max(after_ms, before_ms if kind == "outer" else 0), 0
+    # A record with a null or empty key is reported in the task that it came to.
+    return node, Flow("", fields, placement="hashed" if kind == "inner" else "scattered", disorder_ms=disorder_ms,
+                      delay_ms=delay_ms, in_time_order=delay_ms + disorder_ms == 0)
+
+
+def join_table(drawing):
+    """The table has a source of its own, since a task cannot wait for a table that it regroups itself."""
+    left = drawing.stream()
+    params = {"type": drawing.random.choice(("inner", "left"))}
+    extra_ms = 0
+    if drawing.chance(0.6):
+        history_ms = max(grace_ms(drawing, left), 1)
+        params["history"], extra_ms = ms(history_ms), max(left.delay_ms - history_ms, 0)
+    right = drawing.source(drawing.data.table() if "history" in params else drawing.data.loaded_table(), placement="hashed")
+    keys, flow = {"left": join_key(drawing, left), "right": "key"}, replace(left, own_width=False, placement="scattered")
+    if "history" not in params and drawing.chance(0.3) and (field := drawing.field(left, "group")):
+        params["key"], right, keys, flow = field, broadcast(drawing, right), {}, left
+    if "grace" in LANDED and drawing.chance(0.25):
+        wait_ms = drawing.data.duration_ms(1, 10)
+        params["wait"] = ms(wait_ms)
+        flow = replace(flow, delay_ms=max(left.delay_ms, extra_ms + wait_ms), in_time_order=False)
+    node, fields = join_node(drawing, "join_table", left, right, params, keys)
+    return node, replace(flow, fields=fields)
+
+
+def join_tables(drawing):
+    left, right = drawing.table(), drawing.table()
+    params = {"type": drawing.random.choice(("inner", "left", "outer"))}
+    keys, flow = {"left": "key", "right": "key"}, Flow("", {}, is_table=True, placement="hashed")
+    if params["type"] != "outer" and not left.own_width and drawing.chance(0.4) and (field := drawing.field(left, "group")):
+        params["key"], right, keys, flow = field, broadcast(drawing, right), {}, left
+    node, fields = join_node(drawing, "join_tables", left, right, params, keys)
+    return node, replace(flow, fields=fields)
+
+
+WEIGHTS = {stateless: 2, filtered_table: 0.5, window: 7, running_totals: 2, totals_of_rows: 2,
+           join_streams: 4, join_table: 2, join_tables: 1.5}
+if "order" in LANDED:
+    WEIGHTS |= {record_before: 3, silence: 3, distinct: 2}
+if "sliding" in LANDED:
+    WEIGHTS |= {sliding: 2}

@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Computes the results of a job as a batch, by the manual. It knows no partition, no watermark and no `grace`.
+
+Each operator is a function of its parameters and of all records of its inputs.
+"""
+import sqlite3
+
+from expressions import evaluate, key_text, parse, project, query
+from oracle_aggregate import aggregate
+from results import Record, Table, Undetermined, as_table, by_key, in_order, milliseconds, need_keys
+
+
+def sql(params, records):
+    results = [row for record in records for row in query(params["select"], record)]
+    return Table(results) if params.get("table") else results
+
+
+def sql_keyed(params, records):
+    need_keys(records)
+    results = []
+    for key, group in by_key(records).items():
+        state = end_ms = None
+        for record in [*in_order(group), None]:
+            if end_ms is not None and (record is None or end_ms <= record.timestamp):
+                results += query(params.get("end"), Record(key, None, end_ms), state=state)
+                state = None
+            if record is not None:
+                before, state = state, evaluate(params["state"], record, state=state)
+                results += query(params["select"], record, state=state, before=before)
+                end_ms = evaluate(params["until"], record, state=state) if "until" in params else None
+    return results
+
+
+def distinct(params, records):
+    need_keys(records)
+    ttl_ms = milliseconds(params.get("ttl", "0ms"))
+    results = []
+    for group in by_key(records).values():
+        passed = None
+        for record in in_order(group):
+            if passed is None or (ttl_ms and record.timestamp >= passed.timestamp + ttl_ms):
+                results.append(passed := record)
+    return results
+
+
+def joined(left, right):
+    sides = [side for side in (left, right) if side is not None]
+    return Record(sides[0].key, {"left": left and left.value, "right": right and right.value},
+                  max(side.timestamp or 0 for side in sides))
+
+
+def join_streams(params, left, right):
+    before_ms, after_ms = milliseconds(params["before"]), milliseconds(params["after"])
+    pairs = [(i, j) for i, one in enumerate(left) if one.key for j, other in enumerate(right)
+             if one.key == other.key and -before_ms <= other.timestamp - one.timestamp <= after_ms]
+    results = [joined(left[i], right[j]) for i, j in pairs]
+    if params["type"] != "inner":
+        results += [joined(left[i], None) for i in sorted(set(range(len(left))) - {i for i, _ in pairs})]
+    if params["type"] == "outer":
+        results += [joined(None, right[j]) for j in sorted(set(range(len(right))) - {j for _, j in pairs})]
+    return results
+
+
+def partner_key(params, record):
+    return key_text(evaluate(params["key"], record)) if "key" in params else record.key
+
+
+def join_table(params, left, right):
+    """Without `history`, the table must be complete before the first run."""
+    versions = {key: in_order(group) for key, group in by_key(right).items()}
+    results = []
+    for record in left:
+        rows = [row.value for row in versions.get(partner_key(params, record), [])
+                if "history" not in params or row.timestamp <= record.timestamp]
+        row = rows[-1] if rows else None
+        if row is not None or params["type"] == "left":
+            results.append(record._replace(value={"left": record.value, "right": row}))
+    return results
+
+
+def join_tables(params, left, right):
+    rows = {row.key: row for row in right}
+    pairs = [(row, rows.get(partner_key(params, row))) for row in left]
+    if params["type"] == "outer":
+        pairs += [(None, rows[key]) for key in sorted(rows.keys() - {row.key for row in left})]
+    return Table(joined(*pair) for pair in pairs if params["type"] != "inner" or None not in pair)
+
+
+OPERATORS = {function.__name__: function
+             for function in (aggregate, distinct, join_streams, join_table, join_tables, sql, sql_keyed)}
+
+
+def regrouped(record, by, on_join):
+    if by == "key":
+        return record
+    if isinstance(by, list):
+        items = [evaluate(item, record) for item in by]
+        return record._replace(key=None if on_join and None in items else key_text(items))
+    key = key_text(evaluate(by, record))
+    return record._replace(key="null" if key is None and not on_join else key)
+
+
+def passes(node, result):
+    try:
+        return "having" not in node or evaluate(node["having"], result)
+    except sqlite3.Error:
+        assert node["on_error"] == "skip"
+        return False
+
+
+class Oracle:
+    def __init__(self, job):
+        self.job = job
+        self.outputs = {}
+
+    def output(self, name):
+        """All that the source, repartition or operator of this name gives. Undetermined: the job has no single result."""
+        if name not in self.outputs:
+            topology = self.job["topology"]
+            if name in topology["sources"]:
+                self.outputs[name] = [Record(record["key"], parse(record["value"]), record["timestamp_ms"])
+                                      for record in self.job["records"][name]]
+            elif name in topology["repartitions"]:
+                self.outputs[name] = self.output(topology["repartitions"][name]["from"])
+            else:
+                self.outputs[name] = self.compute(topology["operators"][name])
+        return self.outputs[name]
+
+    def input(self, node, side):
+        """What the operator gets after `where` and `by`. `side` is None unless it is a join."""
+        feeds, where, by = (node.get(clause, {}).get(side) if side else node.get(clause) for clause in ("from", "where", "by"))
+        records = self.output(feeds) if isinstance(feeds, str) else [record for feed in feeds for record in self.output(feed)]
+        if node["params"].get("table") or node["use"] == "join_tables":
+            records = as_table(records)
+        if where:
+            records = [record for record in records if evaluate(where, record)]
+        return [regrouped(record, by, side is not None) for record in records] if by else records
+
+    def compute(self, node):
+        sides = ("left", "right") if isinstance(node["from"], dict) else (None,)
+        results = OPERATORS[node["use"]](node["params"], *(self.input(node, side) for side in sides))
+        kept = [project(node.get("select", ["*"]), result) for result in results if passes(node, result)]
+        return Table(kept, None if "having" in node else results.updates) if isinstance(results, Table) else kept
+
+
+def expected(job):
+    """The results of each sink's topic."""
+    oracle = Oracle(job)
+    return {sink["topic"]: oracle.output(sink["from"]) for sink in job["topology"]["sinks"].values()}
+
+
+def is_determined(job):
+    try:
+        expected(job)
+    except Undetermined:
+        return False
+    return True

@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The oracle's `aggregate`: it puts the records of each key into windows, and computes the columns with exact fractions."""
+import collections
+import datetime
+import functools
+import json
+import math
+import re
+import zoneinfo
+from decimal import Decimal
+from fractions import Fraction
+
+from expressions import evaluate, split
+from results import Record, Table, Undetermined, by_key, in_order, milliseconds
+
+LIST_LIMIT = 1000
+RANKS = ("row_number", "rank")
+COLUMN = re.compile(r"(\w+)\((DISTINCT )?(.*?)\)(?: FILTER \(WHERE (.*)\))? AS (\w+)")
+Column = collections.namedtuple("Column", "function arguments condition name")
+
+
+@functools.lru_cache(maxsize=1000)
+def parse_column(text):
+    function, is_distinct, arguments, condition, name = COLUMN.fullmatch(text).groups()
+    return Column("count_distinct" if is_distinct else function, split(arguments), condition, name)
+
+
+def rounded(number):
+    """To 9 places, half to even."""
+    number = round(Fraction(number), 9)
+    return int(number) if number.denominator == 1 else Decimal(number.numerator) / number.denominator
+
+
+def percentile(numbers, fraction):
+    numbers = sorted(numbers)
+    place = fraction * (len(numbers) - 1)
+    below, above = numbers[math.floor(place)], numbers[math.ceil(place)]
+    return below + (above - below) * (place - math.floor(place))
+
+
+def items_of(column, records):
+    """The records that count for the column, each with its argument as the value."""
+    records = [record for record in records if not column.condition or evaluate(column.condition, record)]
+    if column.arguments == ["*"]:
+        return records
+    items = (record._replace(value=evaluate(column.arguments[0], record)) for record in records)
+    return [item for item in items if item.value is not None]
+
+
+def ranking(column, records):
+    """Triples of x, timestamp and y, the largest x first."""
+    x, _, y = column.arguments
+    triples = [(Fraction(evaluate(x, record)), record.timestamp, evaluate(y, record))
+               for record in records if evaluate(x, record) is not None]
+    if any(triple[2] is None for triple in triples):
+        raise Undetermined("a ranked record without y")
+    return sorted(triples, key=lambda triple: (-triple[0], triple[1], json.dumps(triple[2])))
+
+
+def ranks(column, records):
+    """Pairs of rank and y."""
+    triples = ranking(column, records)
+    numbers = [x for x, _, _ in triples]
+    places = [1 + (numbers.index(x) if column.function == "rank" else i) for i, x in enumerate(numbers)]
+    return [(place, triple[2]) for place, triple in zip(places, triples, strict=True) if place <= int(column.arguments[1])]
+
+
+OF_NUMBERS = {"sum": sum, "min": min, "max": max, "avg": lambda numbers: sum(numbers) / len(numbers),
+              "median": lambda numbers: percentile(numbers, Fraction(1, 2))}
+
+
+def compute(column, records, of_rows):
+    """`of_rows`: lists are sorted by value, as those of tables and sliding windows are."""
+    function, items = column.function, items_of(column, records)
+    values = [item.value for item in items]
+    if function in ("count", "count_distinct"):
+        return len(values if function == "count" else set(values))
+    if not values:
+        return None
+    if function in OF_NUMBERS:
+        return rounded(OF_NUMBERS[function]([Fraction(value) for value in values]))
+    if function == "percentile":
+        return rounded(percentile(map(Fraction, values), Fraction(column.arguments[1])))
+    if function == "top":
+        return [rounded(number) for number in sorted(map(Fraction, values), reverse=True)[:int(column.arguments[1])]]
+    if function in ("min_text", "max_text"):
+        return (min if function == "min_text" else max)(values, key=str.encode)
+    if function in ("first", "earliest", "last", "latest"):
+        edge_ms = (min if function in ("first", "earliest") else max)(item.timestamp for item in items)
+        return in_order(item for item in items if item.timestamp == edge_ms)[0].value
+    if len(values) > LIST_LIMIT:
+        raise Undetermined("a list that is cut")
+    values = sorted(values) if of_rows else [item.value for item in in_order(items)]
+    return {"list": values, "set": list(dict.fromkeys(values))}[function]
+
+
+def calendar_window(params, timestamp_ms):
+    zone = zoneinfo.ZoneInfo(params["time_zone"])
+    day = datetime.datetime.fromtimestamp(timestamp_ms // 1000, zone).replace(hour=0, minute=0, second=0, fold=0)
+    if params["size"] == "1d":
+        bounds = (day, day + datetime.timedelta(days=1))
+    else:
+        size = int(params["size"].removesuffix("mo"))
+        first = ((day.year - 1970) * 12 + day.month - 1) // size * size
+        bounds = (day.replace(year=1970 + month // 12, month=month % 12 + 1, day=1) for month in (first, first + size))
+    return tuple(int(bound.timestamp()) * 1000 for bound in bounds)
+
+
+def sessions(params, records):
+    groups = []
+    for record in sorted(records, key=lambda record: record.timestamp):
+        if not groups or record.timestamp - groups[-1][-1].timestamp > milliseconds(params["gap"]):
+            groups.append([])
+        groups[-1].append(record)
+    return {(group[0].timestamp, group[-1].timestamp + 1): group for group in groups}
+
+
+def windows(params, records):
+    """The records of one key, by the start and end of their windows."""
+    if params["window"] == "session":
+        return sessions(params, records)
+    found = collections.defaultdict(list)
+    if "time_zone" in params:
+        for record in records:
+            found[calendar_window(params, record.timestamp)].append(record)
+        return found
+    size, offset, fill = (milliseconds(params.get(name, "0ms")) for name in ("size", "offset", "fill"))
+    step = milliseconds(params.get("advance", params["size"]))
+    for record in records:
+        last = record.timestamp - (record.timestamp - offset) % step
+        for start in range(last - size + step, last + fill + 1, step):
+            found[start, start + size] += [record] if start <= last else []
+    return found
+
+
+def values_of(columns, records, of_rows=False):
+    """The values that a window or a group gives: one, or one for each rank."""
+    plain = {column.name: compute(column, records, of_rows) for column in columns if column.function not in RANKS}
+    for column in columns:
+        if column.function in RANKS:
+            return [plain | {column.name: y, "rank": place} for place, y in ranks(column, records)]
+    return [plain]
+
+
+def results_of(params, key, records):
+    columns = [parse_column(text) for text in params["columns"]]
+    if "window" not in params:
+        return [Record(f"{key}#{value['rank']}" if "rank" in value else key, value, None)
+                for value in values_of(columns, records, params.get("table"))]
+    if params["window"] == "sliding":
+        records, size = in_order(records), milliseconds(params["size"])
+        return [record._replace(value=value) for i, record in enumerate(records) for value in
+                values_of(columns, [one for one in records[:i + 1] if one.timestamp > record.timestamp - size], True)]
+    return [Record(f"{key}@{start}" if params.get("window_key") else key,
+                   {"window_start": start, "window_end": end} | value, end - 1)
+            for (start, end), group in windows(params, records).items() for value in values_of(columns, group)]
+
+
+def aggregate(params, records):
+    if any(record.key is None for record in records):
+        raise Undetermined("a null key")
+    results = [result for key, group in by_key(records).items() for result in results_of(params, key, group)]
+    if "window" in params:
+        return Table(results) if params.get("emit") == "update" else results
+    one_each = not params.get("table") and parse_column(params["columns"][0]).function not in RANKS
+    return Table(results, len(records) if one_each else None)

@@ -1,0 +1,63 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Tests the tester. The program gets a job that is slightly wrong, and the first seeds must show that."""
+import copy
+import unittest
+
+import ways
+from draw import draw_job
+from random_jobs import work_in_memory
+from results import milliseconds
+from shrink import shrink
+from verdict import Judge
+
+SEEDS = range(1, 151)
+
+
+def one_less(parameter):
+    """A fault that takes 1 ms from this parameter of each node."""
+    def plant(job):
+        job = copy.deepcopy(job)
+        for node in job["topology"]["operators"].values():
+            if (duration_ms := milliseconds(node["params"].get(parameter, "0ms"))) > 1:
+                node["params"][parameter] = f"{duration_ms - 1}ms"
+        return job
+    return plant
+
+
+def each_source(change):
+    return lambda job: job | {"records": {name: change(records) for name, records in job["records"].items()}}
+
+
+class Planted(unittest.TestCase):
+    def find(self, plant, kind="results differ"):
+        judge = Judge(plant=plant)
+        jobs = (job for job in map(draw_job, SEEDS) if plant(job) != job)
+        failure = next(filter(None, (judge.try_way(job, ways.backlog(2)) for job in jobs)), None)
+        self.assertIsNotNone(failure, "no seed shows the fault")
+        self.assertEqual(failure.kind, kind, failure.text)
+        self.assertIsNone(Judge().try_way(failure.job, failure.way))
+        return judge, failure
+
+    def test_a_session_gap_that_is_short_by_1_ms_shrinks_to_few_records(self):
+        small = shrink(*self.find(one_less("gap")))
+        self.assertEqual(small.way, ways.backlog(1))
+        self.assertEqual(len(small.job["topology"]["sinks"]), 1)
+        self.assertLessEqual(sum(map(len, small.job["records"].values())), 6)
+
+    def test_a_join_interval_that_is_short_by_1_ms(self):
+        self.find(one_less("after"))
+
+    def test_a_record_that_is_lost(self):
+        self.find(each_source(lambda records: records[:5] + records[6:]))
+
+    def test_a_record_that_is_doubled(self):
+        self.find(each_source(lambda records: records[:6] + records[5:]))
+
+    def test_a_run_that_stops(self):
+        self.find(each_source(lambda records: [record | {"value": "{"} for record in records]), "a command fails")
+
+
+if __name__ == "__main__":
+    work_in_memory()
+    unittest.main()

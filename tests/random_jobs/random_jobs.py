@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Runs random jobs, and compares their results with a batch computation. README.md has the method."""
+import argparse
+import collections
+import functools
+import json
+import multiprocessing
+import os
+import pathlib
+import shutil
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import harness
+from draw import draw_job
+from shrink import shrink
+from verdict import Judge
+
+
+def seeds(text):
+    first, _, last = text.partition("..")
+    return range(int(first), int(last or first) + 1)
+
+
+def parse_options():
+    parser = argparse.ArgumentParser(description=__doc__)
+    what = parser.add_mutually_exclusive_group(required=True)
+    what.add_argument("--seeds", type=seeds, metavar="FIRST[..LAST]")
+    what.add_argument("--replay", type=pathlib.Path, metavar="FILE", help="run a failure that was saved")
+    parser.add_argument("--parallel", type=int, default=1, metavar="N", help="jobs at a time; they mostly wait")
+    parser.add_argument("--kafka", metavar="HOST:PORT", help="in place of the embedded broker")
+    parser.add_argument("--shrink", action="store_true", help="make each failure as small as it gets")
+    parser.add_argument("--keep-going", action="store_true", help="do not stop at the first failure")
+    return parser.parse_args()
+
+
+def work_in_memory():
+    """Most of a small job's time would go to fsync, which no kill can tell from a plain write."""
+    if "TMPDIR" not in os.environ and os.access("/dev/shm", os.W_OK) and shutil.disk_usage("/dev/shm").free > 2**30:
+        os.environ["TMPDIR"] = tempfile.tempdir = "/dev/shm"
+
+
+def describe(failure):
+    topology, records = failure.job["topology"], failure.job["records"]
+    lines = [f"{failure.kind}, with {failure.way['name']}:", failure.text, f"way: {json.dumps(failure.way)}"]
+    lines += [f"{name}: {json.dumps(node)}" for section in ("sources", "repartitions", "operators")
+              for name, node in topology[section].items()]
+    if sum(map(len, records.values())) <= 12:
+        lines += [f"{name}: {json.dumps(record):.300}" for name in records for record in records[name]]
+    return "\n    ".join("\n".join(lines).splitlines())
+
+
+def report(judge, failure, name, options):
+    """Saves the failure, and says how to run it again."""
+    failure = shrink(judge, failure) if options.shrink else failure
+    file = harness.BUILD / "random_jobs" / f"{name}.json"
+    file.parent.mkdir(exist_ok=True)
+    file.write_text(json.dumps({"job": failure.job, "way": failure.way}, indent=1))
+    kafka = f" --kafka {options.kafka}" if options.kafka else ""
+    return f"FAILED {name}: {describe(failure)}\n    again: tests/random_jobs/random_jobs.py --replay {file} --shrink{kafka}"
+
+
+def try_seed(options, seed):
+    judge = Judge(options.kafka)
+    failure = judge.try_job(draw_job(seed), seed)
+    return judge.events.copy(), failure and report(judge, failure, f"seed-{seed}", options)
+
+
+def try_seeds(options):
+    events, failures = collections.Counter(), 0
+    with multiprocessing.Pool(options.parallel) as pool:
+        # Batches let the jobs that have begun end, so that a failure leaves no process behind.
+        size = len(options.seeds) if options.keep_going else 25 * options.parallel
+        for start in range(0, len(options.seeds), size):
+            for more, text in pool.imap_unordered(functools.partial(try_seed, options), options.seeds[start:start + size]):
+                events += more
+                if text:
+                    failures += 1
+                    print(text, flush=True)
+            if failures:
+                break
+        pool.close()
+        pool.join()
+    print(", ".join(f"{name}: {count}" for name, count in sorted(events.items())))
+    print(f"{failures} failed, in {sum(os.times()[:4]):.0f} s of CPU")
+    return failures
+
+
+def replay(options):
+    saved, judge = json.loads(options.replay.read_text()), Judge(options.kafka)
+    failure = judge.try_way(saved["job"], saved["way"])
+    print(report(judge, failure, options.replay.stem, options) if failure else "the results are right")
+    return failure
+
+
+def main():
+    options = parse_options()
+    work_in_memory()
+    return 1 if (replay(options) if options.replay else try_seeds(options)) else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

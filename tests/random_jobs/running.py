@@ -1,0 +1,206 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs a job with the program, in one of the ways of ways.py, and reads what it wrote."""
+import collections
+import json
+import shutil
+import signal
+import subprocess
+import threading
+import time
+import uuid
+
+import harness
+from data import START_MS
+from expressions import parse
+from results import Record
+
+KILLED = -signal.SIGKILL
+
+
+def slices(job, after, until):
+    """The records of each source that arrive in this span. None leaves that end open."""
+    return {name: [record for record in records if (after is None or record["arrival"] > after)
+                   and (until is None or record["arrival"] <= until)] for name, records in job["records"].items()}
+
+
+class Trial:
+    """One job in a folder of its own. A command with a wrong exit code, or one that hangs, raises AssertionError."""
+
+    def __init__(self, job, kafka=None):
+        self.job, self.kafka = job, kafka
+        self.topology = job["topology"]
+        self.prefix = f"random_{uuid.uuid4().hex[:12]}_" if kafka else ""
+        self.events = collections.Counter()
+        self.log = ""
+        self.program = harness.Job(self.file())
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.program.close()
+
+    def file(self):
+        # A short session lets the group go on soon after a kill. A session that ends by mistake changes no result.
+        broker = {"kind": "local", "directory": "data", "session_timeout": "300ms"}
+        if self.kafka:
+            broker = {"kind": "kafka", "session_timeout": "3s", "properties": {"bootstrap.servers": self.kafka}}
+        topics = {section: {name: node | {"topic": self.prefix + node["topic"]} for name, node in self.topology[section].items()}
+                  for section in ("sources", "sinks")}
+        return {"application": self.prefix + "job", "instance": "a", "broker": broker, "state": {"directory": "state"},
+                **self.topology, **topics}
+
+    def check(self):
+        return json.loads(self.program.call("check", "--json").stdout)
+
+    def line(self, source, record):
+        # A source that takes its time from the value must not be able to lean on the broker's timestamp.
+        timestamp_ms = START_MS if "timestamp" in self.topology["sources"][source] else record["timestamp_ms"]
+        return {"key": record["key"], "value": record["value"], "timestamp_ms": timestamp_ms}
+
+    # ---- Without a broker ----
+
+    def test(self):
+        """The results of `topology test`, which have no timestamps. Of equal times, the rows of a lookup table come first."""
+        is_stream = {name: all(record["value"] for record in records) and not self.is_looked_up(name)
+                     for name, records in self.job["records"].items()}
+        lines = sorted(((record["arrival"], is_stream[name], {"to": self.prefix + name} | self.line(name, record))
+                        for name, records in self.job["records"].items() for record in records), key=lambda item: item[:2])
+        self.log += self.program.test([line for _, _, line in lines] + [{"close": True}], "--bless").stderr
+        written = {sink["topic"]: [] for sink in self.topology["sinks"].values()}
+        for step in map(parse, (self.program.folder / "case.jsonl").read_text().splitlines()):
+            if "from" in step:
+                value = parse(step["value"]) if isinstance(step["value"], str) else step["value"]
+                written[step["from"].removeprefix(self.prefix)].append(Record(step.get("key"), value, None))
+        return written
+
+    def is_looked_up(self, source):
+        return any(node["use"] == "join_table" and node["from"]["right"] == source
+                   for node in self.topology["operators"].values())
+
+    # ---- On a broker ----
+
+    def run(self, way):
+        """The records of each sink's topic after all rounds."""
+        self.program.create_topics("--set", "retention.ms=-1", partitions=way["partitions"])
+        settings = [word for name, value in way["settings"].items() for word in ("--set", f"{name}={value}")]
+        after = None
+        for round_ in way["rounds"]:
+            options = [*settings, "--set", f"workers={round_['workers']}"]
+            if round_["live"]:
+                self.feed_live(way, after, round_, options)
+            else:
+                self.produce(way, after, round_["until"])
+            options += ["--close-windows"] * (round_["until"] is None)
+            for disturbance in round_["disturbances"]:
+                self.disturb(disturbance, options)
+            self.log += self.program.run(*options)
+            after = round_["until"]
+        return {sink["topic"]: self.consume(sink["topic"]) for sink in self.topology["sinks"].values()}
+
+    def produce(self, way, after, until):
+        for name, records in slices(self.job, after, until).items():
+            lines = [self.line(name, record) | ({"partition": record["slot"] % way["partitions"]} if "slot" in record else {})
+                     for record in records]
+            if lines:
+                self.program.call("produce", self.prefix + name, "--format", "json", "--transactional",
+                                  given=harness.json_lines(lines))
+
+    def consume(self, topic):
+        records = self.program.consume(self.prefix + topic)
+        try:
+            return [Record(record["key"], parse(record["value"]), record["timestamp_ms"]) for record in records]
+        except (KeyError, ValueError) as error:
+            raise AssertionError(f"{topic} has a record that is no JSON: {error!r}") from None
+
+    def feed_live(self, way, after, round_, options):
+        """Produces the round's records in parts while the job runs."""
+        arrivals = sorted(record["arrival"] for records in slices(self.job, after, round_["until"]).values()
+                          for record in records if record["arrival"] >= START_MS)
+        count = len(round_["live"])
+        cuts = [arrivals[len(arrivals) * i // count] for i in range(1, count) if arrivals] + [round_["until"]]
+        if after is None:
+            self.produce(way, None, after := START_MS - 1)
+        # One topic is written after the other. However long that takes, the second must not count as idle.
+        if len(self.job["records"]) > 1:
+            options = [*options, *(word for name in self.job["records"] for word in ("--set", f"sources.{name}.idle=1h"))]
+        with Run(self, options) as run:
+            run.read_until("component=runtime starting")
+            run.read_in_background()
+            for cut, pause in zip(cuts, round_["live"], strict=False):
+                self.produce(way, after, after := cut)
+                time.sleep(pause)
+            run.end(signal.SIGTERM, 0)
+        self.events["live runs"] += 1
+
+    def disturb(self, disturbance, options):
+        options = [*options, "--until-end"]
+        suspends = ["--set", "broker.transaction_timeout=1s"] * (disturbance["kind"] == "suspend")
+        with Run(self, [*options, *suspends, "--debug", "transaction"]) as run:
+            if run.read_until("component=transaction", disturbance["after_steps"]):
+                getattr(self, disturbance["kind"])(run, options)
+                self.events[disturbance["kind"].replace("_", " ")] += 1
+            else:
+                run.end(None, 0)
+
+    # ---- Disturbances. The run may just have ended by itself. ----
+
+    def kill(self, run, _):
+        run.end(signal.SIGKILL, KILLED, 0)
+
+    def kill_and_delete_state(self, run, options):
+        self.kill(run, options)
+        shutil.rmtree(self.program.folder / "state")
+
+    def terminate(self, run, _):
+        run.end(signal.SIGTERM, 0)
+
+    def suspend(self, run, _):
+        run.process.send_signal(signal.SIGSTOP)
+        time.sleep(1.2)
+        run.end(signal.SIGCONT, 0)
+
+    def kill_beside_second_instance(self, run, options):
+        with Run(self, [*options, "--set", "instance=b"]) as second:
+            second.read_until("component=runtime starting")
+            self.kill(run, options)
+            second.end(None, 0)
+
+
+class Run:
+    """A process of `topology run`. Its log goes through a small pipe, so that it cannot get far ahead of the reader."""
+
+    def __init__(self, trial, options):
+        self.trial, self.lines, self.reader = trial, [], None
+        self.process = trial.program.start("run", *options, stderr=subprocess.PIPE, pipesize=4096, text=True, errors="replace")
+        self.watchdog = threading.Timer(harness.HANG_SECONDS, self.process.send_signal, [signal.SIGABRT])
+        self.watchdog.start()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.watchdog.cancel()
+
+    def read_until(self, text, count=1):
+        """False: the run has ended before."""
+        for line in self.process.stderr:
+            self.lines.append(line)
+            count -= text in line
+            if count == 0:
+                return True
+        return False
+
+    def read_in_background(self):
+        self.reader = threading.Thread(target=self.lines.extend, args=[self.process.stderr], daemon=True)
+        self.reader.start()
+
+    def end(self, sent, *codes):
+        if sent is not None:
+            self.process.send_signal(sent)
+        if self.reader is None:
+            self.read_in_background()
+        self.reader.join()
+        log = "".join(line for line in self.lines if "level=debug" not in line)
+        self.trial.log += log
+        assert self.process.wait() in codes, f"run: exit code {self.process.returncode}; a hang gives -6\n{log}"

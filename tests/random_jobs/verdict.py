@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Decides whether the program runs a job rightly."""
+import collections
+import subprocess
+
+import oracle
+import ways
+from results import differences
+from running import Trial
+
+# `kind` lets a shrunk job be told from one that fails for another reason.
+Failure = collections.namedtuple("Failure", "kind text job way")
+
+
+class Judge:
+    """`plant` changes the job that the program gets, but not the oracle's. `events` counts what the runs went through."""
+
+    def __init__(self, kafka=None, plant=None):
+        self.kafka, self.plant = kafka, plant or (lambda job: job)
+        self.events = collections.Counter()
+
+    def try_way(self, job, way):
+        """A Failure, or None."""
+        with Trial(self.plant(job), self.kafka) as trial:
+            try:
+                written = trial.test() if way == ways.TEST else trial.run(way)
+            except (AssertionError, subprocess.TimeoutExpired) as error:
+                said = [line for line in str(error).splitlines() if "level=info" not in line]
+                return Failure("a command fails", "\n".join(said)[:3000], job, way)
+            self.events += trial.events
+        lines = [f"{topic}: {line}" for topic, records in oracle.expected(job).items()
+                 for line in differences(records, written[topic], with_timestamps=way != ways.TEST)]
+        warnings = sorted({line.partition("level=warn ")[2][:400] for line in trial.log.splitlines() if "level=warn" in line})
+        if lines:
+            return Failure("results differ", "\n".join([*lines[:12], f"({len(lines)} in all)", *warnings[:6]]), job, way)
+        return None
+
+    def try_job(self, job, seed):
+        """Every job meets disturbances. One that `check` calls repeatable must give the same results in the other ways too."""
+        with Trial(job) as trial:
+            try:
+                report = trial.check()
+            except AssertionError as error:
+                return Failure("a command fails", str(error), job, ways.backlog(1))
+        self.events["jobs"] += 1
+        self.events["records"] += sum(map(len, job["records"].values()))
+        chosen = [ways.draw_way(job, seed, in_one_run=bool(report["warnings"]) or "repeatable" not in report)]
+        if report.get("repeatable"):
+            self.events["repeatable jobs"] += 1
+            one, other = (1, 4) if seed % 2 else (4, 1)
+            chosen += [ways.TEST, ways.backlog(one), ways.live(other, seed)]
+        return next(filter(None, (self.try_way(job, way) for way in chosen)), None)

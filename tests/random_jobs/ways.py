@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Draws the ways in which a job is run. A way is plain data, and none may change a result.
+
+It has the "partitions" of each source, "settings" for `--set`, and "rounds". A round produces the records that arrive "until" a
+time. Then its "disturbances" happen, each in a run of its own, and at last a run reads to the end.
+"""
+import random
+
+from data import START_MS
+
+TEST = {"name": "topology test"}
+# How often each way to end a run is drawn. running.py has a method for each.
+DISTURBANCES = {"kill": 10, "kill_and_delete_state": 5, "terminate": 3, "kill_beside_second_instance": 2, "suspend": 0.3}
+SETTINGS = {"commit.records": (1, 3, 10, 10, 50, 50, None, None), "commit.interval": ("2ms", "20ms", None, None),
+            "state.flush_interval": ("1s", None, None), "state.durability": ("fast", None),
+            "broker.prefetch": ("1KiB", "64KiB", None, None), "broker.membership": ("dynamic", None, None, None)}
+
+
+def plain_round(until=None):
+    """`until` is None in the last round. "live" lists the pauses in seconds after the parts that a running job gets."""
+    return {"until": until, "workers": 1, "live": [], "disturbances": []}
+
+
+def backlog(partitions):
+    return {"name": "a backlog", "partitions": partitions, "settings": {}, "rounds": [plain_round()]}
+
+
+def live(partitions, seed):
+    pauses = draw_pauses(random.Random(f"live {seed}"))
+    return backlog(partitions) | {"name": "live input", "rounds": [plain_round() | {"live": pauses, "workers": 2}]}
+
+
+def draw_pauses(chance):
+    """A partition is idle after 2 s, and a watermark is fetched every 0.2 s."""
+    return chance.choices((0, 0.02, 0.3, 2.6), (10, 10, 10, 1), k=chance.randint(2, 4))
+
+
+def draw_way(job, seed, in_one_run):
+    """`in_one_run`: all records must be there from the start, because a quiet partition would change the results."""
+    chance = random.Random(f"way {seed}")
+    arrivals = [record["arrival"] for records in job["records"].values() for record in records if record["arrival"] >= START_MS]
+    cuts = [] if in_one_run else sorted(chance.choices(arrivals, k=chance.choice((0, 1, 1, 2, 3))))
+    settings = {name: value for name, values in SETTINGS.items() if (value := chance.choice(values)) is not None}
+    way = {"name": "disturbed runs", "partitions": chance.randint(1, 4), "settings": settings, "rounds": []}
+    commits = way["partitions"] + len(arrivals) // (len(cuts) + 1) // settings.get("commit.records", 1000)
+    workers = chance.randint(1, 3)
+    for until in [*cuts, None]:
+        workers = workers if chance.random() < 0.8 else chance.randint(1, 3)
+        count = chance.choice((1, 1, 2) if until is None else (0, 0, 1))
+        # A transaction logs six steps.
+        disturbances = [{"kind": kind, "after_steps": chance.randint(1, 8 * commits)}
+                        for kind in chance.choices(list(DISTURBANCES), DISTURBANCES.values(), k=count)]
+        pauses = draw_pauses(chance) if not in_one_run and chance.random() < 0.12 else []
+        way["rounds"].append({"until": until, "workers": workers, "live": pauses, "disturbances": disturbances})
+    return way
