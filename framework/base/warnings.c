@@ -17,6 +17,7 @@ struct warning {
     char *text; /* NULL until one is given. It does not change once the warning is raised. */
     enum warning_state state;
     int observations;
+    unsigned sightings;
 };
 
 struct warnings {
@@ -143,6 +144,15 @@ void warnings_expect_text(struct warnings *warnings, const char *node, const cha
         set_text(warning, text);
     }
     pthread_mutex_unlock(&warnings->lock);
+}
+
+unsigned warnings_sight(struct warnings *warnings, const char *node, const char *id, unsigned flags)
+{
+    pthread_mutex_lock(&warnings->lock);
+    struct warning *warning = find_open(warnings, node, id);
+    unsigned all = warning == NULL ? 0 : (warning->sightings |= flags);
+    pthread_mutex_unlock(&warnings->lock);
+    return all;
 }
 
 void warnings_end(struct warnings *warnings)

@@ -4,6 +4,7 @@
  * the engine's statuses into the operator's; what a call does is in task.c and timer.c.
  */
 #include "base/log.h"
+#include "record/sightings.h"
 #include "task/declare.h"
 #include "task/task.h"
 #include "task/timer.h"
@@ -407,10 +408,19 @@ static const char *host_node(leat_context *context)
 {
     return instance_of(context)->graph_node->name;
 }
+static unsigned host_sight(leat_context *context, const char *id, unsigned flags)
+{
+    return warnings_sight(instance_of(context)->task->program->warnings, host_node(context), id,
+                          flags);
+}
 static const void *host_extension(leat_context *context, const char *id)
 {
+    static const struct leat_sightings sightings = {host_sight};
     if (strcmp(id, LEAT_PARTS) == 0) {
         return &declare_parts;
+    }
+    if (strcmp(id, LEAT_SIGHTINGS) == 0) {
+        return &sightings;
     }
     return strcmp(id, LEAT_SHARED_PICKS) == 0 ? &instance_of(context)->task->shared : NULL;
 }
