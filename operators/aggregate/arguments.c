@@ -50,7 +50,7 @@ static bool reads_column(const char *path)
 
 static bool compiles(leat_context *ctx, const char *text)
 {
-    const struct expression expression = {"columns", text, EXPRESSION_JSON};
+    const struct expression expression = {"columns", text, EXPRESSION_JSON, .trial = true};
     struct expressions *made = NULL;
     bool valid = expressions_compile(ctx, &expression, 1, &made) == LEAT_OK;
     expressions_free(made);

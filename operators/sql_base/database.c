@@ -251,6 +251,9 @@ void database_close(struct database *database)
     (void)sqlite3_finalize(database->real);
     (void)sqlite3_close(database->connection);
     record_fields_destroy(database->fields);
+    for (size_t i = 0; i < FIELD_LIMIT; i++) {
+        free(database->type_watches[i]);
+    }
     for (size_t i = 0; i < sizeof database->patterns / sizeof database->patterns[0]; i++) {
         if (database->patterns[i].text != NULL) {
             regfree(&database->patterns[i].regex);

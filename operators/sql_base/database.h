@@ -47,6 +47,8 @@ struct database {
     bool unguarded;     /* The authorizer lets all pass, for Leat's own statements. */
     bool numeric_value; /* `value` is compared as a number. */
     struct record_fields *fields;
+    struct type_watch *type_watches[FIELD_LIMIT]; /* by the number of a field; NULL = none */
+    bool trial;         /* Its statements never run, so they give no warnings. */
     int field_room;     /* `record` has hidden columns for so many fields. */
     sqlite3_stmt *real; /* Reads a REAL, to the same bits as SQLite reads it in a statement. */
     /* The authorizer counts how often this column of `record`, and of other tables, is read. */
@@ -72,6 +74,13 @@ bool database_declare_numeric(struct database *database);
 /** The column or function that a user may have meant. Free it with
  *  sqlite3_free. NULL if none is near. */
 char *database_nearest(struct database *database, const char *name, bool function);
+
+/** Reports the type that a field has as a value of SQL, as type_watch_report takes it. */
+static inline void database_report(struct database *database, int field, enum holds holds,
+                                   leat_bytes text)
+{
+    type_watch_report(database->type_watches[field], database->row.ctx, holds, text);
+}
 
 /* For database_open: what it offers to a statement. They return a code of SQLite. */
 int record_table_add(struct database *database);

@@ -19,6 +19,7 @@ struct mark {
     int field;     /* -1 if the token is no field */
     bool as_bytes; /* The field is all of a key, value or header. */
     bool as_null;  /* for a probe */
+    bool divided;  /* It stands in a division that may drop a fraction. */
     int offset;    /* of the token in the text that was written last */
 };
 
@@ -79,7 +80,8 @@ leat_status mistake_table_before_field(const struct draft *draft, const struct t
 
 /* ---- watches.c ---- */
 
-/** Asks for the warnings about a valid draft's `->` and bare columns. False if memory is short. */
+/** Asks for the warnings about a valid draft's `->`, bare columns and types of fields. False if
+ *  memory is short. */
 bool watches_add(struct draft *draft);
 
 #endif

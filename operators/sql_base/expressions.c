@@ -53,6 +53,7 @@ leat_status expressions_compile(leat_context *ctx, const struct expression *list
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     leat_status status = database_open(&expressions->database, ctx, false);
+    expressions->database.trial = count > 0 && list->trial;
     if (status == LEAT_OK && count > 0 && list->numeric_value &&
         !database_declare_numeric(&expressions->database)) {
         status = leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

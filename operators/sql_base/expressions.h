@@ -27,6 +27,7 @@ struct expression {
     const char *text;
     enum expression_form form;
     bool numeric_value; /* The values are plain numbers. The first of a list says so for all. */
+    bool trial;         /* It is compiled only to see if it is valid. The same. */
 };
 
 struct expressions;

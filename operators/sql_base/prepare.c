@@ -125,7 +125,7 @@ static bool has_type(const struct statement *statement, int column, const char *
 
 static leat_status compile(struct statement *statement, struct draft *draft)
 {
-    if (!watches_add(draft)) {
+    if (!draft->database->trial && !watches_add(draft)) {
         return leat_fail(draft->ctx, LEAT_ERR_FATAL, "out of memory");
     }
     draft->final = true;

@@ -10,6 +10,10 @@
 
 enum { STEP_LIMIT = 200 }; /* of a path. The scanner refuses JSON that is nested so deeply. */
 
+/* A field that SQLite reads by itself needs a scan for its type alone. So only the first records are
+ * looked at, and then a sample. The stride is a prime, so that it meets every kind of record. */
+enum { SAMPLE_FIRST = 100, SAMPLE_STRIDE = 101 };
+
 /* As in other operators, a member whose name is the whole text of the path comes first. */
 struct field {
     enum field_source source;
@@ -21,10 +25,11 @@ struct watch {
     struct watch *next;
     struct field field;
     struct field_watch missing;
-    uint64_t groups;   /* Each has the bit of its number modulo 64. */
-    uint64_t record;   /* the last one that was looked at */
-    const char *table; /* NULL if the field is expected. Else it has the name of a column. */
-    char name[];       /* The name of a column is in double quotes, as JSON writes it. */
+    uint64_t groups;         /* Each has the bit of its number modulo 64. */
+    uint64_t record;         /* the last one that was looked at */
+    struct type_watch *type; /* If it is set, nothing else is watched. */
+    const char *table;       /* NULL if the field is expected. Else it has the name of a column. */
+    char name[];             /* The name of a column is in double quotes, as JSON writes it. */
 };
 
 struct source {
@@ -62,6 +67,7 @@ void record_fields_destroy(struct record_fields *fields)
     while (fields != NULL && fields->watches != NULL) {
         struct watch *watch = fields->watches;
         fields->watches = watch->next;
+        free(watch->type);
         free(watch);
     }
     free(fields);
@@ -92,26 +98,28 @@ static bool is_same(const struct field *a, const struct field *b)
     return a->path == b->path && a->member == b->member;
 }
 
-static bool add_watch(struct record_fields *fields, struct field field, const char *table,
-                      const char *name)
+/* Returns the watch, which may be an older one, or NULL if memory is short. */
+static struct watch *add_watch(struct record_fields *fields, struct field field, const char *table,
+                               bool of_type, const char *name)
 {
     struct watch **last = &fields->watches;
     for (; *last != NULL; last = &(*last)->next) {
-        if (is_same(&(*last)->field, &field) && ((*last)->table == NULL) == (table == NULL)) {
+        if (is_same(&(*last)->field, &field) && ((*last)->table == NULL) == (table == NULL) &&
+            ((*last)->type != NULL) == of_type) {
             (*last)->groups |= fields->group;
-            return true;
+            return *last;
         }
     }
     *last = calloc(1, sizeof **last + strlen(name) + 1);
     if (*last == NULL) {
-        return false;
+        return NULL;
     }
     (*last)->field = field;
     (*last)->missing.of_key = field.source == FIELD_OF_KEY;
     (*last)->table = table;
     (*last)->groups = fields->group;
     memcpy((*last)->name, name, strlen(name) + 1);
-    return true;
+    return *last;
 }
 
 int record_fields_add(struct record_fields *fields, enum field_source source, const char *name,
@@ -147,7 +155,8 @@ void record_fields_begin_group(struct record_fields *fields, size_t group)
 bool record_fields_expect(struct record_fields *fields, enum field_source source, const char *name)
 {
     struct field field = {.source = source};
-    return add_path(fields, name, false, &field) && add_watch(fields, field, NULL, name);
+    return add_path(fields, name, false, &field) &&
+           add_watch(fields, field, NULL, false, name) != NULL;
 }
 
 bool record_fields_suspect(struct record_fields *fields, const char *table, const char *column)
@@ -155,7 +164,17 @@ bool record_fields_suspect(struct record_fields *fields, const char *table, cons
     struct field field = {.source = FIELD_OF_VALUE};
     char quoted[32];
     (void)snprintf(quoted, sizeof quoted, "\"%s\"", column);
-    return add_path(fields, column, true, &field) && add_watch(fields, field, table, quoted);
+    return add_path(fields, column, true, &field) &&
+           add_watch(fields, field, table, false, quoted) != NULL;
+}
+
+bool record_fields_watch_type(struct record_fields *fields, const char *name, leat_bytes shown,
+                              unsigned wanted)
+{
+    struct field field = {.source = FIELD_OF_VALUE};
+    struct watch *watch =
+        add_path(fields, name, false, &field) ? add_watch(fields, field, NULL, true, name) : NULL;
+    return watch != NULL && type_watch_want(&watch->type, shown, wanted);
 }
 
 /* ---- Reading ---- */
@@ -263,6 +282,26 @@ static bool observe_suspected(struct record_fields *fields, struct source *sourc
     return true;
 }
 
+static bool observe_type(struct record_fields *fields, struct source *source, leat_context *ctx,
+                         const struct watch *watch, leat_bytes text)
+{
+    if ((fields->record > SAMPLE_FIRST && fields->record % SAMPLE_STRIDE != 0) ||
+        !scan(fields, source, text)) {
+        return false;
+    }
+    const struct leat_json_pick *pick = find(source, &watch->field);
+    if (pick != NULL && pick->value.kind == LEAT_JSON_STRING) {
+        type_watch_report(watch->type, ctx, HOLDS_STRING, pick->value.text);
+    } else if (pick != NULL && pick->value.kind == LEAT_JSON_NUMBER) {
+        leat_bytes digits = pick->value.text;
+        bool whole = memchr(digits.data, '.', digits.size) == NULL &&
+                     memchr(digits.data, 'e', digits.size) == NULL &&
+                     memchr(digits.data, 'E', digits.size) == NULL;
+        type_watch_report(watch->type, ctx, whole ? HOLDS_INTEGER : HOLDS_REAL, digits);
+    }
+    return watch->type->wanted == 0;
+}
+
 static bool observe(struct record_fields *fields, leat_context *ctx, struct watch *watch,
                     const leat_record *record)
 {
@@ -272,6 +311,9 @@ static bool observe(struct record_fields *fields, leat_context *ctx, struct watc
         return false;
     }
     watch->record = fields->record;
+    if (watch->type != NULL) {
+        return observe_type(fields, source, ctx, watch, text);
+    }
     return watch->table == NULL ? observe_expected(fields, source, ctx, watch, text)
                                 : observe_suspected(fields, source, ctx, watch, text);
 }
@@ -283,6 +325,7 @@ void record_fields_observe(struct record_fields *fields, leat_context *ctx,
         struct watch *watch = *link;
         if ((watch->groups >> group % 64 & 1) != 0 && observe(fields, ctx, watch, record)) {
             *link = watch->next;
+            free(watch->type);
             free(watch);
         } else {
             link = &watch->next;

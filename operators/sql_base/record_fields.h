@@ -7,6 +7,7 @@
 #define LEAT_OPERATORS_RECORD_FIELDS_H
 
 #include "record/picks.h"
+#include "type_watch.h"
 
 enum { FIELD_LIMIT = 500, FIELD_NO_MEMORY = -1, FIELD_TOO_MANY = -2 };
 
@@ -32,6 +33,10 @@ bool record_fields_expect(struct record_fields *fields, enum field_source source
 /** Asks for a warning if a value has a member of the name of this column, which belongs to `table`.
  *  The name of the table is static. False if memory is short. */
 bool record_fields_suspect(struct record_fields *fields, const char *table, const char *column);
+/** Watches the type of a field of the value that SQLite reads by itself, as with `->>`. `shown` and
+ *  `wanted` are as for type_watch_want. False if memory is short. */
+bool record_fields_watch_type(struct record_fields *fields, const char *name, leat_bytes shown,
+                              unsigned wanted);
 
 /** Forgets the record before. */
 void record_fields_forget(struct record_fields *fields);

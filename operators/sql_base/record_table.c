@@ -119,10 +119,13 @@ bool record_table_integer(leat_bytes text, int64_t *integer)
 }
 
 /* strtod differs from SQLite in the last bit at times, and then `price = 0.1` would be false. */
-static void result_number(sqlite3_context *context, struct database *database, leat_bytes text)
+static void result_number(sqlite3_context *context, struct database *database, int field,
+                          leat_bytes text)
 {
     int64_t integer = 0;
-    if (record_table_integer(text, &integer)) {
+    bool whole = record_table_integer(text, &integer);
+    database_report(database, field, whole ? HOLDS_INTEGER : HOLDS_REAL, text);
+    if (whole) {
         sqlite3_result_int64(context, integer);
         return;
     }
@@ -162,7 +165,7 @@ static void result_field(sqlite3_context *context, struct database *database, in
     const leat_json_field *value = &pick->value;
     leat_json_kind kind = as_bytes ? LEAT_JSON_STRING : value->kind;
     if (kind == LEAT_JSON_NUMBER) {
-        result_number(context, database, value->text);
+        result_number(context, database, field, value->text);
     } else if (kind == LEAT_JSON_TRUE || kind == LEAT_JSON_FALSE) {
         sqlite3_result_int(context, kind == LEAT_JSON_TRUE);
     } else if (value->escaped || (pick->spaced && !as_bytes)) {
@@ -174,6 +177,8 @@ static void result_field(sqlite3_context *context, struct database *database, in
     }
     if (kind == LEAT_JSON_OBJECT || kind == LEAT_JSON_ARRAY) {
         sqlite3_result_subtype(context, JSON_SUBTYPE);
+    } else if (kind == LEAT_JSON_STRING && !as_bytes) {
+        database_report(database, field, HOLDS_STRING, value->text);
     }
 }
 

@@ -284,7 +284,11 @@ static bool read_field(struct database *database, int field, struct operand *ope
     const leat_json_field *value = &pick->value;
     if (value->kind == LEAT_JSON_NUMBER && record_table_integer(value->text, &operand->integer)) {
         operand->type = TYPE_INTEGER;
+        database_report(database, field, HOLDS_INTEGER, value->text);
+    } else if (value->kind == LEAT_JSON_NUMBER) {
+        database_report(database, field, HOLDS_REAL, value->text);
     } else if (value->kind == LEAT_JSON_STRING && !value->escaped) {
+        database_report(database, field, HOLDS_STRING, value->text);
         *operand = (struct operand){TYPE_TEXT, (int64_t)value->text.size, value->text.data};
     } else if (value->kind == LEAT_JSON_TRUE || value->kind == LEAT_JSON_FALSE) {
         *operand = integer_of(value->kind == LEAT_JSON_TRUE);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds what a statement reads that may be a slip: fields behind `->`, and bare columns. */
+/* Finds what a statement reads that may be a slip: fields after `->`, bare columns, and types. */
 #include "draft.h"
+#include "pitfalls.h"
 #include "record/path.h"
 #include "record/similar.h"
 
@@ -37,23 +38,32 @@ static bool is_path(const char *path)
     return path[1] != 0 && strchr(path, '\\') == NULL && leat_path_is_valid(path);
 }
 
-/* The path that `value->'a'->>'b'` or `json_extract(value, '$.a')` applies to that word. */
-static bool read_path(const struct token *value, char *path)
+/* The path that `value->'a'->>'b'` or `json_extract(value, '$.a')` applies to that word. Sets `*span`
+ * if these tokens give the field as a value of SQL, which `->` does not. */
+static bool read_path(const struct token *value, char *path, struct span *span)
 {
     const struct token *before = value - 1;
     if (token_is(before, "(") && token_is(before - 1, "json_extract") && token_is(value + 1, ",")) {
+        *span = token_is(value + 3, ")") ? (struct span){before - 1, value + 3} : *span;
         return append_literal(path, value + 2) && !token_is(value + 3, "||") && is_path(path);
     }
     if (before->kind == TOKEN_ARROW || token_is(before, "||")) {
         return false;
     }
-    /* Behind ->> a further arrow reads JSON inside a string, which is no field of the record. */
-    for (const struct token *arrow = value + 1; arrow->kind == TOKEN_ARROW; arrow += 2) {
-        if (!append_literal(path, arrow + 1) || token_is(arrow, "->>")) {
+    /* After ->> a further arrow reads JSON inside a string, which is no field of the record. */
+    for (const struct token *arrow = value + 1;
+         arrow->kind == TOKEN_ARROW && append_literal(path, arrow + 1); arrow += 2) {
+        if (token_is(arrow, "->>")) {
+            *span = (struct span){value, arrow + 1};
             break;
         }
     }
     return is_path(path);
+}
+
+static leat_bytes text_of(struct span span)
+{
+    return (leat_bytes){span.first->at, (size_t)(span.last->at + span.last->size - span.first->at)};
 }
 
 /* Has the authorizer count the reads of a column. False if the draft is not valid. */
@@ -87,14 +97,20 @@ static const char *table_of(struct draft *draft, const struct token *token, cons
 static bool watch_arrows(struct draft *draft, const struct token *token)
 {
     char path[LEAT_SIMILAR_SIZE] = "$";
+    struct span span = {0};
     if (token->kind == TOKEN_STRING || !step_is_one_of(token_last_step(token), "value") ||
-        !read_path(token, path)) {
+        !read_path(token, path, &span)) {
         return true;
     }
     const char *table = table_of(draft, token, "value");
-    return table == NULL || strcmp(table, "record") != 0 ||
-           record_fields_expect(draft->database->fields, FIELD_OF_VALUE,
-                                path[1] == '.' ? path + 2 : path);
+    if (table == NULL || strcmp(table, "record") != 0) {
+        return true;
+    }
+    struct record_fields *fields = draft->database->fields;
+    const char *name = path[1] == '.' ? path + 2 : path;
+    unsigned wanted = span.first == NULL ? 0 : pitfalls_of_field(draft, span);
+    return record_fields_expect(fields, FIELD_OF_VALUE, name) &&
+           (wanted == 0 || record_fields_watch_type(fields, name, text_of(span), wanted));
 }
 
 /* Before an arrow, and as the document of a JSON function, a name plainly means the column. */
@@ -123,13 +139,23 @@ static bool watch_column(struct draft *draft, const struct token *token)
     return !doubtful || record_fields_suspect(draft->database->fields, table, column);
 }
 
+static bool watch_type(struct draft *draft, const struct token *token, int field)
+{
+    const struct span span = {token, token};
+    unsigned wanted = pitfalls_of_field(draft, span);
+    return wanted == 0 ||
+           type_watch_want(&draft->database->type_watches[field], text_of(span), wanted);
+}
+
 bool watches_add(struct draft *draft)
 {
-    for (const struct token *token = draft->tokens + 1; token->kind != TOKEN_END; token++) {
-        if (draft_mark(draft, token)->field < 0 &&
-            (!watch_arrows(draft, token) || !watch_column(draft, token))) {
-            return false;
-        }
+    bool added = true;
+    pitfalls_warn(draft);
+    for (const struct token *token = draft->tokens + 1; added && token->kind != TOKEN_END;
+         token++) {
+        int field = draft_mark(draft, token)->field;
+        added = field >= 0 ? watch_type(draft, token, field)
+                           : watch_arrows(draft, token) && watch_column(draft, token);
     }
-    return true;
+    return added;
 }

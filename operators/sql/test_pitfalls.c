@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The warnings of valid SQL whose result is probably not what was meant. */
+#include "test_select.h"
+
+#define COUNT(list) (sizeof(list) / sizeof *(list))
+
+static leat_driver *open_where(const char *condition)
+{
+    char select[512];
+    (void)snprintf(select, sizeof select, "SELECT * FROM record WHERE %s", condition);
+    return open_select(select);
+}
+
+static bool has_warned(leat_driver *driver, const char *kind, const char *subject)
+{
+    char id[256];
+    (void)snprintf(id, sizeof id, "%s:%s", kind, subject);
+    return leat_driver_warning(driver, "test", id) != NULL;
+}
+
+Test(sql_pitfalls, a_division_by_a_field_or_column_warns_before_the_first_record)
+{
+    /* The condition, and the division that the warning names. */
+    static const char *const warned[][2] = {
+        {"a / b", "a / b"},
+        {"(a - b) / b > 0.1", "(a - b) / b"},
+        {"a / b * 1.0", "a / b"},
+        {"1.5 + 2 * -a/-b", "2 * -a/-b"},
+        {"1.5 - a / b", "a / b"},
+        {"round(a / b, 1.0)", "a / b"},
+        {"x AND (a) / timestamp", "(a) / timestamp"},
+        {"100 / offset", "100 / offset"},
+        {"abs(a) / nullif(b, 0)", "abs(a) / nullif(b, 0)"},
+        {"value->>'a' / value->>'b' < 2.5", "value->>'a' / value->>'b'"},
+        {"CASE WHEN 0.5 THEN a / b END", "a / b"},
+        {"a / CASE WHEN 1 THEN b END + 0.5", "a / CASE WHEN 1 THEN b END"},
+        {"end / start", "end / start"},
+        {"0x1E * a / b", "0x1E * a / b"},
+        {"CAST(x AS REAL) + a / b", "a / b"},
+        {"(SELECT 9 / count(*) FROM json_each(l))", "9 / count(*)"},
+    };
+    for (size_t i = 0; i < COUNT(warned); i++) {
+        leat_driver *driver = open_where(warned[i][0]);
+        cr_expect(has_warned(driver, "division:select", warned[i][1]), "%s", warned[i][0]);
+        leat_driver_destroy(driver);
+    }
+    leat_driver *driver = open_select("SELECT paid / n AS mean FROM record");
+    expect_warning(driver, "division:select:paid / n",
+                   "write 1.0 * paid / n to keep the fraction, or CAST(paid / n AS INTEGER)");
+    send_text(driver, "k", "{\"paid\":41,\"n\":4}");
+    expect_output(driver, "k", "{\"mean\":10}");
+    leat_driver_destroy(driver);
+}
+
+Test(sql_pitfalls, a_division_with_a_chosen_type_is_silent)
+{
+    /* The condition, and the division that a warning would name. */
+    static const char *const silent[][2] = {
+        {"1.0 * a / b", "1.0 * a / b"},
+        {"1. * -a / b", "-a / b"},
+        {"a * 1e0 / b", "a * 1e0 / b"},
+        {"(a + .5) / b", "(a + .5) / b"},
+        {"a / (b * 1.0)", "a / (b * 1.0)"},
+        {"a / 2.0 / b", "a / 2.0 / b"},
+        {"CAST(a AS REAL) / b", "CAST(a AS REAL) / b"},
+        {"a / cast(b AS REAL)", "a / cast(b AS REAL)"},
+        {"CAST(abs(a / b) AS INTEGER)", "a / b"},
+        {"CASE WHEN x THEN 1.0 END * a / b", "CASE WHEN x THEN 1.0 END * a / b"},
+        {"x = 'a / b' /* a / b */", "a / b"},
+    };
+    for (size_t i = 0; i < COUNT(silent); i++) {
+        leat_driver *driver = open_where(silent[i][0]);
+        send_text(driver, "k", "{\"a\":1,\"b\":1,\"x\":1}");
+        send_text(driver, "k", "{\"a\":1.5,\"b\":1.5,\"x\":1}");
+        cr_expect(!has_warned(driver, "division:select", silent[i][1]) &&
+                      !has_warned(driver, "divided", "a") && !has_warned(driver, "divided", "b"),
+                  "%s", silent[i][0]);
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(sql_pitfalls, a_divided_field_of_two_types_warns)
+{
+    /* The shortcut computes the first for integers, and SQLite computes the others. */
+    static const char *const cases[][3] = {
+        {"a / 100 > b", "a", "a / 100"},
+        {"abs(1 + a) / abs(-100) > b", "a", "abs(1 + a) / abs(-100)"},
+        {"value->>'a' / (60 * 1000) > b", "value->>'a'", "value->>'a' / (60 * 1000)"},
+    };
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        leat_driver *driver = open_where(cases[i][0]);
+        send_text(driver, "k", "{\"a\":41,\"b\":1}");
+        send_text(driver, "k", "{\"a\":42,\"b\":1.5}");
+        cr_expect_not(has_warned(driver, "divided", cases[i][1]), "%s", cases[i][0]);
+        send_text(driver, "k", "{\"a\":40.5,\"b\":1}");
+        cr_expect(has_warned(driver, "divided", cases[i][1]), "%s", cases[i][0]);
+        cr_expect_not(has_warned(driver, "divided", "b"), "%s", cases[i][0]);
+        cr_expect_not(has_warned(driver, "division:select", cases[i][2]), "%s", cases[i][0]);
+        leat_driver_destroy(driver);
+    }
+}
+
+/* Which of the strings of a number, a date and a word warn: N, D or nothing. */
+static void expect_strings(const char *condition, const char *name, const char *expected)
+{
+    static const char *const records[][3] = {
+        {"N", "{\"x\":\"5.10\",\"y\":\"a\"}", "is the string \"5.10\""},
+        {"D", "{\"x\":\"2024-05-01T08:00:00Z\",\"y\":\"a\"}", "write unixepoch("},
+        {"W", "{\"x\":\"5 or 6\",\"y\":\"a\"}", ""}};
+    char id[64];
+    (void)snprintf(id, sizeof id, "string:%s", name);
+    for (size_t i = 0; i < COUNT(records); i++) {
+        leat_driver *driver = open_where(condition);
+        send_text(driver, "k", "{\"x\":5,\"y\":5}");
+        send_text(driver, "k", records[i][1]);
+        const char *text = leat_driver_warning(driver, "test", id);
+        cr_expect_eq(text != NULL, strstr(expected, records[i][0]) != NULL, "%s with %s", condition,
+                     records[i][1]);
+        cr_expect(text == NULL || strstr(text, records[i][2]) != NULL, "%s", text);
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(sql_pitfalls, a_string_that_holds_a_number_or_a_date_warns)
+{
+    static const char *const cases[][2] = {
+        {"x > 100", "ND"},
+        {"-1.5 <= (x)", "ND"},
+        {"x = 500", "ND"},
+        {"x IS NOT -1", "ND"},
+        {"500 <> x", "ND"},
+        {"x NOT IN (1, -2)", "ND"},
+        {"x NOT BETWEEN 1 AND 2", "ND"},
+        {"CASE x WHEN 1 THEN 1 END", "ND"},
+        {"x < timestamp", "ND"},
+        {"x < y", "N"}, /* The shortcut computes this and the next. */
+        {"x >= '2024-01-01'", "N"},
+        {"y BETWEEN (0 AND y) AND x", "N"},
+        {"x - y > 0", "D"},
+        {"5 < 1 * x", "D"},
+        {"x = '500'", ""},
+        {"x = y", ""},
+        {"x IN (500, '500')", ""},
+        {"y BETWEEN 'a' AND 'b' AND x", ""},
+        {"CAST(x AS REAL) > 100", ""},
+        {"unixepoch(x) - 1 > 100", ""},
+        {"length(x) > 3", ""},
+        {"x || 'a' > 'b'", ""},
+    };
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        expect_strings(cases[i][0], "x", cases[i][1]);
+    }
+    expect_strings("value->>'x' > 1", "value->>'x'", "ND");
+    expect_strings("json_extract(value, '$.x') + 1", "json_extract(value, '$.x')", "D");
+}
+
+Test(sql_pitfalls, a_field_after_an_arrow_is_still_watched_after_many_records)
+{
+    leat_driver *driver = open_where("value->>'x' = 1");
+    for (int i = 0; i < 250; i++) {
+        send_text(driver, "k", i < 140 ? "{\"x\":2}" : "{\"x\":\"007\"}");
+    }
+    expect_warning(driver, "string:value->>'x'", "write CAST(value->>'x' AS REAL)");
+    leat_driver_destroy(driver);
+}
+
+Test(sql_pitfalls, a_query_that_needs_several_records_warns)
+{
+    static const char *const cases[][2] = {
+        {"SELECT sum(v) AS x FROM record", "an aggregate function"},
+        {"SELECT MAX(abs(max(v, 1))) AS x FROM record r WHERE v > 0", "an aggregate function"},
+        {"SELECT * FROM record WHERE v > (SELECT avg(v) FROM record AS r)", "aggregate function"},
+        {"SELECT v - lag(v) OVER (ORDER BY timestamp) AS x FROM record;", "a window function"},
+        {"SELECT value FROM (SELECT *, rank() OVER w AS n FROM record WINDOW w AS ()) WHERE n = 1",
+         "a window function"},
+        {"SELECT value FROM record GROUP BY key", "GROUP BY, but SQL sees one record"},
+        {"SELECT DISTINCT v FROM record", "SELECT DISTINCT"},
+        {"SELECT max(v, 1) AS x, count, 'sum(v)' AS over FROM record", NULL},
+        {"SELECT v FROM record WHERE v IS NOT DISTINCT FROM 1", NULL},
+        {"SELECT (SELECT sum(i.value) FROM json_each(l) i) AS x FROM record", NULL},
+        {"SELECT count(*) AS x FROM record, json_each(l)", NULL},
+        {"SELECT DISTINCT i.value FROM record r JOIN json_each(r.value) i", NULL},
+        {"SELECT count(*) AS x FROM record JOIN json_each(l)", NULL},
+    };
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        leat_driver *driver = open_select(cases[i][0]);
+        expect_warning(driver, "one_record:select", cases[i][1]);
+        leat_driver_destroy(driver);
+    }
+}
