@@ -8,7 +8,7 @@
 #include "admin/online_check.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
-#include "task/program.h"
+#include "cli/describe.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -20,34 +20,26 @@ enum { MISTAKES_SHOWN = 20 };
 static const struct option_spec options[] = {
     {"online", NULL,
      "ask the broker too: topics, partitions; and databases of sinks: their statements", NULL},
+    {"strict", NULL, "exit with 2 if there is a warning or a note", NULL},
     {0}};
-
-/* A file's name, and an error that shows it, may be any bytes. */
-static json_t *text_json(const char *text)
-{
-    json_t *json = json_string(text);
-    if (json == NULL) {
-        char *ascii = memory_text(text);
-        for (char *at = ascii; *at != 0; at++) {
-            *at = (unsigned char)*at < 0x80 ? *at : '?';
-        }
-        json = json_string(ascii);
-        free(ascii);
-    }
-    ensure(json != NULL);
-    return json;
-}
 
 static void add_warning(void *warnings, const char *node, const char *id, const char *text)
 {
     char *line = memory_format("node \"%s\": %s", node, text);
     (void)id;
-    (void)json_array_append_new(warnings, text_json(line));
+    (void)json_array_append_new(warnings, describe_text(line));
     free(line);
 }
 
-/* Takes the warnings. */
-static void print_good(const struct command_line *line, const struct program *program,
+static void print_lines(const char *prefix, const json_t *lines)
+{
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        (void)fprintf(stderr, "%s%s\n", prefix, json_string_value(json_array_get(lines, i)));
+    }
+}
+
+/* `warnings` has those of --online, and gets the others. Returns whether the job is repeatable. */
+static bool print_good(const struct command_line *line, const struct program *program,
                        json_t *warnings)
 {
     ensure(program != NULL);
@@ -65,25 +57,29 @@ static void print_good(const struct command_line *line, const struct program *pr
         (void)snprintf(written, sizeof written, ", %zu sink plugin%s", outlets,
                        outlets == 1 ? "" : "s");
     }
+    json_t *notes = describe_notes(program);
+    size_t online_count = json_array_size(warnings);
     if (!command_json(line)) {
-        for (size_t i = 0; i < json_array_size(warnings); i++) {
-            (void)fprintf(stderr, "topology: warning: %s\n",
-                          json_string_value(json_array_get(warnings, i)));
-        }
-        json_decref(warnings);
+        print_lines("topology: warning: ", warnings);
+        print_lines("note: ", notes);
+    }
+    warnings_each(program->warnings, add_warning, warnings); /* The log has shown them as text. */
+    bool repeatable = json_array_size(warnings) == online_count && json_array_size(notes) == 0;
+    if (!command_json(line)) {
+        json_decref(notes);
         (void)printf("%s: good: application %s, %zu nodes, %zu sub-topolog%s%s%s\n", config->file,
                      config->application, nodes, parts, parts == 1 ? "y" : "ies", written,
                      !online       ? ""
                      : outlets > 0 ? ", topics and databases as they must be"
                                    : ", topics as they must be");
-        return;
+        return repeatable;
     }
-    warnings_each(program->warnings, add_warning, warnings); /* The log has shown them as text. */
-    command_print_json(json_pack("{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:o}", "file",
-                                 text_json(config->file), "good", 1, "application",
-                                 config->application, "nodes", (json_int_t)nodes, "sub_topologies",
-                                 (json_int_t)parts, "outlets", (json_int_t)outlets, "online",
-                                 (int)online, "warnings", warnings));
+    command_print_json(json_pack(
+        "{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:O, s:o, s:b}", "file", describe_text(config->file),
+        "good", 1, "application", config->application, "nodes", (json_int_t)nodes, "sub_topologies",
+        (json_int_t)parts, "outlets", (json_int_t)outlets, "online", (int)online, "warnings",
+        warnings, "notes", notes, "repeatable", (int)repeatable));
+    return repeatable;
 }
 
 /* One mistake and the line that it stands on. */
@@ -123,10 +119,10 @@ static int print_mistakes(const struct command_line *line, const struct error_li
     if (command_json(line)) {
         json_t *texts = json_array();
         for (size_t i = 0; i < list->count; i++) {
-            (void)json_array_append_new(texts, text_json(sorted[i].text));
+            (void)json_array_append_new(texts, describe_text(sorted[i].text));
         }
-        command_print_json(
-            json_pack("{s:o, s:b, s:o}", "file", text_json(file), "good", 0, "mistakes", texts));
+        command_print_json(json_pack("{s:o, s:b, s:o}", "file", describe_text(file), "good", 0,
+                                     "mistakes", texts));
     } else {
         for (size_t i = 0; i < list->count && i < MISTAKES_SHOWN; i++) {
             (void)fprintf(stderr, "topology: %s\n", sorted[i].text);
@@ -142,31 +138,19 @@ static int print_mistakes(const struct command_line *line, const struct error_li
     return EXIT_USAGE;
 }
 
-/* A plugin of a release, or of the user, may be called aggregate too. */
-static bool has_window_key(const struct plugin *plugin)
+/* Check assumes that each topic has several partitions. */
+static void raise_warnings(const struct program *program)
 {
-    for (uint32_t i = 0; i < plugin->param_count; i++) {
-        if (strcmp(plugin->params[i].name, "window_key") == 0) {
-            return true;
-        }
+    const struct graph *graph = program->graph;
+    program_warn(program);
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        program_warn_of_tasks(program, s);
     }
-    return false;
-}
-
-/* Such a node works as it always has, so a run does not warn of it. */
-static void warn_of_sessions(const struct program *program)
-{
-    for (size_t i = 0; i < program->config->operator_count; i++) {
-        const struct config_operator *node = &program->config->operators[i];
-        const struct parameters *given = program->parameters[i];
-        if (has_window_key(program->plugins[i]) && config_uses_aggregate(node) &&
-            strcmp(parameters_string(given, "window"), "session") == 0 &&
-            strcmp(parameters_string(given, "emit"), "update") == 0 &&
-            !parameters_bool(given, "window_key")) {
-            warnings_once(program->warnings, node->name, "window_key",
-                          "with emit \"update\", nothing withdraws the results of a session whose "
-                          "start moves or that merges into another; \"window_key\": true puts the "
-                          "start into the key and sends tombstones for them");
+    for (size_t i = 0; i < program->plan->finding_count; i++) {
+        const struct plan_finding *finding = &program->plan->findings[i];
+        if (finding->level == PLAN_ADVICE) {
+            warnings_once(program->warnings, graph->nodes[finding->node].name, finding->id, "%s",
+                          finding->text);
         }
     }
 }
@@ -192,10 +176,9 @@ static int run_check(const struct command_line *line)
         status = online_check_parameters(program, &error);
     }
     if (status == STATUS_OK && mistakes.count == 0) {
-        warn_of_sessions(program);
+        raise_warnings(program);
     }
     if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
-        program_plan_time(program);
         status = online_check(program, &mistakes, warnings, &error);
     }
     if (status == STATUS_BAD_CONFIG) {
@@ -207,7 +190,8 @@ static int run_check(const struct command_line *line)
     } else if (status != STATUS_OK) {
         code = command_failed(&error);
     } else {
-        print_good(line, program, json_incref(warnings));
+        bool clean = print_good(line, program, warnings) && json_array_size(warnings) == 0;
+        code = !clean && command_flag(line, "strict") ? EXIT_USAGE : EXIT_DONE;
     }
     json_decref(warnings);
     program_destroy(program);

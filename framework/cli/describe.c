@@ -122,6 +122,79 @@ static json_t *describe_step(const struct program *program, const struct config_
     return part;
 }
 
+json_t *describe_text(const char *text)
+{
+    json_t *json = json_string(text);
+    if (json == NULL) {
+        char *ascii = memory_text(text);
+        for (char *at = ascii; *at != 0; at++) {
+            *at = (unsigned char)*at < 0x80 ? *at : '?';
+        }
+        json = json_string(ascii);
+        free(ascii);
+    }
+    ensure(json != NULL);
+    return json;
+}
+
+json_t *describe_notes(const struct program *program)
+{
+    json_t *notes = json_array();
+    for (size_t i = 0; i < program->plan->finding_count; i++) {
+        const struct plan_finding *note = &program->plan->findings[i];
+        if (note->level == PLAN_NOTE) {
+            char *line = note->node == GRAPH_NONE
+                             ? memory_text(note->text)
+                             : memory_format("node \"%s\": %s",
+                                             program->graph->nodes[note->node].name, note->text);
+            (void)json_array_append_new(notes, describe_text(line));
+            free(line);
+        }
+    }
+    return notes;
+}
+
+static void append_duration(struct buffer *text, const char *before, int64_t ms)
+{
+    char duration[32];
+    config_key_format(KEY_DURATION, ms, duration, sizeof duration);
+    buffer_format(text, "%s%s", before, duration);
+}
+
+/* What the operator's inputs receive, and what it waits for. */
+static json_t *describe_plan(const struct program *program, const struct graph_node *node,
+                             struct buffer *text)
+{
+    const struct graph_node *nodes = program->graph->nodes;
+    const struct plan_node *planned = &program->plan->nodes[node - nodes];
+    const struct plugin *plugin = program->plugins[node->config_index];
+    json_t *inputs = json_array();
+    for (uint32_t i = 0; i < plugin->input_count; i++) {
+        const struct plan_input *input = &planned->inputs[i];
+        const char *kind = input->table ? "table" : "stream";
+        const char *order = plan_order_name(input->order);
+        buffer_format(text, "    input      %s: %s, %s", plugin->inputs[i].name, kind, order);
+        append_duration(text, ", delay ", input->delay_ms);
+        buffer_append_text(text, "\n");
+        (void)json_array_append_new(
+            inputs, json_pack("{s:s, s:s, s:s, s:I}", "name", plugin->inputs[i].name, "kind", kind,
+                              "order", order, "delay_ms", (json_int_t)input->delay_ms));
+    }
+    if (node->waiting.sorter) {
+        buffer_append_text(text, "    sorter     by time");
+        if (node->waiting.order_ms > 0) {
+            append_duration(text, ", also within a partition by up to ", node->waiting.order_ms);
+        }
+        buffer_format(text, ", since %s needs order\n", nodes[planned->sorted_for].name);
+    }
+    if (node->waiting.extra_grace_ms > 0) {
+        append_duration(text, "    waits      extra grace ", node->waiting.extra_grace_ms);
+        buffer_format(text, ", for the delay of %s\n", nodes[planned->delayed_by].name);
+    }
+    return json_pack("{s:o, s:b, s:I}", "inputs", inputs, "sorter", (int)node->waiting.sorter,
+                     "extra_grace_ms", (json_int_t)node->waiting.extra_grace_ms);
+}
+
 static json_t *describe_operator(const struct program *program, const struct graph_node *node,
                                  struct buffer *text)
 {
@@ -151,12 +224,14 @@ static json_t *describe_operator(const struct program *program, const struct gra
                       plugin->stores[i].summary == NULL ? "" : plugin->stores[i].summary);
         (void)json_array_append_new(stores, json_string(plugin->stores[i].name));
     }
-    return json_pack("{s:s, s:s, s:o, s:s, s:o?, s:o?, s:o, s:o, s:s, s:I, s:I, s:o}", "name",
-                     node->name, "kind", "operator", "from", from, "use", plugin->descriptor.name,
-                     "version", json_string(plugin->descriptor.version), "file",
-                     json_string(plugin->file), "params", params, "stores", stores, "on_error",
-                     on_error, "retries", (json_int_t)given->retries, "backoff_ms",
-                     (json_int_t)given->backoff_ms, "parts", parts);
+    json_t *object = json_pack(
+        "{s:s, s:s, s:o, s:s, s:o?, s:o?, s:o, s:o, s:s, s:I, s:I, s:o}", "name", node->name,
+        "kind", "operator", "from", from, "use", plugin->descriptor.name, "version",
+        json_string(plugin->descriptor.version), "file", json_string(plugin->file), "params",
+        params, "stores", stores, "on_error", on_error, "retries", (json_int_t)given->retries,
+        "backoff_ms", (json_int_t)given->backoff_ms, "parts", parts);
+    (void)json_object_update_new(object, describe_plan(program, node, text));
+    return object;
 }
 
 static void describe_format_key(json_t *object, const char *name, const char *value,
@@ -431,13 +506,18 @@ json_t *describe_program(const struct program *program, struct buffer *text)
                                     describe_outlet(program, &program->graph->outlets[i], text));
     }
     json_t *topics = describe_topics(program->graph, text);
+    json_t *notes = describe_notes(program);
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        buffer_format(text, "%snote: %s\n", i == 0 ? "\n" : "",
+                      json_string_value(json_array_get(notes, i)));
+    }
     struct settings settings = {json_object(), text};
     buffer_append_text(text, "\nsettings\n");
     config_visit_settings(config, describe_setting, &settings);
-    return json_pack("{s:s, s:s, s:o?, s:o, s:o, s:o, s:o}", "application", config->application,
-                     "instance", config->instance, "file", json_string(config->file),
-                     "sub_topologies", parts, "outlets", outlets, "internal_topics", topics,
-                     "settings", settings.json);
+    return json_pack("{s:s, s:s, s:o?, s:o, s:o, s:o, s:o, s:o}", "application",
+                     config->application, "instance", config->instance, "file",
+                     json_string(config->file), "sub_topologies", parts, "outlets", outlets,
+                     "internal_topics", topics, "notes", notes, "settings", settings.json);
 }
 
 static const struct option_spec options[] = {

@@ -124,7 +124,7 @@ static int run_main(const struct command_line *line)
         status = online_check_parameters(program, &error);
     }
     if (status == STATUS_OK) {
-        program_plan_time(program);
+        program_warn(program);
     }
     if (status == STATUS_OK && http == NULL) {
         ensure(value_parse_address(config->http, &shown.http));

@@ -343,7 +343,6 @@ static int run_verify(const struct command_line *line)
     stop_prepare();
     report.program = job.program;
     if (status == STATUS_OK) {
-        program_plan_time(job.program);
         status = verify_open(&verify, job.program, job.broker, stop_asked, &error);
     }
     int code = status == STATUS_OK ? verify_all(&verify, &report) : command_failed(&error);

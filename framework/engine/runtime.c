@@ -297,6 +297,16 @@ static int32_t count_tasks(const struct graph *graph, const struct topic_facts *
     return total;
 }
 
+static void warn_of_tasks(const struct program *program, const struct topic_facts *topics)
+{
+    for (uint32_t s = 0; s < program->graph->sub_topology_count; s++) {
+        const struct graph_sub_topology *sub = &program->graph->sub_topologies[s];
+        if (topics[prepare_largest_input(topics, sub)].partition_count > 1) {
+            program_warn_of_tasks(program, s);
+        }
+    }
+}
+
 enum status runtime_run(const struct program *program, struct broker *broker,
                         const struct runtime_options *options, struct error *error)
 {
@@ -317,6 +327,7 @@ enum status runtime_run(const struct program *program, struct broker *broker,
     if (status == STATUS_OK) {
         log_info("runtime", "starting application=%s instance=%s workers=%" PRIu32,
                  program->config->application, program->config->instance, program->config->workers);
+        warn_of_tasks(program, topics.items);
         metrics_set_task_total(options->metrics, count_tasks(program->graph, topics.items));
         metrics_set_phase(options->metrics, PROCESS_RUNNING);
         status = run_threads(program, broker, options, &signals, &topics, error);

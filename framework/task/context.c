@@ -375,7 +375,7 @@ static leat_status host_fail(leat_context *context, leat_status status, const ch
 static void host_log(leat_context *context, leat_log_level level, const char *text)
 {
     const struct instance *instance = instance_of(context);
-    if (instance->task->program->silent) {
+    if (instance->task->program->declaring != NULL) {
         return;
     }
     enum log_level as =
@@ -433,7 +433,9 @@ static struct warnings *warnings_of(const leat_context *context)
 }
 static void host_warn_once(leat_context *context, const char *id, const char *text)
 {
-    warnings_once(warnings_of(context), host_node(context), id, "%s", text);
+    if (instance_of(context)->task->program->declaring == NULL) {
+        warnings_once(warnings_of(context), host_node(context), id, "%s", text);
+    }
 }
 static bool host_expect(leat_context *context, const char *id, bool met)
 {

@@ -10,37 +10,41 @@
 #include "base/warnings.h"
 #include "plugin/plugin.h"
 #include "task/late.h"
-#include "topology/declared.h"
+#include "topology/plan.h"
 
 struct program {
     const struct config *config;
     struct graph *graph;
+    struct plan *plan;
     struct plugin **plugins;        /* by index of config->operators, behind these by index of
                                 config->sinks (NULL: it writes a topic); a file is loaded once */
     struct parameters **parameters; /* the same */
     struct warnings *warnings;
     struct late *late;
-    bool time_planned; /* program_plan_time has run */
-    bool silent;       /* what operators log is dropped */
-    struct declared
-        *declaring; /* It takes what the one operator of a trial declares, or is NULL. */
+    bool time_planned; /* The graph has what the operators declare of time. */
+    /* In a trial (trial.h) it takes the operator's declarations, and the log gets nothing. */
+    struct declared *declaring;
 };
 
-/** Loads every plugin of `config` (each file once), checks the parameters, builds the graph.
- * `config` must outlive the program. STATUS_BAD_CONFIG with place and remedy. With config->mistakes
+/** Loads every plugin of `config` (each file once), checks the parameters, learns what the operators
+ * declare, and builds the graph and its plan. That adds parts to `config`, which can be loaded only
+ * once and must outlive the program. STATUS_BAD_CONFIG with place and remedy. With config->mistakes
  * (see config_load) they go there, and the program is good for program_check alone. */
-enum status program_load(const struct config *config, struct program **program,
-                         struct error *error);
+enum status program_load(struct config *config, struct program **program, struct error *error);
 /** The same with `descriptor` as the operator of every node, whatever its "use" says: for the
  * testing driver. */
-enum status program_adopt(const struct config *config, const leat_operator *descriptor,
+enum status program_adopt(struct config *config, const leat_operator *descriptor,
                           struct program **program, struct error *error);
 /** Calls init and close of every node, on empty stores. So it finds what an operator itself refuses
  * of its parameters, such as a bad pattern: STATUS_BAD_CONFIG. Nothing else of a task exists. */
 enum status program_check(const struct program *program, struct error *error);
-/** Before any task is made: learns what the operators declare of their use of time, from an init
- * and a close on empty stores, and tells the graph. */
+/** For a program that a test has put together from a graph, plugins and parameters: makes its plan,
+ * as program_load does. The caller destroys that. */
 void program_plan_time(struct program *program);
+/** Raises the warnings of the plan that hold for any number of partitions. */
+void program_warn(const struct program *program);
+/** Raises those that hold if the sub-topology has several tasks. */
+void program_warn_of_tasks(const struct program *program, uint32_t sub_topology);
 /** The outlet of a sink and its parameters; NULL: the sink writes a topic. */
 static inline const struct plugin *program_outlet(const struct program *program, size_t sink)
 {

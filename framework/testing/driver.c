@@ -243,7 +243,7 @@ static void driver_start(leat_driver *driver, enum status status)
         status = make_directory(driver);
     }
     if (status == STATUS_OK && !driver->twin) {
-        program_plan_time(driver->program);
+        program_warn(driver->program);
     }
     if (status == STATUS_OK) {
         make_tasks(driver);

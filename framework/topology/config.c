@@ -130,6 +130,7 @@ enum status config_parse(const char *text, size_t size, const char *file,
     struct owned_config *owned = memory_allocate(sizeof *owned);
     ensure(text != NULL && file != NULL);
     arena_init(&owned->arena, 0);
+    owned->config.arena = &owned->arena;
     owned->config.file = config_copy(&owned->arena, file, strlen(file));
     char *directory = directory_of(&owned->arena, file);
     struct config_reader reader = {.file = owned->config.file,

@@ -6,11 +6,13 @@
  *
  * Invariants: every string lives until config_destroy; every number is within its documented range;
  * every error is STATUS_BAD_CONFIG and says FILE:LINE, the JSON path, what was expected, and the
- * nearest known name where a name is wrong. Read-only after config_load: any thread may read.
+ * nearest known name where a name is wrong. Read-only after config_load and
+ * the plan: any thread may read.
  */
 #ifndef LEAT_TOPOLOGY_CONFIG_H
 #define LEAT_TOPOLOGY_CONFIG_H
 
+#include "base/arena.h"
 #include "base/status.h"
 #include "base/value.h"
 #include "record/partitioner.h"
@@ -63,8 +65,8 @@ struct config_feeds {
 };
 
 /**
- * `where`, `by`, `having`, `select` and `table` of an operator node are expanded into *parts*:
- * operators and repartitions that stand behind those of the file in the arrays of the config. A
+ * `where`, `by`, `having`, `select` and `table` of an operator node become *parts*. The plan
+ * (plan.h) appends these operators and repartitions to those of the file in the config's arrays. A
  * record passes `before`, `rows` or `combine`, and `repartition` of its input, then the node, and
  * from the first output `after`. Operator parts have the name and the error policy of their node.
  * No part has feeds, and no feed can name one: the graph links them.
@@ -85,12 +87,13 @@ static inline bool config_part_is_half(enum config_part part)
 
 /** One of these keys, or one entry of its object form. */
 struct config_clause {
-    const char *port;         /* NULL: it is no entry of an object. */
-    struct named_value given; /* `by` and `select` are always lists. */
+    const char *port;                /* NULL: it is no entry of an object. */
+    struct named_value given;        /* `by` and `select` are always lists. */
+    const char *repartition, *topic; /* Of `by`: the names of its repartition. */
 };
 
 struct config_clauses {
-    const struct config_clause *items;
+    struct config_clause *items;
     size_t count;
 };
 
@@ -110,6 +113,13 @@ struct config_input {
     struct config_feeds from;
     const struct config_operator *before, *rows, *combine; /* Each of these parts may be NULL. */
     const struct config_repartition *repartition;
+};
+
+/** The key `order` of an operator node. */
+struct config_order {
+    enum { CONFIG_ORDER_ABSENT, CONFIG_ORDER_ARRIVAL, CONFIG_ORDER_TIME } kind;
+    int64_t ms; /* A duration means CONFIG_ORDER_TIME too. */
+    const struct place *place;
 };
 
 struct config_source {
@@ -140,14 +150,14 @@ struct config_operator {
     bool per_partition; /* a key may have state in several tasks */
     const struct place *place;
     struct config_clauses where, by, having, select;
-    int32_t partitions;                  /* Of the repartitions of `by`; 0 = not given. */
-    bool table;                          /* As it stands beside `use`. `params` have it too. */
+    int32_t partitions; /* Of the repartitions of `by`; 0 = not given. */
+    bool table;         /* As it stands beside `use`. `params` have it too. */
+    struct config_order order;
     const struct config_operator *after; /* This part may be NULL. */
     struct config_step *steps;           /* In the order in which a record passes them. */
     size_t step_count;
     enum config_part part;
     const struct config_operator *owner; /* The node that this is a part of, or NULL. */
-    const char *port; /* The input that a part stands before; NULL = the first. */
 };
 
 struct config_repartition {
@@ -186,6 +196,7 @@ struct config_sink {
 };
 
 struct config {
+    struct arena *arena;         /* It holds all that the config points to. */
     struct error_list *mistakes; /* see config_load; NULL = there is none */
     const char *file;            /* as given */
     const char *directory; /* of the file; relative paths in the file are already joined to it */
@@ -245,8 +256,14 @@ enum status config_parse(const char *text, size_t size, const char *file,
 /** Takes NULL. */
 void config_destroy(struct config *config);
 
-/** Whether the node uses `aggregate`, which applies `having` itself and has a part for `table`. */
-bool config_uses_aggregate(const struct config_operator *node);
+/** NULL if the node has no parameter of this name. */
+const struct named_value *config_find_param(const struct config_operator *node, const char *name);
+/** Takes NULL for `param`. Parameters that were refused stay refused. */
+void config_add_param(const struct config *config, struct config_operator *node,
+                      const struct named_value *param);
+/** Makes a key that stands beside `use` a parameter of the operator. Takes NULL for `key`. */
+enum status config_hand_over(const struct config *config, struct config_operator *node,
+                             const struct named_value *key, struct error *error);
 
 /** One effective setting. */
 struct config_setting {

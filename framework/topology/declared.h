@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Declared: what an operator has said of itself in an init on empty stores. task/declare.c writes
- * it, and the plan (plan.h) reads it.
+ * Declared: what an operator has said of itself, in its descriptor and in an init on empty stores.
+ * The plan (plan.h) knows nothing else of it.
  */
 #ifndef LEAT_TOPOLOGY_DECLARED_H
 #define LEAT_TOPOLOGY_DECLARED_H
@@ -10,7 +10,7 @@
 #include "topology/graph.h"
 
 struct declared_input {
-    uint32_t flags;   /* LEAT_PORT_ flags, with those that follow from the descriptor. */
+    uint32_t flags;   /* LEAT_PORT_ flags. */
     int64_t grace_ms; /* INT64_MAX: it takes records of any age. -1: it has no such setting. */
 };
 
@@ -20,7 +20,9 @@ struct declared_output {
 };
 
 struct declared {
-    struct declared_input *inputs; /* By port of the descriptor, as are the outputs. */
+    const leat_operator *descriptor; /* With its default ports. NULL: the operator is not known. */
+    uint32_t param_count, input_count, output_count;
+    struct declared_input *inputs;
     struct declared_output *outputs;
     bool has_input; /* It has called leat_declare_input. */
     struct graph_time_use time_use;

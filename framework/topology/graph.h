@@ -136,7 +136,8 @@ struct graph_node {
     uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
     uint32_t name_hash;      /* stands for it where its times are committed */
     uint32_t grouping; /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
-    struct graph_waiting waiting; /* Only the plan writes it. */
+    struct graph_waiting waiting; /* Only the plan writes it, and the next. */
+    const char *passes_rows_to;   /* The node whose table needs this one's tombstones, or NULL. */
 };
 
 struct graph_sub_topology {

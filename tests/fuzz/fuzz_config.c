@@ -7,7 +7,7 @@
  * What is refused can be checked on for more mistakes.
  */
 #include "topology/config.h"
-#include "topology/graph.h"
+#include "topology/plan.h"
 
 #include "fuzz_input.h"
 
@@ -345,7 +345,7 @@ static void check_graph(const struct graph *graph)
 }
 
 /* Shapes of four kinds, by the name of what is used. */
-static void check_build(const struct config *config)
+static void check_build(struct config *config)
 {
     static const char *const one[] = {"in"};
     static const char *const two[] = {"left", "right"};
@@ -354,13 +354,14 @@ static void check_build(const struct config *config)
                                                {one, 1, outputs, 2, 1, false},
                                                {two, 2, outputs, 1, 2, true},
                                                {one, 1, outputs, 1, 0, true}};
+    struct error error = {0};
+    ensure(plan_add_parts(config, NULL, &error) == STATUS_OK);
     struct graph_shape *shapes = memory_allocate((config->operator_count + 1) * sizeof *shapes);
     for (size_t i = 0; i < config->operator_count; i++) {
         const char *use = config->operators[i].use;
         shapes[i] = use == NULL ? (struct graph_shape){0} : kinds[(unsigned char)*use % 4];
     }
     struct graph *graph = NULL;
-    struct error error = {0};
     if (graph_build(config, shapes, &graph, &error) == STATUS_OK) {
         ensure((graph == NULL) == (error_count(config->mistakes) > 0));
         if (graph != NULL) {

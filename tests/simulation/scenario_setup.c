@@ -127,6 +127,7 @@ static void make_program(struct scenario *scenario, struct process *process, con
                                       .output_count = scenario->chain->output_count,
                                       .store_count = 1,
                                       .timers = scenario->chain->descriptor.timer != NULL};
+    ensure(plan_add_parts(process->config, NULL, &error) == STATUS_OK);
     static const char *const front_inputs[] = {"in", "table"};
     static const char *const front_outputs[] = {"out", "round"};
     struct graph_shape shapes[OPERATORS] = {shape, shape};
@@ -178,6 +179,7 @@ static void make_program(struct scenario *scenario, struct process *process, con
 
 void scenario_free_program(struct process *process)
 {
+    plan_destroy(process->program.plan);
     graph_destroy(process->program.graph);
     for (size_t i = 0; i < process->config->operator_count + process->config->sink_count; i++) {
         parameters_destroy(process->program.parameters[i]);

@@ -65,10 +65,12 @@ static void make_program(struct program *program)
                      STATUS_OK, "%s", error.text);
     }
     cr_assert_eq(graph_build(config, shapes, &program->graph, &error), STATUS_OK, "%s", error.text);
+    program_plan_time(program);
 }
 
 static void drop_program(struct program *program)
 {
+    plan_destroy(program->plan);
     graph_destroy(program->graph);
     for (size_t i = 0; i < 2; i++) {
         parameters_destroy(program->parameters[i]);
@@ -156,6 +158,7 @@ Test(describe, secrets_of_an_outlet_are_not_shown)
     cr_assert_eq(parameters_check(plugin, &given, &parameters, &error), STATUS_OK, "%s",
                  error.text);
     cr_assert_eq(graph_build(config, NULL, &program.graph, &error), STATUS_OK, "%s", error.text);
+    program_plan_time(&program);
     struct buffer out = {0};
     json_t *all = describe_program(&program, &out);
     char *json = json_dumps(all, 0);
@@ -168,6 +171,7 @@ Test(describe, secrets_of_an_outlet_are_not_shown)
     free(json);
     json_decref(all);
     buffer_finish(&out);
+    plan_destroy(program.plan);
     graph_destroy(program.graph);
     parameters_destroy(parameters);
     plugin_unload(plugin);

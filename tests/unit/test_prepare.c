@@ -86,7 +86,6 @@ static enum status prepare(const char *properties, const char *parameters)
     struct config *config = config_good_in("t.json", NULL, text, NULL);
     struct program *program = NULL;
     cr_assert_eq(program_load(config, &program, &error), STATUS_OK, "%s", error.text);
-    program_plan_time(program);
     struct prepared_topics topics;
     enum status status =
         prepare_topics(program, &(struct broker){&ops}, true, false, &topics, &error);

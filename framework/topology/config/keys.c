@@ -331,6 +331,13 @@ static const struct config_key operator_keys[] = {
      .type = KEY_BOOLEAN,
      MEMBER(struct config_operator, table),
      .summary = "the same as the parameter `table` of `sql` and `aggregate`: the input is a table"},
+    {.name = "order",
+     .type = KEY_ORDER,
+     .maximum = 3650 * DAY_MS,
+     MEMBER(struct config_operator, order),
+     .summary =
+         "`time` sorts the node's records by time, a duration also repairs so much disorder within "
+         "a partition, and `arrival` sorts nothing; `time` when absent if the node needs order"},
     {0}};
 
 static const struct config_key repartition_keys[] = {

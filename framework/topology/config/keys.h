@@ -28,6 +28,7 @@ enum config_key_type {
     KEY_BOOLEAN,  /* bool */
     KEY_CHOICE,   /* one of `choices`; bool or enum */
     KEY_CLAUSE,   /* struct config_clauses; see `takes_list` and `takes_ports` */
+    KEY_ORDER,    /* struct config_order; a duration is at most `maximum` */
     KEY_TOPIC,    /* one topic, into const char ** and count */
     KEY_PATHS,    /* list of KEY_PATH; const char ** and count */
     KEY_TOPICS,   /* a list of topics, the same */

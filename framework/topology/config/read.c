@@ -294,6 +294,8 @@ static enum status read_key(const struct config_reader *reader, const struct con
         return read_boolean(reader, node, key, base, error);
     case KEY_CHOICE:
         return read_choice(reader, node, key, base, error);
+    case KEY_ORDER:
+        return config_read_order(reader, node, key, base, error);
     case KEY_CLAUSE:
         return config_read_clauses(reader, node, key, base, error);
     case KEY_OBJECT:

@@ -35,9 +35,12 @@ enum status config_read_params(const struct config_reader *reader, const struct 
 /* config/clauses.c */
 enum status config_read_clauses(const struct config_reader *reader, const struct config_node *node,
                                 const struct config_key *key, void *base, struct error *error);
-/** Adds the parts of all operator nodes, once these have their defaults. */
-enum status config_add_parts(const struct config_reader *reader, struct config *config,
-                             struct error *error);
+enum status config_read_order(const struct config_reader *reader, const struct config_node *node,
+                              const struct config_key *key, void *base, struct error *error);
+/** Checks the clauses of each node against its inputs, and names the repartitions of `by`. A node
+ * with a mistake loses its clauses. */
+enum status config_check_clauses(const struct config_reader *reader, struct config *config,
+                                 struct error *error);
 
 /* config/properties.c */
 enum status config_read_properties(const struct config_reader *reader,

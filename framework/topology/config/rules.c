@@ -372,8 +372,15 @@ static const char *internal_owner(const struct config *config, const char *topic
     ensure(topic != NULL);
     for (size_t i = 0; i < config->repartition_count; i++) {
         if (strcmp(config->repartitions[i].topic, topic) == 0) {
-            const struct config_operator *owner = config->repartitions[i].owner;
-            return owner != NULL ? owner->name : config->repartitions[i].name;
+            return config->repartitions[i].name;
+        }
+    }
+    for (size_t i = 0; i < config->operator_count; i++) {
+        const struct config_operator *node = &config->operators[i];
+        for (size_t c = 0; c < node->by.count; c++) {
+            if (strcmp(node->by.items[c].topic, topic) == 0) {
+                return node->name;
+            }
         }
     }
     return NULL;
@@ -522,12 +529,12 @@ enum status config_check_rules(const struct config_reader *reader, struct config
         return status;
     }
     if (error_count(reader->mistakes) > 0) { /* Expressions can be checked all the same. */
-        return config_add_parts(reader, config, error);
+        return config_check_clauses(reader, config, error);
     }
     ensure(config->application != NULL);
     status = fill_defaults(reader, config, error);
     if (status == STATUS_OK) {
-        status = config_add_parts(reader, config, error);
+        status = config_check_clauses(reader, config, error);
     }
     if (status == STATUS_OK) {
         status = config_open_times(reader, config, error);

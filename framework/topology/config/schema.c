@@ -95,7 +95,7 @@ static json_t *number_schema(const struct config_key *key)
     json_t *schema = or_variable(number);
     if (key->type != KEY_INTEGER) {
         add(json_object_get(schema, "anyOf"),
-            reference(key->type == KEY_DURATION ? "duration" : "size"));
+            reference(key->type == KEY_SIZE ? "size" : "duration"));
     }
     return schema;
 }
@@ -174,6 +174,8 @@ static json_t *key_schema(const struct config_key *key)
         return or_variable(json_pack("{s:s}", "type", "boolean"));
     case KEY_CHOICE:
         return choice_schema(key);
+    case KEY_ORDER:
+        return either(json_pack("{s:[s, s]}", "enum", "time", "arrival"), number_schema(key));
     case KEY_CLAUSE:
         return clause_schema(key);
     case KEY_VERSION:

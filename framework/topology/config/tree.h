@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Config tree: the topology file as a tree of values that know where they stand. Private to the
- * config units.
+ * config units, but the plan takes memory for its parts with config_take.
  *
  * Invariants: every node lives in the reader's arena; children are in file order; keys of one
  * object are distinct; keys that begin "x-" are not in the tree; depth <= CONFIG_DEPTH.

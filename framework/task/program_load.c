@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "task/program.h"
-
+/* Program load: loads the plugins, and takes the job through the steps of its plan (plan.h). */
 #include "base/bytes.h"
-#include "base/clock.h"
-#include "task/node_parts.h"
-#include "task/task.h"
+#include "base/try.h"
+#include "task/trial.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -110,9 +108,7 @@ static enum status check_parameters(struct program *program, size_t index, struc
     if (program->plugins[index] == NULL || (user.params == NULL && user.param_count > 0)) {
         return STATUS_OK; /* the plugin or its parameters were refused already */
     }
-    if (index < program->config->operator_count && program->config->operators[index].owner) {
-        return node_parts_parameters(program, index, error);
-    }
+    parameters_destroy(program->parameters[index]);
     const struct parameters_given given = {user.params, user.param_count, user.place,
                                            program->config->mistakes};
     return parameters_check(program->plugins[index], &given, &program->parameters[index], error);
@@ -158,6 +154,7 @@ static enum status build_graph(struct program *program, struct error *error)
             .timers = plugin->descriptor.timer != NULL,
         };
     }
+    graph_destroy(program->graph);
     enum status status = graph_build(program->config, shapes, &program->graph, error);
     for (size_t i = 0; i < count; i++) {
         free((void *)(uintptr_t)shapes[i].first);
@@ -170,52 +167,120 @@ static enum status build_graph(struct program *program, struct error *error)
     return status;
 }
 
-static enum status check_init(const struct program *program, uint32_t index,
-                              struct graph_time_use *time_use, struct error *error);
+struct loading {
+    struct program *program;
+    struct config *config;
+    const leat_operator *descriptor; /* NULL: every operator is found by its "use". */
+    struct declared *declared;       /* By index of config->operators. */
+};
 
-/* A mistake in an expression is one of the file, so every command reports it with its line. Where
-   mistakes are collected, program_check does that. */
-static enum status check_clauses(const struct program *program, struct error *error)
+/* An init that fails here fails again in its task, which knows what to do about it. But a mistake
+   in an expression is one of the file, so every command reports it with its line. Where mistakes
+   are collected, program_check does that. */
+static enum status learn(const struct loading *loading, size_t index, struct error *error)
 {
-    const struct config *config = program->config;
-    enum status status = STATUS_OK;
-    for (uint32_t i = 0; i < config->operator_count && status == STATUS_OK; i++) {
-        enum config_part part = config->operators[i].part;
-        if (part == CONFIG_PART_BEFORE || part == CONFIG_PART_AFTER) {
-            struct graph_time_use ignored;
-            status = check_init(program, i, &ignored, error);
-        }
+    enum config_part part = loading->config->operators[index].part;
+    if (loading->program->parameters[index] == NULL) {
+        return STATUS_OK;
     }
+    struct error why;
+    enum status status = trial_learn(loading->program, index, &loading->declared[index], &why);
+    if (status == STATUS_OK || loading->config->mistakes != NULL ||
+        (part != CONFIG_PART_BEFORE && part != CONFIG_PART_AFTER)) {
+        return STATUS_OK;
+    }
+    *error = why;
     return status;
 }
 
-/* descriptor NULL: every operator by its "use". */
-static enum status program_make(const struct config *config, const leat_operator *descriptor,
+/* Loads the users from `first` to before `end`. */
+static enum status load_users(const struct loading *loading, size_t first, size_t end,
+                              struct error *error)
+{
+    struct program *program = loading->program;
+    const struct config *config = loading->config;
+    for (size_t i = first; i < end; i++) {
+        bool is_operator = i < config->operator_count;
+        enum status status = loading->descriptor == NULL || !is_operator
+                                 ? load_plugin(program, i, error)
+                                 : plugin_adopt(loading->descriptor, config->operators[i].use,
+                                                &program->plugins[i], error);
+        status = status == STATUS_OK ? check_parameters(program, i, error) : status;
+        status = status == STATUS_OK && is_operator ? learn(loading, i, error) : status;
+        TRY(error_collect(config->mistakes, status, error));
+    }
+    return STATUS_OK;
+}
+
+static enum status add_parts(const struct loading *loading, struct error *error)
+{
+    struct config *config = loading->config;
+    size_t count = config->operator_count;
+    AUTO_FREE size_t *param_counts = memory_allocate((count + 1) * sizeof *param_counts);
+    for (size_t i = 0; i < count; i++) {
+        param_counts[i] = config->operators[i].param_count;
+    }
+    TRY(plan_add_parts(config, loading->declared, error));
+    for (size_t i = 0; i < count; i++) {
+        if (config->operators[i].param_count > param_counts[i]) {
+            TRY(check_parameters(loading->program, i, error));
+            TRY(learn(loading, i, error));
+        }
+    }
+    return load_users(loading, count, config->operator_count, error);
+}
+
+static enum status make_plan(const struct loading *loading, struct error *error)
+{
+    struct program *program = loading->program;
+    plan_destroy(program->plan);
+    program->plan = NULL;
+    TRY(error_collect(loading->config->mistakes, build_graph(program, error), error));
+    return program->graph == NULL
+               ? STATUS_OK
+               : plan_make(program->graph, loading->declared, &program->plan, error);
+}
+
+/* The sinks come last, since their indexes follow those of the parts. */
+static enum status load_all(const struct loading *loading, struct error *error)
+{
+    struct program *program = loading->program;
+    struct config *config = loading->config;
+    TRY(load_users(loading, 0, config->operator_count, error));
+    TRY(add_parts(loading, error));
+    TRY(make_plan(loading, error));
+    size_t count = config->operator_count;
+    if (error_count(config->mistakes) == 0 &&
+        plan_add_partials(config, program->graph, loading->declared)) {
+        TRY(load_users(loading, count, config->operator_count, error));
+        TRY(make_plan(loading, error));
+    }
+    program->late = program->graph == NULL ? NULL : late_create(program->graph);
+    program->time_planned = true;
+    return load_users(loading, config->operator_count, user_count(config), error);
+}
+
+static void forget_all(struct declared *declared, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        trial_forget(&declared[i]);
+    }
+    free(declared);
+}
+
+static enum status program_make(struct config *config, const leat_operator *descriptor,
                                 struct program **program, struct error *error)
 {
-    size_t count = user_count(config);
+    size_t limit = plan_operator_limit(config) + config->sink_count + 1;
     struct program *made = memory_allocate(sizeof *made);
     made->config = config;
-    made->plugins = memory_allocate((count + 1) * sizeof *made->plugins);
-    made->parameters = memory_allocate((count + 1) * sizeof *made->parameters);
+    made->plugins = memory_allocate(limit * sizeof *made->plugins);
+    made->parameters = memory_allocate(limit * sizeof *made->parameters);
     made->warnings = warnings_create();
-    enum status status = STATUS_OK;
-    for (size_t i = 0; i < count && status == STATUS_OK; i++) {
-        status = descriptor == NULL || i >= config->operator_count
-                     ? load_plugin(made, i, error)
-                     : plugin_adopt(descriptor, config->operators[i].use, &made->plugins[i], error);
-        if (status == STATUS_OK) {
-            status = check_parameters(made, i, error);
-        }
-        status = error_collect(config->mistakes, status, error);
-    }
-    if (status == STATUS_OK) {
-        status = error_collect(config->mistakes, build_graph(made, error), error);
-    }
-    made->late = made->graph == NULL ? NULL : late_create(made->graph);
-    if (status == STATUS_OK && config->mistakes == NULL) {
-        status = check_clauses(made, error);
-    }
+    const struct loading loading = {made, config, descriptor,
+                                    memory_allocate(limit * sizeof *loading.declared)};
+    enum status status = load_all(&loading, error);
+    forget_all(loading.declared, config->operator_count);
     if (status != STATUS_OK) {
         program_destroy(made);
         made = NULL;
@@ -224,92 +289,67 @@ static enum status program_make(const struct config *config, const leat_operator
     return status;
 }
 
-enum status program_load(const struct config *config, struct program **program, struct error *error)
+enum status program_load(struct config *config, struct program **program, struct error *error)
 {
     return program_make(config, NULL, program, error);
 }
 
-enum status program_adopt(const struct config *config, const leat_operator *descriptor,
+enum status program_adopt(struct config *config, const leat_operator *descriptor,
                           struct program **program, struct error *error)
 {
     ensure(descriptor != NULL);
     return program_make(config, descriptor, program, error);
 }
 
-/* Opens the node alone, as if it were the whole topology: whatever is wrong with the others. */
-static enum status check_init(const struct program *program, uint32_t index,
-                              struct graph_time_use *time_use, struct error *error)
-{
-    const struct config_operator *node = &program->config->operators[index];
-    uint32_t first = 0;
-    struct graph_node alone = {.kind = GRAPH_OPERATOR, .name = node->name, .config_index = index};
-    struct graph_sub_topology part = {.name = node->name, .nodes = &first, .node_count = 1};
-    struct graph graph = {
-        .nodes = &alone, .node_count = 1, .sub_topologies = &part, .sub_topology_count = 1};
-    struct program part_of = *program;
-    part_of.graph = &graph;
-    part_of.time_planned = false;
-    const struct plugin *plugin = program->plugins[index];
-    struct declared declared = {
-        .inputs = memory_allocate((plugin->input_count + 1) * sizeof *declared.inputs),
-        .outputs = memory_allocate((plugin->output_count + 1) * sizeof *declared.outputs)};
-    part_of.declaring = &declared;
-    int32_t partitions = 0;
-    struct random random;
-    random_init(&random, 1);
-    struct meters meters;
-    meters_init(&meters, 1);
-    struct task *task = task_create(&part_of, 0, 0, &partitions, &random, &meters);
-    ensure(task->store == NULL); /* reads of its tables find nothing */
-    enum status status = task_open_instances(task, clock_wall_ms(clock_system()), error);
-    *time_use = task->instances[0].time_use;
-    free(declared.inputs);
-    free(declared.outputs);
-    free(declared.note);
-    free(declared.advice);
-    if (status != STATUS_OK &&
-        node_parts_blame(node, task->instances[0].fail_text, error) == STATUS_NOT_FOUND) {
-        (void)place_error(node->place, error, "%s", error->text);
-    }
-    task_destroy(task);
-    meters_finish(&meters);
-    return status == STATUS_OK ? STATUS_OK : STATUS_BAD_CONFIG;
-}
-
 enum status program_check(const struct program *program, struct error *error)
 {
     const struct config *config = program->config;
-    enum status status = STATUS_OK;
-    node_parts_warn(program);
-    for (size_t i = 0; i < config->operator_count && status == STATUS_OK; i++) {
-        /* A half of `aggregate` has the parameters of its node, and so the same mistakes. */
+    for (size_t i = 0; i < config->operator_count; i++) {
+        /* A half has the parameters of its node, and so the same mistakes. */
         if (program->parameters[i] != NULL && !config_part_is_half(config->operators[i].part)) {
-            struct graph_time_use ignored;
-            status = check_init(program, (uint32_t)i, &ignored, error);
-            status = error_collect(config->mistakes, status, error);
+            TRY(error_collect(config->mistakes, trial_check(program, i, error), error));
         }
     }
-    return status;
+    return STATUS_OK;
 }
 
-/* An init that fails here fails again in its task, which knows what to do about it. */
 void program_plan_time(struct program *program)
 {
-    enum { DECLARES_SINCE = 3 }; /* the ABI that has leat_declare_time */
-    struct graph *graph = program->graph;
-    struct program trial = *program;
-    trial.silent = true;
-    for (uint32_t i = 0; i < graph->node_count; i++) {
-        struct graph_node *node = &graph->nodes[i];
-        struct error ignored;
-        if (node->kind == GRAPH_OPERATOR && graph_leads_to_timers(graph, i) &&
-            program->plugins[node->config_index]->descriptor.abi_version >= DECLARES_SINCE) {
-            (void)check_init(&trial, node->config_index, &node->time_use, &ignored);
+    size_t count = program->config->operator_count;
+    struct declared *declared = memory_allocate((count + 1) * sizeof *declared);
+    struct error error;
+    for (size_t i = 0; i < count; i++) {
+        (void)trial_learn(program, i, &declared[i], &error);
+    }
+    enum status status = plan_make(program->graph, declared, &program->plan, &error);
+    ensure(status == STATUS_OK);
+    program->time_planned = true;
+    forget_all(declared, count);
+}
+
+/* GRAPH_NONE stands for the warnings that need no partitions. */
+static void warn(const struct program *program, uint32_t sub_topology)
+{
+    for (size_t i = 0; program->plan != NULL && i < program->plan->finding_count; i++) {
+        const struct plan_finding *finding = &program->plan->findings[i];
+        if (finding->level != PLAN_WARNING) {
+            continue;
+        }
+        const struct graph_node *node = &program->graph->nodes[finding->node];
+        if (sub_topology == (finding->needs_partitions ? node->sub_topology : GRAPH_NONE)) {
+            warnings_once(program->warnings, node->name, finding->id, "%s", finding->text);
         }
     }
-    graph_plan_time(graph);
-    program->time_planned = true;
-    node_parts_warn(program);
+}
+
+void program_warn(const struct program *program)
+{
+    warn(program, GRAPH_NONE);
+}
+
+void program_warn_of_tasks(const struct program *program, uint32_t sub_topology)
+{
+    warn(program, sub_topology);
 }
 
 void program_destroy(struct program *program)
@@ -318,6 +358,7 @@ void program_destroy(struct program *program)
         return;
     }
     size_t count = user_count(program->config);
+    plan_destroy(program->plan);
     graph_destroy(program->graph);
     for (size_t i = 0; i < count; i++) {
         parameters_destroy(program->parameters[i]);

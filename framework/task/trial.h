@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Trial: calls init and close of one operator on empty stores, as if it were the whole topology.
+ * That is how a program learns what the operator declares, and what it refuses of its parameters.
+ */
+#ifndef LEAT_TASK_TRIAL_H
+#define LEAT_TASK_TRIAL_H
+
+#include "task/program.h"
+
+/* `index` is one of config->operators, whose plugin and parameters the program has. Both functions
+   report a failed init as STATUS_BAD_CONFIG, at its place in the file. */
+
+/** The operator's log lines and warnings are written. */
+enum status trial_check(const struct program *program, size_t index, struct error *error);
+/** Fills `declared` anew, also after a failure, and drops what the operator logs or warns of. A
+ *  plugin of an ABI without declarations is not called. */
+enum status trial_learn(const struct program *program, size_t index, struct declared *declared,
+                        struct error *error);
+/** Frees what trial_learn has made. Takes a zeroed struct. */
+void trial_forget(struct declared *declared);
+
+#endif

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Plan: what follows for a job from the declarations of its operators (declared.h). It is the only
+ * module that rewrites a job, and it adds no topic that the file does not ask for.
+ *
+ * task/program.c calls it in this order, and loads the plugins of new parts in between:
+ *  1. plan_complete adds what the descriptor of an operator says to its declarations.
+ *  2. plan_add_parts expands `where`, `by`, `having` and `select` into parts (config.h).
+ *  3. plan_make derives what each input receives, and from that the sorters, the extra grace, the
+ *     warnings and the notes. docs/jobs.md has the rules.
+ *  4. plan_add_partials lets aggregates without a sorter take partials. The graph and its plan are
+ *     then made again.
+ */
+#ifndef LEAT_TOPOLOGY_PLAN_H
+#define LEAT_TOPOLOGY_PLAN_H
+
+#include "topology/declared.h"
+
+/** From the best to the worst. */
+enum plan_order {
+    PLAN_ORDERED, /* The order is the same in every run. */
+    PLAN_MIXED,   /* The order depends on which partition was read first. */
+    PLAN_UNSTABLE /* The values depend on that too. */
+};
+
+/** What an input receives, before a sorter. */
+struct plan_input {
+    bool table; /* The records are updates of rows. */
+    enum plan_order order;
+    int64_t delay_ms; /* The job itself may leave timestamps so far behind the watermark. */
+};
+
+/** The node numbers are GRAPH_NONE where there is no sorter, or no extra grace. */
+struct plan_node {
+    struct plan_input *inputs; /* Of an operator, by port. */
+    uint32_t sorted_for;       /* The node that needs the order: itself, or one downstream. */
+    uint32_t delayed_by;       /* The node whose delay is the reason for the extra grace. */
+};
+
+enum plan_level {
+    PLAN_WARNING, /* A result is probably wrong. */
+    PLAN_ADVICE,  /* A warning that only `check` prints. */
+    PLAN_NOTE     /* The job is not repeatable. */
+};
+
+struct plan_finding {
+    enum plan_level level;
+    uint32_t node;  /* GRAPH_NONE: a note on the whole job. */
+    const char *id; /* It tells the warnings of a node apart. */
+    char *text;
+    bool needs_partitions; /* It does not apply if the node has one task. */
+};
+
+struct plan {
+    struct plan_node *nodes; /* By node of the graph. */
+    uint32_t node_count;
+    struct plan_finding *findings;
+    size_t finding_count;
+};
+
+/* Below, `declared` is by index of config->operators. */
+
+/** After the init that filled `declared`, or in its place for a plugin that declares nothing. */
+void plan_complete(const struct config_operator *node, struct declared *declared);
+/** How many operators the config has at most with its parts, of which it has none yet. */
+size_t plan_operator_limit(const struct config *config);
+/** Once for a config. A node may get more parameters. `declared` may be NULL, and so may the
+ *  descriptor of an entry: nothing is known of that operator then. STATUS_BAD_CONFIG with place and
+ *  remedy, or into config->mistakes. */
+enum status plan_add_parts(struct config *config, const struct declared *declared,
+                           struct error *error);
+/** Also fills `time_use` and `waiting` of the nodes and `delay_ms` of their outputs, and calls
+ *  graph_plan_time. No task may exist yet. A mistake in `order` is reported as above; `*plan` is
+ *  made all the same. */
+enum status plan_make(struct graph *graph, const struct declared *declared, struct plan **plan,
+                      struct error *error);
+/** Returns whether it has added a part, so that `graph` is out of date. */
+bool plan_add_partials(struct config *config, const struct graph *graph,
+                       const struct declared *declared);
+/** Takes NULL. */
+void plan_destroy(struct plan *plan);
+
+/** "ordered", "mixed" or "unstable". */
+const char *plan_order_name(enum plan_order order);
+
+#endif

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "topology/plan/findings.h"
+
+#include "base/bytes.h"
+#include "topology/config/keys.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+struct duration_text findings_duration(int64_t ms)
+{
+    struct duration_text duration;
+    config_key_format(KEY_DURATION, ms, duration.text, sizeof duration.text);
+    return duration;
+}
+
+struct plan_finding *findings_add(struct planning *planning, enum plan_level level, uint32_t node,
+                                  const char *id, const char *format, ...)
+{
+    struct plan *plan = planning->plan;
+    node = node == GRAPH_NONE ? node : planning->graph->nodes[node].owner;
+    for (size_t i = 0; i < plan->finding_count; i++) {
+        if (plan->findings[i].node == node && strcmp(plan->findings[i].id, id) == 0) {
+            return &plan->findings[i];
+        }
+    }
+    char text[1200];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    plan->findings =
+        memory_resize(plan->findings, (plan->finding_count + 1) * sizeof *plan->findings);
+    struct plan_finding *finding = &plan->findings[plan->finding_count++];
+    *finding =
+        (struct plan_finding){.level = level, .node = node, .id = id, .text = memory_text(text)};
+    return finding;
+}
+
+static void pass_on_declared(struct planning *planning, uint32_t index)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    const struct declared *declared = planning_declared(planning, index);
+    if (declared->note != NULL) {
+        findings_add(planning, PLAN_NOTE, index, "declared", "%s", declared->note);
+    }
+    if (declared->advice != NULL) {
+        findings_add(planning, PLAN_ADVICE, index, "advice", "%s", declared->advice);
+    }
+    if (graph_is_part(planning->graph, index)) {
+        return;
+    }
+    if ((node->has_store || node->has_timers) && !declared->has_input) {
+        findings_add(planning, PLAN_NOTE, index, "undeclared",
+                     "operator \"%s\" has %s, and does not say whether it needs its records in "
+                     "order; let it call leat_declare_input. If it does need that, \"order\": "
+                     "\"time\" on the node sorts them",
+                     declared->descriptor->name, node->has_store ? "a store" : "timers");
+    }
+    const char *use = planning_given(planning, index)->use;
+    if (plan_is_part_plugin(use)) {
+        findings_add(planning, PLAN_WARNING, index, "part_plugin",
+                     "\"%s\" is an internal plugin, whose parameters and results are not meant for "
+                     "topology files; write \"where\", \"by\", \"having\", \"select\" or \"table\" "
+                     "on another node",
+                     use);
+    }
+}
+
+static void note_requests(struct planning *planning, uint32_t index)
+{
+    const struct config_operator *given = planning_given(planning, index);
+    uint32_t asker = planning->nodes[index].ordered_for;
+    if (given->per_partition) {
+        findings_add(planning, PLAN_NOTE, index, "per_partition",
+                     "with \"per_partition\", its results depend on how the records are spread "
+                     "over partitions");
+    }
+    if (given->order.kind == CONFIG_ORDER_ARRIVAL && asker != GRAPH_NONE) {
+        findings_add(planning, PLAN_NOTE, index, "arrival",
+                     "it has \"order\": \"arrival\", but the results of \"%s\" depend on the order "
+                     "of its records; remove \"order\" to get them in order of time",
+                     findings_name(planning, asker));
+    }
+}
+
+/* An input without a setting for grace gets no extra grace, since Leat cannot know what is late. */
+static void warn_of_delay(struct planning *planning, uint32_t index, uint32_t input)
+{
+    const struct flow *flow = &planning->nodes[index].inputs[input];
+    const struct declared *declared = planning_declared(planning, index);
+    bool needs_order = planning->nodes[index].ordered_for != GRAPH_NONE;
+    if (declared->inputs[input].grace_ms >= 0 ||
+        flow->delay_ms <= planning->graph->nodes[index].waiting.order_ms ||
+        planning_given(planning, index)->order.kind != CONFIG_ORDER_ABSENT ||
+        !(graph_has_event_timers(&planning->graph->nodes[index]) ||
+          (needs_order && !flow->at_close))) {
+        return;
+    }
+    struct duration_text delay = findings_duration(flow->delay_ms);
+    bool table = flow->table_by != GRAPH_NONE;
+    findings_add(planning, PLAN_WARNING, index, "delay",
+                 "results of \"%s\" come up to %s after their timestamp, so it gets them after "
+                 "later records and timers; %s\"order\": \"%s\" on \"%s\"%s",
+                 findings_name(planning, flow->delayed_by), delay.text,
+                 table ? "updates of a table cannot be sorted back, so write " : "write ",
+                 table ? "time" : delay.text, findings_name(planning, index),
+                 table ? " if that is meant" : " to wait for them");
+}
+
+static void check_lookup(struct planning *planning, uint32_t index, uint32_t input)
+{
+    const struct flow *flow = &planning->nodes[index].inputs[input];
+    const struct declared *declared = planning_declared(planning, index);
+    const char *port = declared->descriptor->inputs[input].name;
+    bool has_history = false; /* It picks rows by time if it limits how old a record may be. */
+    for (uint32_t i = 0; i < declared->input_count; i++) {
+        has_history |=
+            declared->inputs[i].grace_ms >= 0 && declared->inputs[i].grace_ms < INT64_MAX;
+    }
+    if (flow_scatters_rows(flow) && !has_history) {
+        findings_add(planning, PLAN_WARNING, index, "mixed_table",
+                     "the rows of its input \"%s\" have a new key, so updates of one row come from "
+                     "several partitions, and an older one may replace a newer; set \"history\" to "
+                     "order them by timestamp",
+                     port);
+    }
+    if (flow->repartition != GRAPH_NONE) {
+        findings_add(planning, PLAN_NOTE, index, "lookup_repartition",
+                     "its input \"%s\" comes through the repartition \"%s\", so a record may come "
+                     "before its row; \"by\" on that input regroups a table and waits for it",
+                     port, findings_name(planning, flow->repartition));
+    }
+}
+
+static void warn_of_looped_tables(struct planning *planning)
+{
+    const struct graph *graph = planning->graph;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        const struct graph_topic *topic = &graph->topics[t];
+        if (topic->first && topic->looped && graph_is_part(graph, topic->node)) {
+            findings_add(planning, PLAN_WARNING, topic->node, "looped_table",
+                         "its tasks regroup the table %s themselves, so they cannot wait for it, "
+                         "and a record may come before its row; give the other inputs \"by\" too, "
+                         "and nodes that share a source or sink with it",
+                         findings_name(planning, topic->node));
+        }
+    }
+}
+
+void findings_on_nodes(struct planning *planning)
+{
+    warn_of_looped_tables(planning);
+    if (planning->graph->config->idle_advance_ms > 0) {
+        findings_add(planning, PLAN_NOTE, GRAPH_NONE, "idle_advance",
+                     "with \"idle_advance\", the clock closes windows and fires timers, so results "
+                     "depend on when the records arrive");
+    }
+    for (uint32_t i = 0; i < planning->graph->node_count; i++) {
+        if (planning->graph->nodes[i].kind == GRAPH_OPERATOR) {
+            pass_on_declared(planning, i);
+        }
+        if (!planning_is_operator(planning, i)) {
+            continue;
+        }
+        note_requests(planning, i);
+        for (uint32_t input = 0; input < planning->nodes[i].input_count; input++) {
+            if (flow_is_sorted(planning, i, input)) {
+                warn_of_delay(planning, i, input);
+            } else {
+                check_lookup(planning, i, input);
+            }
+        }
+    }
+}

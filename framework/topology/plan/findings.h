@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Plan findings: the warnings and notes of a plan, once its flows are derived. Private to it. */
+#ifndef LEAT_TOPOLOGY_PLAN_FINDINGS_H
+#define LEAT_TOPOLOGY_PLAN_FINDINGS_H
+
+#include "topology/plan/flow.h"
+
+/** A duration as the topology file takes it. */
+struct duration_text {
+    char text[32];
+};
+struct duration_text findings_duration(int64_t ms);
+
+/** Adds a finding for the node, or for the node that it is a part of, unless that has one with this
+ *  id already. Returns the finding, which is valid until the next call. */
+struct plan_finding *findings_add(struct planning *planning, enum plan_level level, uint32_t node,
+                                  const char *id, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+
+static inline const char *findings_name(const struct planning *planning, uint32_t node)
+{
+    return planning->graph->nodes[node].name;
+}
+
+/** What operators and the file say themselves, and what follows from order and delay. */
+void findings_on_nodes(struct planning *planning);
+/** plan/tables.c. It also sets `passes_rows_to` of the nodes. */
+void findings_on_tables(struct planning *planning);
+/** plan/quiet.c */
+void findings_on_quiet_partitions(struct planning *planning);
+
+#endif

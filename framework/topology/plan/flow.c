@@ -1,0 +1,355 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Plan flow: derives the flows from the sources down, and the need for order from the sinks up. A
+ * node that needs order may get a sorter, which changes the flows below it. So both are repeated
+ * until no further node needs order.
+ */
+#include "topology/plan/flow.h"
+
+#include "base/bytes.h"
+
+#include <stdlib.h>
+
+static const struct flow nothing = {.unstable_by = GRAPH_NONE,
+                                    .arrival_by = GRAPH_NONE,
+                                    .table_by = GRAPH_NONE,
+                                    .unstable_table_by = GRAPH_NONE,
+                                    .delayed_by = GRAPH_NONE,
+                                    .repartition = GRAPH_NONE};
+
+/* No sum of a timestamp and a few such delays leaves 64 bits. */
+static const int64_t delay_limit_ms = INT64_C(1) << 60;
+
+static int64_t limited(int64_t ms)
+{
+    return ms < delay_limit_ms ? ms : delay_limit_ms;
+}
+
+uint32_t flow_input_flags(const struct planning *planning, uint32_t node, uint32_t input)
+{
+    const struct declared *declared = planning_declared(planning, node);
+    return declared == NULL || input >= declared->input_count ? 0 : declared->inputs[input].flags;
+}
+
+uint32_t flow_output_flags(const struct planning *planning, uint32_t node, uint32_t output)
+{
+    const struct declared *declared = planning_declared(planning, node);
+    return declared == NULL || output >= declared->output_count ? 0
+                                                                : declared->outputs[output].flags;
+}
+
+bool flow_is_sorted(const struct planning *planning, uint32_t node, uint32_t input)
+{
+    const struct declared *declared = planning_declared(planning, node);
+    if (declared == NULL || input >= declared->input_count) {
+        return true;
+    }
+    bool lookup = input < GRAPH_TIME_PORTS && (declared->time_use.lookups >> input & 1) != 0;
+    return !lookup && !declared->descriptor->inputs[input].first;
+}
+
+bool flow_scatters_rows(const struct flow *flow)
+{
+    return flow->feed_count > 0 && flow->order != PLAN_ORDERED && flow->rekeyed;
+}
+
+static uint32_t either(uint32_t node, uint32_t other)
+{
+    return node != GRAPH_NONE ? node : other;
+}
+
+static void mix(struct flow *flow)
+{
+    flow->order = flow->order == PLAN_ORDERED ? PLAN_MIXED : flow->order;
+}
+
+static void merge(struct flow *into, const struct flow *flow)
+{
+    if (flow->feed_count == 0) {
+        return;
+    }
+    if (into->feed_count == 0) {
+        *into = *flow;
+        return;
+    }
+    into->feed_count++;
+    into->order = flow->order > into->order ? flow->order : into->order;
+    mix(into);
+    into->unstable_by = either(into->unstable_by, flow->unstable_by);
+    into->arrival_by = either(into->arrival_by, flow->arrival_by);
+    into->table_by = either(into->table_by, flow->table_by);
+    into->unstable_table_by = either(into->unstable_table_by, flow->unstable_table_by);
+    into->repartition = either(into->repartition, flow->repartition);
+    if (flow->delay_ms > into->delay_ms) {
+        into->delay_ms = flow->delay_ms;
+        into->delayed_by = flow->delayed_by;
+    }
+    into->rekeyed |= flow->rekeyed;
+    into->at_close &= flow->at_close;
+    into->windowed |= flow->windowed;
+    into->timestamped |= flow->timestamped;
+}
+
+/* ---- What a node waits for ---- */
+
+static bool declares_order(const struct planning *planning, uint32_t index)
+{
+    const struct flow_node *node = &planning->nodes[index];
+    const struct config_operator *given = planning_given(planning, index);
+    uint32_t parts = planning_declared(planning, index)->parts;
+    bool needs = given->order.kind == CONFIG_ORDER_TIME || (parts & LEAT_PARTS_SORTER) != 0;
+    for (uint32_t i = 0; i < node->input_count && !needs; i++) {
+        uint32_t flags = flow_input_flags(planning, index, i);
+        /* A part `rows` has turned the updates into changes, which add up in any order. */
+        bool keeps_rows = (flags & LEAT_PORT_TABLE) != 0 && (parts & LEAT_PARTS_ROWS) == 0 &&
+                          planning->graph->nodes[index].has_store;
+        needs = flow_is_sorted(planning, index, i) &&
+                ((flags & LEAT_PORT_NEEDS_ORDER) != 0 ||
+                 (keeps_rows && flow_scatters_rows(&node->inputs[i])));
+    }
+    return needs;
+}
+
+static void choose_sorter(struct planning *planning, uint32_t index)
+{
+    struct flow_node *node = &planning->nodes[index];
+    struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
+    const struct config_order *order = &planning_given(planning, index)->order;
+    const struct declared *declared = planning_declared(planning, index);
+    if (node->ordered_for == GRAPH_NONE && declares_order(planning, index)) {
+        node->ordered_for = index;
+    }
+    if ((declared->parts & LEAT_PARTS_SORTER) != 0) {
+        int64_t asked = limited(declared->order_ms), delay = node->sorted.delay_ms;
+        *waiting =
+            (struct graph_waiting){.sorter = true, .order_ms = asked > delay ? asked : delay};
+        return;
+    }
+    bool allowed = order->kind != CONFIG_ORDER_ARRIVAL && node->sorted.arrival_by == GRAPH_NONE;
+    bool wanted = order->ms > 0 || node->sorted.order != PLAN_ORDERED;
+    *waiting = (struct graph_waiting){
+        .sorter = node->ordered_for != GRAPH_NONE && allowed && wanted, .order_ms = order->ms};
+}
+
+static void choose_extra_grace(struct planning *planning, uint32_t index)
+{
+    const struct flow_node *node = &planning->nodes[index];
+    const struct declared *declared = planning_declared(planning, index);
+    struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
+    uint32_t *delayed_by = &planning->plan->nodes[index].delayed_by;
+    *delayed_by = GRAPH_NONE;
+    for (uint32_t i = 0; i < declared->input_count; i++) {
+        const struct flow *flow = &node->inputs[i];
+        int64_t grace = declared->inputs[i].grace_ms;
+        int64_t sorting = flow_is_sorted(planning, index, i) ? waiting->order_ms : 0;
+        bool by_feed = grace >= 0 && flow->delay_ms > sorting;
+        int64_t extra = (by_feed ? flow->delay_ms : sorting) - (grace < 0 ? 0 : grace);
+        if (extra > waiting->extra_grace_ms) {
+            waiting->extra_grace_ms = extra;
+            *delayed_by = by_feed ? flow->delayed_by : index;
+        }
+    }
+}
+
+/* ---- What a node sends ---- */
+
+static void make_ordered(struct flow *flow)
+{
+    flow->order = PLAN_ORDERED;
+    flow->unstable_by = flow->arrival_by = GRAPH_NONE;
+}
+
+static void find_order(const struct planning *planning, uint32_t index, uint32_t flags,
+                       struct flow *flow)
+{
+    if ((flags & LEAT_PORT_AT_CLOSE) != 0 || planning->graph->nodes[index].waiting.sorter) {
+        make_ordered(flow);
+    } else if (planning->nodes[index].destabilizes) {
+        flow->order = PLAN_UNSTABLE;
+        flow->unstable_by = index;
+        if (planning_given(planning, index)->order.kind == CONFIG_ORDER_ARRIVAL) {
+            flow->arrival_by = index;
+        }
+    }
+}
+
+/* A node without a store passes on the updates that it gets, even if its output is a table. */
+static void find_kind(const struct planning *planning, uint32_t index, uint32_t flags,
+                      struct flow *flow)
+{
+    bool table = (flags & LEAT_PORT_TABLE) != 0;
+    bool stores = planning->graph->nodes[index].has_store;
+    flow->rekeyed = !(table && stores) && (flow->rekeyed || (flags & LEAT_PORT_KEEPS_KEY) == 0);
+    if (stores) {
+        flow->table_by = table ? index : GRAPH_NONE;
+        flow->windowed =
+            table && (flow->windowed || graph_has_event_timers(&planning->graph->nodes[index]));
+    } else if (table) {
+        flow->table_by = either(flow->table_by, index);
+    }
+    if (stores || table || flow->order != PLAN_UNSTABLE) {
+        flow->unstable_table_by = flow->table_by == GRAPH_NONE ? GRAPH_NONE : flow->unstable_by;
+    }
+    flow->at_close = (flags & LEAT_PORT_AT_CLOSE) != 0 || (flow->at_close && !stores);
+}
+
+static struct flow operator_output(const struct planning *planning, uint32_t index, uint32_t output)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    uint32_t flags = flow_output_flags(planning, index, output);
+    struct flow flow = planning->nodes[index].sorted;
+    if (graph_is_part(planning->graph, index)) {
+        flow.rekeyed |= (flags & LEAT_PORT_KEEPS_KEY) == 0;
+        return flow;
+    }
+    find_order(planning, index, flags, &flow);
+    find_kind(planning, index, flags, &flow);
+    int64_t own = limited(node->waiting.extra_grace_ms + node->outputs[output].delay_ms);
+    own = own > node->waiting.order_ms ? own : node->waiting.order_ms;
+    if (own > flow.delay_ms) {
+        flow.delay_ms = own;
+        flow.delayed_by = index;
+    }
+    return flow;
+}
+
+static struct flow output_of(const struct planning *planning, uint32_t index, uint32_t output)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    struct flow flow = planning->nodes[index].sorted;
+    if (node->kind == GRAPH_SOURCE) {
+        const struct config_source *source = &planning->graph->config->sources[node->config_index];
+        flow.order = source->topic_count > 1 ? PLAN_MIXED : PLAN_ORDERED;
+        flow.table_by = source->formats.value.options.unwrap ? index : GRAPH_NONE;
+        flow.timestamped = source->timestamp != NULL;
+    } else if (node->kind == GRAPH_REPARTITION) {
+        mix(&flow);
+        flow.repartition = graph_is_part(planning->graph, index) ? flow.repartition : index;
+    } else {
+        flow = operator_output(planning, index, output);
+    }
+    flow.feed_count = 1;
+    return flow;
+}
+
+static void derive_node(struct planning *planning, uint32_t index)
+{
+    const struct graph_node *own = &planning->graph->nodes[index];
+    struct flow_node *node = &planning->nodes[index];
+    bool looks_up = false;
+    for (uint32_t i = 0; i < node->input_count; i++) {
+        if (flow_is_sorted(planning, index, i)) {
+            merge(&node->sorted, &node->inputs[i]);
+        } else {
+            looks_up = true;
+        }
+    }
+    if (planning_is_operator(planning, index)) {
+        choose_sorter(planning, index);
+        choose_extra_grace(planning, index);
+        node->destabilizes = own->has_store && !looks_up && !own->waiting.sorter &&
+                             node->sorted.order != PLAN_ORDERED;
+    }
+    for (uint32_t o = 0; o < own->output_count; o++) {
+        node->outputs[o] = output_of(planning, index, o);
+        for (uint32_t e = 0; e < own->outputs[o].edge_count; e++) {
+            const struct graph_edge *edge = &own->outputs[o].edges[e];
+            merge(&planning->nodes[edge->node].inputs[edge->input], &node->outputs[o]);
+        }
+    }
+}
+
+static void derive_flows(struct planning *planning)
+{
+    const struct graph *graph = planning->graph;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        struct flow_node *node = &planning->nodes[i];
+        node->sorted = nothing;
+        for (uint32_t input = 0; input < node->input_count; input++) {
+            node->inputs[input] = nothing;
+        }
+    }
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        derive_node(planning, graph->order[i]);
+    }
+}
+
+/* ---- Who else needs order ---- */
+
+/* The node that wants this one's unstable results to be stable, or GRAPH_NONE. */
+static uint32_t find_asker(const struct planning *planning, uint32_t index, const uint32_t *askers)
+{
+    const struct graph_node *own = &planning->graph->nodes[index];
+    uint32_t asker = GRAPH_NONE;
+    for (uint32_t o = 0; o < own->output_count; o++) {
+        for (uint32_t e = 0; e < own->outputs[o].edge_count; e++) {
+            const struct graph_edge *edge = &own->outputs[o].edges[e];
+            if (planning->nodes[index].outputs[o].order == PLAN_UNSTABLE &&
+                flow_is_sorted(planning, edge->node, edge->input)) {
+                asker = either(asker, askers[edge->node]);
+            }
+        }
+    }
+    return asker;
+}
+
+static bool require_order(struct planning *planning, uint32_t node, uint32_t asker)
+{
+    bool is_new = planning->nodes[node].ordered_for == GRAPH_NONE;
+    planning->nodes[node].ordered_for = either(planning->nodes[node].ordered_for, asker);
+    return is_new;
+}
+
+/* To sort only the results of a node that destabilizes would put an old update last. Returns
+   whether a further node needs order. */
+static bool pass_need_upstream(struct planning *planning)
+{
+    const struct graph *graph = planning->graph;
+    uint32_t *askers = memory_allocate(graph->node_count * sizeof *askers);
+    bool more = false;
+    for (uint32_t i = graph->node_count; i > 0; i--) {
+        uint32_t index = graph->order[i - 1];
+        const struct flow_node *node = &planning->nodes[index];
+        uint32_t asker = find_asker(planning, index, askers);
+        if (asker != GRAPH_NONE && node->destabilizes) {
+            more |= require_order(planning, index, asker);
+        }
+        if (node->ordered_for != GRAPH_NONE && node->sorted.arrival_by != GRAPH_NONE) {
+            more |= require_order(planning, node->sorted.arrival_by, node->ordered_for);
+        }
+        askers[index] = graph->nodes[index].waiting.sorter ? node->ordered_for
+                        : node->destabilizes               ? GRAPH_NONE
+                                                           : asker;
+    }
+    free(askers);
+    return more;
+}
+
+void flow_derive(struct planning *planning)
+{
+    struct graph *graph = planning->graph;
+    planning->nodes = memory_allocate(graph->node_count * sizeof *planning->nodes);
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct declared *declared = planning_declared(planning, i);
+        struct flow_node *node = &planning->nodes[i];
+        node->input_count = declared == NULL ? 1 : declared->input_count;
+        node->inputs = memory_allocate((node->input_count + 1) * sizeof *node->inputs);
+        node->outputs = memory_allocate((graph->nodes[i].output_count + 1) * sizeof *node->outputs);
+        node->ordered_for = GRAPH_NONE;
+        for (uint32_t o = 0; declared != NULL && o < declared->output_count; o++) {
+            graph->nodes[i].outputs[o].delay_ms = limited(declared->outputs[o].delay_ms);
+        }
+    }
+    do {
+        derive_flows(planning);
+    } while (pass_need_upstream(planning));
+}
+
+void flow_finish(struct planning *planning)
+{
+    for (uint32_t i = 0; i < planning->graph->node_count; i++) {
+        free(planning->nodes[i].inputs);
+        free(planning->nodes[i].outputs);
+    }
+    free(planning->nodes);
+}

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Plan flow: what the files of the plan share while they work. Private to them.
+ *
+ * A *flow* is what is known of the records on an edge, or on all edges that meet at an input. An
+ * input is *sorted* unless it is a lookup table or is read first: only sorted inputs pass a sorter.
+ * A node *destabilizes* if it has a store, and its sorted inputs are not ordered and get no sorter.
+ */
+#ifndef LEAT_TOPOLOGY_PLAN_FLOW_H
+#define LEAT_TOPOLOGY_PLAN_FLOW_H
+
+#include "topology/plan.h"
+
+/** The node numbers are those of nodes of the file, or GRAPH_NONE. */
+struct flow {
+    uint32_t feed_count; /* 0: nothing flows, and the other members mean nothing. */
+    enum plan_order order;
+    uint32_t unstable_by;       /* The nearest node that has made it unstable. */
+    uint32_t arrival_by;        /* A node with "order": "arrival" that has made it unstable. */
+    uint32_t table_by;          /* The source or node where the updates of rows begin. */
+    uint32_t unstable_table_by; /* As unstable_by, of the feeds that are tables. */
+    int64_t delay_ms;
+    uint32_t delayed_by;
+    uint32_t repartition; /* One of the file's `repartitions` that it has passed. */
+    bool rekeyed;         /* The key has changed since the source or the last stored table. */
+    bool at_close;        /* It comes from outputs with LEAT_PORT_AT_CLOSE alone. */
+    bool windowed;        /* The table's rows are results of windows. */
+    bool timestamped;     /* It comes from a source with `timestamp`. */
+};
+
+struct flow_node {
+    struct flow *inputs; /* By port; a repartition and a sink have one. */
+    uint32_t input_count;
+    struct flow sorted;   /* All sorted inputs together. */
+    struct flow *outputs; /* By port. */
+    uint32_t ordered_for; /* The node for whose sake it needs order, or GRAPH_NONE. */
+    bool destabilizes;
+};
+
+struct planning {
+    struct graph *graph;
+    const struct declared *declared;
+    struct flow_node *nodes;
+    struct plan *plan;
+};
+
+/** These two return NULL for a node that is no operator. */
+static inline const struct declared *planning_declared(const struct planning *planning,
+                                                       uint32_t node)
+{
+    const struct graph_node *own = &planning->graph->nodes[node];
+    return own->kind == GRAPH_OPERATOR ? &planning->declared[own->config_index] : NULL;
+}
+static inline const struct config_operator *planning_given(const struct planning *planning,
+                                                           uint32_t node)
+{
+    const struct graph_node *own = &planning->graph->nodes[node];
+    return own->kind == GRAPH_OPERATOR ? &planning->graph->config->operators[own->config_index]
+                                       : NULL;
+}
+/** Whether the node is an operator that the file has. */
+static inline bool planning_is_operator(const struct planning *planning, uint32_t node)
+{
+    return planning->graph->nodes[node].kind == GRAPH_OPERATOR &&
+           !graph_is_part(planning->graph, node);
+}
+
+/* plan/flow.c */
+/** Fills the flows, and the `waiting` of all nodes. */
+void flow_derive(struct planning *planning);
+void flow_finish(struct planning *planning);
+bool flow_is_sorted(const struct planning *planning, uint32_t node, uint32_t input);
+/** The LEAT_PORT_ flags of a port; 0 for a node that is no operator. */
+uint32_t flow_input_flags(const struct planning *planning, uint32_t node, uint32_t input);
+uint32_t flow_output_flags(const struct planning *planning, uint32_t node, uint32_t output);
+/** Whether updates of one row may come from several partitions. */
+bool flow_scatters_rows(const struct flow *flow);
+
+/* plan/parts.c */
+/** Whether `use` names one of the plugins that are meant for parts. */
+bool plan_is_part_plugin(const char *use);
+
+#endif

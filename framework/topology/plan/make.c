@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Plan make: derives the flows, checks `order` against them, and keeps what others need. */
+#include "base/bytes.h"
+#include "topology/plan/findings.h"
+
+#include <stdlib.h>
+
+const char *plan_order_name(enum plan_order order)
+{
+    static const char *const names[] = {"ordered", "mixed", "unstable"};
+    return names[order];
+}
+
+static enum status check_order(const struct planning *planning, uint32_t index, struct error *error)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    const struct config_order *order = &planning_given(planning, index)->order;
+    const struct declared *declared = planning_declared(planning, index);
+    const struct flow *flow = &planning->nodes[index].sorted;
+    if (order->kind == CONFIG_ORDER_ABSENT) {
+        return STATUS_OK;
+    }
+    if (!node->has_store && !node->has_timers) {
+        return place_error(order->place, error,
+                           "expected \"order\" on a node with a store or timers, found it on "
+                           "operator \"%s\", which has neither; move it to the node that needs it",
+                           declared->descriptor->name);
+    }
+    if ((declared->parts & LEAT_PARTS_SORTER) != 0) {
+        return place_error(order->place, error,
+                           "expected no \"order\", since this window always sorts its records; "
+                           "remove it, and set \"grace\" to how far they may be out of order");
+    }
+    if (order->kind == CONFIG_ORDER_TIME && flow->arrival_by != GRAPH_NONE) {
+        return place_error(order->place, error,
+                           "expected \"arrival\" or no \"order\", since the node reads the results "
+                           "of \"%s\", which has \"order\": \"arrival\"; remove one of the two",
+                           findings_name(planning, flow->arrival_by));
+    }
+    if (order->ms > 0 && flow->table_by != GRAPH_NONE) {
+        return place_error(order->place, error,
+                           "expected \"time\", found a duration, but the node reads the updates of "
+                           "a table from \"%s\", which must keep the order of their partition",
+                           findings_name(planning, flow->table_by));
+    }
+    return STATUS_OK;
+}
+
+static void keep_node(struct planning *planning, uint32_t index)
+{
+    const struct flow_node *node = &planning->nodes[index];
+    struct plan_node *kept = &planning->plan->nodes[index];
+    kept->sorted_for =
+        planning->graph->nodes[index].waiting.sorter ? node->ordered_for : GRAPH_NONE;
+    kept->inputs = memory_allocate((node->input_count + 1) * sizeof *kept->inputs);
+    for (uint32_t i = 0; i < node->input_count; i++) {
+        const struct flow *flow = &node->inputs[i];
+        kept->inputs[i] =
+            (struct plan_input){flow->table_by != GRAPH_NONE, flow->order, flow->delay_ms};
+    }
+}
+
+enum status plan_make(struct graph *graph, const struct declared *declared, struct plan **plan,
+                      struct error *error)
+{
+    *plan = memory_allocate(sizeof **plan);
+    (*plan)->nodes = memory_allocate(graph->node_count * sizeof *(*plan)->nodes);
+    (*plan)->node_count = graph->node_count;
+    struct planning planning = {.graph = graph, .declared = declared, .plan = *plan};
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        if (graph->nodes[i].kind == GRAPH_OPERATOR) {
+            graph->nodes[i].time_use = planning_declared(&planning, i)->time_use;
+        }
+    }
+    flow_derive(&planning);
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < graph->node_count && status == STATUS_OK; i++) {
+        if (planning_is_operator(&planning, i)) {
+            keep_node(&planning, i);
+            status =
+                error_collect(graph->config->mistakes, check_order(&planning, i, error), error);
+        }
+    }
+    findings_on_nodes(&planning);
+    findings_on_tables(&planning);
+    findings_on_quiet_partitions(&planning);
+    flow_finish(&planning);
+    graph_plan_time(graph);
+    return status;
+}
+
+void plan_destroy(struct plan *plan)
+{
+    if (plan == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < plan->node_count; i++) {
+        free(plan->nodes[i].inputs);
+    }
+    for (size_t i = 0; i < plan->finding_count; i++) {
+        free(plan->findings[i].text);
+    }
+    free(plan->findings);
+    free(plan->nodes);
+    free(plan);
+}

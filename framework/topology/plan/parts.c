@@ -1,0 +1,331 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Plan parts: expands `where`, `by`, `having` and `select` of each node into parts (config.h). */
+#include "topology/config/tree.h"
+#include "topology/plan.h"
+#include "topology/plan/flow.h"
+
+#include <string.h>
+
+static const char *const part_plugins[] = {[CONFIG_PART_BEFORE] = "part_clause",
+                                           [CONFIG_PART_ROWS] = "part_rows",
+                                           [CONFIG_PART_COMBINE] = "part_combine",
+                                           [CONFIG_PART_AFTER] = "part_clause"};
+
+bool plan_is_part_plugin(const char *use)
+{
+    const char *slash = strrchr(use, '/');
+    const char *name = slash == NULL ? use : slash + 1;
+    for (size_t i = CONFIG_PART_BEFORE; i <= CONFIG_PART_AFTER; i++) {
+        size_t size = strlen(part_plugins[i]);
+        if (strncmp(name, part_plugins[i], size) == 0 &&
+            strcmp(name + size, slash == NULL ? "" : ".so") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct config_operator *add_part(struct config *config, const struct config_operator *owner,
+                                        enum config_part kind)
+{
+    struct config_operator *part = &config->operators[config->operator_count++];
+    *part = (struct config_operator){
+        .name = owner->name,
+        .use = part_plugins[kind],
+        .on_error = owner->on_error,
+        .retries = owner->retries,
+        .backoff_ms = owner->backoff_ms,
+        .per_partition = owner->per_partition,
+        .place = owner->place,
+        .part = kind,
+        .owner = owner,
+    };
+    if (config_part_is_half(kind)) {
+        part->params = owner->params;
+        part->param_count = owner->param_count;
+    }
+    return part;
+}
+
+static void set_flag(const struct config *config, struct config_operator *part, const char *name,
+                     bool wanted)
+{
+    const struct named_value flag = {
+        .name = name, .value = {.kind = VALUE_BOOLEAN, .boolean = true}, .place = part->place};
+    config_add_param(config, part, wanted ? &flag : NULL);
+}
+
+static const struct config_clause *clause_for(const struct config_clauses *clauses,
+                                              const char *input)
+{
+    for (size_t i = 0; i < clauses->count; i++) {
+        const char *port = clauses->items[i].port;
+        if (port == NULL || (input != NULL && strcmp(port, input) == 0)) {
+            return &clauses->items[i];
+        }
+    }
+    return NULL;
+}
+
+static const struct named_value *given_of(const struct config_clause *clause)
+{
+    return clause == NULL ? NULL : &clause->given;
+}
+
+/* ---- Whether the clauses fit the operator ---- */
+
+/* The form of `by` decides what NULL means and what the repartition is called, so it must fit the
+   operator and not only the inputs that the file uses. */
+static enum status check_form(const struct config_clauses *clauses, const struct declared *declared,
+                              struct error *error)
+{
+    const struct config_clause *clause = clauses->items;
+    if (clauses->count == 0 || (clause->port != NULL) == (declared->input_count > 1)) {
+        return STATUS_OK;
+    }
+    if (clause->port != NULL) {
+        return place_error(clause->given.place, error,
+                           "expected no object, since operator \"%s\" has one input; found one",
+                           declared->descriptor->name);
+    }
+    return place_error(clause->given.place, error,
+                       "expected an object with an entry for some or all inputs, as in {\"%s\": "
+                       "...}, since operator \"%s\" has several; found no object",
+                       declared->descriptor->inputs[0].name, declared->descriptor->name);
+}
+
+static enum status check_clauses(const struct config_operator *node,
+                                 const struct declared *declared, struct error *error)
+{
+    const struct named_value *by = config_find_param(node, "by");
+    if (by != NULL && (declared->parts & LEAT_PARTS_CLAUSES) != 0) {
+        return place_error(by->place, error,
+                           "expected \"by\" beside \"use\", found it in \"params\"");
+    }
+    const struct config_clause *after =
+        node->having.count > 0 ? node->having.items : node->select.items;
+    if (after != NULL && declared->output_count == 0) {
+        return place_error(after->given.place, error,
+                           "expected an operator with an output, found \"%s\", which has none",
+                           declared->descriptor->name);
+    }
+    enum status status = check_form(&node->where, declared, error);
+    return status == STATUS_OK ? check_form(&node->by, declared, error) : status;
+}
+
+/* ---- Expanding ---- */
+
+static bool is_table_input(const struct declared *declared, const char *port)
+{
+    for (uint32_t i = 0; i < declared->input_count; i++) {
+        if (port == NULL || strcmp(declared->descriptor->inputs[i].name, port) == 0) {
+            return (declared->inputs[i].flags & LEAT_PORT_TABLE) != 0;
+        }
+    }
+    return false;
+}
+
+static const struct config_repartition *add_repartition(struct config *config,
+                                                        const struct config_operator *owner,
+                                                        const struct config_clause *by)
+{
+    struct config_repartition *repartition = &config->repartitions[config->repartition_count++];
+    *repartition = (struct config_repartition){.name = by->repartition,
+                                               .topic = by->topic,
+                                               .partitions = owner->partitions,
+                                               .partition = CONFIG_PARTITION_KEY,
+                                               .partitioner = LEAT_PARTITIONER_MURMUR2,
+                                               .place = by->given.place,
+                                               .owner = owner};
+    return repartition;
+}
+
+static void expand_input(struct config *config, struct config_operator *node,
+                         const struct declared *declared, struct config_input *input)
+{
+    const struct config_clause *where = clause_for(&node->where, input->port);
+    const struct config_clause *by = clause_for(&node->by, input->port);
+    uint32_t parts = input == node->inputs ? declared->parts : 0;
+    bool has_rows = (parts & LEAT_PARTS_ROWS) != 0;
+    bool takes_by = by != NULL && (parts & LEAT_PARTS_CLAUSES) != 0;
+    if (where != NULL || by != NULL) {
+        struct config_operator *part = add_part(config, node, CONFIG_PART_BEFORE);
+        config_add_param(config, part, given_of(where));
+        config_add_param(config, part, given_of(by));
+        set_flag(config, part, "join", by != NULL && by->port != NULL);
+        set_flag(config, part, "group_header", has_rows);
+        set_flag(config, part, "refuses_partials", takes_by && !has_rows);
+        set_flag(config, part, "table", is_table_input(declared, input->port));
+        input->before = part;
+    }
+    config_add_param(config, node, takes_by ? given_of(by) : NULL);
+    input->rows = has_rows ? add_part(config, node, CONFIG_PART_ROWS) : NULL;
+    input->repartition = by == NULL ? NULL : add_repartition(config, node, by);
+}
+
+static enum status expand_output(struct config *config, struct config_operator *node,
+                                 const struct declared *declared, struct error *error)
+{
+    const struct named_value *having = given_of(node->having.items);
+    /* Only the operator knows whether the result before this one has passed. */
+    if ((declared->parts & LEAT_PARTS_CLAUSES) != 0) {
+        enum status status = config_hand_over(config, node, having, error);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        having = NULL;
+    }
+    if (having != NULL || node->select.count > 0) {
+        struct config_operator *part = add_part(config, node, CONFIG_PART_AFTER);
+        config_add_param(config, part, having);
+        config_add_param(config, part, given_of(node->select.items));
+        set_flag(config, part, "table",
+                 declared->output_count > 0 && (declared->outputs[0].flags & LEAT_PORT_TABLE) != 0);
+        node->after = part;
+    }
+    return STATUS_OK;
+}
+
+static void add_clause_step(struct config_operator *node, const struct config_clause *clause)
+{
+    if (clause == NULL) {
+        return;
+    }
+    const struct value *value = &clause->given.value;
+    bool list = value->kind == VALUE_LIST;
+    node->steps[node->step_count++] =
+        (struct config_step){.kind = clause->given.name,
+                             .port = clause->port,
+                             .expressions = list ? value->items : &value->text,
+                             .expression_count = list ? value->item_count : 1};
+}
+
+static void list_steps(struct arena *arena, struct config_operator *node)
+{
+    node->steps = config_take(arena, (4 * node->input_count + 2) * sizeof *node->steps);
+    for (size_t i = 0; i < node->input_count; i++) {
+        const struct config_input *input = &node->inputs[i];
+        const struct config_clause *by = clause_for(&node->by, input->port);
+        add_clause_step(node, clause_for(&node->where, input->port));
+        add_clause_step(node, by);
+        if (input->rows != NULL) {
+            node->steps[node->step_count++] =
+                (struct config_step){.kind = "rows", .rows = input->rows};
+        }
+        if (by != NULL) {
+            node->steps[node->step_count++] = (struct config_step){
+                .kind = "repartition", .port = by->port, .repartition = input->repartition};
+        }
+    }
+    add_clause_step(node, node->having.items);
+    add_clause_step(node, node->select.items);
+}
+
+static enum status expand_node(struct config *config, struct config_operator *node,
+                               const struct declared *declared, struct error *error)
+{
+    enum status status =
+        declared->descriptor == NULL ? STATUS_OK : check_clauses(node, declared, error);
+    if (status == STATUS_OK) {
+        status = expand_output(config, node, declared, error);
+    }
+    if (status != STATUS_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < node->input_count; i++) {
+        expand_input(config, node, declared, &node->inputs[i]);
+    }
+    list_steps(config->arena, node);
+    return STATUS_OK;
+}
+
+static void *with_capacity(struct arena *arena, const void *items, size_t count, size_t capacity,
+                           size_t size)
+{
+    void *larger = config_take(arena, capacity * size);
+    return count == 0 ? larger : memcpy(larger, items, count * size);
+}
+
+size_t plan_operator_limit(const struct config *config)
+{
+    size_t limit = 0;
+    for (size_t i = 0; i < config->operator_count; i++) {
+        limit += 3 + config->operators[i].input_count; /* Itself, a half, and its clauses. */
+    }
+    return limit;
+}
+
+enum status plan_add_parts(struct config *config, const struct declared *declared,
+                           struct error *error)
+{
+    static const struct declared unknown;
+    size_t count = config->operator_count;
+    size_t limit = plan_operator_limit(config);
+    if (count == 0) {
+        return STATUS_OK;
+    }
+    ensure(config->operators[count - 1].owner == NULL);
+    /* Parts and their nodes point to each other, so the arrays must not move afterwards. */
+    config->operators =
+        with_capacity(config->arena, config->operators, count, limit, sizeof *config->operators);
+    config->repartitions =
+        with_capacity(config->arena, config->repartitions, config->repartition_count,
+                      config->repartition_count + limit, sizeof *config->repartitions);
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < count && status == STATUS_OK; i++) {
+        if (config->operators[i].input_count > 0) {
+            status = expand_node(config, &config->operators[i],
+                                 declared == NULL ? &unknown : &declared[i], error);
+            status = error_collect(config->mistakes, status, error);
+        }
+    }
+    return status;
+}
+
+/* ---- Partials ---- */
+
+static bool can_fail(const struct graph *graph, const struct graph_node *reader)
+{
+    if (reader->kind != GRAPH_SINK) {
+        return reader->kind == GRAPH_OPERATOR;
+    }
+    const struct config_formats *formats = &graph->config->sinks[reader->config_index].formats;
+    return formats->key.options.type != FORMAT_RAW || formats->value.options.type != FORMAT_RAW;
+}
+
+/* An output but the first passes records on. And where each record gives a result, whatever fails
+   after the node makes that record a dead letter, be it after `on_error` was changed for it. */
+static bool needs_whole_records(const struct graph *graph, const struct graph_node *node,
+                                const struct declared *declared)
+{
+    const struct config *config = graph->config;
+    bool updates = (declared->outputs[0].flags & LEAT_PORT_AT_CLOSE) == 0;
+    bool needs = updates && (config->dead_letter != NULL ||
+                             config->operators[node->config_index].having.count > 0);
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+            const struct graph_node *reader = &graph->nodes[node->outputs[o].edges[e].node];
+            needs = needs || o > 0 || (updates && can_fail(graph, reader));
+        }
+    }
+    return needs;
+}
+
+bool plan_add_partials(struct config *config, const struct graph *graph,
+                       const struct declared *declared)
+{
+    size_t count = config->operator_count;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[i];
+        if (node->kind != GRAPH_OPERATOR || graph_is_part(graph, i) || node->waiting.sorter) {
+            continue;
+        }
+        struct config_operator *given = &config->operators[node->config_index];
+        const struct declared *own = &declared[node->config_index];
+        if ((own->parts & (LEAT_PARTS_COMBINE | LEAT_PARTS_ROWS)) == LEAT_PARTS_COMBINE &&
+            given->inputs->repartition != NULL && !needs_whole_records(graph, node, own)) {
+            given->inputs->combine = add_part(config, given, CONFIG_PART_COMBINE);
+        }
+    }
+    return config->operator_count > count;
+}

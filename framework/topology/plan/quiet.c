@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Plan quiet: finds the nodes whose results a quiet partition or source keeps back.
+ *
+ * A task sees only its own partitions, so its windows stay open while these are quiet. A node after
+ * a repartition does not wait for an idle task, and later drops its results as late. No default
+ * cures that without a loss: if the time of the others closed those windows, a partition that is
+ * only delayed would lose records, and if the second node waited, a dead partition would stop it.
+ */
+#include "base/bytes.h"
+#include "topology/plan/findings.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { IN_TASK = 1, REGROUPED = 2 }; /* How records get to a node: without or with a repartition. */
+enum { IDLE_MARGIN_MS = 4000 }; /* A pause takes 2 s to be seen, and 2 s to pass a repartition. */
+
+/* Returns by node how the records of `from` get to it. Lookup tables do not count. */
+static uint8_t *find_ways(const struct planning *planning, uint32_t from)
+{
+    const struct graph *graph = planning->graph;
+    uint8_t *ways = memory_allocate(graph->node_count);
+    ways[from] = IN_TASK;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        uint8_t way = ways[graph->order[i]];
+        way = way != 0 && node->kind == GRAPH_REPARTITION ? REGROUPED : way;
+        for (uint32_t o = 0; way != 0 && o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                const struct graph_edge *edge = &node->outputs[o].edges[e];
+                ways[edge->node] |= flow_is_sorted(planning, edge->node, edge->input) ? way : 0;
+            }
+        }
+    }
+    return ways;
+}
+
+static bool holds_results(const struct planning *planning, uint32_t index)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    return planning_is_operator(planning, index) &&
+           !planning_given(planning, index)->per_partition && graph_releases(node);
+}
+
+static bool minds_late_records(const struct planning *planning, uint32_t index)
+{
+    if (!planning_is_operator(planning, index)) {
+        return false;
+    }
+    const struct declared *declared = planning_declared(planning, index);
+    bool minds = false;
+    for (uint32_t i = 0; i < declared->input_count; i++) {
+        minds |= flow_is_sorted(planning, index, i) && declared->inputs[i].grace_ms != INT64_MAX;
+    }
+    return minds && (graph_has_event_timers(&planning->graph->nodes[index]) ||
+                     (declared->parts & LEAT_PARTS_SORTER));
+}
+
+/* Appends `"by": "key"`, or its form for several inputs. An input that has `by` keeps its own. */
+static void append_cure(const struct planning *planning, uint32_t index, struct buffer *text)
+{
+    const struct declared *declared = planning_declared(planning, index);
+    const struct config_operator *given = planning_given(planning, index);
+    buffer_append_text(text, "\"by\": ");
+    if (declared->input_count == 1) {
+        buffer_append_text(text, "\"key\"");
+    } else {
+        const char *before = "{";
+        for (size_t i = 0; i < given->input_count; i++) {
+            const char *port = given->inputs[i].port;
+            if (given->inputs[i].repartition == NULL) {
+                buffer_format(text, "%s\"%s\": \"key\"", before,
+                              port != NULL ? port : declared->descriptor->inputs[0].name);
+                before = ", ";
+            }
+        }
+        buffer_append_text(text, given->by.count > 0 ? ", ...}" : "}");
+    }
+    buffer_format(text, " on \"%s\" (an application that has state needs a reset for that)",
+                  given->name);
+}
+
+static void report_own_partition(struct planning *planning, uint32_t index, uint32_t follower)
+{
+    const char *name = findings_name(planning, index);
+    struct buffer cure = {0};
+    append_cure(planning, index, &cure);
+    if (follower == GRAPH_NONE) {
+        findings_add(
+            planning, PLAN_NOTE, index, "quiet_partition",
+            "a quiet partition keeps its results back while other partitions go on; set %s",
+            buffer_text(&cure));
+    } else {
+        findings_add(planning, PLAN_WARNING, index, "quiet_partition",
+                     "\"%s\" keeps the windows of a quiet partition open, and \"%s\" then drops "
+                     "them; set %s",
+                     name, findings_name(planning, follower), buffer_text(&cure))
+            ->needs_partitions = true;
+    }
+    buffer_finish(&cure);
+}
+
+static void report_other_source(struct planning *planning, uint32_t index, uint32_t follower,
+                                uint32_t source)
+{
+    const char *name = findings_name(planning, index), *second = findings_name(planning, follower);
+    int64_t grace_ms = planning->nodes[follower].sorted.delay_ms + IDLE_MARGIN_MS;
+    findings_add(planning, PLAN_WARNING, index, "quiet_source",
+                 "\"%s\" keeps its results back while its input is quiet, but source \"%s\" moves "
+                 "the time of \"%s\" on, which then drops them; set \"idle_advance\", and give "
+                 "\"%s\" a \"grace\" of \"idle_advance\" plus %s",
+                 name, findings_name(planning, source), second, second,
+                 findings_duration(grace_ms).text);
+}
+
+/* `of_sources` has the ways of each source. Sources are the first nodes. */
+static void check_node(struct planning *planning, uint32_t index, uint8_t *const *of_sources)
+{
+    const struct graph *graph = planning->graph;
+    uint32_t source_count = (uint32_t)graph->config->source_count;
+    uint8_t *ways = find_ways(planning, index);
+    uint32_t first_follower = GRAPH_NONE;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        uint32_t follower = graph->order[i];
+        if ((ways[follower] & REGROUPED) == 0 || !minds_late_records(planning, follower)) {
+            continue;
+        }
+        first_follower = first_follower == GRAPH_NONE ? follower : first_follower;
+        for (uint32_t s = 0; s < source_count && graph->config->idle_advance_ms == 0; s++) {
+            if (of_sources[s][follower] != 0 && of_sources[s][index] == 0) {
+                report_other_source(planning, index, follower, s);
+            }
+        }
+    }
+    bool reads_source = false;
+    for (uint32_t s = 0; s < source_count; s++) {
+        reads_source |= (of_sources[s][index] & IN_TASK) != 0;
+    }
+    if (reads_source) {
+        report_own_partition(planning, index, first_follower);
+    }
+    free(ways);
+}
+
+void findings_on_quiet_partitions(struct planning *planning)
+{
+    size_t source_count = planning->graph->config->source_count;
+    uint8_t **of_sources = memory_allocate(source_count * sizeof *of_sources);
+    for (uint32_t s = 0; s < source_count; s++) {
+        of_sources[s] = find_ways(planning, s);
+    }
+    for (uint32_t i = 0; i < planning->graph->node_count; i++) {
+        if (holds_results(planning, i)) {
+            check_node(planning, i, of_sources);
+        }
+    }
+    for (size_t s = 0; s < source_count; s++) {
+        free(of_sources[s]);
+    }
+    free((void *)of_sources);
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Plan tables: finds where updates of rows are taken for events, or lost. The plan never sets
+ * `table` by itself: to count changes can be meant, and the state would differ.
+ */
+#include "base/bytes.h"
+#include "topology/plan/findings.h"
+
+#include <stdlib.h>
+
+static void warn_of_adding_up(struct planning *planning, uint32_t index, const struct flow *flow)
+{
+    const char *from = findings_name(planning, flow->table_by);
+    bool closable =
+        flow->windowed && graph_has_event_timers(&planning->graph->nodes[flow->table_by]);
+    findings_add(planning, PLAN_WARNING, index, "adds_up_updates",
+                 "it reads the updates of rows from \"%s\", and every update counts again; write "
+                 "\"table\": true on \"%s\", or \"table\": false if that is meant%s%s%s",
+                 from, findings_name(planning, index),
+                 closable ? ", or \"emit\": \"close\" on \"" : "", closable ? from : "",
+                 closable ? "\"" : "");
+}
+
+static void note_unstable(struct planning *planning, uint32_t reader, const struct flow *flow)
+{
+    const char *maker = findings_name(planning, flow->unstable_table_by);
+    findings_add(planning, PLAN_NOTE, flow->unstable_table_by, "unstable_updates",
+                 "its updates depend on which partition is read first, and they matter to \"%s\"; "
+                 "write \"order\": \"time\" on \"%s\"",
+                 findings_name(planning, reader), maker);
+}
+
+static void check_operator(struct planning *planning, uint32_t index)
+{
+    const struct flow_node *node = &planning->nodes[index];
+    for (uint32_t i = 0; i < node->input_count; i++) {
+        const struct flow *flow = &node->inputs[i];
+        uint32_t flags = flow_input_flags(planning, index, i);
+        if ((flags & LEAT_PORT_ADDS_UP) != 0 && flow->table_by != GRAPH_NONE) {
+            warn_of_adding_up(planning, index, flow);
+        }
+        /* A lookup sees each update of a table, and not only the final rows. */
+        bool sees_updates = (flags & LEAT_PORT_TABLE) == 0 || !flow_is_sorted(planning, index, i);
+        if (sees_updates && flow->unstable_table_by != GRAPH_NONE) {
+            note_unstable(planning, index, flow);
+        }
+    }
+}
+
+/* A sorter stands in front of the operator, which is too late for the store of its part. */
+static void check_part_rows(struct planning *planning, uint32_t index)
+{
+    if (flow_scatters_rows(planning->nodes[index].inputs)) {
+        findings_add(planning, PLAN_WARNING, index, "mixed_table",
+                     "its rows have a new key, so updates of one row come from several partitions, "
+                     "and an older one may replace a newer; put an aggregate with \"by\" and "
+                     "latest(x) in front of it, which gets them in order of time");
+    }
+}
+
+static void check_inputs(struct planning *planning, uint32_t index)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    const struct flow *flow = planning->nodes[index].inputs;
+    if (planning_is_operator(planning, index)) {
+        check_operator(planning, index);
+    } else if (node->kind == GRAPH_OPERATOR &&
+               planning_given(planning, index)->part == CONFIG_PART_ROWS) {
+        check_part_rows(planning, index);
+    } else if (node->kind == GRAPH_SINK && flow->unstable_table_by != GRAPH_NONE &&
+               (flow->windowed || flow->timestamped)) {
+        note_unstable(planning, index, flow);
+    }
+}
+
+/* ---- The way of a row: from a source or a table output to a table input, with its key ---- */
+
+/* The node whose table input the edge leads to, at once or through the parts of that input. */
+static uint32_t table_reader(const struct planning *planning, const struct graph_edge *edge)
+{
+    const struct graph *graph = planning->graph;
+    while (graph_is_part(graph, edge->node) &&
+           (graph->nodes[edge->node].kind == GRAPH_REPARTITION ||
+            planning_given(planning, edge->node)->part != CONFIG_PART_AFTER)) {
+        edge = graph->nodes[edge->node].outputs[0].edges;
+    }
+    bool table = !graph_is_part(graph, edge->node) &&
+                 (flow_input_flags(planning, edge->node, edge->input) & LEAT_PORT_TABLE) != 0;
+    return table ? edge->node : GRAPH_NONE;
+}
+
+/* Whether the records of the output are still the rows that the node got. */
+static bool continues_way(const struct planning *planning, uint32_t index, uint32_t output)
+{
+    uint32_t flags = flow_output_flags(planning, index, output) &
+                     (LEAT_PORT_KEEPS_KEY | LEAT_PORT_TABLE | LEAT_PORT_AT_CLOSE);
+    return planning->graph->nodes[index].kind == GRAPH_REPARTITION || flags == LEAT_PORT_KEEPS_KEY;
+}
+
+/* Returns by node whether it gets rows through an input that is no table input. */
+static bool *find_rows(const struct planning *planning)
+{
+    const struct graph *graph = planning->graph;
+    bool *gets_rows = memory_allocate(graph->node_count * sizeof *gets_rows);
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        uint32_t index = graph->order[i];
+        const struct graph_node *node = &graph->nodes[index];
+        for (uint32_t o = 0; o < node->output_count; o++) {
+            bool rows = node->kind == GRAPH_SOURCE ||
+                        (flow_output_flags(planning, index, o) & LEAT_PORT_TABLE) != 0 ||
+                        (gets_rows[index] && continues_way(planning, index, o));
+            for (uint32_t e = 0; rows && e < node->outputs[o].edge_count; e++) {
+                const struct graph_edge *edge = &node->outputs[o].edges[e];
+                gets_rows[edge->node] |= table_reader(planning, edge) == GRAPH_NONE;
+            }
+        }
+    }
+    return gets_rows;
+}
+
+/* `readers` has the answer for all nodes downstream. */
+static uint32_t find_reader(const struct planning *planning, uint32_t index,
+                            const uint32_t *readers)
+{
+    const struct graph_node *node = &planning->graph->nodes[index];
+    uint32_t reader = GRAPH_NONE;
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+            const struct graph_edge *edge = &node->outputs[o].edges[e];
+            if (reader == GRAPH_NONE && continues_way(planning, index, o)) {
+                reader = table_reader(planning, edge);
+                reader = reader != GRAPH_NONE ? reader : readers[edge->node];
+            }
+        }
+    }
+    return reader;
+}
+
+static void follow_rows(struct planning *planning)
+{
+    struct graph *graph = planning->graph;
+    bool *gets_rows = find_rows(planning);
+    uint32_t *readers = memory_allocate(graph->node_count * sizeof *readers);
+    for (uint32_t i = graph->node_count; i > 0; i--) {
+        uint32_t index = graph->order[i - 1];
+        readers[index] = find_reader(planning, index, readers);
+        if (graph->nodes[index].kind != GRAPH_OPERATOR || !gets_rows[index] ||
+            readers[index] == GRAPH_NONE) {
+            continue;
+        }
+        const char *reader = findings_name(planning, readers[index]);
+        graph->nodes[index].passes_rows_to = reader;
+        if ((planning_declared(planning, index)->parts & LEAT_PARTS_DROPS_ROWS) != 0) {
+            findings_add(
+                planning, PLAN_WARNING, index, "drops_rows",
+                "it passes rows to the table of \"%s\" without their tombstones, so "
+                "deleted rows stay there, and so do rows that no longer pass; on sql write "
+                "\"table\": true, or false if that is meant; or put the condition into "
+                "\"where\" on \"%s\"",
+                reader, reader);
+        }
+    }
+    free(readers);
+    free(gets_rows);
+}
+
+void findings_on_tables(struct planning *planning)
+{
+    for (uint32_t i = 0; i < planning->graph->node_count; i++) {
+        check_inputs(planning, i);
+    }
+    follow_rows(planning);
+}
