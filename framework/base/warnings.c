@@ -24,6 +24,7 @@ struct warnings {
     pthread_mutex_t lock;
     struct warning *items;
     size_t count;
+    struct warnings *log; /* See warnings_log_through. */
 };
 
 struct warnings *warnings_create(void)
@@ -46,6 +47,11 @@ void warnings_destroy(struct warnings *warnings)
     free(warnings->items);
     pthread_mutex_destroy(&warnings->lock);
     free(warnings);
+}
+
+void warnings_log_through(struct warnings *warnings, struct warnings *log)
+{
+    warnings->log = log;
 }
 
 static struct warning *find(struct warnings *warnings, const char *node, const char *id)
@@ -74,14 +80,18 @@ static void set_text(struct warning *warning, const char *text)
     warning->text = memory_text(text);
 }
 
-static void raise_warning(struct warning *warning)
+static void raise_warning(const struct warnings *warnings, struct warning *warning)
 {
     if (warning->text == NULL) {
         warning->text = memory_format("no record met the expectation \"%s\"", warning->id);
     }
     warning->state = WARNING_RAISED;
     log_clean(warning->text);
-    log_warn("node", "node \"%s\": %s", warning->node, warning->text);
+    if (warnings->log != NULL) {
+        warnings_once(warnings->log, warning->node, warning->id, "%s", warning->text);
+    } else {
+        log_warn("node", "node \"%s\": %s", warning->node, warning->text);
+    }
 }
 
 /* Returns NULL if the warning is settled, or if there is no room for another. */
@@ -99,7 +109,7 @@ static struct warning *find_open(struct warnings *warnings, const char *node, co
         warning->text = memory_format("warnings have %d different ids, and further ones are not "
                                       "shown; an operator must not make ids of its data",
                                       WARNINGS_ID_LIMIT);
-        raise_warning(warning);
+        raise_warning(warnings, warning);
     }
     return NULL;
 }
@@ -116,7 +126,7 @@ void warnings_once(struct warnings *warnings, const char *node, const char *id, 
         (void)vsnprintf(text, sizeof text, format, arguments);
         va_end(arguments);
         set_text(warning, text);
-        raise_warning(warning);
+        raise_warning(warnings, warning);
     }
     pthread_mutex_unlock(&warnings->lock);
 }
@@ -128,7 +138,7 @@ bool warnings_expect(struct warnings *warnings, const char *node, const char *id
     if (warning != NULL && met) {
         warning->state = WARNING_MET;
     } else if (warning != NULL && ++warning->observations == WARNINGS_OBSERVATIONS) {
-        raise_warning(warning);
+        raise_warning(warnings, warning);
     }
     bool open = warning != NULL && warning->state == WARNING_OPEN;
     pthread_mutex_unlock(&warnings->lock);
@@ -161,7 +171,7 @@ void warnings_end(struct warnings *warnings)
     for (size_t i = 0; i < warnings->count; i++) {
         struct warning *warning = &warnings->items[i];
         if (warning->state == WARNING_OPEN && warning->observations > 0) {
-            raise_warning(warning);
+            raise_warning(warnings, warning);
         }
     }
     pthread_mutex_unlock(&warnings->lock);

@@ -22,6 +22,9 @@ struct warnings;
 struct warnings *warnings_create(void);
 /** Takes NULL. */
 void warnings_destroy(struct warnings *warnings);
+/** Before any is raised. Each is then raised in `log` too, which alone logs it, so several sets of
+ * warnings say each once. `log` must outlive `warnings`. */
+void warnings_log_through(struct warnings *warnings, struct warnings *log);
 
 /** Raises the warning, unless it was raised before. */
 void warnings_once(struct warnings *warnings, const char *node, const char *id, const char *format,

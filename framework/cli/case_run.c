@@ -294,7 +294,8 @@ static leat_status take_step(const struct case_run *run, const struct case_line 
     run->driver->undated = !line->has_time;
     leat_status status = line->kind == CASE_TO ? leat_driver_send(run->driver, line->topic, &record)
                          : line->kind == CASE_WAIT ? leat_driver_advance(run->driver, line->wait_ms)
-                                                   : leat_driver_restart(run->driver);
+                         : line->kind == CASE_CLOSE ? driver_close_windows(run->driver)
+                                                    : leat_driver_restart(run->driver);
     return status == LEAT_OK && run->restart_between ? leat_driver_restart(run->driver) : status;
 }
 

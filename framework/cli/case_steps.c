@@ -12,7 +12,7 @@
 #include <string.h>
 
 /* What a line may say, by enum case_kind. */
-static const char *const words[] = {"note", "from", "to", "wait", "restart"};
+static const char *const words[] = {"note", "from", "to", "wait", "restart", "close"};
 enum { WORD_COUNT = sizeof words / sizeof *words };
 
 static enum status refuse(struct error *error, const char *name, const char *expected)
@@ -73,8 +73,9 @@ static enum status kind_read(struct case_line *line, json_t *object, struct erro
             hint = near.text;
         }
     }
-    return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                     "expected one of \"to\", \"from\", \"wait\", \"restart\", \"note\"%s", hint);
+    return error_set(
+        error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+        "expected one of \"to\", \"from\", \"wait\", \"restart\", \"close\", \"note\"%s", hint);
 }
 
 static enum status wait_read(struct case_steps *steps, struct case_line *line, const json_t *value,

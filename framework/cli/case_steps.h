@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Case steps: a case of `topology test` as its file has it, line by line. A step (`to`, `wait`,
- * `restart`) is followed by the records that it makes (`from`); a note or an empty line may stand
- * anywhere.
+ * `restart`, `close`) is followed by the records that it makes (`from`); a note or an empty line
+ * may stand anywhere.
  */
 #ifndef LEAT_CLI_CASE_STEPS_H
 #define LEAT_CLI_CASE_STEPS_H
 
 #include "cli/record_format.h"
 
-enum case_kind { CASE_NOTE, CASE_FROM, CASE_TO, CASE_WAIT, CASE_RESTART };
+enum case_kind { CASE_NOTE, CASE_FROM, CASE_TO, CASE_WAIT, CASE_RESTART, CASE_CLOSE };
 
 struct case_line {
     enum case_kind kind;

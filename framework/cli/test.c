@@ -82,8 +82,8 @@ static void tell_result(const struct case_run *run)
 }
 
 /* Runs one case in a new driver. */
-static enum status test_case(const struct command_line *line, const char *file, bool *good,
-                             struct error *error)
+static enum status test_case(const struct command_line *line, const char *file,
+                             struct warnings *log, bool *good, struct error *error)
 {
     struct config *config = NULL;
     struct case_steps steps;
@@ -93,7 +93,7 @@ static enum status test_case(const struct command_line *line, const char *file, 
     }
     if (status == STATUS_OK) {
         struct case_run run = {
-            .driver = driver_adopt(config),
+            .driver = driver_adopt(config, log),
             .steps = &steps,
             .restart_between = command_flag(line, "restart-between"),
             .json = command_json(line),
@@ -131,15 +131,17 @@ static int run_test(const struct command_line *line)
     for (size_t i = 1; status == STATUS_OK && i < command_argument_count(line); i++) {
         status = add_argument(&files, command_argument(line, i), &error);
     }
+    struct warnings *log = warnings_create();
     for (size_t i = 0; status == STATUS_OK && i < files.count; i++) {
         bool good = true;
-        status = test_case(line, files.names[i], &good, &error);
+        status = test_case(line, files.names[i], log, &good, &error);
         all_good = all_good && good;
     }
     for (size_t i = 0; i < files.count; i++) {
         free(files.names[i]);
     }
     free(files.names);
+    warnings_destroy(log);
     return status != STATUS_OK ? command_failed(&error) : all_good ? EXIT_DONE : EXIT_DIFFERENT;
 }
 

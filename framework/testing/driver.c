@@ -268,12 +268,16 @@ leat_driver *leat_driver_load_with(const char *file, const char *operators)
     return driver;
 }
 
-leat_driver *driver_adopt(struct config *config)
+leat_driver *driver_adopt(struct config *config, struct warnings *log)
 {
     leat_driver *driver = driver_allocate();
     ensure(config != NULL);
     driver->config = config;
-    driver_start(driver, program_load(config, &driver->program, &driver->error));
+    enum status status = program_load(config, &driver->program, &driver->error);
+    if (status == STATUS_OK) {
+        warnings_log_through(driver->program->warnings, log);
+    }
+    driver_start(driver, status);
     return driver;
 }
 

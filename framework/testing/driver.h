@@ -56,8 +56,12 @@ struct leat_driver {
     struct error error;
 };
 
-/** As leat_driver_load_with, for a file that was read already: the driver takes `config` over. */
-leat_driver *driver_adopt(struct config *config);
+/** As leat_driver_load_with, for a file that was read already: the driver takes `config` over.
+ * `log` is that of warnings_log_through. */
+leat_driver *driver_adopt(struct config *config, struct warnings *log);
+/** Does what `run --until-end --close-windows` does at the end of its input. The driver cannot
+ * repeat the call, so leat_driver_prove may not follow. */
+leat_status driver_close_windows(leat_driver *driver);
 /** A new driver of the same operators, with empty stores. It may not outlive `driver`. */
 leat_driver *driver_twin(const leat_driver *driver);
 /** Commits what a twin has done since the last time, in all its tasks. */

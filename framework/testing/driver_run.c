@@ -466,3 +466,41 @@ leat_status leat_driver_advance(leat_driver *driver, int64_t ms)
     }
     return note_call(driver, NULL, NULL, ms, answer_of(deliver_repartitions(driver, first)));
 }
+
+static enum status close_task(leat_driver *driver, struct task *task, enum status first)
+{
+    first = catch_up(driver, task, first);
+    while (driver->open && may_go_on(first) && task_close_next(task)) {
+        first = first_failure(first, run_timers(driver, task));
+    }
+    return deliver_repartitions(driver, first);
+}
+
+/* A repartition is idle only after its writer has closed, so that no result is late. */
+leat_status driver_close_windows(leat_driver *driver)
+{
+    if (!driver->open) {
+        return LEAT_ERR_FATAL;
+    }
+    const struct graph *graph = driver->program->graph;
+    enum status first = STATUS_OK;
+    driver->error.text[0] = 0;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        const struct graph_topic *topic = &graph->topics[t];
+        if (graph_is_input(topic)) {
+            node_times_set_idle(driver->tasks[topic->sub_topology]->times, topic->position,
+                                topic->role == TOPIC_SOURCE);
+        }
+    }
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[graph->order[i]];
+        if (node->kind == GRAPH_REPARTITION) {
+            first = close_task(driver, driver->tasks[node->sub_topology], first);
+            first = end_input(driver, &graph->topics[node->topic], first);
+        }
+    }
+    for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
+        first = close_task(driver, driver->tasks[i], first);
+    }
+    return answer_of(first);
+}

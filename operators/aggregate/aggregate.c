@@ -133,12 +133,12 @@ static leat_status add_decimal(struct numbers *numbers, leat_context *ctx, leat_
 static leat_status running_process(struct aggregate *aggregate, leat_context *ctx,
                                    const leat_record *record)
 {
-    leat_status status = stored_check_key(ctx, record->key, "aggregate works per key");
+    leat_status status = stored_check_key(ctx, record->key, "aggregate" STORED_WORKS_PER_KEY);
     if (status != LEAT_OK) {
         return status;
     }
     if (aggregate->sum && record->value.data == NULL) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "the value is null; sum needs a number");
+        return totals_refuse_null(ctx);
     }
     leat_bytes before, more = aggregate->sum ? record->value : (leat_bytes){0}; /* null adds 1 */
     status = leat_get(aggregate->state, record->key, &before);

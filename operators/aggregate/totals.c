@@ -43,10 +43,20 @@ static leat_status read_column(leat_context *ctx, struct column *column, const l
     return status;
 }
 
+leat_status totals_refuse_null(leat_context *ctx)
+{
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "the value is null; if the input is a table, in which that deletes a row, "
+                     "write \"table\": true on the node");
+}
+
 leat_status totals_read(leat_context *ctx, const struct columns *columns, const leat_record *record,
                         struct total *totals)
 {
     leat_status status = arguments_bind(columns->arguments, ctx, record, columns->by_record);
+    if (status == LEAT_ERR_RECORD && record->value.data == NULL) {
+        return totals_refuse_null(ctx);
+    }
     for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
         status = read_column(ctx, &columns->column[i], record, &totals[i]);
     }

@@ -30,5 +30,7 @@ leat_status totals_add_stored(leat_context *ctx, const struct columns *columns,
  *  comma, and the columns. */
 leat_bytes totals_result(leat_context *ctx, const struct columns *columns, struct total *totals,
                          leat_bytes bounds);
+/** Fails a record whose null value the node cannot take. */
+leat_status totals_refuse_null(leat_context *ctx);
 
 #endif

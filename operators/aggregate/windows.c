@@ -266,7 +266,7 @@ leat_status windows_process(const struct windows *windows, leat_context *ctx,
     const leat_record *record = arrivals->record;
     bool timed = windows->kind != WINDOW_NONE || (windows->columns.traits & BY_TIME) != 0;
     if (record->key.data == NULL) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; aggregate works per key");
+        return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; aggregate" STORED_WORKS_PER_KEY);
     }
     if (timed && (record->timestamp_ms < 0 || record->timestamp_ms > time_limit)) {
         return leat_fail(ctx, LEAT_ERR_RECORD,

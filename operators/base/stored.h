@@ -15,6 +15,10 @@
 
 #include "leat/operator.h"
 
+/** Follows the name of an operator in the message on a null key. */
+#define STORED_WORKS_PER_KEY                                                                       \
+    " works per key, so give the node \"by\" with a field, or \"by\": \"'all'\" for one total"
+
 #include <string.h>
 
 /** Converts between the machine's byte order and big-endian. */

@@ -62,8 +62,8 @@ static leat_status identity_of(struct distinct *distinct, leat_context *ctx,
     }
     const char *what = by_field ? "the field" : "the key";
     if (identity->data == NULL) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "%s is null; distinct has nothing to tell it by",
-                         what);
+        return leat_fail(ctx, LEAT_ERR_RECORD, "%s is null; distinct has nothing to tell it by%s",
+                         what, by_field ? "" : ", so give the node \"by\" with a field");
     }
     int limit = distinct->ttl > 0 ? KEY_LIMIT - TIME_SIZE : KEY_LIMIT;
     if (identity->size == 0 || identity->size > (size_t)limit) {

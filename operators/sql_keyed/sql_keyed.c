@@ -8,6 +8,7 @@
  *    from a state that is gone: its callback looks.
  */
 #include "base/decimal.h"
+#include "base/stored.h"
 #include "sql_base/shortcut.h"
 #include "sql_base/statement.h"
 
@@ -242,7 +243,7 @@ static leat_status keyed_process(void *self, leat_context *ctx, const leat_recor
     int64_t end_ms;
     uint64_t count;
     if (record->key.data == NULL) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; sql_keyed works per key");
+        return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; sql_keyed" STORED_WORKS_PER_KEY);
     }
     if (keyed->until.compiled != NULL && record->timestamp_ms < 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; \"until\" needs one");
