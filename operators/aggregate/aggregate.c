@@ -6,7 +6,7 @@
  */
 #include "base/stored.h"
 #include "declarations.h"
-#include "parameters.h"
+#include "sliding.h"
 #include "tables.h"
 
 #include <stdlib.h>
@@ -56,7 +56,7 @@ static void aggregate_close(void *self)
 static leat_status running_open(leat_context *ctx, struct aggregate *aggregate)
 {
     aggregate->sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
-    leat_status status = windows_check_durations(ctx, "none");
+    leat_status status = parameters_check_window(ctx);
     if (status != LEAT_OK) {
         return status;
     }
@@ -75,7 +75,7 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
     bool running = !windows_are_used(ctx);
     aggregate->regrouped = leat_param_count(ctx, "by") > 0;
     leat_status status =
-        running ? running_open(ctx, aggregate) : windows_open(ctx, "windows", &aggregate->windows);
+        running ? running_open(ctx, aggregate) : windows_open(ctx, &aggregate->windows);
     declarations_make(ctx, &aggregate->windows.columns);
     if (status == LEAT_OK && (running || table)) {
         status = tables_check_state(ctx, table);
@@ -176,6 +176,8 @@ static leat_status aggregate_process(void *self, leat_context *ctx, const leat_r
         status = running_process(aggregate, ctx, record);
     } else if (aggregate->windows.columns.table) {
         status = tables_process_change(&aggregate->windows, ctx, record);
+    } else if (aggregate->windows.kind == WINDOW_SLIDING) {
+        status = sliding_process(&aggregate->windows, ctx, &arrivals);
     } else {
         status = windows_process(&aggregate->windows, ctx, &arrivals);
     }
@@ -191,7 +193,9 @@ static leat_status aggregate_timer(void *self, leat_context *ctx, const leat_tim
     if (aggregate->state != NULL) {
         return LEAT_OK; /* one that is left from windows which the node had before */
     }
-    return windows_timer(&aggregate->windows, ctx, timer);
+    return aggregate->windows.kind == WINDOW_SLIDING
+               ? sliding_timer(&aggregate->windows, ctx, timer)
+               : windows_timer(&aggregate->windows, ctx, timer);
 }
 
 static const leat_port outputs[] = {
@@ -203,7 +207,8 @@ static const leat_port outputs[] = {
 static const leat_store_spec stores[] = {
     {"state", "the record key -> its running result, decimal text", 0},
     {"windows", "the record key and a time -> what the columns have so far", 0},
-    {"entries", "the values of count(DISTINCT x), and the results that failed `having`", 0},
+    {"entries", "counted values, the last windows for `fill`, and the results that failed `having`",
+     0},
     {0},
 };
 

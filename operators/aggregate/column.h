@@ -5,21 +5,28 @@
 
 #include "arguments.h"
 #include "numbers.h"
-#include "total.h"
+#include "values.h"
 
 /** The members of a total that the store keeps, in this order. */
 enum { PART_NUMBER = 1, PART_COUNT = 2, PART_TIME = 4, PART_TEXT = 8 };
 
+/** The traits of a function. */
 enum {
-    TAKES_ANY_NAME = 1, /* As in 0.1.0, all that stands in the brackets may name one member. */
-    TAKES_STAR = 2,     /* With `*` or no argument it counts records. */
-    TAKES_ONE = 4,      /* With the argument 1 it counts records. */
-    BY_TIME = 8,        /* It needs the records' timestamps. */
-    BY_ARRIVAL = 16,    /* It needs an order of arrival, which panes and sessions do not keep. */
-    RETRACTS = 32,      /* A row of a table can be taken out of it again. */
-    LISTS = 64,         /* Its total has up to `limit` items. */
-    DISTINCT = 128,     /* Its values lie in the store `entries` (distinct.h). */
-    UPPER = 256         /* Of two values it keeps the larger or later one. */
+    TAKES_ANY_NAME = 1 << 0, /* As in 0.1.0, all that stands in the brackets may name one member. */
+    TAKES_STAR = 1 << 1,     /* With `*` or no argument it counts records. */
+    TAKES_ONE = 1 << 2,      /* With the argument 1 it counts records. */
+    ADDS_UP = 1 << 3,        /* A record that comes twice counts twice. */
+    NEEDS_ORDER = 1 << 4,    /* Its result depends on the order of the records. */
+    BY_TIME = 1 << 5,        /* It needs the records' timestamps. */
+    BY_ARRIVAL = 1 << 6,     /* It needs an order of arrival, which panes and sessions lose. */
+    RETRACTS = 1 << 7,       /* A row can be taken out of its total again. */
+    LISTS = 1 << 8,          /* Its total has up to `limit` items. */
+    DISTINCT = 1 << 9,       /* Equal values count once. */
+    UPPER = 1 << 10,         /* Of two values it keeps the larger or later one. */
+    IN_ENTRIES = 1 << 11,    /* It always needs counted values (entries.h), not only to retract. */
+    AT_CLOSE = 1 << 12,      /* It reads all values, which is too dear for each record. */
+    RANKS = 1 << 13,         /* It gives one result for each item (ranks.h). */
+    TIES = 1 << 14           /* Equal numbers share a rank. */
 };
 
 /** What a function works on. */
@@ -41,6 +48,11 @@ struct function {
     /** Writes JSON of at most DECIMAL_SIZE bytes more than the total's text, and returns its end.
      *  A total without a value writes nothing, and is shown as null. */
     char *(*write)(const struct call *call, char *at);
+    /** The counted value for the total of one record, which has a value. NULL if the function has
+     *  no use for counted values. */
+    leat_bytes (*entry)(const struct call *call);
+    /** Completes the total from its counted values, of which there is at least one. */
+    leat_status (*finish)(const struct call *call, struct values *values);
     /** Adds a row's text to its group, or takes it out. NULL: counts and sums are all it has. */
     void (*change)(const struct call *call, leat_bytes text, bool adds);
     /** Reads the arguments after the first, and returns NULL or what is wrong. `rest` may be
@@ -70,10 +82,11 @@ struct column {
     struct arguments *arguments; /* All columns share them. */
     struct column_argument argument, filter;
     struct column_argument shown; /* y of top(x, n, y) */
-    int64_t constant;             /* n of top(x, n) */
+    int64_t constant;             /* n of top(x, n), or the fraction of a percentile */
     size_t limit;                 /* the most items of its total */
     struct numbers numbers;
-    bool released; /* A release accepted it, and read its argument as the name of a member. */
+    bool released;   /* A release accepted it, and read its argument as the name of a member. */
+    bool in_entries; /* It has counted values. */
     bool warned_of_cut;
 };
 

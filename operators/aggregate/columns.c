@@ -2,6 +2,7 @@
 #include "columns.h"
 
 #include "functions.h"
+#include "parameters.h"
 #include "record/path.h"
 #include "syntax.h"
 
@@ -24,7 +25,8 @@ static leat_status refuse_form(leat_context *ctx, const char *text)
         ctx, text,
         "is no column; write a field alone, or a function like \"sum(amount) AS total\" "
         "or \"count(*) FILTER (WHERE amount > 5) AS n\", with count, sum, min, max, avg, "
-        "stddev, first, last, earliest, latest, list, set, top, min_text or max_text. "
+        "stddev, median, percentile, first, last, earliest, latest, list, set, top, row_number, "
+        "rank, min_text or max_text. "
         "Each column is an item of its own, and \"select\" beside \"use\" computes with them");
 }
 
@@ -34,8 +36,8 @@ static bool counts_records(unsigned traits, const char *argument)
            ((traits & TAKES_STAR) != 0 && (argument[0] == 0 || strcmp(argument, "*") == 0));
 }
 
-static leat_status read_call(leat_context *ctx, const char *text, const struct syntax *syntax,
-                             struct column *column)
+static leat_status read_call(leat_context *ctx, const struct columns *columns, const char *text,
+                             const struct syntax *syntax, struct column *column)
 {
     char *rest = syntax->arguments, name[64];
     const struct function *function = functions_find(syntax->function);
@@ -45,7 +47,7 @@ static leat_status read_call(leat_context *ctx, const char *text, const struct s
     (void)snprintf(name, sizeof name, "%s(DISTINCT)", function->name);
     const struct function *distinct = functions_find(name);
     column->released = (function->traits & TAKES_ANY_NAME) != 0 && syntax->filter == NULL &&
-                       strchr(rest, ')') == NULL && !leat_param_bool(ctx, "table");
+                       strchr(rest, ')') == NULL && !columns->retracts;
     if ((distinct != NULL || !column->released) && syntax_take_distinct(&rest)) {
         if (distinct == NULL) {
             return refuse(ctx, text,
@@ -114,23 +116,35 @@ static leat_status check_name(leat_context *ctx, const struct columns *columns,
     return LEAT_OK;
 }
 
-static leat_status check_window(leat_context *ctx, const char *text, const struct column *column)
+/* NULL, or why the function does not work in the node's window. */
+static const char *misfit_of_window(leat_context *ctx, unsigned traits)
 {
-    const char *window = leat_param_string(ctx, "window");
-    bool hopping = strcmp(window, "hopping") == 0;
-    unsigned traits = column->function->traits;
-    if ((traits & BY_ARRIVAL) != 0 && (hopping || strcmp(window, "session") == 0)) {
-        return refuse(ctx, text,
-                      "goes by arrival, which the parts of a hopping or session window do not "
-                      "keep; use first or last, which go by timestamp");
+    enum window_kind kind = parameters_window(ctx);
+    bool update = parameters_update(ctx);
+    if ((traits & BY_ARRIVAL) != 0 && (kind == WINDOW_HOPPING || kind == WINDOW_SESSION)) {
+        return "goes by arrival, which the parts of a hopping or session window do not keep; use "
+               "first or last, which go by timestamp";
     }
-    if ((traits & DISTINCT) != 0 && hopping &&
-        strcmp(leat_param_string(ctx, "emit"), "update") == 0) {
-        return refuse(ctx, text,
-                      "does not work with window \"hopping\" and emit \"update\", since each "
-                      "record would merge all values of its windows; use emit \"close\"");
+    if ((traits & AT_CLOSE) != 0 && update) {
+        return "needs a `window` with emit \"close\", since each update would read all its values";
     }
-    return LEAT_OK;
+    if ((traits & IN_ENTRIES) != 0 && kind == WINDOW_HOPPING && update) {
+        return "does not work with window \"hopping\" and emit \"update\", since each record would "
+               "merge all values of its windows; use emit \"close\"";
+    }
+    if ((traits & TIES) != 0 && kind == WINDOW_NONE) {
+        return "needs a `window`, since equal numbers would share the key KEY#RANK; set one, or "
+               "use row_number";
+    }
+    if ((traits & RANKS) != 0 && kind != WINDOW_NONE && update) {
+        return "gives several results for a window, so it does not work with emit \"update\"; use "
+               "emit \"close\", or top(x, n, y) for one list";
+    }
+    if ((traits & RANKS) != 0 && leat_param_bool(ctx, "window_key")) {
+        return "gives several results for a window, which `window_key` would give one key; remove "
+               "that, or use top(x, n, y) for one list";
+    }
+    return NULL;
 }
 
 static const char *without_root(const char *path)
@@ -157,18 +171,26 @@ static bool is_field_of_by(leat_context *ctx, const char *field)
     return by_key && (strncmp(field, "key.", 4) == 0 || strncmp(field, "key[", 4) == 0);
 }
 
-static leat_status fit_to_table(leat_context *ctx, const char *text, const struct syntax *syntax,
-                                struct column *column)
+/* NULL, or why no row can be taken out of the column. */
+static const char *misfit_of_rows(leat_context *ctx, const struct columns *columns,
+                                  const struct column *column)
 {
-    bool alone = syntax->function == NULL;
-    if (alone ? syntax->filter != NULL || !is_field_of_by(ctx, column->argument.text)
-              : (column->function->traits & RETRACTS) == 0) {
-        return refuse(ctx, text,
-                      "does not work with \"table\": true, since a row cannot be taken out of it "
-                      "again; use count without DISTINCT, sum, avg, stddev or a field of `by`");
+    const struct function *function = column->function;
+    bool fits = (function->traits & RETRACTS) != 0 ||
+                (function->entry != NULL && (function->traits & AT_CLOSE) == 0);
+    if (columns->table && function == &functions_field_of_row) {
+        fits = column->filter.text == NULL && is_field_of_by(ctx, column->argument.text);
     }
-    column->function = alone ? &functions_field_of_row : column->function;
-    return LEAT_OK;
+    if (fits) {
+        return NULL;
+    }
+    return columns->table
+               ? "does not work with \"table\": true, since a row cannot be taken out of it again; "
+                 "use count, sum, avg, stddev, min, max, min_text, max_text, list, set or a field "
+                 "of `by`"
+               : "does not work with window \"sliding\", since a record cannot be taken out of it "
+                 "again; use count, sum, avg, stddev, min, max, min_text, max_text, list, set or a "
+                 "field alone, or another window";
 }
 
 static leat_status read_column(leat_context *ctx, const struct columns *columns, const char *text,
@@ -180,20 +202,20 @@ static leat_status read_column(leat_context *ctx, const struct columns *columns,
     }
     column->name = syntax.name;
     column->filter.text = syntax.filter;
-    column->function = functions_find("first");
+    column->function = columns->retracts ? &functions_field_of_row : functions_find("first");
     column->argument.text = syntax.arguments;
     leat_status status = LEAT_OK;
     if (syntax.function != NULL) {
-        status = read_call(ctx, text, &syntax, column);
+        status = read_call(ctx, columns, text, &syntax, column);
     } else if (syntax.name == NULL) {
         status = name_field(ctx, text, column->text + strlen(text) + 1, column);
     }
     if (status != LEAT_OK) {
         return status;
     }
-    status =
-        columns->table ? fit_to_table(ctx, text, &syntax, column) : check_window(ctx, text, column);
-    return status == LEAT_OK ? check_name(ctx, columns, column) : status;
+    const char *misfit = columns->retracts ? misfit_of_rows(ctx, columns, column)
+                                           : misfit_of_window(ctx, column->function->traits);
+    return misfit == NULL ? check_name(ctx, columns, column) : refuse(ctx, text, misfit);
 }
 
 static enum argument_kind add_argument(leat_context *ctx, const struct columns *columns,
@@ -224,6 +246,24 @@ static leat_status add_arguments(leat_context *ctx, const struct columns *column
     return status;
 }
 
+/* A row keeps its value, so that it can be taken out again. And the group counts its values, since
+ * a column is null again when the last one has gone. */
+static unsigned parts_of(const struct columns *columns, const struct column *column)
+{
+    unsigned parts = column->function->parts;
+    if (!columns->retracts) {
+        return parts;
+    }
+    if ((parts & PART_NUMBER) != 0) {
+        return parts | PART_COUNT;
+    }
+    if (column->in_entries) {
+        return parts | PART_COUNT | PART_TEXT;
+    }
+    /* In a sliding window a field alone is that of the record at hand. */
+    return column->function == &functions_field_of_row && !columns->table ? 0 : parts;
+}
+
 static leat_status add_column(leat_context *ctx, struct columns *columns, const char *text)
 {
     size_t size = strlen(text) + 1;
@@ -239,19 +279,55 @@ static leat_status add_column(leat_context *ctx, struct columns *columns, const 
     if (status != LEAT_OK) {
         return status;
     }
-    column->parts = column->function->parts;
-    if (columns->table && (column->parts & PART_NUMBER) != 0) {
-        column->parts |= PART_COUNT; /* A sum is null again when its last number has gone. */
-        column->source = columns->as_text ? COLUMN_OF_VALUE : column->source;
+    const struct function *function = column->function;
+    if ((function->traits & RANKS) != 0 && columns->ranking != NULL) {
+        return refuse(ctx, text,
+                      "is the second column with row_number or rank, and a result has one rank; "
+                      "give it a node of its own");
+    }
+    columns->ranking = (function->traits & RANKS) != 0 ? column : columns->ranking;
+    column->in_entries =
+        columns->retracts ? function->entry != NULL : (function->traits & IN_ENTRIES) != 0;
+    column->parts = parts_of(columns, column);
+    if (columns->as_text && (column->parts & PART_NUMBER) != 0) {
+        column->source = COLUMN_OF_VALUE;
     }
     column->name_size = strlen(column->name);
     column->arguments = columns->arguments;
     columns->by_record |= column->source == COLUMN_OF_RECORD;
-    columns->traits |= column->function->traits | (column->shown.text != NULL ? BY_TIME : 0);
+    columns->traits |= function->traits | (column->in_entries ? IN_ENTRIES : 0) |
+                       (column->shown.text != NULL ? BY_TIME : 0);
     return add_arguments(ctx, columns, text, column);
 }
 
 /* ---- All columns ---- */
+
+static leat_status check_ranking(leat_context *ctx, const struct columns *columns)
+{
+    for (size_t i = 0; i < columns->count; i++) {
+        if (strcmp(columns->column[i].name, "rank") == 0) {
+            return leat_fail(ctx, LEAT_ERR_FATAL,
+                             "columns: \"rank\" is the name of the member that %s adds to each "
+                             "result; choose another name",
+                             columns->ranking->function->name);
+        }
+    }
+    if (parameters_window(ctx) != WINDOW_NONE) {
+        return LEAT_OK;
+    }
+    if (columns->count > 1) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "columns: row_number without a window takes no other columns, since each "
+                         "record would change all ranks; put their fields into its third "
+                         "argument, or set `window`");
+    }
+    if (leat_param_string(ctx, "having")[0] != 0) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "`having` does not work with row_number without a window; use `where` to "
+                         "choose the records, or a smaller n for fewer ranks");
+    }
+    return LEAT_OK;
+}
 
 static leat_status add_columns(leat_context *ctx, struct columns *columns, size_t count)
 {
@@ -263,7 +339,7 @@ static leat_status add_columns(leat_context *ctx, struct columns *columns, size_
     for (size_t i = 0; status == LEAT_OK && i < count; i++) {
         status = add_column(ctx, columns, leat_param_item(ctx, "columns", i));
     }
-    return status;
+    return status == LEAT_OK && columns->ranking != NULL ? check_ranking(ctx, columns) : status;
 }
 
 leat_status columns_open(leat_context *ctx, struct columns *columns)
@@ -272,6 +348,7 @@ leat_status columns_open(leat_context *ctx, struct columns *columns)
     *columns = (struct columns){.column = calloc(most, sizeof *columns->column),
                                 .arguments = arguments_create(most * ARGUMENTS_OF_COLUMN),
                                 .table = leat_param_bool(ctx, "table")};
+    columns->retracts = columns->table || parameters_window(ctx) == WINDOW_SLIDING;
     columns->as_text = columns->table && count == 0;
     if (columns->column == NULL || columns->arguments == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
@@ -300,4 +377,11 @@ void columns_close(struct columns *columns)
         free(columns->column[i].text);
     }
     free(columns->column);
+}
+
+leat_status columns_refuse_loss(leat_context *ctx)
+{
+    return leat_fail(ctx, LEAT_ERR_FATAL,
+                     "a row leaves a group that does not have it, so a record of the repartition "
+                     "was lost; reset the application to recompute the groups");
 }

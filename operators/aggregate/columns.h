@@ -10,14 +10,18 @@ struct columns {
     size_t count;
     size_t shown; /* A table has one more column than it shows: the number of rows in the group. */
     struct arguments *arguments;
-    unsigned traits; /* Each trait that one of the columns has. */
-    bool by_record;  /* One of them counts records. */
+    unsigned traits;        /* Each trait that one of the columns has. */
+    bool by_record;         /* One of them counts records. */
+    struct column *ranking; /* The one with row_number or rank, or NULL. */
     bool table;
-    bool as_text; /* The result is the number of the first column alone. */
+    bool retracts; /* Rows are taken out again: those of a table, or of a sliding window. */
+    bool as_text;  /* The result is the number of the first column alone. */
 };
 
 /** Reads and checks the parameter. Close them also after a failure. */
 leat_status columns_open(leat_context *ctx, struct columns *columns);
 void columns_close(struct columns *columns);
+/** LEAT_ERR_FATAL, for a row that leaves a group which does not have it. */
+leat_status columns_refuse_loss(leat_context *ctx);
 
 #endif

@@ -4,7 +4,9 @@
 #include "deviation.h"
 #include "equality.h"
 #include "lists.h"
+#include "percentile.h"
 #include "record/utf8.h"
+#include "sorted.h"
 #include "top.h"
 
 #include <strings.h>
@@ -27,10 +29,27 @@ static char *write_count(const struct call *call, char *at)
 /* Only the store knows whether a value is new, so a count is only taken over where there is none. */
 static leat_status add_distinct(const struct call *call, const struct total *later)
 {
-    if (call->total->count == 0 && later->count > 0 && later->text.size == 0) {
+    if (call->total->count == 0 && later->count > 0) {
         *call->total = (struct total){.count = later->count, .time = later->time};
     }
     return LEAT_OK;
+}
+
+static leat_bytes entry_distinct(const struct call *call)
+{
+    return equality_canonical(call->ctx, call->total->text);
+}
+
+static leat_status finish_distinct(const struct call *call, struct values *values)
+{
+    if (values->pane_count == 1) {
+        return LEAT_OK;
+    }
+    leat_status status = values_next(values);
+    for (call->total->count = 0; status == LEAT_OK; status = values_next(values)) {
+        call->total->count++;
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
 /* ---- sum, avg, min and max ---- */
@@ -48,6 +67,14 @@ static leat_status add_extreme(const struct call *call, const struct total *late
         total->set = true;
     }
     return LEAT_OK;
+}
+
+static leat_status finish_extreme(const struct call *call, struct values *values)
+{
+    leat_status status = values_next(values);
+    call->total->number = sorted_read_number(values->value);
+    call->total->set = true;
+    return status;
 }
 
 static char *write_number(const struct call *call, char *at)
@@ -112,6 +139,16 @@ static leat_status add_by_text(const struct call *call, const struct total *late
     return keep_json(call, later, order == 0 ? !is_upper(call) : order > 0);
 }
 
+static leat_status finish_text(const struct call *call, struct values *values)
+{
+    leat_bytes order;
+    leat_status status = values_next(values);
+    if (status == LEAT_OK) {
+        call->total->text = sorted_read_json(call->ctx, values->value, &order);
+    }
+    return status;
+}
+
 static char *write_json(const struct call *call, char *at)
 {
     leat_bytes text = call->total->text;
@@ -126,27 +163,41 @@ static void change_field(const struct call *call, leat_bytes text, bool adds)
 /* ---- The table ---- */
 
 static const struct function functions[] = {
-    {"count", PART_COUNT, TAKES_ANY_NAME | TAKES_STAR | TAKES_ONE | RETRACTS, NULL, add_count,
-     write_count},
-    {"count(DISTINCT)", PART_COUNT | PART_TIME, DISTINCT, read_json, add_distinct, write_count},
-    {"sum", PART_NUMBER, TAKES_ANY_NAME | TAKES_ONE | RETRACTS, column_read_number, column_add_sum,
-     write_number},
-    {"avg", PART_NUMBER | PART_COUNT, TAKES_ANY_NAME | RETRACTS, column_read_number, column_add_sum,
-     write_avg},
-    {"min", PART_NUMBER, TAKES_ANY_NAME, column_read_number, add_extreme, write_number},
-    {"max", PART_NUMBER, TAKES_ANY_NAME | UPPER, column_read_number, add_extreme, write_number},
-    {"stddev", PART_NUMBER | PART_COUNT | PART_TEXT, RETRACTS, deviation_read, deviation_add,
-     deviation_write, deviation_change},
+    {"count", PART_COUNT, TAKES_ANY_NAME | TAKES_STAR | TAKES_ONE | RETRACTS | ADDS_UP, NULL,
+     add_count, write_count},
+    {"count(DISTINCT)", PART_COUNT | PART_TIME, DISTINCT | IN_ENTRIES, read_json, add_distinct,
+     write_count, entry_distinct, finish_distinct},
+    {"sum", PART_NUMBER, TAKES_ANY_NAME | TAKES_ONE | RETRACTS | ADDS_UP, column_read_number,
+     column_add_sum, write_number},
+    {"avg", PART_NUMBER | PART_COUNT, TAKES_ANY_NAME | RETRACTS | ADDS_UP, column_read_number,
+     column_add_sum, write_avg},
+    {"min", PART_NUMBER, TAKES_ANY_NAME, column_read_number, add_extreme, write_number,
+     sorted_number, finish_extreme},
+    {"max", PART_NUMBER, TAKES_ANY_NAME | UPPER, column_read_number, add_extreme, write_number,
+     sorted_number, finish_extreme},
+    {"stddev", PART_NUMBER | PART_COUNT | PART_TEXT, RETRACTS | ADDS_UP, deviation_read,
+     deviation_add, deviation_write, .change = deviation_change},
+    {"median", PART_COUNT | PART_TIME, IN_ENTRIES | AT_CLOSE | ADDS_UP, column_read_number,
+     percentile_add, write_number, sorted_number, percentile_finish,
+     .parse = percentile_parse_median},
+    {"percentile", PART_COUNT | PART_TIME, IN_ENTRIES | AT_CLOSE | ADDS_UP, column_read_number,
+     percentile_add, write_number, sorted_number, percentile_finish, .parse = percentile_parse},
     {"first", PART_TIME | PART_TEXT, TAKES_ANY_NAME | BY_TIME, read_json, add_by_time, write_json},
     {"last", PART_TIME | PART_TEXT, TAKES_ANY_NAME | BY_TIME | UPPER, read_json, add_by_time,
      write_json},
-    {"earliest", PART_TEXT, BY_ARRIVAL, read_json, add_by_arrival, write_json},
-    {"latest", PART_TEXT, BY_ARRIVAL | UPPER, read_json, add_by_arrival, write_json},
-    {"min_text", PART_TEXT, 0, read_string, add_by_text, write_json},
-    {"max_text", PART_TEXT, UPPER, read_string, add_by_text, write_json},
-    {"list", PART_TEXT, TAKES_ANY_NAME | LISTS, read_json, list_add, list_write},
-    {"set", PART_TEXT, LISTS, read_json, set_add, list_write},
-    {"top", PART_TEXT, LISTS, top_read, top_add, top_write, .parse = top_parse},
+    {"earliest", PART_TEXT, BY_ARRIVAL | NEEDS_ORDER, read_json, add_by_arrival, write_json},
+    {"latest", PART_TEXT, BY_ARRIVAL | UPPER | NEEDS_ORDER, read_json, add_by_arrival, write_json},
+    {"min_text", PART_TEXT, 0, read_string, add_by_text, write_json, sorted_json, finish_text},
+    {"max_text", PART_TEXT, UPPER, read_string, add_by_text, write_json, sorted_json, finish_text},
+    {"list", PART_TEXT, TAKES_ANY_NAME | LISTS | ADDS_UP | NEEDS_ORDER, read_json, list_add,
+     list_write, sorted_json, list_finish},
+    {"set", PART_TEXT, LISTS | DISTINCT | NEEDS_ORDER, read_json, set_add, list_write, sorted_json,
+     list_finish},
+    {"top", PART_TEXT, LISTS | ADDS_UP, top_read, top_add, top_write, .parse = top_parse},
+    {"row_number", PART_TEXT, LISTS | RANKS | ADDS_UP, top_read, top_add, write_json,
+     .parse = top_parse},
+    {"rank", PART_COUNT | PART_TEXT, LISTS | RANKS | TIES | ADDS_UP, top_read, top_add, write_json,
+     .parse = top_parse},
 };
 
 const struct function functions_field_of_row = {

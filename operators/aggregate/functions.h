@@ -7,7 +7,7 @@
 
 /** NULL if there is no function of that name, in any case of letters. */
 const struct function *functions_find(const char *name);
-/** A field alone in a table: a field of `by`, in which all rows of a group agree. */
+/** A field alone where rows are taken out again: the value of the last row that came. */
 extern const struct function functions_field_of_row;
 
 #endif

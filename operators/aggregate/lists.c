@@ -2,6 +2,7 @@
 #include "lists.h"
 
 #include "equality.h"
+#include "sorted.h"
 
 /* ---- list ---- */
 
@@ -31,7 +32,7 @@ static leat_bytes list_begin(leat_bytes list, size_t limit, size_t *count)
     return list;
 }
 
-static void report_cut(leat_context *ctx, struct column *column, size_t left_out)
+void list_report_cut(leat_context *ctx, struct column *column, size_t left_out)
 {
     leat_count(ctx, "truncated", (int64_t)left_out);
     if (!column->warned_of_cut) {
@@ -58,7 +59,7 @@ static leat_bytes cut_list(leat_context *ctx, struct column *column, leat_bytes 
     if (more <= room) {
         return later;
     }
-    report_cut(ctx, column, more - room);
+    list_report_cut(ctx, column, more - room);
     return room == 0 ? (leat_bytes){0} : list_begin(later, room, &more);
 }
 
@@ -125,4 +126,35 @@ leat_status set_add(const struct call *call, const struct total *later)
         }
     }
     return list_add(call, &fresh);
+}
+
+/* ---- Both, of counted values ---- */
+
+leat_status list_finish(const struct call *call, struct values *values)
+{
+    struct total *total = call->total;
+    bool distinct = (call->column->function->traits & DISTINCT) != 0;
+    uint64_t left = total->count; /* Of a set these are entries, and of a list items. */
+    size_t room = call->column->limit;
+    leat_bytes order = {"", 0};
+    while (left > 0) {
+        leat_status status = values_next(values);
+        if (status != LEAT_OK) {
+            return status;
+        }
+        leat_bytes before = order, json = sorted_read_json(call->ctx, values->value, &order);
+        if (distinct && equality_compare(before, order) == 0) {
+            left--; /* It is another spelling of the last item. */
+            continue;
+        }
+        for (uint64_t count = distinct ? 1 : values->count; count > 0; count--, room--, left--) {
+            if (room == 0) {
+                list_report_cut(call->ctx, call->column, left);
+                return LEAT_OK;
+            }
+            total_append(call->ctx, total, (leat_bytes){",", total->text.size > 0});
+            total_append(call->ctx, total, json);
+        }
+    }
+    return LEAT_OK;
 }

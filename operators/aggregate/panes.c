@@ -6,12 +6,15 @@
  *
  * The timer NEXT goes from window to window. When panes are left for later windows, it sets itself
  * for the next one and leaves the result to a timer REPORT: if the result is bad, its callback is
- * undone, and the next window must come all the same.
+ * undone, and the next window must come all the same. With `fill` it goes on through empty windows.
  *
  * Starts and ends are local times here, in the store and in timers' keys, so that every day has 24
  * hours. `instant` converts them where they meet timestamps. In UTC the two are the same.
  */
 #include "base/stored.h"
+#include "equality.h"
+#include "months.h"
+#include "ranks.h"
 #include "windows.h"
 
 #include <string.h>
@@ -23,19 +26,29 @@ static int64_t instant(const struct windows *windows, int64_t local)
     return windows->zone == NULL ? local : leat_zone_to_utc(windows->zone, local);
 }
 
+/* The bound of a pane that is `length` after this one, in the unit of `size`. */
+static int64_t plus(const struct windows *windows, int64_t bound, int64_t length)
+{
+    return windows->months
+               ? months_start(months_of(bound - windows->offset) + length) + windows->offset
+               : bound + length;
+}
+
 /* Where the pane begins that a time lies in; with an offset it may be before 1970. */
 static int64_t pane_start(const struct windows *windows, int64_t time)
 {
-    int64_t into = (time - windows->offset) % windows->advance;
-    int64_t start = time - (into < 0 ? into + windows->advance : into);
+    int64_t advance = windows->advance, start = time - windows->offset;
+    start = windows->months ? months_start(calendar_divide(months_of(start), advance) * advance)
+                            : calendar_divide(start, advance) * advance;
+    start += windows->offset;
     if (windows->zone == NULL) {
         return start;
     }
     while (instant(windows, start) > time) {
-        start -= windows->advance;
+        start = plus(windows, start, -advance);
     }
-    while (instant(windows, start + windows->advance) <= time) {
-        start += windows->advance;
+    while (instant(windows, plus(windows, start, advance)) <= time) {
+        start = plus(windows, start, advance);
     }
     return start;
 }
@@ -147,7 +160,8 @@ static leat_status update_windows(const struct windows *windows, leat_context *c
 
 int64_t pane_close_time(const struct windows *windows, int64_t time)
 {
-    return instant(windows, pane_start(windows, time) + windows->advance) + windows->grace;
+    return instant(windows, plus(windows, pane_start(windows, time), windows->advance)) +
+           windows->grace;
 }
 
 /* Adds the next record. Those after it follow if they belong to the pane and need no report. */
@@ -158,7 +172,8 @@ static leat_status add_records(const struct windows *windows, leat_context *ctx,
     if (!arrivals->more || windows->update) {
         return status;
     }
-    int64_t from = instant(windows, start), to = instant(windows, start + windows->advance);
+    int64_t from = instant(windows, start),
+            to = instant(windows, plus(windows, start, windows->advance));
     bool open = to + windows->grace > leat_stream_time(ctx);
     while (status == LEAT_OK && open && arrivals->more && arrivals->time >= from &&
            arrivals->time < to) {
@@ -167,47 +182,77 @@ static leat_status add_records(const struct windows *windows, leat_context *ctx,
     return status;
 }
 
-leat_status pane_process(const struct windows *windows, leat_context *ctx,
-                         struct arrivals *arrivals)
+/* Forwards what a record has changed. `before` is the first column's text without the record. */
+static leat_status update(const struct windows *windows, leat_context *ctx,
+                          const leat_record *record, int64_t start, struct total *totals,
+                          leat_bytes before, bool begins)
+{
+    if (windows->columns.ranking != NULL) {
+        return ranks_update(&windows->columns, ctx, *record, totals, before);
+    }
+    if (windows->kind == WINDOW_HOPPING) {
+        return update_windows(windows, ctx, record, start, begins);
+    }
+    return windows_forward(windows, ctx, *record, instant(windows, start),
+                           instant(windows, plus(windows, start, windows->size)), totals, begins);
+}
+
+/* Sets the timer of a new pane's first window. Even if that is over for this record, another
+ * partition of the source may still bring some of it. */
+static leat_status begin_pane(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                              int64_t start)
+{
+    leat_status status = windows->fill.length_ms > 0 ? fill_check_key(ctx, key) : LEAT_OK;
+    int64_t end = plus(windows, start, windows->advance);
+    return status == LEAT_OK ? set_timer(windows, ctx, TIMER_NEXT, end, key, INT64_MIN) : status;
+}
+
+static leat_status add_to_pane(const struct windows *windows, leat_context *ctx,
+                               struct arrivals *arrivals, int64_t start)
 {
     const leat_record record = arrivals_next(arrivals);
-    bool timed = windows->kind != WINDOW_NONE;
-    int64_t start = timed ? pane_start(windows, arrivals->time) : 0;
-    if (timed &&
-        instant(windows, start + windows->advance) + windows->grace <= leat_stream_time(ctx)) {
-        int64_t first_end = instant(windows, start + windows->advance);
-        if (instant(windows, start + windows->size) + windows->grace <= leat_stream_time(ctx)) {
-            return windows_late(windows, ctx, arrivals, first_end);
-        }
-        leat_report_late(ctx, LEAT_LATE_IN_PART, leat_stream_time(ctx) - first_end + 1);
-    }
     struct total *totals = totals_none(ctx, &windows->columns);
-    leat_bytes key = windows_key(ctx, record.key, pane_time(start)), before;
-    leat_status status = leat_get(windows->store, key, &before);
+    leat_bytes key = windows_key(ctx, record.key, pane_time(start)), stored;
+    leat_status status = leat_get(windows->store, key, &stored);
     bool begins = status == LEAT_NOT_FOUND;
     if (status == LEAT_OK) {
-        status = windows_add(windows, ctx, before, totals);
+        status = windows_add(windows, ctx, stored, totals);
     }
+    leat_bytes before = totals->text;
     if (status == LEAT_OK || begins) {
         status = add_records(windows, ctx, arrivals, start, totals);
+    }
+    if (status == LEAT_OK && windows->update && windows->columns.ranking != NULL &&
+        before.size == totals->text.size &&
+        (before.size == 0 || equality_compare(before, totals->text) == 0)) {
+        return LEAT_OK; /* Most records change no rank. */
     }
     if (status == LEAT_OK) {
         status = windows_put(windows, ctx, key, 0, totals);
     }
-    if (status == LEAT_OK && begins && timed) {
-        /* Its first window. Even if that is over for this record, another partition of the source
-           may still bring some of it. */
-        status =
-            set_timer(windows, ctx, TIMER_NEXT, start + windows->advance, record.key, INT64_MIN);
+    if (status == LEAT_OK && begins && windows->kind != WINDOW_NONE) {
+        status = begin_pane(windows, ctx, record.key, start);
     }
-    if (status != LEAT_OK || !windows->update) {
-        return status;
+    return status == LEAT_OK && windows->update
+               ? update(windows, ctx, &record, start, totals, before, begins)
+               : status;
+}
+
+leat_status pane_process(const struct windows *windows, leat_context *ctx,
+                         struct arrivals *arrivals)
+{
+    if (windows->kind == WINDOW_NONE) {
+        return add_to_pane(windows, ctx, arrivals, 0);
     }
-    if (windows->kind == WINDOW_HOPPING) {
-        return update_windows(windows, ctx, &record, start, begins);
+    int64_t start = pane_start(windows, arrivals->time), now = leat_stream_time(ctx);
+    int64_t first_end = instant(windows, plus(windows, start, windows->advance));
+    if (first_end + windows->grace <= now) {
+        if (instant(windows, plus(windows, start, windows->size)) + windows->grace <= now) {
+            return windows_late(windows, ctx, arrivals, now - first_end + 1);
+        }
+        leat_report_late(ctx, LEAT_LATE_IN_PART, now - first_end + 1);
     }
-    return windows_forward(windows, ctx, record, instant(windows, start),
-                           instant(windows, start + windows->size), totals, begins);
+    return add_to_pane(windows, ctx, arrivals, start);
 }
 
 /* ---- Closing ---- */
@@ -215,17 +260,18 @@ leat_status pane_process(const struct windows *windows, leat_context *ctx,
 /* A window that closes. */
 struct closing {
     leat_bytes key;
-    int64_t start;
+    int64_t start, end;
+    int64_t kept; /* The panes from here on belong to later windows too. */
     struct total *totals;
     size_t count;   /* of its panes */
-    int64_t *times; /* T of each pane, if a column is count(DISTINCT x) */
+    int64_t *times; /* T of each pane, if a column has counted values */
 };
 
 static leat_status remove_values(const struct windows *windows, leat_context *ctx, leat_bytes key,
                                  int64_t time)
 {
-    const struct distinct distinct = windows_distinct(windows, ctx, key);
-    return windows->entries != NULL ? distinct_remove_pane(&distinct, time) : LEAT_OK;
+    const struct entries entries = windows_entries(windows, ctx, key);
+    return windows->entries != NULL ? entries_remove(&entries, NULL, &time) : LEAT_OK;
 }
 
 static leat_status add_pane(const struct windows *windows, leat_context *ctx,
@@ -245,9 +291,8 @@ static leat_status add_panes(const struct windows *windows, leat_context *ctx,
 {
     leat_cursor *cursor = NULL;
     leat_bytes key = closing->key, found, value;
-    leat_status status =
-        leat_scan(windows->store, windows_key(ctx, key, 0),
-                  windows_key(ctx, key, closing->start + windows->size), 0, &cursor);
+    leat_status status = leat_scan(windows->store, windows_key(ctx, key, 0),
+                                   windows_key(ctx, key, closing->end), 0, &cursor);
     while (status == LEAT_OK) {
         status = leat_next(cursor, &found, &value);
         if (status != LEAT_OK) {
@@ -256,7 +301,7 @@ static leat_status add_panes(const struct windows *windows, leat_context *ctx,
         int64_t time = windows_time(found);
         status = time >= closing->start ? add_pane(windows, ctx, closing, time, value)
                                         : remove_values(windows, ctx, key, time);
-        if (status == LEAT_OK && time < closing->start + windows->advance) {
+        if (status == LEAT_OK && time < closing->kept) {
             status = leat_remove(windows->store, windows_key(ctx, key, time));
         }
     }
@@ -264,23 +309,24 @@ static leat_status add_panes(const struct windows *windows, leat_context *ctx,
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
-/* Counts the distinct values of the window, and then removes those of its first pane. */
-static leat_status close_distinct(const struct windows *windows, leat_context *ctx,
-                                  const struct closing *closing)
+/* Reads the counted values of the window, and then removes those of its first pane. */
+static leat_status close_values(const struct windows *windows, leat_context *ctx,
+                                const struct closing *closing)
 {
-    const struct distinct distinct = windows_distinct(windows, ctx, closing->key);
-    leat_status status = distinct_unite(&distinct, closing->totals, closing->times, closing->count);
-    if (status != LEAT_OK || closing->times[0] >= closing->start + windows->advance) {
+    const struct entries entries = windows_entries(windows, ctx, closing->key);
+    leat_status status = entries_finish(&entries, closing->totals, closing->times, closing->count);
+    if (status != LEAT_OK || closing->times[0] >= closing->kept) {
         return status;
     }
-    return distinct_remove_pane(&distinct, closing->times[0]);
+    return entries_remove(&entries, NULL, closing->times);
 }
 
 /* A timer keeps the `grace` that it was set with. So the timer of a later window may come first,
  * and take this one's panes for those of a bad result. */
 static void warn_if_overtaken(const struct windows *windows, leat_context *ctx, int64_t end)
 {
-    if (leat_stream_time(ctx) >= instant(windows, end + windows->advance) + windows->grace) {
+    int64_t next_end = instant(windows, plus(windows, end, windows->advance));
+    if (!windows->update && leat_stream_time(ctx) >= next_end + windows->grace) {
         leat_warn_once(ctx, "grace",
                        "`grace` was lowered by more than the step of the windows, so a window "
                        "that was open then may have no result; lower it in smaller steps, or "
@@ -288,31 +334,64 @@ static void warn_if_overtaken(const struct windows *windows, leat_context *ctx, 
     }
 }
 
+/* With `fills`, a window without records gives a result too. */
 static leat_status close_window(const struct windows *windows, leat_context *ctx, leat_bytes key,
-                                int64_t end)
+                                int64_t end, bool fills)
 {
-    struct closing closing = {key, end - windows->size, totals_none(ctx, &windows->columns)};
+    int64_t start = plus(windows, end, -windows->size);
+    struct closing closing = {key, start, end, plus(windows, start, windows->advance),
+                              totals_none(ctx, &windows->columns)};
     if (windows->entries != NULL) {
         size_t overlap = (size_t)(windows->size / windows->advance);
         closing.times = leat_scratch(ctx, overlap * sizeof *closing.times);
     }
     leat_status status = add_panes(windows, ctx, &closing);
     if (status == LEAT_OK && closing.count > 0 && closing.times != NULL) {
-        status = close_distinct(windows, ctx, &closing);
+        status = close_values(windows, ctx, &closing);
     }
-    if (status == LEAT_OK && closing.count == 0 && !windows->update) {
-        warn_if_overtaken(windows, ctx, end);
-    }
-    if (status != LEAT_OK || closing.count == 0) {
+    if (status != LEAT_OK) {
         return status;
     }
-    int64_t start = instant(windows, closing.start);
+    if (closing.count == 0 && !fills) {
+        warn_if_overtaken(windows, ctx, end);
+        return LEAT_OK;
+    }
+    start = instant(windows, start);
+    end = instant(windows, end);
     if (windows->update) {
         return results_forget(windows->results, ctx, key, start);
     }
-    leat_record result = {.key = key, .timestamp_ms = instant(windows, end) - 1};
-    return windows_forward(windows, ctx, result, start, instant(windows, end), closing.totals,
-                           true);
+    if (start == end) {
+        return LEAT_OK; /* The time zone has skipped this day. */
+    }
+    leat_record result = {.key = key, .timestamp_ms = end - 1};
+    return windows_forward(windows, ctx, result, start, end, closing.totals, true);
+}
+
+/* The timer NEXT, at the time `now`. */
+static leat_status go_on(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                         int64_t end, int64_t now)
+{
+    int64_t start = plus(windows, end, -windows->size), pane = 0, last_end = INT64_MIN;
+    int64_t kept = pane_time(plus(windows, start, windows->advance));
+    leat_status status = windows_find(windows, ctx, key, kept, end, &pane);
+    bool more = pane < end;
+    if (status == LEAT_OK && windows->fill.entries != NULL && !more) {
+        status = windows_find(windows, ctx, key, pane_time(start), kept, &pane);
+    }
+    if (status == LEAT_OK && windows->fill.entries != NULL) {
+        status = fill_close(&windows->fill, ctx, key, end, pane >= end, &last_end);
+    }
+    if (status == LEAT_OK && (more || last_end > end)) {
+        status =
+            set_timer(windows, ctx, TIMER_NEXT, plus(windows, end, windows->advance), key, now);
+    }
+    if (status != LEAT_OK) {
+        return status;
+    }
+    return more || (windows->fill.length_ms > 0 && last_end >= end)
+               ? set_timer(windows, ctx, TIMER_REPORT, end, key, now)
+               : close_window(windows, ctx, key, end, false);
 }
 
 leat_status pane_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
@@ -326,22 +405,10 @@ leat_status pane_timer(const struct windows *windows, leat_context *ctx, const l
     }
     if (leat_stream_time(ctx) >= now) {
         /* It was closed before the pane began: on to the first that is open. */
-        end = pane_start(windows, leat_stream_time(ctx) - windows->grace) + windows->advance;
-        return set_timer(windows, ctx, timer->id, end, key, now);
+        int64_t open = pane_start(windows, leat_stream_time(ctx) - windows->grace);
+        return set_timer(windows, ctx, timer->id, plus(windows, open, windows->advance), key, now);
     }
-    int64_t start = end - windows->size;
-    if (timer->id == TIMER_NEXT) {
-        int64_t next = 0;
-        leat_status status =
-            windows_find(windows, ctx, key, pane_time(start + windows->advance), end, &next);
-        if (status == LEAT_OK && next < end) {
-            status = set_timer(windows, ctx, TIMER_NEXT, end + windows->advance, key, now);
-            return status == LEAT_OK ? set_timer(windows, ctx, TIMER_REPORT, end, key, now)
-                                     : status;
-        }
-        if (status != LEAT_OK) {
-            return status;
-        }
-    }
-    return close_window(windows, ctx, key, end);
+    return timer->id == TIMER_NEXT
+               ? go_on(windows, ctx, key, end, now)
+               : close_window(windows, ctx, key, end, windows->fill.length_ms > 0);
 }

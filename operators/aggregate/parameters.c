@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "parameters.h"
 
+#include "months.h"
+
+#include <string.h>
+
+enum { OVERLAP_LIMIT = 1000, FILL_LIMIT = 10000 };
+
 const leat_param aggregate_parameters[] = {
     {"function", LEAT_PARAM_ENUM, "count",
      "count|sum: without columns and window: the number of records, or the sum of values, as text"},
@@ -8,8 +14,9 @@ const leat_param aggregate_parameters[] = {
      "what the result has: fields, and functions of fields or expressions: \"sum(price * qty) AS "
      "total\""},
     {"window", LEAT_PARAM_ENUM, "none",
-     "none|tumbling|hopping|session: over which records of a key the columns go"},
-    {"size", LEAT_PARAM_DURATION, "0ms", "length of a tumbling or hopping window"},
+     "none|tumbling|hopping|session|sliding: over which records of a key the columns go"},
+    {"size", LEAT_PARAM_PERIOD, "0ms",
+     "length of a window; tumbling ones may be months or years: 3mo, 1y"},
     {"advance", LEAT_PARAM_DURATION, "0ms", "how long after a hopping window the next one begins"},
     {"offset", LEAT_PARAM_DURATION, "0ms",
      "moves the starts of the windows; 23h = midnight in UTC+1"},
@@ -17,6 +24,8 @@ const leat_param aggregate_parameters[] = {
      "windows of whole days begin at midnight in this zone, such as Europe/Berlin"},
     {"gap", LEAT_PARAM_DURATION, "0ms", "how far the records of a session are apart at most"},
     {"grace", LEAT_PARAM_DURATION, "0ms", "how much later than its end a window closes"},
+    {"fill", LEAT_PARAM_DURATION, "0ms",
+     "for how long after a window with records the empty ones give a result"},
     {"emit", LEAT_PARAM_ENUM, "close",
      "close|update: one result a window when it closes, or one a record with the result so far"},
     {"places", LEAT_PARAM_INT, "9",
@@ -31,3 +40,146 @@ const leat_param aggregate_parameters[] = {
     {"by", LEAT_PARAM_LIST, "", "what records or rows are grouped by; written beside `use`"},
     {0},
 };
+
+enum window_kind parameters_window(leat_context *ctx)
+{
+    static const char *const kinds[] = {"none", "tumbling", "hopping", "session", "sliding"};
+    enum window_kind kind = WINDOW_NONE;
+    while (kind != WINDOW_SLIDING && strcmp(leat_param_string(ctx, "window"), kinds[kind]) != 0) {
+        kind++;
+    }
+    return kind;
+}
+
+bool parameters_update(leat_context *ctx)
+{
+    return parameters_window(ctx) == WINDOW_NONE ||
+           strcmp(leat_param_string(ctx, "emit"), "update") == 0;
+}
+
+bool parameters_have_zone(leat_context *ctx)
+{
+    return strcmp(leat_param_string(ctx, "time_zone"), "UTC") != 0;
+}
+
+/* ---- Checks ---- */
+
+enum {
+    HOPPING = 1 << WINDOW_HOPPING,
+    PANES = 1 << WINDOW_TUMBLING | HOPPING,
+    SESSION = 1 << WINDOW_SESSION,
+    SLIDING = 1 << WINDOW_SLIDING
+};
+
+static const struct duration {
+    const char *name;
+    unsigned needed, allowed; /* Sets of the kinds of window. */
+} durations[] = {
+    {"size", PANES | SLIDING, PANES | SLIDING},
+    {"advance", HOPPING, HOPPING},
+    {"offset", 0, PANES},
+    {"gap", SESSION, SESSION},
+    {"grace", 0, PANES | SESSION | SLIDING},
+    {"fill", 0, PANES},
+    {0},
+};
+
+static leat_status check_durations(leat_context *ctx, enum window_kind kind)
+{
+    const char *window = leat_param_string(ctx, "window");
+    for (const struct duration *duration = durations; duration->name != NULL; duration++) {
+        int64_t ms = leat_param_int(ctx, duration->name); /* Months are negative. */
+        if (ms == 0 && (duration->needed & 1U << kind) != 0) {
+            return leat_fail(ctx, LEAT_ERR_FATAL, "window \"%s\" needs `%s`, more than 0ms", window,
+                             duration->name);
+        }
+        if (ms != 0 && (duration->allowed & 1U << kind) == 0) {
+            return leat_fail(ctx, LEAT_ERR_FATAL,
+                             "`%s` has no effect with window \"%s\"; remove it, or choose another "
+                             "window",
+                             duration->name, window);
+        }
+        if (ms > TIME_LIMIT_MS || ms < -TIME_LIMIT_MS / MONTHS_DAY_MS / 31) {
+            return leat_fail(ctx, LEAT_ERR_FATAL, "`%s` is too long", duration->name);
+        }
+    }
+    return LEAT_OK;
+}
+
+/* Each of the next two returns NULL, or the mistake. */
+
+static const char *mistake_of_mode(leat_context *ctx, enum window_kind kind)
+{
+    if (kind != WINDOW_NONE && leat_param_bool(ctx, "table")) {
+        return "a window does not work with \"table\": true, since a row counts for as long as it "
+               "exists; remove one of them";
+    }
+    if ((kind != WINDOW_NONE || leat_param_count(ctx, "columns") > 0) &&
+        strcmp(leat_param_string(ctx, "function"), "sum") == 0) {
+        return "function \"sum\" works without columns and window only; write the column "
+               "\"sum(FIELD) AS NAME\"";
+    }
+    if (kind == WINDOW_SLIDING && leat_param_given(ctx, "emit")) {
+        return "`emit` has no effect with window \"sliding\", which gives one result for each "
+               "record; remove it";
+    }
+    if (kind == WINDOW_SLIDING && leat_param_bool(ctx, "window_key")) {
+        return "`window_key` does not work with window \"sliding\", whose results have no window "
+               "bounds; remove it";
+    }
+    if (leat_param_int(ctx, "fill") != 0 && ((PANES & 1U << kind) == 0 || parameters_update(ctx))) {
+        return "`fill` needs window \"tumbling\" or \"hopping\" with emit \"close\"; remove it, or "
+               "choose such a window";
+    }
+    return NULL;
+}
+
+static const char *mistake_of_calendar(leat_context *ctx, enum window_kind kind)
+{
+    int64_t size = leat_param_int(ctx, "size");
+    if (size < 0 && kind != WINDOW_TUMBLING) {
+        return "a `size` in months or years needs window \"tumbling\"; for other windows write "
+               "days, such as \"30d\"";
+    }
+    if (size < 0 && leat_param_int(ctx, "fill") != 0) {
+        return "`fill` does not work with a `size` in months or years, which differ in length; "
+               "remove one of them";
+    }
+    if (parameters_have_zone(ctx) && kind == WINDOW_SLIDING) {
+        return "`time_zone` has no effect with window \"sliding\"; remove it";
+    }
+    if (parameters_have_zone(ctx) && size >= 0 &&
+        (size == 0 || size % MONTHS_DAY_MS != 0 ||
+         leat_param_int(ctx, "advance") % MONTHS_DAY_MS != 0)) {
+        return "`time_zone` needs windows whose `size` and `advance` are whole days, such as "
+               "\"1d\"; remove it, or move other windows with `offset`";
+    }
+    return NULL;
+}
+
+static leat_status check_multiple(leat_context *ctx, const char *name, const char *step, int limit)
+{
+    int64_t ms = leat_param_int(ctx, name), step_ms = leat_param_int(ctx, step);
+    if (ms != 0 && (ms % step_ms != 0 || ms / step_ms > limit)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "`%s` must be a multiple of `%s`, at most %d times it", name, step, limit);
+    }
+    return LEAT_OK;
+}
+
+leat_status parameters_check_window(leat_context *ctx)
+{
+    enum window_kind kind = parameters_window(ctx);
+    const char *mistake = mistake_of_mode(ctx, kind);
+    leat_status status = mistake == NULL ? check_durations(ctx, kind) : LEAT_OK;
+    if (status != LEAT_OK) {
+        return status;
+    }
+    mistake = mistake == NULL ? mistake_of_calendar(ctx, kind) : mistake;
+    if (mistake != NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "%s", mistake);
+    }
+    const char *step = kind == WINDOW_HOPPING ? "advance" : "size";
+    status = check_multiple(ctx, "size", step, OVERLAP_LIMIT);
+    return status == LEAT_OK ? check_multiple(ctx, "fill", step, FILL_LIMIT) : status;
+}

@@ -6,7 +6,6 @@
  * A record that is bad or late goes whole, so that the node treats it as if this part were not
  * there.
  */
-#include "parameters.h"
 #include "windows.h"
 
 #include <stdlib.h>
@@ -44,8 +43,7 @@ static bool has_long_list(const struct columns *columns)
 static enum partials_kind choose_kind(const struct windows *windows, leat_context *ctx)
 {
     if (strcmp(leat_param_string(ctx, "function"), "sum") == 0 ||
-        (windows->columns.traits & DISTINCT) != 0 || has_long_list(&windows->columns) ||
-        arguments_read_origin(windows->columns.arguments)) {
+        has_long_list(&windows->columns) || arguments_read_origin(windows->columns.arguments)) {
         return PARTIALS_NONE;
     }
     return windows->kind == WINDOW_NONE || windows->update ? PARTIALS_SINGLE : PARTIALS_COMBINABLE;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The first half of an aggregate over a table (tables.h). Loading a topology puts it in place. */
-#include "parameters.h"
 #include "tables.h"
 
 #include <stdlib.h>
@@ -27,7 +26,7 @@ static leat_status rows_init(leat_context *ctx, void **self)
     leat_declare_keys(ctx, 0);
     leat_declare_input(ctx, 0, LEAT_PORT_TABLE, INT64_MAX);
     leat_declare_output(ctx, 0, rows->grouped ? 0 : LEAT_PORT_KEEPS_KEY, 0);
-    leat_status status = windows_open(ctx, "rows", &rows->windows);
+    leat_status status = windows_open_rows(ctx, &rows->windows);
     if (status != LEAT_OK) {
         rows_close(rows);
         return status;

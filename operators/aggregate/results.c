@@ -3,6 +3,7 @@
 
 #include "base/decimal.h"
 #include "base/stored.h"
+#include "parameters.h"
 #include "sql_base/expressions.h"
 
 #include <stdlib.h>
@@ -31,12 +32,12 @@ static leat_status check_window_key(leat_context *ctx, bool windowed, bool withd
 
 leat_status results_open(leat_context *ctx, struct results **made)
 {
-    bool windowed = strcmp(leat_param_string(ctx, "window"), "none") != 0;
+    bool windowed = parameters_window(ctx) != WINDOW_NONE;
     const struct expression having = {"having", leat_param_string(ctx, "having"), EXPRESSION_TRUTH,
                                       .numeric_value =
                                           !windowed && leat_param_count(ctx, "columns") == 0};
     bool filters = having.text[0] != 0;
-    bool updates = !windowed || strcmp(leat_param_string(ctx, "emit"), "update") == 0;
+    bool updates = parameters_update(ctx);
     leat_status status = check_window_key(ctx, windowed, filters && updates);
     if (status != LEAT_OK || !(filters || leat_param_bool(ctx, "window_key"))) {
         return status;
@@ -75,7 +76,7 @@ static leat_bytes window_key(leat_context *ctx, leat_bytes key, int64_t start)
     return (leat_bytes){made, key.size + 1 + decimal_write(start, 0, made + key.size + 1)};
 }
 
-/* The entries of count(DISTINCT x) have the number of a column in place of UINT32_MAX. */
+/* Counted values have the number of a column in place of UINT32_MAX. */
 static leat_bytes failed_key(leat_context *ctx, leat_bytes key, int64_t start)
 {
     struct stored_key made = stored_key_begin(ctx, key, 8 + 4);

@@ -54,13 +54,13 @@ static leat_status set_timer(const struct windows *windows, leat_context *ctx, i
     return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, session_close_time(windows, last), stored_key);
 }
 
-static leat_status merge_distinct(const struct windows *windows, leat_context *ctx, leat_bytes key,
-                                  leat_bytes value, struct total *totals)
+static leat_status merge_values(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                                leat_bytes value, struct total *totals)
 {
-    const struct distinct distinct = windows_distinct(windows, ctx, key);
+    const struct entries entries = windows_entries(windows, ctx, key);
     struct total *other = totals_none(ctx, &windows->columns);
     leat_status status = windows_load(windows, ctx, &value, other);
-    return status == LEAT_OK ? distinct_merge(&distinct, totals, other) : status;
+    return status == LEAT_OK ? entries_merge(&entries, totals, other) : status;
 }
 
 /* Adds up what is joined, in order of time, and removes what now has an earlier start. */
@@ -72,7 +72,7 @@ static leat_status merge(const struct windows *windows, leat_context *ctx, leat_
         leat_bytes value, stored_key = windows_key(ctx, key, joined->starts[i]);
         status = leat_get(windows->store, stored_key, &value);
         if (status == LEAT_OK && windows->entries != NULL) {
-            status = merge_distinct(windows, ctx, key, value, totals);
+            status = merge_values(windows, ctx, key, value, totals);
         }
         if (status == LEAT_OK) {
             status = windows_add(windows, ctx, value, totals);
@@ -137,8 +137,7 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
     leat_status status = find(windows, ctx, arrivals, &joined);
     int64_t now = leat_stream_time(ctx);
     if (status == LEAT_OK && session_close_time(windows, joined.last) <= now) {
-        return windows_late(windows, ctx, arrivals,
-                            session_close_time(windows, joined.last) - windows->grace);
+        return windows_late(windows, ctx, arrivals, now - joined.last - windows->gap);
     }
     if (arrivals->time + windows->grace < now) {
         leat_report_late(ctx, LEAT_LATE_BUT_KEPT, now - arrivals->time);
@@ -184,8 +183,9 @@ leat_status session_timer(const struct windows *windows, leat_context *ctx, cons
         status = leat_remove(windows->store, timer->key);
     }
     if (status == LEAT_OK && windows->entries != NULL) {
-        const struct distinct distinct = windows_distinct(windows, ctx, result.key);
-        status = distinct_remove(&distinct, totals);
+        const struct entries entries = windows_entries(windows, ctx, result.key);
+        status = entries_finish(&entries, totals, NULL, 1);
+        status = status == LEAT_OK ? entries_remove(&entries, totals, NULL) : status;
     }
     if (status != LEAT_OK) {
         return status;

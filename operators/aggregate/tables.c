@@ -3,10 +3,10 @@
 
 #include "base/stored.h"
 #include "equality.h"
+#include "groups.h"
 #include "record/flags.h"
 
 enum { CHANGE_REMOVES = 1, CHANGE_ADDS = 2 };
-enum { GROUP_TIME = -1 /* T of a group in the store, which no window has */ };
 
 /* ---- Rows ---- */
 
@@ -56,6 +56,10 @@ static leat_status put_row(const struct windows *windows, leat_context *ctx,
     }
     struct total *totals = totals_none(ctx, &windows->columns);
     leat_status status = totals_read(ctx, &windows->columns, record, totals);
+    if (status == LEAT_OK && (windows->columns.traits & IN_ENTRIES) != 0) {
+        const struct entries entries = windows_entries(windows, ctx, row->group);
+        status = entries_check(&entries, totals);
+    }
     if (status != LEAT_OK) {
         return status;
     }
@@ -159,121 +163,39 @@ leat_status tables_check_state(leat_context *ctx, bool table)
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
-/* A group takes every change, since later ones build on it. So its sums may be too large for a
- * result for a while, and even for 128 bits: a sum is its total plus `carry` times 2^128. The store
- * has the carries behind the totals, up to the last that is not 0. */
-struct group {
-    struct total *totals;
-    int64_t *carries; /* One for each column. */
-};
-
-/* LEAT_NOT_FOUND: the group is new. Its totals hold views of the store. */
-static leat_status load_group(const struct windows *windows, leat_context *ctx, leat_bytes key,
-                              struct group *group)
-{
-    size_t count = windows->columns.count, size = count * sizeof *group->carries;
-    group->totals = totals_none(ctx, &windows->columns);
-    group->carries = memset(leat_scratch(ctx, size), 0, size);
-    leat_bytes stored;
-    leat_status status = leat_get(windows->store, key, &stored);
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = windows_load(windows, ctx, &stored, group->totals);
-    uint64_t carry = 0;
-    for (size_t i = 0; i < count && stored_take(&stored, &carry, sizeof carry); i++) {
-        group->carries[i] = (int64_t)carry;
-    }
-    return status;
-}
-
-static leat_status put_group(const struct windows *windows, leat_context *ctx, leat_bytes key,
-                             const struct group *group)
-{
-    struct total stored = {.text = windows_value(windows, ctx, 0, group->totals)};
-    size_t count = windows->columns.count;
-    while (count > 0 && group->carries[count - 1] == 0) {
-        count--;
-    }
-    for (size_t i = 0; i < count; i++) {
-        unsigned char carry[sizeof *group->carries];
-        stored_put(carry, (uint64_t)group->carries[i], sizeof carry);
-        total_append(ctx, &stored, (leat_bytes){carry, sizeof carry});
-    }
-    return leat_put(windows->store, key, stored.text);
-}
-
 /* Takes the totals of a row from the change, and adds them to the group or subtracts them. */
-static leat_status apply_row(const struct windows *windows, leat_context *ctx, leat_bytes *change,
-                             bool adds, const struct group *group)
+static leat_status apply_row(struct group *group, leat_bytes *change, bool adds)
 {
-    struct total *row = totals_none(ctx, &windows->columns);
-    leat_status status = windows_load(windows, ctx, change, row);
-    if (status != LEAT_OK) {
-        return status;
-    }
-    for (size_t i = 0; i < windows->columns.count; i++) {
-        struct total *total = &group->totals[i];
-        if (!adds && row[i].count > total->count) {
-            return leat_fail(ctx, LEAT_ERR_FATAL,
-                             "a row leaves a group that does not have it, so a record of the "
-                             "repartition was lost; reset the application to recompute the groups");
-        }
-        total->count = adds ? total->count + row[i].count : total->count - row[i].count;
-        total->set = total->count > 0;
-        decimal more = adds ? row[i].number : -row[i].number;
-        if (__builtin_add_overflow(total->number, more, &total->number)) {
-            group->carries[i] += more > 0 ? 1 : -1;
-        }
-        struct column *column = &windows->columns.column[i];
-        if (column->function->change != NULL) {
-            column->function->change(&(struct call){ctx, column, total}, row[i].text, adds);
-        }
-    }
-    return LEAT_OK;
+    struct total *row = totals_none(group->ctx, &group->windows->columns);
+    leat_status status = windows_load(group->windows, group->ctx, change, row);
+    return status == LEAT_OK ? group_change(group, row, adds) : status;
 }
 
-static leat_status apply(const struct windows *windows, leat_context *ctx, leat_bytes change,
-                         const struct group *group)
+static leat_status apply(struct group *group, leat_bytes change)
 {
     uint64_t flags = 0;
     if (!stored_take(&change, &flags, 1) || flags == 0 || flags > (CHANGE_REMOVES | CHANGE_ADDS)) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
+        return leat_fail(group->ctx, LEAT_ERR_FATAL,
                          "a record is no change of a table, so `table` was added while records "
                          "were on their way; give the node a new name or restore its parameters");
     }
     leat_status status = LEAT_OK;
     if ((flags & CHANGE_REMOVES) != 0) {
-        status = apply_row(windows, ctx, &change, false, group);
+        status = apply_row(group, &change, false);
     }
     if (status != LEAT_OK || (flags & CHANGE_ADDS) == 0) {
         return status;
     }
-    return apply_row(windows, ctx, &change, true, group);
-}
-
-static leat_status make_result(const struct columns *columns, leat_context *ctx,
-                               const struct group *group, leat_bytes *result)
-{
-    for (size_t i = 0; i < columns->shown; i++) {
-        decimal sum = 0;
-        if (group->carries[i] != 0 || !decimal_add(&sum, group->totals[i].number)) {
-            return numbers_refuse_sum(&columns->column[i].numbers, ctx);
-        }
-    }
-    *result = totals_result(ctx, columns, group->totals, (leat_bytes){"", 0});
-    return LEAT_OK;
+    return apply_row(group, &change, true);
 }
 
 leat_status tables_process_change(const struct windows *windows, leat_context *ctx,
                                   const leat_record *change)
 {
     struct group group;
-    leat_bytes key = windows_key(ctx, change->key, GROUP_TIME);
-    leat_status status = load_group(windows, ctx, key, &group);
-    bool first = status == LEAT_NOT_FOUND;
-    if (status == LEAT_OK || first) {
-        status = apply(windows, ctx, change->value, &group);
+    leat_status status = group_load(&group, windows, ctx, change->key, false);
+    if (status == LEAT_OK) {
+        status = apply(&group, change->value);
     }
     if (status != LEAT_OK) {
         return status;
@@ -283,17 +205,16 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
     leat_record result = *change;
     result.value = (leat_bytes){0};
     if (!empty && !silent) {
-        status = make_result(&windows->columns, ctx, &group, &result.value);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        status = group_result(&group, &result.value);
     }
-    status = empty ? leat_remove(windows->store, key) : put_group(windows, ctx, key, &group);
+    if (status == LEAT_OK) {
+        status = group_store(&group, empty);
+    }
     if (status != LEAT_OK) {
         return status;
     }
     if (silent) {
         return empty ? results_forget(windows->results, ctx, change->key, 0) : LEAT_OK;
     }
-    return results_forward(windows->results, ctx, &result, 0, first);
+    return results_forward(windows->results, ctx, &result, 0, group.first);
 }

@@ -240,6 +240,7 @@ Test(columns, with_a_mistake_are_refused)
 {
 #define HOPPING ",'window':'hopping','size':'2s','advance':'1s'"
 #define SESSION ",'window':'session','gap':'1s'"
+#define SLIDING ",'window':'sliding','size':'10ms'"
     static const char *const cases[][3] = {
         {"", "'columns':['sum((a *)) AS x']", "columns: 'sum((a *)) AS x': "},
         {"", "'columns':['stddev(*) AS x']", "syntax error"},
@@ -268,9 +269,45 @@ Test(columns, with_a_mistake_are_refused)
         {"'having':'count >',", "", "having"},
         {"'having':'count > 1',", "'emit':'update'" SESSION, "needs 'window_key'"},
         {"'table':true,", "'emit':'close'" SESSION, "a window does not work"},
-        {"'table':true,", "'columns':['max(a) AS x']", "cannot be taken out"},
-        {"'table':true,", "'columns':['count(DISTINCT a) AS x']", "cannot be taken out"},
+        {"'table':true,", "'columns':['first(a) AS x']", "cannot be taken out"},
+        {"'table':true,", "'columns':['top(a, 2) AS x']", "cannot be taken out"},
         {"'table':true,'by':'a',", "'columns':['b']", "a field of"},
+        {"'table':true,", "'columns':['median(a) AS x']", "cannot be taken out"},
+        {"'table':true,", "'columns':['row_number(a, 1, b) AS x']", "cannot be taken out"},
+        {"", "'columns':['median(a) AS x']", "needs a"},
+        {"", "'columns':['median(a) AS x'],'emit':'update'" SESSION, "emit 'close'"},
+        {"", "'columns':['median(a) AS x']" SLIDING, "window 'sliding'"},
+        {"", "'columns':['median(a, 0.5) AS x']" SESSION, "more than one argument"},
+        {"", "'columns':['percentile(a) AS x']" SESSION, "from 0 to 1"},
+        {"", "'columns':['percentile(a, 95) AS x']" SESSION, "from 0 to 1"},
+        {"", "'columns':['percentile(a, 1.01) AS x']" SESSION, "from 0 to 1"},
+        {"", "'columns':['percentile(a, -0.1) AS x']" SESSION, "from 0 to 1"},
+        {"", "'columns':['rank(a, 0, b) AS x']" SESSION, "(x, n, y)"},
+        {"", "'columns':['rank(a, 1001, b) AS x']" SESSION, "list_limit"},
+        {"", "'columns':['rank(a, 1, b) AS rank']" SESSION, "choose another name"},
+        {"", "'columns':['rank(a, 1, b) AS x','row_number(a, 1, b) AS y']" SESSION, "second"},
+        {"", "'columns':['rank(a, 1, b) AS x'],'emit':'update'" SESSION, "emit 'update'"},
+        {"", "'columns':['rank(a, 1, b) AS x'],'window_key':true" SESSION, "window_key"},
+        {"", "'columns':['rank(a, 1, b) AS x']" SLIDING, "window 'sliding'"},
+        {"", "'columns':['rank(a, 1, b) AS x']", "use row_number"},
+        {"", "'columns':['row_number(a, 1, b) AS x','c']", "no other columns"},
+        {"'having':'x > 1',", "'columns':['row_number(a, 1, b) AS x']", "does not work with row_"},
+        {"", "'fill':'1h'", "needs window 'tumbling' or 'hopping'"},
+        {"", "'fill':'1h'" SESSION, "needs window 'tumbling' or 'hopping'"},
+        {"", "'fill':'1h'" SLIDING, "needs window 'tumbling' or 'hopping'"},
+        {"", "'fill':'1s','emit':'update'" HOPPING, "emit 'close'"},
+        {"", "'window':'tumbling','size':'2s','fill':'3s'", "multiple of"},
+        {"", "'window':'hopping','size':'1m','advance':'1s','fill':'10001s'", "at most 10000"},
+        {"", "'window':'tumbling','size':'1mo','fill':'31d'", "months or years"},
+        {"", "'window':'hopping','size':'1y','advance':'1d'", "needs window 'tumbling'"},
+        {"", "'window':'sliding','size':'1mo'", "needs window 'tumbling'"},
+        {"", "'window':'tumbling','size':'999999999mo'", "size"},
+        {"", "'window':'sliding'", "needs"},
+        {"", "'emit':'close'" SLIDING, "one result for each record"},
+        {"", "'window_key':true" SLIDING, "window_key"},
+        {"", "'window':'sliding','size':'1d','time_zone':'Asia/Tokyo'", "time_zone"},
+        {"'table':true,", "'places':2" SLIDING, "a window does not work"},
+        {"", "'columns':['last(a) AS x']" SLIDING, "window 'sliding'"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         leat_driver *driver = load(cases[i][0], cases[i][1]);
@@ -462,6 +499,7 @@ Test(windows, of_each_kind_survive_failures_with_every_column_and_leave_nothing_
 {
 #define BY_ARRIVAL ",'earliest(w) AS e','latest(w) AS l'"
 #define DISTINCT ",'count(DISTINCT v) AS n'"
+#define AT_CLOSE ",'median(v) AS m','rank(v, 2, w) AS r'"
 #define UPDATES ",'emit':'update','window_key':true"
     static const char *const cases[][2] = {
         {BY_ARRIVAL DISTINCT, "'tumbling','size':'40ms'"},
@@ -470,6 +508,9 @@ Test(windows, of_each_kind_survive_failures_with_every_column_and_leave_nothing_
         {"", "'hopping','size':'40ms','advance':'10ms'" UPDATES},
         {DISTINCT, "'session','gap':'6ms'"},
         {DISTINCT, "'session','gap':'6ms'" UPDATES},
+        {DISTINCT AT_CLOSE, "'tumbling','size':'10ms','fill':'20ms'"},
+        {AT_CLOSE, "'hopping','size':'40ms','advance':'10ms','fill':'10ms'"},
+        {DISTINCT AT_CLOSE, "'session','gap':'6ms'"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[512];
@@ -689,7 +730,7 @@ Test(partials, of_several_records_give_their_sessions)
     leat_driver *driver = load_operators(
         "'each':{'use':'sql','from':'in','params':{'select':"
         "'SELECT j.value AS t, j.value AS timestamp FROM record, json_each(record.value) j'}},"
-        "'test':{'use':'aggregate','from':'each','by':'key','params':"
+        "'test':{'use':'aggregate','from':'each','by':'key','order':'arrival','params':"
         "{'window':'session','gap':'10ms','grace':'100ms','columns':['list(t) AS ts']}}");
     cr_assert_str_empty(leat_driver_error(driver));
     step(driver, "k", "[30,60,25,5,32]", 60, "");
@@ -736,4 +777,102 @@ Test(partials, are_off_only_where_the_origin_of_a_record_is_read)
         cr_expect_eq(partials_kind_of(record.value), cases[i].kind, "%s", cases[i].column);
         leat_driver_destroy(driver);
     }
+}
+
+/* ---- Counted values, ranks and fill, at their limits and with results that fail ---- */
+
+#define OF_ROWS "'columns':['min(v) AS m','count(DISTINCT v) AS n','set(v) AS s']"
+#define REFUSES(condition) "'on_error':'skip','select':'iif(" condition ", x`00`, n) AS n',"
+
+Test(sliding, leaves_nothing_behind_of_a_quiet_key)
+{
+    leat_driver *driver = open_node("", OF_ROWS SLIDING);
+    for (int n = 0; n < 30; n++) {
+        cr_assert_eq(send_at(driver, n % 2 ? "a" : "b", n % 3 ? "{'v':1}" : "{'v':2}", 1 + 2 * n),
+                     LEAT_OK);
+    }
+    cr_assert_eq(leat_driver_count(driver, "test/windows"), 2 * (3 + 1));
+    cr_assert_eq(send_at(driver, "end", "{}", 1000), LEAT_OK);
+    cr_assert_eq(leat_driver_count(driver, "test/windows"), 1 + 1);
+    cr_assert_eq(leat_driver_count(driver, "test/entries"), 0);
+    cr_assert_eq(leat_driver_timer_count(driver), 1);
+    finish(driver);
+}
+
+Test(sliding, forgets_a_record_whose_result_fails)
+{
+    leat_driver *driver =
+        open_node(REFUSES("m = 0"), "'columns':['count(*) AS n','min(v) AS m']" SLIDING);
+    step(driver, "a", "{'v':1}", 1, "a {'n':1};");
+    step(driver, "a", "{'v':0}", 2, "");
+    step(driver, "a", "{'v':1}", 3, "a {'n':2};");
+    finish(driver);
+}
+
+Test(counted_values, of_a_table_keep_a_change_whose_result_fails)
+{
+    leat_driver *driver = open_node("'table':true,'by':'g'," REFUSES("n = 2"), OF_ROWS);
+    step(driver, "a", "{'g':'g','v':1}", 1, "g {'n':1};");
+    step(driver, "b", "{'g':'g','v':2}", 2, "");
+    step(driver, "c", "{'g':'g','v':3}", 3, "g {'n':3};");
+    step(driver, "c", NULL, 4, "");
+    step(driver, "b", NULL, 5, "g {'n':1};");
+    step(driver, "a", NULL, 6, "g;");
+    cr_assert_eq(leat_driver_count(driver, "test/entries"), 0);
+    finish(driver);
+}
+
+Test(counted_values, that_are_too_long_leave_the_old_row_in_force)
+{
+    enum { SIZE = 66000 };
+    leat_driver *driver = open_node("'table':true,'by':'g',", "'columns':['list(v) AS l']");
+    char *row = calloc(1, SIZE + 32);
+    memcpy((char *)memset(stpcpy(row, "{\"g\":\"g\",\"v\":\""), 'x', SIZE) + SIZE, "\"}", 3);
+    step(driver, "a", "{'g':'g','v':1}", 1, "g {'l':[1]};");
+    cr_assert_eq(leat_driver_send_text(driver, "in", "a", row, 2), LEAT_ERR_RECORD);
+    expect_error(driver, "the column 'l' got a value of");
+    step(driver, "b", "{'g':'g','v':2}", 3, "g {'l':[1,2]};");
+    free(row);
+    leat_driver_destroy(driver);
+}
+
+Test(ranks, count_only_the_ties_that_a_result_lacks_as_truncated)
+{
+    leat_driver *driver = open_node("", "'columns':['rank(v, 1, w) AS w'],'list_limit':1" SESSION);
+    for (int i = 0; i < 3; i++) {
+        step(driver, "a", "{'v':1}", 1, "");
+    }
+    step(driver, "a", "{'v':2,'w':'x'}", 1, "");
+    step(driver, "b", "{'v':2,'w':'z'}", 2000,
+         "a {'window_start':1,'window_end':2,'w':'x','rank':1};");
+    expect_warning(driver, "list_limit", NULL);
+    step(driver, "b", "{'v':2,'w':'y'}", 2000, "");
+    step(driver, "b", "{'v':2}", 2000, "");
+    step(driver, "c", "{}", 4000, "b {'window_start':2000,'window_end':2001,'w':'y','rank':1};");
+    expect_warning(driver, "list_limit", "was cut");
+    cr_assert_eq(leat_driver_counted(driver, "test", "truncated"), 2);
+    finish(driver);
+}
+
+Test(ranks, of_a_window_are_lost_together)
+{
+    leat_driver *driver =
+        open_node(REFUSES("n = 1"), "'columns':['row_number(v, 2, v) AS n']" SESSION);
+    step(driver, "a", "{'v':1}", 1, "");
+    step(driver, "a", "{'v':2}", 1, "");
+    step(driver, "b", "{'v':3}", 1, "");
+    step(driver, "c", "{}", 2000, "b {'n':3};");
+    finish(driver);
+}
+
+Test(fill, goes_on_after_a_result_that_fails)
+{
+    leat_driver *driver =
+        open_node(REFUSES("window_end IN (10, 30)"),
+                  "'columns':['count(*) AS n'],'window':'tumbling','size':'10ms','fill':'30ms'");
+    step(driver, "a", "{}", 1, "");
+    step(driver, "b", "{}", 100, "a {'n':0};a {'n':0};");
+    cr_assert_eq(leat_driver_count(driver, "test/windows"), 1);
+    cr_assert_eq(leat_driver_count(driver, "test/entries"), 0);
+    finish(driver);
 }

@@ -160,7 +160,7 @@ Test(windows, refuse_parameters_that_contradict_each_other)
         {"function \"sum\"", "function", "sum", "window", "tumbling", "size", "1s"},
         {"is no column", "columns", "count()"},
         {"is no column", "columns", "sum() AS total"},
-        {"is no column", "columns", "median(a) AS m"},
+        {"is no column", "columns", "mode(a) AS m"},
         {"is no column", "columns", "sum(a) AS "},
         {"\"window_start\" is the name", "columns", "count() AS window_start"},
         {"\"window_end\" is the name", "columns", "count() AS window_end"},
@@ -424,7 +424,7 @@ static bool bad;
 static leat_status open_changed(leat_context *ctx, void **self)
 {
     static struct windows windows;
-    leat_status status = windows_open(ctx, "windows", &windows);
+    leat_status status = windows_open(ctx, &windows);
     windows.grace += new_grace;
     *self = &windows;
     return status;

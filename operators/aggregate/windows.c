@@ -2,123 +2,42 @@
 #include "windows.h"
 
 #include "base/stored.h"
+#include "ranks.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { OVERLAP_LIMIT = 1000, HASH_SIZE = 4, TIME_SIZE = 8 };
+enum { HASH_SIZE = 4, TIME_SIZE = 8 };
 enum { OUTPUT_LATE = 1, OUTPUT_NONE = 2 /* There is no such output, so it counts as dropped. */ };
 
-/* No sum of a timestamp and durations leaves 64 bits. */
-static const int64_t time_limit = INT64_C(1) << 60;
-
 /* ---- Parameters ---- */
-
-static const struct duration {
-    const char *name;
-    const char *needed, *allowed; /* the kinds of window, by their first letters */
-} durations[] = {
-    {"size", "th", "th"}, {"advance", "h", "h"}, {"offset", "", "th"},
-    {"gap", "s", "s"},    {"grace", "", "ths"},  {0},
-};
-
-static bool has_zone(leat_context *ctx)
-{
-    return strcmp(leat_param_string(ctx, "time_zone"), "UTC") != 0;
-}
-
-static leat_status check_whole_days(leat_context *ctx)
-{
-    const int64_t day_ms = 86400000;
-    int64_t size = leat_param_int(ctx, "size");
-    if (has_zone(ctx) &&
-        (size == 0 || size % day_ms != 0 || leat_param_int(ctx, "advance") % day_ms != 0)) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "`time_zone` needs windows whose `size` and `advance` are whole days, "
-                         "such as \"1d\"; remove it, or move other windows with `offset`");
-    }
-    return LEAT_OK;
-}
 
 static leat_status open_zone(leat_context *ctx, struct windows *windows)
 {
     const char *name = leat_param_string(ctx, "time_zone");
-    const char *wrong = has_zone(ctx) ? leat_zone_open(name, &windows->zone) : NULL;
+    const char *wrong = parameters_have_zone(ctx) ? leat_zone_open(name, &windows->zone) : NULL;
     if (wrong != NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "`time_zone` is \"%.100s\": %s", name, wrong);
     }
     return LEAT_OK;
 }
 
-leat_status windows_check_durations(leat_context *ctx, const char *kind)
+static void read_parameters(leat_context *ctx, struct windows *windows)
 {
-    for (const struct duration *duration = durations; duration->name != NULL; duration++) {
-        int64_t ms = leat_param_int(ctx, duration->name);
-        if (ms == 0 && strchr(duration->needed, kind[0]) != NULL) {
-            return leat_fail(ctx, LEAT_ERR_FATAL, "window \"%s\" needs `%s`, more than 0ms", kind,
-                             duration->name);
-        }
-        if (ms != 0 && strchr(duration->allowed, kind[0]) == NULL) {
-            return leat_fail(ctx, LEAT_ERR_FATAL,
-                             "`%s` has no effect with window \"%s\"; remove it, or choose another "
-                             "window",
-                             duration->name, kind);
-        }
-        if (ms > time_limit) {
-            return leat_fail(ctx, LEAT_ERR_FATAL, "`%s` is too long", duration->name);
-        }
+    int64_t size = leat_param_int(ctx, "size");
+    windows->kind = parameters_window(ctx);
+    windows->months = size < 0;
+    windows->size = windows->months ? -size : size;
+    windows->advance =
+        windows->kind == WINDOW_HOPPING ? leat_param_int(ctx, "advance") : windows->size;
+    windows->offset = leat_param_int(ctx, "offset");
+    if (windows->advance > 0 && !windows->months) {
+        windows->offset %= windows->advance;
     }
-    return check_whole_days(ctx);
-}
-
-static leat_status check_mode(leat_context *ctx, bool windowed)
-{
-    if (windowed && leat_param_bool(ctx, "table")) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "a window does not work with \"table\": true, since a row counts for as "
-                         "long as it exists; remove one of them");
-    }
-    if ((windowed || leat_param_count(ctx, "columns") > 0) &&
-        strcmp(leat_param_string(ctx, "function"), "sum") == 0) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "function \"sum\" works without columns and window only; write the column "
-                         "\"sum(FIELD) AS NAME\"");
-    }
-    return LEAT_OK;
-}
-
-static leat_status read_parameters(leat_context *ctx, struct windows *windows)
-{
-    static const char *const kinds[] = {"none", "tumbling", "hopping", "session"};
-    const char *kind = leat_param_string(ctx, "window");
-    while (strcmp(kind, kinds[windows->kind]) != 0) {
-        windows->kind++;
-    }
-    bool hopping = windows->kind == WINDOW_HOPPING;
-    windows->size = leat_param_int(ctx, "size");
-    windows->advance = hopping ? leat_param_int(ctx, "advance") : windows->size;
     windows->gap = leat_param_int(ctx, "gap");
     windows->grace = leat_param_int(ctx, "grace");
-    windows->update =
-        windows->kind == WINDOW_NONE || strcmp(leat_param_string(ctx, "emit"), "update") == 0;
-    leat_status status = check_mode(ctx, windows->kind != WINDOW_NONE);
-    if (status == LEAT_OK) {
-        status = windows_check_durations(ctx, kind);
-    }
-    if (status != LEAT_OK) {
-        return status;
-    }
-    if (hopping && (windows->size % windows->advance != 0 ||
-                    windows->size / windows->advance > OVERLAP_LIMIT)) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "`size` must be a multiple of `advance`, at most %d times it",
-                         OVERLAP_LIMIT);
-    }
-    if (windows->advance > 0) {
-        windows->offset = leat_param_int(ctx, "offset") % windows->advance;
-    }
-    return LEAT_OK;
+    windows->update = parameters_update(ctx);
 }
 
 /* FNV-1a, with the NUL. */
@@ -148,14 +67,14 @@ static uint32_t add_column_hash(uint32_t hash, const struct column *column)
     return hash;
 }
 
-/* Covers all that says what a stored value means. `grace`, `emit`, `list_limit`, `window_key` and
- * `having` do not. */
+/* Covers all that says what a stored value means. `grace`, `fill`, `emit`, `list_limit`, `window_key`
+ * and `having` do not. */
 static uint32_t hash_of(leat_context *ctx, const struct windows *windows)
 {
     char text[128];
     (void)snprintf(text, sizeof text, "%d %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64,
-                   (int)windows->kind, windows->size, windows->advance, windows->offset,
-                   windows->gap);
+                   (int)windows->kind, leat_param_int(ctx, "size"), windows->advance,
+                   windows->offset, windows->gap);
     uint32_t hash = add_hash(UINT32_C(2166136261), text);
     for (size_t i = 0; i < windows->columns.shown; i++) {
         hash = add_column_hash(hash, &windows->columns.column[i]);
@@ -165,7 +84,7 @@ static uint32_t hash_of(leat_context *ctx, const struct windows *windows)
         (void)snprintf(text, sizeof text, "places %d", places);
         hash = add_hash(hash, text);
     }
-    if (has_zone(ctx)) {
+    if (parameters_have_zone(ctx)) {
         hash = add_hash(hash, leat_param_string(ctx, "time_zone"));
     }
     if (windows->columns.table) {
@@ -186,40 +105,53 @@ static leat_status take_hash(const struct windows *windows, leat_context *ctx, l
                      "its parameters changed; give the node a new name or restore them");
 }
 
-/* All values have the same hash, so one is enough: a change is found before anything is written. */
-static leat_status check_store(const struct windows *windows, leat_context *ctx)
+/* All values have the same hash, so one is enough: a change is found before anything is written.
+ * With `size` only a value of that size has a hash. LEAT_NOT_FOUND: the store is empty. */
+static leat_status open_store(const struct windows *windows, leat_context *ctx, const char *name,
+                              size_t size, leat_store **store)
 {
     leat_cursor *cursor = NULL;
     leat_bytes key, value;
-    leat_status status = leat_scan(windows->store, (leat_bytes){0}, (leat_bytes){0}, 0, &cursor);
+    leat_status status = leat_store_open(ctx, name, store);
+    if (status == LEAT_OK) {
+        status = leat_scan(*store, (leat_bytes){0}, (leat_bytes){0}, 0, &cursor);
+    }
     if (status == LEAT_OK) {
         status = leat_next(cursor, &key, &value);
-        status = status == LEAT_OK ? take_hash(windows, ctx, &value) : status;
+    }
+    if (status == LEAT_OK && (size == 0 || value.size == size)) {
+        status = take_hash(windows, ctx, &value);
     }
     leat_cursor_close(cursor);
-    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    return status;
 }
 
-static leat_status open_stores(leat_context *ctx, const char *store, struct windows *windows)
+/* When all panes are gone, the marks of `fill` alone know the parameters. They are also looked
+ * after if `fill` was removed since. */
+static leat_status open_entries(leat_context *ctx, struct windows *windows)
 {
-    leat_status status = leat_store_open(ctx, store, &windows->store);
-    if (status == LEAT_OK && (windows->columns.traits & DISTINCT) != 0) {
-        status = leat_store_open(ctx, "entries", &windows->entries);
+    leat_store *entries = NULL;
+    leat_status status = open_store(windows, ctx, "entries", FILL_MARK_SIZE, &entries);
+    windows->entries = (windows->columns.traits & IN_ENTRIES) != 0 ? entries : NULL;
+    windows->fill = (struct fill){NULL, leat_param_int(ctx, "fill"), windows->hash};
+    if (windows->fill.length_ms > 0 || status == LEAT_OK) {
+        windows->fill.entries = entries;
     }
-    return status == LEAT_OK ? check_store(windows, ctx) : status;
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
 bool windows_are_used(leat_context *ctx)
 {
-    return strcmp(leat_param_string(ctx, "window"), "none") != 0 || leat_param_bool(ctx, "table") ||
+    return parameters_window(ctx) != WINDOW_NONE || leat_param_bool(ctx, "table") ||
            leat_param_count(ctx, "columns") > 0;
 }
 
 leat_status windows_plan(leat_context *ctx, struct windows *windows)
 {
     *windows = (struct windows){0};
-    leat_status status = read_parameters(ctx, windows);
+    leat_status status = parameters_check_window(ctx);
     if (status == LEAT_OK) {
+        read_parameters(ctx, windows);
         status = columns_open(ctx, &windows->columns);
     }
     if (status != LEAT_OK) {
@@ -233,10 +165,24 @@ leat_status windows_plan(leat_context *ctx, struct windows *windows)
     return open_zone(ctx, windows);
 }
 
-leat_status windows_open(leat_context *ctx, const char *store, struct windows *windows)
+static leat_status open_with(leat_context *ctx, const char *store, struct windows *windows)
 {
     leat_status status = windows_plan(ctx, windows);
-    return status == LEAT_OK ? open_stores(ctx, store, windows) : status;
+    if (status == LEAT_OK) {
+        status = open_store(windows, ctx, store, 0, &windows->store);
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+leat_status windows_open(leat_context *ctx, struct windows *windows)
+{
+    leat_status status = open_with(ctx, "windows", windows);
+    return status == LEAT_OK ? open_entries(ctx, windows) : status;
+}
+
+leat_status windows_open_rows(leat_context *ctx, struct windows *windows)
+{
+    return open_with(ctx, "rows", windows);
 }
 
 void windows_close(struct windows *windows)
@@ -251,7 +197,7 @@ void windows_close(struct windows *windows)
 
 bool windows_are_open(const struct windows *windows, leat_context *ctx, int64_t time)
 {
-    if (time <= 0 || time > time_limit) {
+    if (time <= 0 || time > TIME_LIMIT_MS) {
         return false;
     }
     return windows->kind == WINDOW_NONE ||
@@ -260,20 +206,28 @@ bool windows_are_open(const struct windows *windows, leat_context *ctx, int64_t 
                                         : pane_close_time(windows, time));
 }
 
-leat_status windows_process(const struct windows *windows, leat_context *ctx,
-                            struct arrivals *arrivals)
+leat_status windows_check_record(const struct windows *windows, leat_context *ctx,
+                                 const leat_record *record)
 {
-    const leat_record *record = arrivals->record;
     bool timed = windows->kind != WINDOW_NONE || (windows->columns.traits & BY_TIME) != 0;
     if (record->key.data == NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; aggregate" STORED_WORKS_PER_KEY);
     }
-    if (timed && (record->timestamp_ms < 0 || record->timestamp_ms > time_limit)) {
+    if (timed && (record->timestamp_ms < 0 || record->timestamp_ms > TIME_LIMIT_MS)) {
         return leat_fail(ctx, LEAT_ERR_RECORD,
                          "the timestamp is %" PRId64 "; aggregate needs a time for this",
                          record->timestamp_ms);
     }
-    leat_status status = LEAT_OK;
+    return LEAT_OK;
+}
+
+leat_status windows_process(const struct windows *windows, leat_context *ctx,
+                            struct arrivals *arrivals)
+{
+    leat_status status = windows_check_record(windows, ctx, arrivals->record);
+    if (status != LEAT_OK) {
+        return status;
+    }
     while (status == LEAT_OK && arrivals->more) {
         status = windows->kind == WINDOW_SESSION ? session_process(windows, ctx, arrivals)
                                                  : pane_process(windows, ctx, arrivals);
@@ -365,14 +319,11 @@ leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
 {
     struct total *one = windows->one;
     leat_status status = arrivals_take(arrivals, ctx, &windows->columns, one);
-    if (status == LEAT_OK) {
-        status = totals_add(ctx, &windows->columns, totals, one);
+    if (status == LEAT_OK && windows->entries != NULL) {
+        const struct entries entries = windows_entries(windows, ctx, arrivals->record->key);
+        status = entries_count(&entries, totals, one, time, 1);
     }
-    if (status != LEAT_OK || windows->entries == NULL) {
-        return status;
-    }
-    const struct distinct distinct = windows_distinct(windows, ctx, arrivals->record->key);
-    return distinct_add(&distinct, totals, one, time);
+    return status == LEAT_OK ? totals_add(ctx, &windows->columns, totals, one) : status;
 }
 
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
@@ -385,18 +336,21 @@ leat_status windows_forward(const struct windows *windows, leat_context *ctx, le
         to = stpcpy(to + decimal_write(start, 0, to), ",\"window_end\":");
         to = stpcpy(to + decimal_write(end, 0, to), ",");
     }
-    record.value =
-        totals_result(ctx, &windows->columns, totals, (leat_bytes){bounds, (size_t)(to - bounds)});
+    leat_bytes members = {bounds, (size_t)(to - bounds)};
+    if (windows->columns.ranking != NULL) {
+        return ranks_forward(&windows->columns, windows->results, ctx, record, totals, members);
+    }
+    record.value = totals_result(ctx, &windows->columns, totals, members);
     return results_forward(windows->results, ctx, &record, start, first);
 }
 
 /* Partials are sent only while nothing takes the output `late`. They can be late all the same, if
  * the watermark has passed a partition that was idle. */
 leat_status windows_late(const struct windows *windows, leat_context *ctx,
-                         struct arrivals *arrivals, int64_t end)
+                         struct arrivals *arrivals, int64_t grace)
 {
     bool whole = arrivals->kind == PARTIALS_NONE;
-    leat_report_late(ctx, whole ? OUTPUT_LATE : OUTPUT_NONE, leat_stream_time(ctx) - end + 1);
+    leat_report_late(ctx, whole ? OUTPUT_LATE : OUTPUT_NONE, grace);
     leat_count(ctx, "late", 1);
     if (!whole) {
         return arrivals_take(arrivals, ctx, &windows->columns, windows->one);

@@ -2,7 +2,7 @@
 /*
  * Windows: columns over the records of a key, in windows of time or without any. Tumbling and
  * hopping ones are made of panes (panes.c), the others are sessions (sessions.c). Here is what both
- * share.
+ * share, also with sliding windows (sliding.h) and tables (tables.h).
  *
  * Invariants
  *  - A store holds values of one set of parameters alone: their hash is in each of them.
@@ -13,15 +13,16 @@
 #define LEAT_AGGREGATE_WINDOWS_H
 
 #include "arrivals.h"
-#include "distinct.h"
+#include "entries.h"
+#include "fill.h"
+#include "parameters.h"
 #include "results.h"
-
-enum window_kind { WINDOW_NONE, WINDOW_TUMBLING, WINDOW_HOPPING, WINDOW_SESSION };
 
 struct windows {
     enum window_kind kind;
     int64_t size, advance; /* advance = size: they are tumbling */
-    int64_t offset;        /* less than `advance` */
+    bool months;           /* These two count calendar months, not ms. */
+    int64_t offset;        /* less than `advance`, unless that is months */
     int64_t gap, grace;
     leat_zone *zone; /* NULL = UTC */
     bool update;     /* a result for each record, none at the close */
@@ -29,18 +30,19 @@ struct windows {
     struct columns columns;
     struct total *one; /* Room for the totals of one record. */
     leat_store *store;
-    leat_store *entries;     /* NULL unless a column is count(DISTINCT x). */
+    leat_store *entries;     /* NULL unless a column has counted values. */
+    struct fill fill;        /* Its store is NULL unless there may be marks. */
     struct results *results; /* The owner opens them, and windows_close closes them. */
 };
 
-/** Refuses durations that this kind of window lacks, or has no use for. */
-leat_status windows_check_durations(leat_context *ctx, const char *kind);
 /** False: the parameters ask for a running count or sum in decimal text. */
 bool windows_are_used(leat_context *ctx);
 /** Reads and checks the parameters. Close the windows also after a failure. */
 leat_status windows_plan(leat_context *ctx, struct windows *windows);
-/** The same, and opens the stores. */
-leat_status windows_open(leat_context *ctx, const char *store, struct windows *windows);
+/** The same, and opens the stores `windows` and `entries`. */
+leat_status windows_open(leat_context *ctx, struct windows *windows);
+/** The same for the first half of a table, which has only the store `rows`. */
+leat_status windows_open_rows(leat_context *ctx, struct windows *windows);
 void windows_close(struct windows *windows);
 /** Whether the timestamp is valid, and late for none of its windows by the stream time. */
 bool windows_are_open(const struct windows *windows, leat_context *ctx, int64_t time);
@@ -51,6 +53,9 @@ leat_status windows_timer(const struct windows *windows, leat_context *ctx,
 
 /* ---- For panes, sessions and tables ---- */
 
+/** LEAT_ERR_RECORD if the record lacks a key, or a timestamp that is needed. */
+leat_status windows_check_record(const struct windows *windows, leat_context *ctx,
+                                 const leat_record *record);
 /** K T, in scratch memory. */
 leat_bytes windows_key(leat_context *ctx, leat_bytes key, int64_t time);
 /** T of a store key. */
@@ -70,21 +75,20 @@ leat_status windows_add(const struct windows *windows, leat_context *ctx, leat_b
 /** Reads the totals of a stored value as totals_load does, and moves on. */
 leat_status windows_load(const struct windows *windows, leat_context *ctx, leat_bytes *value,
                          struct total *totals);
-/** Adds the next record to the totals of a pane or session. `time` is that of distinct_add. */
+/** Adds the next record to the totals of a pane or session. `time` is that of entries_count. */
 leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
                                struct arrivals *arrivals, int64_t time, struct total *totals);
-static inline struct distinct windows_distinct(const struct windows *windows, leat_context *ctx,
-                                               leat_bytes key)
+static inline struct entries windows_entries(const struct windows *windows, leat_context *ctx,
+                                             leat_bytes key)
 {
-    return (struct distinct){ctx, windows->entries, &windows->columns, key};
+    return (struct entries){ctx, windows->entries, &windows->columns, key};
 }
 /** Forwards the record with the result as its value. `first` is that of results_forward. */
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
                             int64_t start, int64_t end, struct total *totals, bool first);
-/** Forwards the next record, which came too late, unchanged. `end` is when its first window would
- *  close without a grace. */
+/** Forwards the next record, which came too late, unchanged. `grace` would have kept it. */
 leat_status windows_late(const struct windows *windows, leat_context *ctx,
-                         struct arrivals *arrivals, int64_t end);
+                         struct arrivals *arrivals, int64_t grace);
 
 /** When the first window of this timestamp closes, or a session of that record alone. */
 int64_t pane_close_time(const struct windows *windows, int64_t time);

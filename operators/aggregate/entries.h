@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Entries: the *counted values* of a column that needs all its values, as count(DISTINCT x), a
+ * percentile, or the min of a table. Each value is an entry of the store `entries`, under the record
+ * key, a time and the column's number, and holds how often it occurs. So a record makes one read and
+ * at most one write, however many values there are. Where no record is ever taken out again, the
+ * entries of count(DISTINCT x) are empty, and only a new value is written.
+ *
+ * The time is the start of a pane. A session takes the timestamp of its first value, which no other
+ * session of the key can have, and keeps it in the column's total when its start moves.
+ */
+#ifndef LEAT_AGGREGATE_ENTRIES_H
+#define LEAT_AGGREGATE_ENTRIES_H
+
+#include "columns.h"
+
+/** The counted values of one record key. Each function here passes over the other columns. */
+struct entries {
+    leat_context *ctx;
+    leat_store *store;
+    const struct columns *columns;
+    leat_bytes key;
+};
+
+/** LEAT_ERR_RECORD if a value of the record is too long for an entry. It needs no store. */
+leat_status entries_check(const struct entries *entries, struct total *record);
+/** Counts the values of a record, or with `more` -1 takes them out. Call it before the record is
+ *  added to `totals`. A total without values so far takes `time` as its time. */
+leat_status entries_count(const struct entries *entries, struct total *totals, struct total *record,
+                          int64_t time, int more);
+/** Joins the values of another session, by moving those of the smaller one. Call it before `other`
+ *  is added to `totals`. */
+leat_status entries_merge(const struct entries *entries, struct total *totals,
+                          const struct total *other);
+
+/* Below, NULL in place of the times of panes stands for the time that each total has. */
+
+/** Computes the columns from the values of these panes, whose totals have been added. */
+leat_status entries_finish(const struct entries *entries, struct total *totals,
+                           const int64_t *panes, size_t count);
+/** Removes the values of one pane, or those of `totals`. */
+leat_status entries_remove(const struct entries *entries, const struct total *totals,
+                           const int64_t *pane);
+
+#endif

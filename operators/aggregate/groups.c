@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The store has the totals, then the three numbers of a sliding window, and then the carries up to
+ * the last that is not 0. */
+#include "groups.h"
+
+#include "base/stored.h"
+
+leat_status group_load(struct group *group, const struct windows *windows, leat_context *ctx,
+                       leat_bytes key, bool copies)
+{
+    size_t count = windows->columns.count, size = count * sizeof *group->carries;
+    *group = (struct group){windows, ctx, key, .totals = totals_none(ctx, &windows->columns),
+                            .carries = memset(leat_scratch(ctx, size), 0, size)};
+    leat_bytes stored;
+    leat_status status = leat_get(windows->store, windows_key(ctx, key, GROUP_TIME), &stored);
+    group->first = status == LEAT_NOT_FOUND;
+    if (status != LEAT_OK) {
+        return group->first ? LEAT_OK : status;
+    }
+    if (copies) {
+        stored.data = memcpy(leat_scratch(ctx, stored.size), stored.data, stored.size);
+    }
+    status = windows_load(windows, ctx, &stored, group->totals);
+    if (windows->kind == WINDOW_SLIDING) {
+        (void)stored_take_time(&stored, &group->oldest);
+        (void)stored_take_time(&stored, &group->next);
+        (void)stored_take_time(&stored, &group->last_time);
+    }
+    for (size_t i = 0; i < count && stored.size > 0; i++) {
+        (void)stored_take_time(&stored, &group->carries[i]);
+    }
+    return status;
+}
+
+leat_status group_change(struct group *group, struct total *row, bool adds)
+{
+    const struct columns *columns = &group->windows->columns;
+    for (size_t i = 0; i < columns->count; i++) {
+        struct column *column = &columns->column[i];
+        struct total *total = &group->totals[i];
+        if (column->function->change != NULL) {
+            column->function->change(&(struct call){group->ctx, column, total}, row[i].text, adds);
+        }
+        if ((column->parts & PART_COUNT) == 0 || (column->function->traits & DISTINCT) != 0) {
+            continue;
+        }
+        if (!adds && row[i].count > total->count) {
+            return columns_refuse_loss(group->ctx);
+        }
+        total->count = adds ? total->count + row[i].count : total->count - row[i].count;
+        if (column->in_entries) {
+            continue;
+        }
+        total->set = total->count > 0;
+        decimal more = adds ? row[i].number : -row[i].number;
+        if (__builtin_add_overflow(total->number, more, &total->number)) {
+            group->carries[i] += more > 0 ? 1 : -1;
+        }
+    }
+    if ((columns->traits & IN_ENTRIES) == 0) {
+        return LEAT_OK;
+    }
+    const struct entries entries = windows_entries(group->windows, group->ctx, group->key);
+    return entries_count(&entries, group->totals, row, GROUP_TIME, adds ? 1 : -1);
+}
+
+leat_status group_result(const struct group *group, leat_bytes *result)
+{
+    const struct columns *columns = &group->windows->columns;
+    leat_context *ctx = group->ctx;
+    struct total *totals = group->totals;
+    for (size_t i = 0; i < columns->shown; i++) {
+        decimal sum = 0;
+        if (group->carries[i] != 0 || !decimal_add(&sum, totals[i].number)) {
+            return numbers_refuse_sum(&columns->column[i].numbers, ctx);
+        }
+    }
+    if ((columns->traits & IN_ENTRIES) != 0) { /* What is made of the entries is not stored. */
+        const struct entries entries = windows_entries(group->windows, ctx, group->key);
+        totals = memcpy(totals_none(ctx, columns), totals, columns->count * sizeof *totals);
+        leat_status status = entries_finish(&entries, totals, &(int64_t){GROUP_TIME}, 1);
+        if (status != LEAT_OK) {
+            return status;
+        }
+    }
+    *result = totals_result(ctx, columns, totals, (leat_bytes){"", 0});
+    return LEAT_OK;
+}
+
+static void append_number(leat_context *ctx, struct total *stored, int64_t number)
+{
+    unsigned char bytes[sizeof number];
+    stored_put(bytes, (uint64_t)number, sizeof bytes);
+    total_append(ctx, stored, (leat_bytes){bytes, sizeof bytes});
+}
+
+leat_status group_store(const struct group *group, bool empty)
+{
+    const struct windows *windows = group->windows;
+    leat_context *ctx = group->ctx;
+    leat_bytes key = windows_key(ctx, group->key, GROUP_TIME);
+    if (empty) {
+        return leat_remove(windows->store, key);
+    }
+    struct total stored = {.text = windows_value(windows, ctx, 0, group->totals)};
+    if (windows->kind == WINDOW_SLIDING) {
+        append_number(ctx, &stored, group->oldest);
+        append_number(ctx, &stored, group->next);
+        append_number(ctx, &stored, group->last_time);
+    }
+    size_t count = windows->columns.count;
+    while (count > 0 && group->carries[count - 1] == 0) {
+        count--;
+    }
+    for (size_t i = 0; i < count; i++) {
+        append_number(ctx, &stored, group->carries[i]);
+    }
+    return leat_put(windows->store, key, stored.text);
+}

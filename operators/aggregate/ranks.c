@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ranks.h"
+
+#include "equality.h"
+#include "lists.h"
+#include "top.h"
+#include "totals.h"
+
+static void append_rank(leat_context *ctx, struct total *text, const char *before, int64_t rank)
+{
+    char room[NUMBER_SIZE];
+    total_append(ctx, text, (leat_bytes){before, strlen(before)});
+    total_append(ctx, text, numbers_format(rank, room));
+}
+
+/* The ranking column shows the text of its total, so that is set to y. */
+static leat_bytes result_of(const struct columns *columns, leat_context *ctx, struct total *totals,
+                            leat_bytes bounds, struct top_item item, int64_t rank)
+{
+    totals[columns->ranking - columns->column].text = item.json;
+    struct total value = {.text = totals_result(ctx, columns, totals, bounds)};
+    value.text.size--; /* The member `rank` goes before the closing brace. */
+    append_rank(ctx, &value, ",\"rank\":", rank);
+    total_append(ctx, &value, (leat_bytes){"}", 1});
+    return value.text;
+}
+
+leat_status ranks_forward(const struct columns *columns, const struct results *results,
+                          leat_context *ctx, leat_record record, struct total *totals,
+                          leat_bytes bounds)
+{
+    struct column *column = columns->ranking;
+    const struct total *total = &totals[column - columns->column];
+    if (total->count > 0) {
+        list_report_cut(ctx, column, total->count);
+    }
+    leat_status status = LEAT_OK;
+    leat_bytes items = total->text;
+    struct top_item before = {{0}};
+    for (int64_t place = 1, rank = 1; status == LEAT_OK && items.size > 0; place++) {
+        struct top_item item = top_take(&items);
+        rank = top_is_tie(column, before, item) ? rank : place;
+        record.value = result_of(columns, ctx, totals, bounds, item, rank);
+        status = results_forward(results, ctx, &record, 0, true);
+        before = item;
+    }
+    return status;
+}
+
+leat_status ranks_update(const struct columns *columns, leat_context *ctx, leat_record record,
+                         struct total *totals, leat_bytes before)
+{
+    leat_status status = LEAT_OK;
+    leat_bytes items = totals->text, key = record.key;
+    for (int64_t rank = 1; status == LEAT_OK && items.size > 0; rank++) {
+        struct top_item item = top_take(&items), old = top_take(&before);
+        if (old.stored.data == NULL || equality_compare(old.json, item.json) != 0) {
+            struct total row = {.text = key};
+            append_rank(ctx, &row, "#", rank);
+            record.key = row.text;
+            record.value = result_of(columns, ctx, totals, (leat_bytes){"", 0}, item, rank);
+            status = leat_forward(ctx, 0, &record);
+        }
+    }
+    return status;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Ranks: the results of a node with row_number or rank, which gives one for each item (top.h). */
+#ifndef LEAT_AGGREGATE_RANKS_H
+#define LEAT_AGGREGATE_RANKS_H
+
+#include "columns.h"
+#include "results.h"
+
+/** Forwards the record once for each rank of a window. `bounds` is that of totals_result. */
+leat_status ranks_forward(const struct columns *columns, const struct results *results,
+                          leat_context *ctx, leat_record record, struct total *totals,
+                          leat_bytes bounds);
+/** Without a window: forwards the ranks that differ from the items `before`, as KEY#RANK. */
+leat_status ranks_update(const struct columns *columns, leat_context *ctx, leat_record record,
+                         struct total *totals, leat_bytes before);
+
+#endif

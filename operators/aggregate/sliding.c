@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sliding.h"
+
+#include "base/stored.h"
+#include "groups.h"
+
+/* When this timer has fired, a record is late unless it is more than `size` after the last one. */
+static leat_status set_timer(const struct group *group)
+{
+    return leat_timer_set(group->ctx, LEAT_STREAM_TIME, 0,
+                          group->last_time + group->windows->size + 1, group->key);
+}
+
+/* Takes out the records up to that time. A record is stored as its totals and its timestamp. */
+static leat_status evict(struct group *group, int64_t until)
+{
+    const struct windows *windows = group->windows;
+    leat_context *ctx = group->ctx;
+    struct total *row = totals_none(ctx, &windows->columns);
+    leat_status status = LEAT_OK;
+    for (; status == LEAT_OK && group->oldest < group->next; group->oldest++) {
+        leat_bytes key = windows_key(ctx, group->key, group->oldest), stored;
+        status = leat_get(windows->store, key, &stored);
+        if (status != LEAT_OK) {
+            return status == LEAT_NOT_FOUND ? columns_refuse_loss(ctx) : status;
+        }
+        if (windows_time(stored) > until) {
+            break;
+        }
+        status = windows_load(windows, ctx, &stored, row);
+        if (status == LEAT_OK) {
+            status = group_change(group, row, false);
+        }
+        if (status == LEAT_OK) {
+            status = leat_remove(windows->store, key);
+        }
+    }
+    return status;
+}
+
+static leat_status append(struct group *group, struct total *row, int64_t time)
+{
+    const struct windows *windows = group->windows;
+    leat_context *ctx = group->ctx;
+    unsigned char end[sizeof time];
+    struct total stored = {.text = windows_value(windows, ctx, 0, row)};
+    stored_put(end, (uint64_t)time, sizeof end);
+    total_append(ctx, &stored, (leat_bytes){end, sizeof end});
+    group->last_time = time;
+    leat_status status =
+        leat_put(windows->store, windows_key(ctx, group->key, group->next++), stored.text);
+    return status == LEAT_OK ? group_change(group, row, true) : status;
+}
+
+static leat_status slide(struct group *group, struct arrivals *arrivals, int64_t time)
+{
+    const struct windows *windows = group->windows;
+    leat_record result = *arrivals->record;
+    leat_status status = arrivals_take(arrivals, group->ctx, &windows->columns, windows->one);
+    if (status == LEAT_OK) {
+        status = evict(group, time - windows->size);
+    }
+    if (status == LEAT_OK) {
+        status = append(group, windows->one, time);
+    }
+    if (status == LEAT_OK) {
+        status = group_result(group, &result.value);
+    }
+    if (status == LEAT_OK) {
+        status = group_store(group, false);
+    }
+    if (status == LEAT_OK && group->first) {
+        status = set_timer(group);
+    }
+    return status == LEAT_OK ? results_forward(windows->results, group->ctx, &result, 0, true)
+                             : status;
+}
+
+leat_status sliding_process(const struct windows *windows, leat_context *ctx,
+                            struct arrivals *arrivals)
+{
+    const leat_record *record = arrivals->record;
+    struct group group;
+    leat_status status = windows_check_record(windows, ctx, record);
+    if (status == LEAT_OK) {
+        status = group_load(&group, windows, ctx, record->key, true);
+    }
+    if (status != LEAT_OK) {
+        return status;
+    }
+    /* The sorter's delay has been taken off the watermark, so no record may be behind that. */
+    int64_t now = leat_stream_time(ctx), time = record->timestamp_ms;
+    now = now > group.last_time ? now : group.last_time;
+    if (time < now) {
+        return windows_late(windows, ctx, arrivals, windows->grace + now - time);
+    }
+    /* A tombstone has the broker's timestamp, which may be years after the source's event time. */
+    return slide(&group, arrivals, record->value.data == NULL ? now : time);
+}
+
+leat_status sliding_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
+{
+    struct group group;
+    leat_status status = group_load(&group, windows, ctx, timer->key, true);
+    if (status != LEAT_OK || group.first) {
+        return status;
+    }
+    if (group.last_time + windows->size >= timer->time_ms) {
+        return set_timer(&group);
+    }
+    status = evict(&group, group.last_time);
+    return status == LEAT_OK ? group_store(&group, true) : status;
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The panes are merged through a binary heap, which has one reader for each pane with values left. */
+#include "values.h"
+
+#include "base/stored.h"
+#include "equality.h"
+
+struct values_reader {
+    leat_cursor *cursor;
+    size_t prefix_size;
+    leat_bytes value, stored;
+};
+
+uint64_t values_count_of(leat_bytes stored)
+{
+    uint64_t count = 1;
+    (void)stored_take(&stored, &count, sizeof count);
+    return count;
+}
+
+static void sift_down(struct values_reader *heap, size_t size, size_t at)
+{
+    for (size_t child = 2 * at + 1; child < size; at = child, child = 2 * at + 1) {
+        child += child + 1 < size && equality_compare(heap[child + 1].value, heap[child].value) < 0;
+        if (equality_compare(heap[at].value, heap[child].value) <= 0) {
+            return;
+        }
+        struct values_reader parent = heap[at];
+        heap[at] = heap[child];
+        heap[child] = parent;
+    }
+}
+
+/* Moves a reader of the heap on. At its end the heap's last reader takes its place. */
+static leat_status advance(struct values *values, struct values_reader *reader)
+{
+    leat_bytes key;
+    leat_status status = leat_next(reader->cursor, &key, &reader->stored);
+    if (status == LEAT_OK) {
+        reader->value = (leat_bytes){(const char *)key.data + reader->prefix_size,
+                                     key.size - reader->prefix_size};
+    } else if (status == LEAT_NOT_FOUND) {
+        leat_cursor_close(reader->cursor);
+        *reader = values->heap[--values->heap_size];
+        return LEAT_OK;
+    }
+    return status;
+}
+
+static leat_status open_readers(struct values *values)
+{
+    uint32_t flags = LEAT_PREFIX | (values->descending ? LEAT_REVERSE : 0);
+    leat_status status = LEAT_OK;
+    values->heap = leat_scratch(values->ctx, values->pane_count * sizeof *values->heap);
+    for (size_t i = 0; status == LEAT_OK && i < values->pane_count; i++) {
+        struct values_reader *reader = &values->heap[values->heap_size++];
+        *reader = (struct values_reader){.prefix_size = values->prefixes[i].size};
+        status =
+            leat_scan(values->store, values->prefixes[i], (leat_bytes){0}, flags, &reader->cursor);
+        status = status == LEAT_OK ? advance(values, reader) : status;
+    }
+    for (size_t i = values->heap_size / 2; status == LEAT_OK && i-- > 0;) {
+        sift_down(values->heap, values->heap_size, i);
+    }
+    return status;
+}
+
+leat_status values_next(struct values *values)
+{
+    leat_status status = values->heap == NULL ? open_readers(values) : LEAT_OK;
+    if (status != LEAT_OK || values->heap_size == 0) {
+        return status == LEAT_OK ? LEAT_NOT_FOUND : status;
+    }
+    values->copy.text.size = 0;
+    total_append(values->ctx, &values->copy, values->heap->value);
+    values->value = values->copy.text;
+    values->count = 0;
+    do {
+        values->count += values_count_of(values->heap->stored);
+        status = advance(values, values->heap);
+        if (status != LEAT_OK) {
+            return status;
+        }
+        sift_down(values->heap, values->heap_size, 0);
+    } while (values->heap_size > 0 && equality_compare(values->heap->value, values->value) == 0);
+    return LEAT_OK;
+}
+
+void values_close(struct values *values)
+{
+    while (values->heap_size > 0) {
+        leat_cursor_close(values->heap[--values->heap_size].cursor);
+    }
+}

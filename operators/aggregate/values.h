@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Values: reads the counted values (entries.h) of one column in order, over one or more panes. */
+#ifndef LEAT_AGGREGATE_VALUES_H
+#define LEAT_AGGREGATE_VALUES_H
+
+#include "total.h"
+
+struct values {
+    /* The caller sets these, and leaves the others zero. */
+    leat_context *ctx;
+    leat_store *store;
+    const leat_bytes *prefixes; /* The keys of each pane's entries begin with one of them. */
+    size_t pane_count;
+    bool descending; /* It works with one pane only. */
+
+    leat_bytes value; /* It lasts until the next one is read. */
+    uint64_t count;   /* How often all panes together have the value. */
+
+    struct values_reader *heap;
+    size_t heap_size;
+    struct total copy;
+};
+
+/** Goes to the first or the next value. LEAT_NOT_FOUND after the last one. */
+leat_status values_next(struct values *values);
+void values_close(struct values *values);
+
+/** The count in the value of an entry. An empty one counts once. */
+uint64_t values_count_of(leat_bytes stored);
+
+#endif
