@@ -116,6 +116,9 @@ class Top
 
 leat_status init(leat_context *ctx, void **self)
 {
+    // Which changes it reports depends on the order of a key's numbers.
+    leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, INT64_MAX);
+    leat_declare_output(ctx, 0, LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY, 0);
     return guard(ctx, [&] { *self = new Top(ctx); });
 }
 

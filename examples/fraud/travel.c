@@ -23,6 +23,9 @@ struct payment {
 
 static leat_status travel_init(leat_context *ctx, void **self)
 {
+    /* Each payment is compared with the one before, so Leat must bring them in order of time. */
+    leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, INT64_MAX);
+    leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
     struct travel *travel = calloc(1, sizeof *travel);
     if (travel == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

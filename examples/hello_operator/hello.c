@@ -16,6 +16,7 @@ struct hello {
 
 static leat_status hello_init(leat_context *ctx, void **self)
 {
+    leat_declare_input(ctx, 0, 0, INT64_MAX); /* It takes records in any order and of any age. */
     struct hello *hello = calloc(1, sizeof *hello);
     if (hello == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

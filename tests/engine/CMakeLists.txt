@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The engine through the `topology` program, on the embedded broker, with an operator that runs the
-# statements it is given (script.c), and one that crashes.
+# statements it is given (script.c), one that crashes, and one that declares what it is told.
 
-foreach(operator script pure newer faulty)
+foreach(operator script pure newer faulty declaring)
     add_library(engine_${operator} MODULE)
     target_link_libraries(engine_${operator} PRIVATE leat::operator leat_flags)
     set_target_properties(engine_${operator} PROPERTIES PREFIX "" OUTPUT_NAME ${operator} SUFFIX ".so"
@@ -12,6 +12,7 @@ target_sources(engine_script PRIVATE script.c)
 target_sources(engine_pure PRIVATE script.c)
 target_sources(engine_newer PRIVATE script.c)
 target_sources(engine_faulty PRIVATE faulty.c)
+target_sources(engine_declaring PRIVATE declaring.c)
 target_compile_definitions(engine_pure PRIVATE PURE)
 target_compile_definitions(engine_newer PRIVATE FORMAT=1)
 
@@ -22,7 +23,7 @@ foreach(part stores timers units slow graph restart lost formats letters inputs)
     add_dependencies(test_engine_${part} topology engine_script engine_pure engine_newer
         aggregate distinct extract filter split)
 endforeach()
-foreach(part clauses key_guard late_joins local_days long_keys partials reset_times seconds)
+foreach(part clauses key_guard late_joins local_days long_keys partials plan reset_times seconds)
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
 leat_add_script_test(engine_partials_more LABEL engine prove TIMEOUT 900

@@ -121,7 +121,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *text = fuzz_line(&input);
     char *summary = fuzz_line(&input);
     check_numbers(text);
-    for (int32_t type = LEAT_PARAM_STRING; type <= LEAT_PARAM_ENUM; type++) {
+    for (int32_t type = LEAT_PARAM_STRING; type <= LEAT_PARAM_PERIOD; type++) {
         leat_param param = {.name = "p", .type = type, .summary = summary};
         check_type(&param, text);
     }

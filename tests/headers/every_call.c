@@ -12,6 +12,9 @@ static leat_status every_init(leat_context *ctx, void **self)
     leat_status status = leat_store_open(ctx, "store", &store);
     *self = store;
     leat_declare_keys(ctx, 0);
+    leat_declare_input(ctx, 0, LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP, -1);
+    leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE, 0);
+    leat_declare_note(ctx, "it reads the clock");
     if (leat_param_string(ctx, "string")[0] != leat_param_item(ctx, "list", 0)[0] ||
         leat_param_count(ctx, "list") > 1 || leat_param_given(ctx, "list") ||
         leat_param_bool(ctx, "bool") || leat_param_double(ctx, "double") > 0.5 ||
@@ -92,6 +95,7 @@ static const leat_param params[] = {
     {"duration", LEAT_PARAM_DURATION, "10s", "a time"},
     {"size", LEAT_PARAM_SIZE, "64MiB", "a size"},
     {"list", LEAT_PARAM_LIST, "a,b", "strings"},
+    {"period", LEAT_PARAM_PERIOD, "3mo", "a time"},
     {"enum", LEAT_PARAM_ENUM, NULL, "a|b|c: a choice"},
     {NULL, LEAT_PARAM_STRING, NULL, NULL},
 };

@@ -1,0 +1,369 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""What the plan derives from a job, as `describe` and `check` show it: order, delay, warnings and notes."""
+import json
+import shutil
+import unittest
+
+import harness
+from harness import out, to
+
+DECLARING = harness.BUILD / "tests" / "engine_operators" / "declaring.so"
+NEEDS_ORDER, KEEPS_KEY = 2, 8
+MINUTE = 60000
+DEBEZIUM = {"format": {"type": "raw", "unwrap": "debezium"}}
+
+
+def node(use, source, params=None, **keys):
+    return {"use": str(use), "from": source, "params": params or {}, **keys}
+
+
+def count(source, **keys):
+    return node("aggregate", source, **keys)
+
+
+def window(source, params=None, **keys):
+    return node("aggregate", source, {"window": "tumbling", "size": "1m", **(params or {})}, **keys)
+
+
+def keyed(source, params=None, **keys):
+    return node("sql_keyed", source, {"state": "timestamp", **(params or {})}, **keys)
+
+
+def sql(source, select="SELECT * FROM record", **keys):
+    return node("sql", source, {"select": select}, **keys)
+
+
+def join(use, left, right, params=None, **keys):
+    return node(use, {"left": left, "right": right}, params, **keys)
+
+
+BOTH = {"left": "key", "right": "key"}
+REKEY = "SELECT shop AS key, value FROM record"
+LEFT_JOIN = join("join_streams", "a", "b", {"type": "left", "after": "10m", "grace": "1m"}, by=BOTH)
+
+
+class PlanCase(harness.TestCase):
+    def define(self, sources=None, top=None, **operators):
+        """The last operator feeds the sink. The sources a, b and c exist if something reads them."""
+        text = json.dumps([[given["from"] for given in operators.values()], top])
+        sources = {name: {"topic": name, **(sources or {}).get(name, {})} for name in "abc" if f'"{name}"' in text}
+        self.job.write({"application": "t", "sources": sources, "operators": operators, **(top or {}),
+                        "sinks": {"out": {"topic": "out", "from": list(operators)[-1]}}})
+
+    def described(self):
+        parts = json.loads(self.job.call("describe", "--json").stdout)["sub_topologies"]
+        return {item["name"]: item for part in parts for item in part["nodes"] if item["kind"] == "operator"}
+
+    def inputs(self, name):
+        return [(item["kind"], item["order"], item["delay_ms"]) for item in self.described()[name]["inputs"]]
+
+    def sorted_nodes(self):
+        return {name for name, item in self.described().items() if item["sorter"]}
+
+    def extra_grace(self, name):
+        return self.described()[name]["extra_grace_ms"]
+
+    def expect(self, warnings=(), notes=()):
+        """Each warning and note has a pattern, and there are no others."""
+        found = json.loads(self.job.call("check", "--json").stdout)
+        for kind, patterns in (("warnings", warnings), ("notes", notes)):
+            self.assertEqual(len(found[kind]), len(patterns), found)
+            for line, pattern in zip(found[kind], patterns, strict=True):
+                self.assertRegex(line, pattern)
+        self.assertEqual(found["repeatable"], not warnings and not notes)
+
+
+class Order(PlanCase):
+    def test_one_source_topic_is_ordered(self):
+        self.define(k=keyed("a"), again=keyed("k"))
+        self.assertEqual(self.inputs("again"), [("stream", "ordered", 0)])
+        self.assertEqual(self.sorted_nodes(), set())
+        self.expect()
+
+    def test_a_repartition_several_topics_and_several_feeds_mix(self):
+        self.define(k=keyed("a", by="shop"), after=keyed("k"))
+        self.assertEqual(self.inputs("k"), [("stream", "mixed", 0)])
+        self.assertEqual(self.sorted_nodes(), {"k"})
+        self.define(k=keyed(["a", "b"]))
+        self.assertEqual(self.sorted_nodes(), {"k"})
+        self.job.write({"application": "t", "sources": {"a": {"topics": ["a", "b"]}}, "operators": {"k": keyed("a")}})
+        self.assertEqual(self.sorted_nodes(), {"k"})
+
+    def test_only_some_columns_need_order(self):
+        for column, needs in [("latest(x)", True), ("earliest(x)", True), ("list(x)", True), ("set(x)", True),
+                              ("last(x)", False), ("sum(x)", False)]:
+            self.define(n=count("a", params={"columns": [f"{column} AS x"]}, by="shop"))
+            self.assertEqual(self.described()["n"]["sorter"], needs, column)
+
+    def test_the_need_goes_up_to_every_node_that_makes_the_input_unstable(self):
+        self.define(first=count("a", by="shop"), second=count("first", by="value", table=True),
+                    rename=sql("second"), k=keyed("rename"))
+        self.assertEqual(self.sorted_nodes(), {"first", "second"})
+        self.assertEqual(self.inputs("k"), [("table", "ordered", 0)])
+        self.assertIn("since k needs order", self.job.call("describe").stdout)
+        self.expect()
+
+    def test_a_window_that_closes_ends_the_need(self):
+        self.define(w=window("a", by="shop"), k=keyed("w", by="'all'"))
+        self.assertEqual(self.sorted_nodes(), {"k"})
+
+    def test_a_lookup_passes_on_the_order_of_its_other_input(self):
+        self.define(n=count("a", by="shop"), j=join("join_table", "n", "b", {"history": "1h"}, by={"right": "key"}),
+                    k=keyed("j"))
+        self.assertEqual(self.sorted_nodes(), {"n"})
+
+    def test_a_table_needs_order_only_if_its_key_has_changed(self):
+        self.define(j=join("join_tables", "a", "b", by=BOTH))
+        self.assertEqual(self.sorted_nodes(), set())
+        self.define(new=sql("a", REKEY), rows=sql("new", table=True), j=join("join_tables", "rows", "b", by=BOTH))
+        self.assertEqual(self.sorted_nodes(), {"j"})
+        self.define(n=count("a", by="shop"), j=join("join_tables", "n", "b", by=BOTH))
+        self.assertEqual(self.sorted_nodes(), set())
+        self.define(n=count("a", by="shop", table=True))
+        self.assertEqual(self.sorted_nodes(), set())
+
+    def test_arrival_takes_the_sorter_from_the_readers_too(self):
+        self.define(n=count("a", by="shop", order="arrival"), k=keyed("n", by="'all'"))
+        self.assertEqual(self.sorted_nodes(), set())
+        self.assertEqual(self.inputs("k"), [("table", "unstable", 0)])
+        self.expect(notes=['"n": it has "order": "arrival".*"k"', '"n": its updates'])
+
+    def test_time_sorts_what_is_mixed_and_a_duration_everything(self):
+        for keys, sorter in [({"order": "time"}, False), ({"order": 0}, False), ({"order": "time", "by": "x"}, True),
+                             ({"order": "5s"}, True)]:
+            self.define(n=count("a", **keys))
+            self.assertEqual(self.described()["n"]["sorter"], sorter, keys)
+
+    def test_mistakes(self):
+        for operators, sources, message in [
+                ({"n": count("a", order="tim")}, {}, 'did you mean "time"'),
+                ({"n": count("a", order=-1)}, {}, '"time", "arrival" or a duration'),
+                ({"n": sql("a", order="arrival")}, {}, "store or timers"),
+                ({"n": keyed("a", order="5s")}, {"a": DEBEZIUM}, 'a table from "a"'),
+                ({"up": keyed("a", by="x", order="arrival"), "n": count("up", order="time")}, {}, 'results of "up"')]:
+            self.define(sources, **operators)
+            for command in "check", "describe":
+                self.assertRegex(self.job.call(command, code=2).stderr, rf"job.json:\d+: \$.operators.n.order: .*{message}")
+
+    def test_an_aggregate_with_a_sorter_gets_whole_records(self):
+        for order, whole in ("arrival", False), ("time", True):
+            with harness.Job() as self.job:
+                self.define(w=window("a", by="shop", order=order))
+                self.job.create_topics()
+                self.job.produce("a", [{"value": {"shop": "s"}, "timestamp_ms": 1}])
+                self.job.run()
+                self.assertEqual(["value" in record for record in self.job.consume("t-w_by-repartition")], [whole])
+
+
+class Delay(PlanCase):
+    def test_a_window_waits_for_its_grace_or_the_delay(self):
+        for grace, extra in ("1m", 10 * MINUTE), ("11m", 0), ("1h", 0):
+            self.define(j=LEFT_JOIN, w=window("j", {"grace": grace}, by="shop"))
+            self.assertEqual(self.inputs("w"), [("stream", "unstable", 11 * MINUTE)])
+            self.assertEqual(self.extra_grace("w"), extra)
+
+    def test_each_operator_declares_its_delay(self):
+        sides = {"before": "3m", "after": "2m", "grace": "1m"}
+        for above, minutes in [(join("join_streams", "a", "b", sides), 0),
+                               (join("join_streams", "a", "b", {**sides, "type": "left"}), 3),
+                               (join("join_streams", "a", "b", {**sides, "type": "outer"}), 4),
+                               (join("join_table", "a", "b", {"wait": "5m"}), 5),
+                               (count("a", params={"window": "session", "gap": "6m", "grace": "1m"}), 7),
+                               (window("a", {"grace": "8m"}), 8),
+                               (window("a", {"grace": "8m", "emit": "update"}), 0),
+                               (keyed("a", order="9m"), 9)]:
+            self.define(above=above, between=sql("above"), w=window("between"))
+            self.assertEqual(self.extra_grace("w"), minutes * MINUTE, above)
+
+    def test_extra_grace_adds_to_the_delay_of_a_session(self):
+        self.define(j=LEFT_JOIN, s=count("j", params={"window": "session", "gap": "5m"}), w=window("s"))
+        self.assertEqual(self.extra_grace("w"), 16 * MINUTE)
+        self.assertIn("extra grace 16m, for the delay of s", self.job.call("describe").stdout)
+
+    def test_without_a_setting_for_grace_the_file_must_give_order(self):
+        self.define(j=LEFT_JOIN, k=keyed("j"))
+        self.expect(['"k": results of "j".*"order": "11m"'])
+        self.assertEqual(self.extra_grace("k"), 0)
+        self.define(j=LEFT_JOIN, k=keyed("j", order="11m"))
+        self.expect()
+        self.assertEqual(self.extra_grace("k"), 11 * MINUTE)
+
+    def test_results_of_closed_windows_concern_only_a_node_with_timers(self):
+        self.define(w=window("a", {"grace": "5s"}, by="shop"), k=keyed("w"))
+        self.expect()
+        self.define(w=window("a", {"grace": "5s"}, by="shop"), k=keyed("w", {"until": "state + 1000"}))
+        self.expect(['"order": "5s"'])
+
+
+class QuietPartition(PlanCase):
+    def test_a_node_that_reads_a_source_gets_a_note(self):
+        self.define(w=window("a"))
+        self.expect(notes=['"by": "key" on "w"'])
+        self.define(j=join("join_streams", "a", "b", {"type": "left"}))
+        self.expect(notes=['"by": {"left": "key", "right": "key"} on "j"'])
+        self.define(w=window("a"), once=node("distinct", "w", {"ttl": "1h"}, by="'all'"))
+        self.expect(notes=['"by": "key" on "w"'])
+        self.define(w=window("a", by="key"), all=window("w", by="'all'"))
+        self.expect()
+
+    def test_a_second_level_makes_it_a_warning_if_there_are_partitions(self):
+        for partitions in 1, 2:
+            with harness.Job() as self.job:
+                self.define(shops=window("a"), all=window("shops", by="'all'"))
+                self.expect(['"shops" keeps the windows of a quiet partition open, and "all" then drops them'])
+                self.assertNotIn("quiet", self.job.test([to("a", "k", {})]).stderr)
+                self.job.create_topics(partitions=partitions)
+                self.assertEqual(self.job.run().count("quiet partition"), partitions - 1)
+
+    def test_another_source_moves_the_second_level(self):
+        operators = {"w": window("a", {"grace": "6s"}, by="key"), "all": window(["w", "b"], by="'all'")}
+        self.define(**operators)
+        self.expect(['"w" keeps.*"b".*"all".*"idle_advance" plus 10s'])
+        self.define(top={"idle_advance": "1m"}, **operators)
+        self.expect(notes=["^with \"idle_advance\""])
+
+
+class Tables(PlanCase):
+    def test_updates_are_added_up(self):
+        self.define({"a": DEBEZIUM}, f=node("filter", "a", {"field": "x"}), n=count("f", by="region"))
+        self.expect(['"n": .*from "a".*"table": true.*"table": false if that is meant$'])
+        self.define(w=window("a", {"emit": "update"}), n=count("w"))
+        self.expect(['"emit": "close" on "w"'])
+        for keys in {"table": True}, {"table": False}, {"params": {"columns": ["max(x) AS x"]}}:
+            self.define({"a": DEBEZIUM}, n=count("a", **keys))
+            self.expect()
+
+    def test_rows_pass_a_node_that_drops_tombstones(self):
+        for between in sql("a"), node("filter", "a", {"field": "x"}):
+            self.define(between=between, n=count("between", by="team", table=True))
+            self.expect(['"between": .*"n".*deleted rows stay.*"table": true.*"where"'])
+        for between in sql("a", table=True), sql("a", table=False), sql("a", REKEY):
+            self.define(between=between, n=count("between", table=True))
+            self.expect()
+        self.define(events=sql("a"), n=count("events"), j=join("join_tables", "n", "b"))
+        self.expect()
+
+    def test_a_lookup_table_with_a_new_key_needs_history(self):
+        by = {"left": "shop", "right": "key"}
+        self.define(new=sql("b", REKEY), j=join("join_table", "a", "new", by=by))
+        self.expect(['"j": .*"history"'], ['"history"'])
+        self.define(new=sql("b", REKEY), j=join("join_table", "a", "new", {"history": "1h"}, by=by))
+        self.expect()
+
+    def test_rows_with_a_new_key_reach_an_aggregate(self):
+        self.define(top={"repartitions": {"r": {"from": "new"}}}, new=sql("a", REKEY), n=count("r", table=True))
+        self.expect(['"n": its rows have a new key'])
+
+    def test_unstable_updates_get_a_note_where_they_matter(self):
+        note = ['"order": "time" on "n"']
+        self.define(n=count("a", by="shop", select="value AS n"))
+        self.expect()
+        self.define({"a": {"timestamp": "t"}}, n=count("a", by="shop"))
+        self.expect(notes=note)
+        self.define(n=window("a", {"emit": "update"}, by="shop"))
+        self.expect(notes=note)
+        self.define(n=count("a", by="shop"), s=sql("n"))
+        self.expect(notes=note)
+        self.define(n=count("b", by="shop"), j=join("join_table", "a", "n", {"history": "1h"}, by=BOTH))
+        self.expect(notes=note)
+        self.define({"a": {"timestamp": "t"}}, n=count("a", by="shop", order="time"), s=sql("n"))
+        self.expect()
+
+
+class Notes(PlanCase):
+    def test_what_operators_and_the_file_say(self):
+        self.define(n=count("a", where="offset > 5"))
+        self.expect(notes=['"n": .*partition or offset'])
+        self.define(n=window("a", per_partition=True))
+        self.expect(notes=["per_partition"])
+        self.define(top={"repartitions": {"r": {"from": "b"}}}, j=join("join_table", "a", "r", {"history": "1h"}))
+        self.expect(notes=['repartition "r"'])
+
+    def test_only_strict_changes_the_exit_code(self):
+        self.define(w=window("a"))
+        done = self.job.call("check")
+        self.assertIn(": good", done.stdout)
+        self.assertRegex(done.stderr, '^note: node "w": [^\n]*\n$')
+        self.assertIn(": good", self.job.call("check", "--strict", code=2).stdout)
+        self.assertIn("\n" + done.stderr, self.job.call("describe").stdout)
+        self.job.create_topics()
+        self.assertNotIn("note:", self.job.run())
+        self.define(w=window("a", by="key"))
+        self.assertEqual(self.job.call("check", "--strict").stderr, "")
+
+    def test_each_command_prints_each_warning_once(self):
+        self.define({"a": DEBEZIUM}, n=window("a", {"columns": ["sum(x / y) AS x"]}, by="shop"))
+        self.expect(["divi", "counts again"])
+        self.job.create_topics(partitions=2)
+        case = self.job.write_file("case.jsonl", '{"wait": 1}\n')
+        for log in self.job.check("--strict", code=2), self.job.run(), self.job.call("test", case, case).stderr:
+            self.assertEqual((log.count("counts again"), log.count("1.0 *")), (1, 1), log)
+        self.assertEqual(self.job.call("describe").stderr, "")
+
+
+class Plugins(PlanCase):
+    def test_a_plugin_that_declares_no_input(self):
+        self.define(p=node(DECLARING, "a", by="shop"))
+        self.expect(notes=["leat_declare_input"])
+        self.assertEqual(self.sorted_nodes(), set())
+
+    def test_declarations_count_as_those_of_shipped_operators(self):
+        self.define(p=node(DECLARING, "a", {"input_flags": NEEDS_ORDER, "delay": 7, "note": "it\nguesses"}, by="shop"),
+                    q=node(DECLARING, "p", {"input_flags": 0, "grace": 3}))
+        self.assertEqual(self.sorted_nodes(), {"p"})
+        self.assertEqual(self.extra_grace("q"), 4)
+        self.expect(notes=['^node "p": it guesses$'])
+
+    def test_wrong_declarations_are_refused(self):
+        for params in {"input_flags": KEEPS_KEY}, {"input_flags": 0, "grace": -2}, {"output_flags": 2}, {"delay": -1}:
+            self.define(p=node(DECLARING, "a", params))
+            self.assertRegex(self.job.check(code=2), "leat_declare_(in|out)put needs")
+        self.define(p=node(DECLARING, "a", {"too_late": True}))
+        self.assertIn("is not allowed here", self.job.test([to("a", "k", {})], code=4).stdout)
+
+    def test_a_period_is_a_duration_or_months(self):
+        for period, value in ("2s", 2000), (5, 5), ("3mo", -3), ("2y", -24):
+            self.define(p=node(DECLARING, "a", {"input_flags": 0, "period": period}))
+            self.expect([f"period is {value}$"])
+        self.assertEqual(self.described()["p"]["params"]["period"], "24mo")
+        for period in "1M", -3, "-3mo", "999999999999999999y":
+            self.define(p=node(DECLARING, "a", {"period": period}))
+            self.assertRegex(self.job.check(code=2), '"1m".*"1mo"')
+
+    def test_the_name_of_a_file_means_nothing(self):
+        shutil.copy(DECLARING, self.job.folder / "aggregate.so")
+        self.define(p=node("./aggregate.so", "a", by="shop", having="n > 1"))
+        self.job.test([to("a", None, {"shop": "s", "n": 1}), to("a", None, {"shop": "s", "n": 2}), out("s", {"shop": "s", "n": 2})])
+        shutil.copy(harness.BUILD / "operators" / "aggregate.so", self.job.folder / "totals.so")
+        self.define(n=node("./totals.so", "a", by="shop", table=True))
+        self.job.test([to("a", "row", {"shop": "s"}), out("s", "1"), to("a", "row", None), out("s", None)])
+
+    def test_a_file_that_names_a_part_gets_a_warning(self):
+        self.define(p=node("part_clause", "a", {"where": "n > 1"}))
+        self.expect(['"part_clause" is an internal plugin'])
+
+
+class Cases(PlanCase):
+    def test_close_releases_the_windows_of_every_level(self):
+        self.define(shops=window("a", by="key"), all=window("shops", {"columns": ["sum(count) AS n"]}, by="'all'", select="n"))
+        steps = [to("a", "x", {}), to("a", "y", {}, 2), {"close": True}, out("all", {"n": 2}), {"close": True}]
+        self.job.test(steps)
+        self.job.test(steps, "--restart-between")
+        self.assertIn("expected true", self.job.test([{"close": False}], code=2).stderr)
+
+    def test_close_does_not_wait_for_a_source_without_records(self):
+        self.define(j={**LEFT_JOIN, "select": "left.id"})
+        self.job.test([to("a", "x", {"id": 1}), {"close": True}, out("x", {"id": 1})])
+
+    def test_errors_on_nulls_name_the_cure(self):
+        for failing in count("a"), window("a"), keyed("a"):
+            self.define(n=failing)
+            self.assertIn('"by": "\'all\'"', self.job.test([to("a", None, {})], code=4).stdout)
+        for params in {"function": "sum"}, {"columns": ["sum(x) AS x"]}:
+            self.define(n=count("a", params=params))
+            self.assertIn('"table": true', self.job.test([to("a", "k", None)], code=4).stdout)
+
+
+if __name__ == "__main__":
+    unittest.main()
