@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Entries: the *counted values* of a column that needs all its values, as count(DISTINCT x), a
- * percentile, or the min of a table. Each value is an entry of the store `entries`, under the record
- * key, a time and the column's number, and holds how often it occurs. So a record makes one read and
- * at most one write, however many values there are. Where no record is ever taken out again, the
- * entries of count(DISTINCT x) are empty, and only a new value is written.
+ * percentile, or the min of a table. Each value is an entry of the store `entries`, under the
+ * record key, a time and the column's number, and holds how often it occurs. So a record makes one
+ * read and at most one write, however many values there are. Where no record is ever taken out
+ * again, the entries of count(DISTINCT x) are empty, and only a new value is written.
  *
  * The time is the start of a pane. A session takes the timestamp of its first value, which no other
  * session of the key can have, and keeps it in the column's total when its start moves.

@@ -26,7 +26,7 @@ static char *write_count(const struct call *call, char *at)
     return mempcpy(at, count.data, count.size);
 }
 
-/* Only the store knows whether a value is new, so a count is only taken over where there is none. */
+/* Only the store knows whether a value is new, so this takes over a count and adds none. */
 static leat_status add_distinct(const struct call *call, const struct total *later)
 {
     if (call->total->count == 0 && later->count > 0) {

@@ -39,7 +39,7 @@ leat_status percentile_add(const struct call *call, const struct total *later)
 }
 
 /* The number at `part` / `whole` of the way from `low` to `high`, rounded half to even. Their
- * distance may exceed a decimal, and its product with `part` 128 bits, so it is taken in two parts. */
+ * distance times `part` may exceed 128 bits, so it is multiplied in two pieces. */
 static decimal interpolate(decimal low, decimal high, uint64_t part)
 {
     uint128 distance = (uint128)high - (uint128)low, small = distance % whole * part;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sliding windows. A key is a group (groups.h) whose rows are its records of the last `size`. They
- * come in order of time, since a sorter precedes the node. So they form a queue: each is stored under
- * K and its number, and a record takes the oldest ones out before it joins.
+ * come in order of time, since a sorter precedes the node. So they form a queue: each is stored
+ * under K and its number, and a record takes the oldest ones out before it joins.
  *
  * One timer for each key removes all that is left when the key has been quiet for `size`.
  */

@@ -272,6 +272,17 @@ Test(columns, with_a_mistake_are_refused)
         {"'table':true,", "'columns':['first(a) AS x']", "cannot be taken out"},
         {"'table':true,", "'columns':['top(a, 2) AS x']", "cannot be taken out"},
         {"'table':true,'by':'a',", "'columns':['b']", "a field of"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        leat_driver *driver = load(cases[i][0], cases[i][1]);
+        expect_error(driver, cases[i][2]);
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(parameters, of_percentiles_ranks_fill_months_and_sliding_windows_have_their_mistakes)
+{
+    static const char *const cases[][3] = {
         {"'table':true,", "'columns':['median(a) AS x']", "cannot be taken out"},
         {"'table':true,", "'columns':['row_number(a, 1, b) AS x']", "cannot be taken out"},
         {"", "'columns':['median(a) AS x']", "needs a"},

@@ -92,6 +92,10 @@ leat_status top_add(const struct call *call, const struct total *later)
 {
     const struct column *column = call->column;
     struct total *total = call->total;
+    if (total->text.size == 0 && later->text.size > 0 && (column->function->traits & TIES) == 0) {
+        total_append(call->ctx, total, later->text); /* Only ties can exceed a lowered limit. */
+        return LEAT_OK;
+    }
     leat_bytes rests[] = {total->text, later->text};
     const uint64_t left_out[] = {total->count, later->count};
     *total = (struct total){.room = rests[0].size + rests[1].size};

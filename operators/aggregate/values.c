@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The panes are merged through a binary heap, which has one reader for each pane with values left. */
+/* The panes are merged through a binary heap, with one reader for each pane with values left. */
 #include "values.h"
 
 #include "base/stored.h"

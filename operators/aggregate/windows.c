@@ -67,8 +67,8 @@ static uint32_t add_column_hash(uint32_t hash, const struct column *column)
     return hash;
 }
 
-/* Covers all that says what a stored value means. `grace`, `fill`, `emit`, `list_limit`, `window_key`
- * and `having` do not. */
+/* Covers all that says what a stored value means. `grace`, `fill`, `emit`, `list_limit`,
+ * `window_key` and `having` do not. */
 static uint32_t hash_of(leat_context *ctx, const struct windows *windows)
 {
     char text[128];
