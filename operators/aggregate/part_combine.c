@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The half of an aggregate with `by` that runs before the repartition. It replaces a record by what
- * the columns take from it (arrivals.h). Loading a topology puts it in place.
+ * the columns take from it (arrivals.h). The plan puts it in place.
  *
  * A record that is bad or late goes whole, so that the node treats it as if this part were not
  * there.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The first half of an aggregate over a table (tables.h). Loading a topology puts it in place. */
+/* The first half of an aggregate over a table (tables.h). The plan puts it in place. */
 #include "tables.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * part_clause: evaluates `where` and `by` in front of a node, or `having` and `select` behind it.
- * Topology files do not name it: framework/topology/config/clauses.c adds it where these keys
- * stand, and docs/configuration.md describes them.
+ * Topology files do not name it: the plan adds it where these keys stand, and docs/jobs.md
+ * describes them.
  */
 #include "list_key.h"
 #include "record/partials.h"
