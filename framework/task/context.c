@@ -182,6 +182,9 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
         late_warn_delay(task->program->late, task->program->warnings, instance->node, port,
                         instance->time_ms - 1 - passed.timestamp_ms);
     }
+    if (passed.value.data == NULL && port->to_table) {
+        instance->forwarded_tombstone = true;
+    }
     if (!port->inner) {
         meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_OUT), 1);
     }

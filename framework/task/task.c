@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/task.h"
 
+#include "record/utf8.h"
 #include "task/crash.h"
 #include "task/timer.h"
 
@@ -391,6 +392,26 @@ static leat_status process_row(struct instance *instance, const leat_record *row
     return returned;
 }
 
+/* A node on the way of rows to a table must pass their tombstones on, or deleted rows stay. */
+static leat_status process_null(struct instance *instance, const leat_record *record)
+{
+    const struct graph_node *node = instance->graph_node;
+    instance->forwarded_tombstone = false;
+    leat_status returned =
+        instance->plugin->descriptor.process(instance->self, &instance->context, record);
+    if (returned == LEAT_OK && node->passes_rows_to != NULL && record->key.data != NULL &&
+        !instance->forwarded_tombstone && !instance->lost_tombstone) {
+        instance->lost_tombstone = true;
+        warnings_once(
+            instance->task->program->warnings, node->name, "lost_tombstone",
+            "it took the tombstone of key \"%s\" and forwarded none, so that row stays in "
+            "the table of \"%s\"; let null values pass: in SQL, begin the condition with "
+            "\"value IS NULL OR\". On sql, \"table\": true passes them too",
+            leat_utf8_excerpt(record->key.data, record->key.size).text, node->passes_rows_to);
+    }
+    return returned;
+}
+
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record)
 {
@@ -416,8 +437,9 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         }
         task_enter(instance, given.timestamp_ms);
         leat_status returned =
-            output->edges[i].lookup
-                ? process_row(instance, &given)
+            output->edges[i].lookup ? process_row(instance, &given)
+            : given.value.data == NULL
+                ? process_null(instance, &given)
                 : instance->plugin->descriptor.process(instance->self, &instance->context, &given);
         enum status status = task_leave(instance, returned);
         if (status != STATUS_OK) {

@@ -107,6 +107,7 @@ struct graph_output {
     uint32_t edge_count;
     bool assigns;     /* the nodes behind it follow the timestamps that it forwards */
     bool inner;       /* it links two parts of a node, so the node's metrics do not count it */
+    bool to_table;    /* Its rows keep their key up to a table input. The plan writes it. */
     int64_t delay_ms; /* as the operator has declared it with leat_declare_output */
 };
 

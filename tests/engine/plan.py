@@ -146,6 +146,16 @@ class Order(PlanCase):
             for command in "check", "describe":
                 self.assertRegex(self.job.call(command, code=2).stderr, rf"job.json:\d+: \$.operators.n.order: .*{message}")
 
+    def test_a_sliding_window_sorts_by_its_grace_or_the_delay(self):
+        sliding = {"window": "sliding", "size": "1h", "grace": "1m"}
+        self.define(s=count("a", params=sliding))
+        self.assertEqual((self.sorted_nodes(), self.extra_grace("s")), ({"s"}, MINUTE))
+        self.define(j=LEFT_JOIN, s=count("j", params=sliding))
+        self.assertEqual(self.extra_grace("s"), 11 * MINUTE)
+        self.expect()
+        self.define(s=count("a", params=sliding, order="time"))
+        self.assertIn('expected no "order"', self.job.check(code=2))
+
     def test_an_aggregate_with_a_sorter_gets_whole_records(self):
         for order, whole in ("arrival", False), ("time", True):
             with harness.Job() as self.job:
@@ -243,6 +253,19 @@ class Tables(PlanCase):
             self.expect()
         self.define(events=sql("a"), n=count("events"), j=join("join_tables", "n", "b"))
         self.expect()
+
+    def test_a_run_warns_of_a_lost_tombstone(self):
+        newest = "SELECT * FROM record WHERE %sv >= coalesce(before, 0)"
+        steps = [to("a", "row", {"v": 1}), out("row", "1"), to("a", "row", None)]
+        for between in keyed("a", {"select": newest % ""}), sql("a", "SELECT * FROM record WHERE v > 0", table=False):
+            self.define(between=between, n=count("between", table=True))
+            log = self.job.test([*steps, to("a", "other", None)]).stderr
+            self.assertRegex(log, 'node "between": it took the tombstone of key "row".*"n".*value IS NULL OR')
+            self.assertEqual(log.count("tombstone"), 1)
+        self.define(between=keyed("a", {"select": newest % "value IS NULL OR "}), n=count("between", table=True))
+        self.assertEqual(self.job.test([*steps, out("row", None)]).stderr, "")
+        self.define(between=sql("a", "SELECT * FROM record WHERE v > 0"), n=count("between"))
+        self.assertEqual(self.job.test(steps).stderr, "")
 
     def test_a_lookup_table_with_a_new_key_needs_history(self):
         by = {"left": "shop", "right": "key"}

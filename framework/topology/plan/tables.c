@@ -118,22 +118,22 @@ static bool *find_rows(const struct planning *planning)
     return gets_rows;
 }
 
-/* `readers` has the answer for all nodes downstream. */
-static uint32_t find_reader(const struct planning *planning, uint32_t index,
-                            const uint32_t *readers)
+/* Marks the outputs that lead to a table input, and returns one such reader. `readers` has the
+   answer for all nodes downstream. */
+static uint32_t find_reader(struct planning *planning, uint32_t index, const uint32_t *readers)
 {
-    const struct graph_node *node = &planning->graph->nodes[index];
-    uint32_t reader = GRAPH_NONE;
+    struct graph_node *node = &planning->graph->nodes[index];
+    uint32_t found = GRAPH_NONE;
     for (uint32_t o = 0; o < node->output_count; o++) {
-        for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
-            const struct graph_edge *edge = &node->outputs[o].edges[e];
-            if (reader == GRAPH_NONE && continues_way(planning, index, o)) {
-                reader = table_reader(planning, edge);
-                reader = reader != GRAPH_NONE ? reader : readers[edge->node];
-            }
+        struct graph_output *output = &node->outputs[o];
+        for (uint32_t e = 0; e < output->edge_count && continues_way(planning, index, o); e++) {
+            uint32_t reader = table_reader(planning, &output->edges[e]);
+            reader = reader != GRAPH_NONE ? reader : readers[output->edges[e].node];
+            output->to_table |= reader != GRAPH_NONE;
+            found = found != GRAPH_NONE ? found : reader;
         }
     }
-    return reader;
+    return found;
 }
 
 static void follow_rows(struct planning *planning)
