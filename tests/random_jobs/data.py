@@ -80,6 +80,11 @@ class Data:
             records += [record if keyed else record | {"slot": random.choice(slots)}] * copies
         return records
 
+    def stream_with_stragglers(self):
+        """It is further out of order than the job allows. In one partition, that still determines which records are late."""
+        return [{"key": self.key(), "value": self.value(timestamp_ms), "timestamp_ms": timestamp_ms, "arrival": arrival,
+                 "slot": 1} for arrival, timestamp_ms in self.times(self.count, 20 * self.unit_ms)]
+
     def table(self):
         return [{"key": self.random.choice([key for key in self.keys if key]),
                  "value": None if self.random.random() < 0.15 else self.value(timestamp_ms),

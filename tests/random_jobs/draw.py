@@ -133,7 +133,7 @@ class Drawing:
                 return None
         except Undetermined:
             return None
-        self.flows.append(flow)
+        self.flows += [] if flow.is_last else [flow]
         return flow.name
 
 
@@ -152,6 +152,11 @@ def prune(job, names):
     kept = {section: {name: copy.deepcopy(node) for name, node in topology[section].items() if name in needed}
             for section in ("sources", "repartitions", "operators")}
     kept["sinks"] = {f"to_{name}": {"topic": f"from_{name}", "from": name} for name in names}
+    for name, node in kept["operators"].items():
+        if node.get("x-late"):
+            kept["sinks"][f"late_{name}"] = {"topic": f"late_{name}", "from": f"{name}.late"}
+        if node.get("on_error") == "dead_letter":
+            kept["dead_letter"] = "failed"
     return {"topology": kept, "records": {name: job["records"][name] for name in kept["sources"]}}
 
 

@@ -15,6 +15,7 @@ class Flow:
     name: str | list[str]
     fields: dict[str, str]  # The kind of each field, by its path.
     is_table: bool = False
+    is_last: bool = False  # No node may read it.
     # "hashed": each key is where murmur2 puts it. "together": each key is in one task. Else "scattered".
     placement: str = "scattered"
     own_width: bool = False  # It has another number of tasks than the sources have partitions.
@@ -57,6 +58,12 @@ def ordered(drawing, node, flow, has_timers=False):
     return replace(flow, disorder_ms=0, delay_ms=wait_ms, in_time_order=wait_ms == 0)
 
 
+def failing(drawing, node, condition, otherwise):
+    """An expression that fails on this condition."""
+    node["on_error"] = drawing.random.choice(("skip", "dead_letter"))
+    return f"CASE WHEN {condition} THEN json('[') ELSE {otherwise} END"
+
+
 # ---- sql, sql_keyed and distinct ----
 
 def stateless(drawing):
@@ -80,6 +87,9 @@ def record_before(drawing):
     condition = drawing.random.choice(("", "", " WHERE state > before"))
     params = {"state": state, "select": f"SELECT state AS now, before AS was, {group} AS g FROM record{condition}"}
     node, flow = keyed_node(drawing, "sql_keyed", flow, params)
+    # Without `by`, a failure would also undo what the record did in other nodes.
+    if "by" in node and drawing.chance(0.2):
+        params["state"] = failing(drawing, node, f"({number}) % 5 = 0", state)
     return node, replace(ordered(drawing, node, flow), fields={"now": "integer", "was": "integer", "g": "group"})
 
 
@@ -172,9 +182,18 @@ def window(drawing):
         fields |= {"ranked": "integer", "rank": "integer"}
     elif drawing.chance(0.1):
         # A result that fails is lost alone, and its timer is undone.
-        node |= {"having": "CASE WHEN records % 3 = 2 THEN json('{') ELSE 1 END", "on_error": "skip"}
+        node["having"] = failing(drawing, node, "records % 3 = 2", "1")
     return node, replace(flow, fields=bounds | fields, disorder_ms=0, delay_ms=max(flow.delay_ms, waits_ms) + gap_ms,
                          in_time_order=True)
+
+
+def window_with_late_records(drawing):
+    """Nothing but sinks reads it, since another input of a later node could move its time."""
+    flow = drawing.source(drawing.data.stream_with_stragglers(), placement="together")
+    params = {"window": "tumbling", "size": ms(drawing.data.duration_ms(2, 10)), "grace": ms(drawing.data.duration_ms(0, 1, 8))}
+    node, flow = keyed_node(drawing, "aggregate", flow, params)
+    node["x-late"] = True
+    return node, replace(flow, fields=add_columns(drawing, node, flow, SUMS + EXTREMES), is_last=True)
 
 
 def sliding(drawing):
@@ -275,7 +294,7 @@ def join_tables(drawing):
     return node, replace(flow, fields=fields)
 
 
-WEIGHTS = {stateless: 2, filtered_table: 0.5, window: 7, running_totals: 2, totals_of_rows: 2,
+WEIGHTS = {stateless: 2, filtered_table: 0.5, window: 7, window_with_late_records: 0.5, running_totals: 2, totals_of_rows: 2,
            join_streams: 4, join_table: 2, join_tables: 1.5}
 if "order" in LANDED:
     WEIGHTS |= {record_before: 3, silence: 3, distinct: 2}

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Computes the results of a job as a batch, by the manual. It knows no partition, no watermark and no `grace`.
+"""Computes the results of a job as a batch, by the manual. It knows no partition and no watermark.
 
 Each operator is a function of its parameters and of all records of its inputs.
 """
 import sqlite3
 
 from expressions import evaluate, key_text, parse, project, query
-from oracle_aggregate import aggregate
-from results import Record, Table, Undetermined, as_table, by_key, in_order, milliseconds, need_keys
+from oracle_aggregate import aggregate, with_lateness
+from results import FAILED, Record, Table, Undetermined, as_table, by_key, in_order, milliseconds, need_keys
 
 
 def sql(params, records):
@@ -24,10 +24,15 @@ def sql_keyed(params, records):
             if end_ms is not None and (record is None or end_ms <= record.timestamp):
                 results += query(params.get("end"), Record(key, None, end_ms), state=state)
                 state = None
-            if record is not None:
+            if record is None:
+                break
+            try:
                 before, state = state, evaluate(params["state"], record, state=state)
-                results += query(params["select"], record, state=state, before=before)
-                end_ms = evaluate(params["until"], record, state=state) if "until" in params else None
+            except sqlite3.Error:
+                results.append(FAILED)
+                continue
+            results += query(params["select"], record, state=state, before=before)
+            end_ms = evaluate(params["until"], record, state=state) if "until" in params else None
     return results
 
 
@@ -100,18 +105,21 @@ def regrouped(record, by, on_join):
     return record._replace(key="null" if key is None and not on_join else key)
 
 
-def passes(node, result):
+def after_clauses(node, result):
+    """The result after `having` and `select`. None: it is left out."""
     try:
-        return "having" not in node or evaluate(node["having"], result)
+        if result is FAILED or ("having" in node and not evaluate(node["having"], result)):
+            return result if result is FAILED else None
     except sqlite3.Error:
-        assert node["on_error"] == "skip"
-        return False
+        return FAILED
+    return project(node.get("select", ["*"]), result)
 
 
 class Oracle:
     def __init__(self, job):
         self.job = job
         self.outputs = {}
+        self.dead_letters = 0
 
     def output(self, name):
         """All that the source, repartition or operator of this name gives. Undetermined: the job has no single result."""
@@ -122,14 +130,19 @@ class Oracle:
                                       for record in self.job["records"][name]]
             elif name in topology["repartitions"]:
                 self.outputs[name] = self.output(topology["repartitions"][name]["from"])
+            elif name.endswith(".late"):
+                node = topology["operators"][name.removesuffix(".late")]
+                self.outputs[name] = self.input(node, None, late=True)
             else:
                 self.outputs[name] = self.compute(topology["operators"][name])
         return self.outputs[name]
 
-    def input(self, node, side):
+    def input(self, node, side, late=False):
         """What the operator gets after `where` and `by`. `side` is None unless it is a join."""
         feeds, where, by = (node.get(clause, {}).get(side) if side else node.get(clause) for clause in ("from", "where", "by"))
         records = self.output(feeds) if isinstance(feeds, str) else [record for feed in feeds for record in self.output(feed)]
+        if node.get("x-late"):
+            records = [record for record, is_late in with_lateness(node["params"], records) if is_late == late]
         if node["params"].get("table") or node["use"] == "join_tables":
             records = as_table(records)
         if where:
@@ -139,14 +152,17 @@ class Oracle:
     def compute(self, node):
         sides = ("left", "right") if isinstance(node["from"], dict) else (None,)
         results = OPERATORS[node["use"]](node["params"], *(self.input(node, side) for side in sides))
-        kept = [project(node.get("select", ["*"]), result) for result in results if passes(node, result)]
+        kept = [after_clauses(node, result) for result in results]
+        self.dead_letters += kept.count(FAILED) if node.get("on_error") == "dead_letter" else 0
+        kept = [result for result in kept if result not in (None, FAILED)]
         return Table(kept, None if "having" in node else results.updates) if isinstance(results, Table) else kept
 
 
 def expected(job):
-    """The results of each sink's topic."""
-    oracle = Oracle(job)
-    return {sink["topic"]: oracle.output(sink["from"]) for sink in job["topology"]["sinks"].values()}
+    """The records of each topic that the job writes. Dead letters are only counted."""
+    oracle, topology = Oracle(job), job["topology"]
+    results = {sink["topic"]: oracle.output(sink["from"]) for sink in topology["sinks"].values()}
+    return results | ({topology["dead_letter"]: [FAILED] * oracle.dead_letters} if "dead_letter" in topology else {})
 
 
 def is_determined(job):

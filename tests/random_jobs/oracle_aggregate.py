@@ -133,6 +133,15 @@ def windows(params, records):
     return found
 
 
+def with_lateness(params, records):
+    """Each record of one partition, and whether the partition had passed its tumbling window and `grace` before."""
+    time_ms = 0
+    for record in records:
+        time_ms = max(time_ms, record.timestamp)
+        ((_, end),) = windows(params, [record])
+        yield record, time_ms >= end + milliseconds(params["grace"])
+
+
 def values_of(columns, records, of_rows=False):
     """The values that a window or a group gives: one, or one for each rank."""
     plain = {column.name: compute(column, records, of_rows) for column in columns if column.function not in RANKS}

@@ -7,6 +7,10 @@ from decimal import Decimal
 Record = collections.namedtuple("Record", "key value timestamp")
 
 
+# It stands for a record or a result that failed.
+FAILED = Record(None, None, None)
+
+
 class Undetermined(Exception):
     """The manual allows several results for this job and these records, or the run would stop at a failed record."""
 

@@ -12,7 +12,7 @@ import uuid
 import harness
 from data import START_MS
 from expressions import parse
-from results import Record
+from results import FAILED, Record
 
 KILLED = -signal.SIGKILL
 
@@ -21,6 +21,12 @@ def slices(job, after, until):
     """The records of each source that arrive in this span. None leaves that end open."""
     return {name: [record for record in records if (after is None or record["arrival"] > after)
                    and (until is None or record["arrival"] <= until)] for name, records in job["records"].items()}
+
+
+def holds_results(topology):
+    """Other jobs must give all their results with `--until-end` alone."""
+    return any(node["params"].keys() & {"window", "until", "wait", "after"} or node.get("order", "time") != "time"
+               for node in topology["operators"].values())
 
 
 class Trial:
@@ -32,6 +38,8 @@ class Trial:
         self.prefix = f"random_{uuid.uuid4().hex[:12]}_" if kafka else ""
         self.events = collections.Counter()
         self.log = ""
+        self.outputs = [sink["topic"] for sink in self.topology["sinks"].values()]
+        self.outputs += [self.topology["dead_letter"]] if "dead_letter" in self.topology else []
         self.program = harness.Job(self.file())
 
     def __enter__(self):
@@ -47,6 +55,8 @@ class Trial:
             broker = {"kind": "kafka", "session_timeout": "3s", "properties": {"bootstrap.servers": self.kafka}}
         topics = {section: {name: node | {"topic": self.prefix + node["topic"]} for name, node in self.topology[section].items()}
                   for section in ("sources", "sinks")}
+        if "dead_letter" in self.topology:
+            topics["dead_letter"] = self.prefix + self.topology["dead_letter"]
         return {"application": self.prefix + "job", "instance": "a", "broker": broker, "state": {"directory": "state"},
                 **self.topology, **topics}
 
@@ -58,25 +68,30 @@ class Trial:
         timestamp_ms = START_MS if "timestamp" in self.topology["sources"][source] else record["timestamp_ms"]
         return {"key": record["key"], "value": record["value"], "timestamp_ms": timestamp_ms}
 
+    def record(self, topic, fields):
+        """The record that `consume` or a test case shows."""
+        if topic == self.topology.get("dead_letter"):
+            return FAILED
+        try:
+            value = parse(fields["value"]) if isinstance(fields["value"], str) else fields["value"]
+        except (KeyError, ValueError):
+            raise AssertionError(f"{topic} has a value that is no JSON: {fields}") from None
+        return Record(fields.get("key"), value, fields.get("timestamp_ms"))
+
     # ---- Without a broker ----
 
     def test(self):
         """The results of `topology test`, which have no timestamps. Of equal times, the rows of a lookup table come first."""
-        is_stream = {name: all(record["value"] for record in records) and not self.is_looked_up(name)
-                     for name, records in self.job["records"].items()}
-        lines = sorted(((record["arrival"], is_stream[name], {"to": self.prefix + name} | self.line(name, record))
+        tables = [node["from"]["right"] for node in self.topology["operators"].values() if node["use"] == "join_table"]
+        lines = sorted(((record["arrival"], name not in tables, {"to": self.prefix + name} | self.line(name, record))
                         for name, records in self.job["records"].items() for record in records), key=lambda item: item[:2])
         self.log += self.program.test([line for _, _, line in lines] + [{"close": True}], "--bless").stderr
-        written = {sink["topic"]: [] for sink in self.topology["sinks"].values()}
+        written = {topic: [] for topic in self.outputs}
         for step in map(parse, (self.program.folder / "case.jsonl").read_text().splitlines()):
             if "from" in step:
-                value = parse(step["value"]) if isinstance(step["value"], str) else step["value"]
-                written[step["from"].removeprefix(self.prefix)].append(Record(step.get("key"), value, None))
+                topic = step["from"].removeprefix(self.prefix)
+                written[topic].append(self.record(topic, step))
         return written
-
-    def is_looked_up(self, source):
-        return any(node["use"] == "join_table" and node["from"]["right"] == source
-                   for node in self.topology["operators"].values())
 
     # ---- On a broker ----
 
@@ -91,12 +106,13 @@ class Trial:
                 self.feed_live(way, after, round_, options)
             else:
                 self.produce(way, after, round_["until"])
-            options += ["--close-windows"] * (round_["until"] is None)
+            options += ["--close-windows"] * (round_["until"] is None and holds_results(self.topology))
             for disturbance in round_["disturbances"]:
                 self.disturb(disturbance, options)
             self.log += self.program.run(*options)
             after = round_["until"]
-        return {sink["topic"]: self.consume(sink["topic"]) for sink in self.topology["sinks"].values()}
+        return {topic: [self.record(topic, fields) for fields in self.program.consume(self.prefix + topic)]
+                for topic in self.outputs}
 
     def produce(self, way, after, until):
         for name, records in slices(self.job, after, until).items():
@@ -105,13 +121,6 @@ class Trial:
             if lines:
                 self.program.call("produce", self.prefix + name, "--format", "json", "--transactional",
                                   given=harness.json_lines(lines))
-
-    def consume(self, topic):
-        records = self.program.consume(self.prefix + topic)
-        try:
-            return [Record(record["key"], parse(record["value"]), record["timestamp_ms"]) for record in records]
-        except (KeyError, ValueError) as error:
-            raise AssertionError(f"{topic} has a record that is no JSON: {error!r}") from None
 
     def feed_live(self, way, after, round_, options):
         """Produces the round's records in parts while the job runs."""

@@ -10,7 +10,7 @@ from draw import prune
 def fewer_nodes(job, way):
     """One sink, as far upstream as it can be."""
     names = list(job["topology"]["operators"])
-    sinks = [sink["from"] for sink in job["topology"]["sinks"].values()]
+    sinks = [sink["from"] for sink in job["topology"]["sinks"].values() if sink["from"] in names]
     return ((prune(job, [name]), way) for name in names if [name] != sinks)
 
 

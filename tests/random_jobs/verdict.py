@@ -10,6 +10,8 @@ from running import Trial
 
 # `kind` lets a shrunk job be told from one that fails for another reason.
 Failure = collections.namedtuple("Failure", "kind text job way")
+# What a run says of data that break a condition for repeatable results. The drawn data keep them.
+BROKEN_CONDITION = ("late record", "an earlier timestamp than", "out of order")
 
 
 class Judge:
@@ -33,6 +35,8 @@ class Judge:
         warnings = sorted({line.partition("level=warn ")[2][:400] for line in trial.log.splitlines() if "level=warn" in line})
         if lines:
             return Failure("results differ", "\n".join([*lines[:12], f"({len(lines)} in all)", *warnings[:6]]), job, way)
+        if wrong := [warning for warning in warnings if any(text in warning for text in BROKEN_CONDITION)]:
+            return Failure("a false warning", "\n".join(wrong), job, way)
         return None
 
     def try_job(self, job, seed):
