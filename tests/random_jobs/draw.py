@@ -10,6 +10,7 @@ import random
 
 import data
 import draw_nodes
+import draw_sql
 from draw_nodes import Flow
 from oracle import Oracle
 from results import Undetermined
@@ -83,31 +84,12 @@ class Drawing:
     def rekeyed_stream(self):
         """A table whose row is the last record of a stream with that new key."""
         flow = self.stream()
-        field = self.field(flow, "group")
-        if field is None or flow.disorder_ms or flow.delay_ms:
+        key = draw_sql.field(self, flow, "group")
+        if key is None or flow.disorder_ms or flow.delay_ms:
             return None
-        statement = f"SELECT {field} AS key FROM record WHERE {field} <> ''"
+        statement = f"SELECT {key} AS key FROM record WHERE {key} <> ''"
         name = self.add("operators", {"use": "sql", "from": flow.name, "params": {"select": statement}})
         return Flow(self.add("repartitions", {"from": name}), flow.fields, is_table=True, placement="hashed")
-
-    # ---- Expressions ----
-
-    def field(self, flow, *kinds):
-        names = [name for name, kind in flow.fields.items() if kind in kinds]
-        return self.random.choice(names) if names else None
-
-    def integer(self, flow):
-        one, other = self.field(flow, "integer") or "1", self.field(flow, "integer") or "2"
-        return self.random.choice((one, one, f"{one} % 7 + {other} % 5", f"coalesce({one}, 0) % 100 * 3"))
-
-    def condition(self, flow):
-        number, text = self.field(flow, "integer") or "1", self.field(flow, "text", "group") or "key"
-        return self.random.choice((f"{number} % 4 <> 1", f"{number} > 1", f"{text} IS NOT NULL", f"{text} < 'p'",
-                                   f"{number} % 2 = 0 OR {text} <> 'oak'"))
-
-    def grouping(self, flow):
-        group, number = self.field(flow, "group") or "key", f"{self.field(flow, 'integer') or 1} % 3"
-        return self.random.choice((group, group, group, "key", number, [group, number], "'all'"))
 
     # ---- Nodes ----
 
@@ -115,11 +97,11 @@ class Drawing:
         """Draws `having` and `select`, and returns the flow after them."""
         is_table_of_ranks = flow.is_table and node["use"] == "aggregate" and "rank" in flow.fields
         if self.chance(0.15) and not is_table_of_ranks:
-            node.setdefault("having", self.condition(flow))
+            node.setdefault("having", draw_sql.condition(self, flow))
         if self.chance(0.75):
             return flow
         names = self.random.sample(list(flow.fields), min(len(flow.fields), 4))
-        node["select"] = [f"{name} AS f{i}" for i, name in enumerate(names)] + [f"{self.integer(flow)} AS computed"]
+        node["select"] = [f"{name} AS f{i}" for i, name in enumerate(names)] + [f"{draw_sql.integer(self, flow)} AS computed"]
         fields = {f"f{i}": flow.fields[name] for i, name in enumerate(names)}
         return dataclasses.replace(flow, fields=fields | {"computed": "integer"})
 
@@ -168,4 +150,4 @@ def draw_job(seed):
     job = prune(drawing.job, names)
     read = {feed for section in ("repartitions", "operators") for node in job["topology"][section].values()
             for feed in feeds_of(node)}
-    return prune(job, [name for name in names if name not in read or drawing.chance(0.3)])
+    return prune(job, [name for name in names if name not in read or drawing.chance(0.2)])

@@ -4,6 +4,7 @@ import dataclasses
 import os
 from dataclasses import replace
 
+import draw_sql
 from data import DAY_MS
 
 LANDED = set(os.environ.get("LANDED", "").split(","))
@@ -34,18 +35,16 @@ def keyed_node(drawing, use, flow, params):
     """A node with one input and state per key. It gets `by` where it must, and mostly where it need not."""
     node = {"use": use, "from": flow.name, "params": params}
     if drawing.chance(0.2):
-        node["where"] = drawing.condition(flow)
+        node["where"] = draw_sql.condition(drawing, flow)
     if flow.placement != "scattered" and drawing.chance(0.25):
         return node, flow
-    node["by"] = drawing.grouping(flow)
+    node["by"] = draw_sql.grouping(drawing, flow)
     if drawing.chance(0.1):
         node["partitions"] = drawing.random.randint(1, 5)
     return node, replace(flow, placement="hashed", own_width="partitions" in node)
 
 
 def grace_ms(drawing, *flows):
-    if "grace" not in LANDED:
-        return max(max(flow.disorder_ms, flow.delay_ms) for flow in flows)
     return max(flow.disorder_ms for flow in flows) + drawing.data.duration_ms(0, 0, 0, 1, 15)
 
 
@@ -68,21 +67,21 @@ def failing(drawing, node, condition, otherwise):
 
 def stateless(drawing):
     flow = drawing.streams()
-    key = drawing.field(flow, "group") if drawing.chance(0.4) else None
-    statement = f"SELECT {key} AS key FROM record" if key else f"SELECT * FROM record WHERE {drawing.condition(flow)}"
+    key = draw_sql.field(drawing, flow, "group") if drawing.chance(0.4) else None
+    statement = f"SELECT {key} AS key FROM record" if key else f"SELECT * FROM record WHERE {draw_sql.condition(drawing, flow)}"
     node = {"use": "sql", "from": flow.name, "params": {"select": statement}}
     return node, replace(flow, placement="scattered") if key else flow
 
 
 def filtered_table(drawing):
     flow = drawing.table()
-    statement = f"SELECT * FROM record WHERE {drawing.condition(flow)}"
+    statement = f"SELECT * FROM record WHERE {draw_sql.condition(drawing, flow)}"
     return {"use": "sql", "from": flow.name, "params": {"select": statement, "table": True}}, flow
 
 
 def record_before(drawing):
     flow = drawing.streams()
-    number, group = drawing.integer(flow), drawing.field(flow, "group") or "key"
+    number, group = draw_sql.integer(drawing, flow), draw_sql.field(drawing, flow, "group") or "key"
     state = drawing.random.choice((number, f"(coalesce(state, 0) * 31 + coalesce({number}, 0)) % 1009", "timestamp"))
     condition = drawing.random.choice(("", "", " WHERE state > before"))
     params = {"state": state, "select": f"SELECT state AS now, before AS was, {group} AS g FROM record{condition}"}
@@ -127,9 +126,9 @@ def add_columns(drawing, node, flow, choices):
     columns, fields = ["count(*) AS records"], {"records": "integer"}
     for i in range(drawing.random.randint(1, 3)):
         text, kinds, kind = drawing.random.choice(choices)
-        if field := drawing.field(flow, *kinds):
+        if field := draw_sql.field(drawing, flow, *kinds):
             argument = f"{field} % 10 + 1" if flow.fields[field] == "integer" and drawing.chance(0.2) else field
-            condition = f" FILTER (WHERE {drawing.condition(flow)})" if drawing.chance(0.15) else ""
+            condition = f" FILTER (WHERE {draw_sql.condition(drawing, flow)})" if drawing.chance(0.15) else ""
             columns.append(f"{text.format(argument)}{condition} AS c{i}")
             fields[f"c{i}"] = kind or flow.fields[field]
     node["params"]["columns"] = columns
@@ -137,7 +136,7 @@ def add_columns(drawing, node, flow, choices):
 
 
 def rank_column(drawing, flow, function):
-    x, y = drawing.field(flow, *NUMBERS) or "1", drawing.field(flow, "integer") or "1"
+    x, y = draw_sql.field(drawing, flow, *NUMBERS) or "1", draw_sql.field(drawing, flow, "integer") or "1"
     return f"{function}({x}, {drawing.random.randint(1, 3)}, coalesce({y}, 0)) AS ranked"
 
 
@@ -149,7 +148,7 @@ def draw_shape(drawing):
         gap_ms = duration_ms(1, 3, 8, 20)
         return {"window": shape, "gap": ms(gap_ms)}, gap_ms
     if shape == "tumbling" and drawing.data.unit_ms >= DAY_MS // 4 and drawing.chance(0.6):
-        return {"window": shape, "size": random.choice(("1d", "1mo", "3mo") if "months" in LANDED else ("1d",)),
+        return {"window": shape, "size": random.choice(("1d", "1mo", "3mo")),
                 "time_zone": random.choice(("UTC", "Europe/Berlin", "America/New_York"))}, 0
     step_ms = duration_ms(2, 5, 10, 30)
     params = {"window": shape, "size": ms(step_ms)}
@@ -157,7 +156,7 @@ def draw_shape(drawing):
         params |= {"advance": ms(step_ms), "size": ms(step_ms * random.randint(2, 4))}
     if drawing.chance(0.2):
         params["offset"] = ms(drawing.data.unit_ms)
-    if "fill" in LANDED and drawing.chance(0.2):
+    if drawing.chance(0.2):
         params["fill"] = ms(step_ms * random.randint(1, 3))
     return params, 0
 
@@ -176,8 +175,8 @@ def window(drawing):
         params |= {"emit": "update", "window_key": True}
         fields = add_columns(drawing, node, flow, [choice for choice in choices if "DISTINCT" not in choice[0]])
         return node, replace(flow, fields=bounds | fields, is_table=True, placement="together")
-    fields = add_columns(drawing, node, flow, choices + (PERCENTILES if "percentiles" in LANDED else []))
-    if "ranks" in LANDED and drawing.chance(0.2):
+    fields = add_columns(drawing, node, flow, choices + PERCENTILES)
+    if drawing.chance(0.2):
         params["columns"].append(rank_column(drawing, flow, drawing.random.choice(("row_number", "rank"))))
         fields |= {"ranked": "integer", "rank": "integer"}
     elif drawing.chance(0.1):
@@ -208,7 +207,7 @@ def sliding(drawing):
 
 def running_totals(drawing):
     node, flow = keyed_node(drawing, "aggregate", drawing.streams(), {})
-    if "ranks" in LANDED and drawing.chance(0.2):
+    if drawing.chance(0.2):
         node["params"]["columns"] = [rank_column(drawing, flow, "row_number")]
         return node, replace(flow, fields={"ranked": "integer", "rank": "integer"}, is_table=True, placement="together")
     choices = SUMS + EXTREMES + OF_EVENTS
@@ -219,10 +218,10 @@ def running_totals(drawing):
 
 def totals_of_rows(drawing):
     flow = drawing.table()
-    node = {"use": "aggregate", "from": flow.name, "by": drawing.grouping(flow), "params": {"table": True}}
+    node = {"use": "aggregate", "from": flow.name, "by": draw_sql.grouping(drawing, flow), "params": {"table": True}}
     if drawing.chance(0.2):
-        node["where"] = drawing.condition(flow)
-    fields = add_columns(drawing, node, flow, SUMS + (EXTREMES + LISTS if "rows" in LANDED else []))
+        node["where"] = draw_sql.condition(drawing, flow)
+    fields = add_columns(drawing, node, flow, SUMS + EXTREMES + LISTS)
     return node, replace(flow, fields=fields, placement="hashed", own_width=False)
 
 
@@ -239,7 +238,7 @@ def join_node(drawing, use, left, right, params, keys):
 
 
 def join_key(drawing, flow):
-    return drawing.random.choice((drawing.field(flow, "group") or "key", "key"))
+    return drawing.random.choice((draw_sql.field(drawing, flow, "group") or "key", "key"))
 
 
 def broadcast(drawing, flow):
@@ -255,7 +254,7 @@ def join_streams(drawing):
     node, fields = join_node(drawing, "join_streams", left, right, params,
                              {"left": join_key(drawing, left), "right": join_key(drawing, right)})
     if drawing.chance(0.3):
-        node["where"] = {"left": drawing.condition(left), "right": drawing.condition(right)}
+        node["where"] = {"left": draw_sql.condition(drawing, left), "right": draw_sql.condition(drawing, right)}
     delay_ms, disorder_ms = max(left.delay_ms, right.delay_ms), max(left.disorder_ms, right.disorder_ms)
     if kind != "inner":
         delay_ms, disorder_ms = max(delay_ms, waits_ms) + max(after_ms, before_ms if kind == "outer" else 0), 0
@@ -274,9 +273,9 @@ def join_table(drawing):
         params["history"], extra_ms = ms(history_ms), max(left.delay_ms - history_ms, 0)
     right = drawing.source(drawing.data.table() if "history" in params else drawing.data.loaded_table(), placement="hashed")
     keys, flow = {"left": join_key(drawing, left), "right": "key"}, replace(left, own_width=False, placement="scattered")
-    if "history" not in params and drawing.chance(0.3) and (field := drawing.field(left, "group")):
+    if "history" not in params and drawing.chance(0.3) and (field := draw_sql.field(drawing, left, "group")):
         params["key"], right, keys, flow = field, broadcast(drawing, right), {}, left
-    if "grace" in LANDED and drawing.chance(0.25):
+    if drawing.chance(0.25):
         wait_ms = drawing.data.duration_ms(1, 10)
         params["wait"] = ms(wait_ms)
         flow = replace(flow, delay_ms=max(left.delay_ms, extra_ms + wait_ms), in_time_order=False)
@@ -288,7 +287,8 @@ def join_tables(drawing):
     left, right = drawing.table(), drawing.table()
     params = {"type": drawing.random.choice(("inner", "left", "outer"))}
     keys, flow = {"left": "key", "right": "key"}, Flow("", {}, is_table=True, placement="hashed")
-    if params["type"] != "outer" and not left.own_width and drawing.chance(0.4) and (field := drawing.field(left, "group")):
+    field = draw_sql.field(drawing, left, "group")
+    if field and params["type"] != "outer" and not left.own_width and drawing.chance(0.4):
         params["key"], right, keys, flow = field, broadcast(drawing, right), {}, left
     node, fields = join_node(drawing, "join_tables", left, right, params, keys)
     return node, replace(flow, fields=fields)

@@ -63,7 +63,13 @@ def evaluate(expression, record, **variables):
     if NAME.fullmatch(expression):
         return look_up(expression, record, variables)
     statement, names = prepare(expression)
-    return database().execute(statement, [look_up(name, record, variables) for name in names]).fetchone()[0]
+    values = (look_up(name, record, variables) for name in names)
+    return database().execute(statement, [float(one) if isinstance(one, Decimal) else one for one in values]).fetchone()[0]
+
+
+def holds(condition, record, **variables):
+    """A text is true only if it begins with a number other than 0."""
+    return evaluate(f"CASE WHEN {condition} THEN 1 END", record, **variables) == 1
 
 
 def key_text(value):
@@ -85,6 +91,6 @@ def query(statement, record, **variables):
     if not statement:
         return []
     columns, condition = STATEMENT.fullmatch(statement).groups()
-    if condition and not evaluate(condition, record, **variables):
+    if condition and not holds(condition, record, **variables):
         return []
     return [project(split(columns), record, **variables)]

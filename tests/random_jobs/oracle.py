@@ -5,7 +5,7 @@ Each operator is a function of its parameters and of all records of its inputs.
 """
 import sqlite3
 
-from expressions import evaluate, key_text, parse, project, query
+from expressions import evaluate, holds, key_text, parse, project, query
 from oracle_aggregate import aggregate, with_lateness
 from results import FAILED, Record, Table, Undetermined, as_table, by_key, in_order, milliseconds, need_keys
 
@@ -107,9 +107,11 @@ def regrouped(record, by, on_join):
 
 def after_clauses(node, result):
     """The result after `having` and `select`. None: it is left out."""
+    if result is FAILED:
+        return FAILED
     try:
-        if result is FAILED or ("having" in node and not evaluate(node["having"], result)):
-            return result if result is FAILED else None
+        if "having" in node and not holds(node["having"], result):
+            return None
     except sqlite3.Error:
         return FAILED
     return project(node.get("select", ["*"]), result)
@@ -146,7 +148,7 @@ class Oracle:
         if node["params"].get("table") or node["use"] == "join_tables":
             records = as_table(records)
         if where:
-            records = [record for record in records if evaluate(where, record)]
+            records = [record for record in records if holds(where, record)]
         return [regrouped(record, by, side is not None) for record in records] if by else records
 
     def compute(self, node):

@@ -10,7 +10,7 @@ import zoneinfo
 from decimal import Decimal
 from fractions import Fraction
 
-from expressions import evaluate, split
+from expressions import evaluate, holds, split
 from results import Record, Table, Undetermined, by_key, in_order, milliseconds
 
 LIST_LIMIT = 1000
@@ -40,7 +40,7 @@ def percentile(numbers, fraction):
 
 def items_of(column, records):
     """The records that count for the column, each with its argument as the value."""
-    records = [record for record in records if not column.condition or evaluate(column.condition, record)]
+    records = [record for record in records if not column.condition or holds(column.condition, record)]
     if column.arguments == ["*"]:
         return records
     items = (record._replace(value=evaluate(column.arguments[0], record)) for record in records)

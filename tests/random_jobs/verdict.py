@@ -48,8 +48,8 @@ class Judge:
                 return Failure("a command fails", str(error), job, ways.backlog(1))
         self.events["jobs"] += 1
         self.events["records"] += sum(map(len, job["records"].values()))
-        chosen = [ways.draw_way(job, seed, in_one_run=bool(report["warnings"]) or "repeatable" not in report)]
-        if report.get("repeatable"):
+        chosen = [ways.draw_way(job, seed, in_one_run=bool(report["warnings"]))]
+        if report["repeatable"]:
             self.events["repeatable jobs"] += 1
             one, other = (1, 4) if seed % 2 else (4, 1)
             chosen += [ways.TEST, ways.backlog(one), ways.live(other, seed)]

@@ -32,7 +32,7 @@ def live(partitions, seed):
 
 def draw_pauses(chance):
     """A partition is idle after 2 s, and a watermark is fetched every 0.2 s."""
-    return chance.choices((0, 0.02, 0.3, 2.6), (10, 10, 10, 1), k=chance.randint(2, 4))
+    return chance.choices((0, 0.02, 0.3, 2.6), (10, 10, 10, 1), k=chance.choice((2, 2, 3)))
 
 
 def draw_way(job, seed, in_one_run):
