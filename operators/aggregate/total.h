@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/** All zero if there was no value. README.md says which parts each function uses. */
+/** All zero if there was no value. functions.c says which parts each function stores. */
 struct total {
     decimal number;
     bool set; /* There is a number. */

@@ -16,7 +16,7 @@ leat_status totals_read(leat_context *ctx, const struct columns *columns, const 
 leat_status totals_add(leat_context *ctx, const struct columns *columns, struct total *totals,
                        const struct total *later);
 
-/** `head`, and behind it the layout that the store has (README.md); in scratch memory. */
+/** `head`, then the layout of the store (docs/stored-formats.md); in scratch memory. */
 leat_bytes totals_store(leat_context *ctx, const struct columns *columns,
                         const struct total *totals, leat_bytes head);
 /** Reads that layout and moves on. The totals hold views of it, so they are for reading only. */
