@@ -2,6 +2,7 @@
 #include "base/value.h"
 
 #include "base/bytes.h"
+#include "record/similar.h"
 
 #include <errno.h>
 #include <math.h>
@@ -143,51 +144,22 @@ bool value_parse_address(const char *text, struct value_address *address)
     return good;
 }
 
-static size_t edit_distance(const char *a, const char *b)
-{
-    ensure(a != NULL && b != NULL);
-    size_t b_size = strlen(b);
-    size_t *row = memory_allocate((b_size + 1) * sizeof *row);
-    for (size_t j = 0; j <= b_size; j++) {
-        row[j] = j;
-    }
-    for (size_t i = 1; a[i - 1] != 0; i++) {
-        size_t diagonal = row[0];
-        row[0] = i;
-        for (size_t j = 1; j <= b_size; j++) {
-            size_t above = row[j];
-            size_t best = diagonal + (a[i - 1] != b[j - 1]);
-            best = above + 1 < best ? above + 1 : best;
-            best = row[j - 1] + 1 < best ? row[j - 1] + 1 : best;
-            row[j] = best;
-            diagonal = above;
-        }
-    }
-    size_t distance = row[b_size];
-    free(row);
-    return distance;
-}
-
 const char *value_nearest(const char *name, const char *const *candidates, size_t count)
 {
     ensure(count == 0 || candidates != NULL);
     const char *best = NULL;
     size_t size = strlen(name);
-    size_t limit = size <= 3 ? 1 : size / 3 + 1;
-    if (size > 256) {
-        return NULL;
-    }
+    size_t least = (size <= 3 ? 1 : size / 3 + 1) * LEAT_SIMILAR_EDIT + 1;
     for (size_t i = 0; i < count; i++) {
-        if (strlen(candidates[i]) > 256) {
-            continue;
+        if (strcmp(name, candidates[i]) == 0) {
+            return candidates[i];
         }
-        size_t distance = edit_distance(name, candidates[i]);
-        if (distance <= limit) {
+        size_t distance = leat_similar_distance(name, candidates[i]);
+        if (distance < least && size < LEAT_SIMILAR_SIZE) {
             best = candidates[i];
-            limit = distance == 0 ? 0 : distance - 1;
+            least = distance;
         }
     }
-    ensure(best == NULL || strlen(best) <= 256);
     return best;
 }
 

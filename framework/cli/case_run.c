@@ -147,7 +147,7 @@ static void append_record(const struct case_run *run, const leat_record *record,
     buffer_append_text(text, ",");
     if (json_text_nested(value)) {
         buffer_append_text(text, "\"value\":");
-        json_text_compact(value, text);
+        text_compact_json(text, value);
     } else {
         text_print_field(text, "value", value);
     }
@@ -192,7 +192,7 @@ static void append_json(const struct case_run *run, const struct difference *dif
     buffer_format(text, ",\"line\":%d,\"expected\":[", difference->line);
     for (size_t i = 0; i < difference->expected_count; i++) {
         buffer_append_text(text, i == 0 ? "" : ",");
-        json_text_compact(difference->expected[i]->text, text);
+        text_compact_json(text, difference->expected[i]->text);
     }
     buffer_append_text(text, "],\"found\":[");
     for (size_t i = 0; i < difference->found_count; i++) {

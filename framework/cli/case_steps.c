@@ -2,7 +2,6 @@
 #include "cli/case_steps.h"
 
 #include "base/value.h"
-#include "cli/json_text.h"
 #include "cli/text.h"
 #include "leat/json.h"
 
@@ -38,7 +37,7 @@ static enum status line_load(struct case_line *line, json_t **object, struct err
         struct buffer compact = {0};
         const char *begin = text.data;
         const char *behind = (const char *)value.text.data + value.text.size;
-        json_text_compact((struct bytes){value.text.data, value.text.size}, &compact);
+        text_compact_json(&compact, (struct bytes){value.text.data, value.text.size});
         buffer_append(&spliced, begin, (size_t)((const char *)value.text.data - begin));
         text_print_json(&spliced, (struct bytes){compact.data, compact.size});
         buffer_append(&spliced, behind, (size_t)(begin + text.size - behind));

@@ -1,111 +1,86 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/json_text.h"
 
-#include "base/status.h"
-#include "leat/json.h"
+#include "record/json.h"
 
-#include <ctype.h>
-#include <inttypes.h>
-#include <jansson.h>
-#include <stdlib.h>
-#include <string.h>
+static bool is_same(const leat_json_field *a, const leat_json_field *b);
 
-/* The end of the string that begins at `at`. */
-static const char *string_end(const char *at)
+struct member {
+    leat_json_field name, value;
+    bool matched;
+};
+
+/* Each member of `a` must have a partner of its own, so no name may occur twice. */
+static bool have_same_members(leat_bytes a, leat_bytes b)
 {
-    ensure(*at == '"');
-    for (at++; *at != '"'; at++) {
-        at += *at == '\\' ? 1 : 0;
+    struct buffer list = {0};
+    struct member member = {0};
+    for (size_t at = 0; leat_json_next(b, &at, &member.name, &member.value);) {
+        buffer_append(&list, &member, sizeof member);
     }
-    return at + 1;
+    struct member *others = (void *)list.data;
+    size_t count = list.size / sizeof member, matched = 0;
+    bool same = true;
+    for (size_t at = 0; same && leat_json_next(a, &at, &member.name, &member.value); matched++) {
+        size_t i = 0;
+        while (i < count && !is_same(&member.name, &others[i].name)) {
+            i++;
+        }
+        same = i < count && !others[i].matched && is_same(&member.value, &others[i].value);
+        if (same) {
+            others[i].matched = true;
+        }
+    }
+    buffer_finish(&list);
+    return same && matched == count;
 }
 
-void json_text_compact(struct bytes text, struct buffer *out)
+static bool have_same_items(leat_bytes a, leat_bytes b)
 {
-    const char *end = (const char *)text.data + text.size;
-    const char *run = text.data; /* the tokens since the last blank */
-    for (const char *at = run; at < end;) {
-        if (*at == ' ' || *at == '\t' || *at == '\r' || *at == '\n') {
-            buffer_append(out, run, (size_t)(at - run));
-            run = ++at;
-        } else {
-            at = *at == '"' ? string_end(at) : at + 1;
+    leat_json_field name, left, right;
+    size_t at_a = 0, at_b = 0;
+    while (leat_json_next(a, &at_a, &name, &left)) {
+        if (!leat_json_next(b, &at_b, &name, &right) || !is_same(&left, &right)) {
+            return false;
         }
     }
-    buffer_append(out, run, (size_t)(end - run));
+    return !leat_json_next(b, &at_b, &name, &right);
 }
 
-/* A number so that equal ones have one text: its digits without zeros at either end, the power of
- * ten of the last one, the sign. `at` ends with what belongs to no number. */
-static void number_append(struct buffer *out, const char *at)
+static bool is_same(const leat_json_field *a, const leat_json_field *b)
 {
-    size_t begin = out->size;
-    size_t size = strspn(at, "-0123456789.");
-    const char *point = memchr(at, '.', size);
-    bool negative = *at == '-';
-    uint64_t power =
-        at[size] == 'e' || at[size] == 'E' ? (uint64_t)strtoll(at + size + 1, NULL, 10) : 0;
-    for (const char *end = at + size; at < end; at++) {
-        if (isdigit((unsigned char)*at) == 0) {
-            continue;
-        }
-        power -= point != NULL && at > point ? 1 : 0;
-        if (*at != '0' || out->size > begin) {
-            buffer_append(out, at, 1);
-        }
-    }
-    for (; out->size > begin && out->data[out->size - 1] == '0'; out->size--) {
-        power++;
-    }
-    if (out->size > begin) {
-        buffer_format(out, "e%" PRId64 "%s", (int64_t)power, negative ? "-" : "");
+    int order = 0;
+    switch (a->kind == b->kind ? a->kind : LEAT_JSON_ABSENT) {
+    case LEAT_JSON_OBJECT:
+        return have_same_members(a->text, b->text);
+    case LEAT_JSON_ARRAY:
+        return have_same_items(a->text, b->text);
+    case LEAT_JSON_STRING:
+        return leat_json_same(a->text, a->escaped, b->text, b->escaped);
+    case LEAT_JSON_NUMBER:
+        return leat_json_compare(a->text, b->text, &order) && order == 0;
+    default:
+        return a->kind == b->kind;
     }
 }
 
-/* The value as a tree, NULL if it is no JSON or a name occurs twice. A number is a string that
- * begins with NUL, for jansson would round it. */
-static json_t *tree_of(struct bytes text)
+static bool open_text(struct bytes text, leat_json_field *value)
 {
-    struct buffer compact = {0};
-    struct buffer tagged = {0};
-    size_t wrong;
-    if (text.data == NULL ||
-        leat_json_scan((leat_bytes){text.data, text.size}, NULL, 0, &wrong) != NULL) {
-        return NULL;
-    }
-    json_text_compact(text, &compact);
-    for (const char *at = buffer_text(&compact), *next; *at != 0; at = next) {
-        if (*at == '-' || isdigit((unsigned char)*at) != 0) {
-            buffer_append_text(&tagged, "\"\\u0000");
-            number_append(&tagged, at);
-            buffer_append_text(&tagged, "\"");
-            next = at + strspn(at, "+-.0123456789eE");
-        } else {
-            next = *at == '"' ? string_end(at) : at + 1;
-            buffer_append(&tagged, at, (size_t)(next - at));
-        }
-    }
-    json_t *tree = json_loadb((const char *)tagged.data, tagged.size,
-                              JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL | JSON_DECODE_ANY, NULL);
-    buffer_finish(&compact);
-    buffer_finish(&tagged);
-    return tree;
+    size_t at = 0;
+    return text.data != NULL &&
+           leat_json_open((leat_bytes){text.data, text.size}, value, &at) == NULL;
 }
 
 bool json_text_nested(struct bytes text)
 {
-    json_t *tree = tree_of(text);
-    bool nested = json_is_object(tree) || json_is_array(tree);
-    json_decref(tree);
-    return nested;
+    leat_json_field value;
+    return open_text(text, &value) &&
+           (value.kind == LEAT_JSON_OBJECT || value.kind == LEAT_JSON_ARRAY) &&
+           is_same(&value, &value);
 }
 
 bool json_text_same(struct bytes a, struct bytes b)
 {
-    json_t *left = tree_of(a);
-    json_t *right = left == NULL ? NULL : tree_of(b);
-    bool same = right != NULL && json_equal(left, right) != 0;
-    json_decref(left);
-    json_decref(right);
-    return same;
+    leat_json_field left, right;
+    return open_text(a, &left) && open_text(b, &right) && is_same(&left, &right);
 }

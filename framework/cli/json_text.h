@@ -8,8 +8,6 @@
 
 #include "base/bytes.h"
 
-/** Appends valid JSON without the blanks between its parts. */
-void json_text_compact(struct bytes text, struct buffer *out);
 /** Whether the bytes are a JSON object or array in which no name occurs twice. */
 bool json_text_nested(struct bytes text);
 /** Whether both are JSON and say the same: blanks and the order of fields do not count, numbers are

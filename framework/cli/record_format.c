@@ -3,6 +3,7 @@
 
 #include "base/value.h"
 #include "cli/text.h"
+#include "record/base64.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -101,9 +102,11 @@ static enum status field_read(const json_t *object, const char *name, struct are
         *bytes = (struct bytes){arena_copy(arena, text.data, text.size), text.size};
         return STATUS_OK;
     }
-    return text_read_base64(text, arena, bytes)
-               ? STATUS_OK
-               : refuse(error, encoded_name, "base64 with its padding");
+    leat_bytes decoded = leat_base64_decode((leat_bytes){text.data, text.size}, LEAT_BASE64_EXACT,
+                                            arena_take(arena, text.size + 1));
+    *bytes = (struct bytes){decoded.data, decoded.size};
+    return decoded.data != NULL ? STATUS_OK
+                                : refuse(error, encoded_name, "base64 with its padding");
 }
 
 static enum status names_check(json_t *object, const char *const *known, size_t count,

@@ -6,15 +6,12 @@
 #ifndef LEAT_CLI_TEXT_H
 #define LEAT_CLI_TEXT_H
 
-#include "base/arena.h"
 #include "base/bytes.h"
 #include "base/text.h"
 
 /** `"NAME":"..."`; `"NAME_base64":"..."` for bytes that are not UTF-8; `"NAME":null`. */
 void text_print_field(struct buffer *out, const char *name, struct bytes bytes);
 
-/** False: the padding is wrong, or there is a character or a bit that does not belong there. */
-bool text_read_base64(struct bytes text, struct arena *arena, struct bytes *bytes);
 /** `hex:6b6579` or the text itself. False: hex digits are wrong or odd. */
 bool text_read_key(const char *text, struct buffer *key);
 

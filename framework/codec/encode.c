@@ -125,7 +125,7 @@ static bool encode_data(struct walk *walk, const struct format *format, leat_byt
     }
     leat_json_field value;
     size_t at = 0;
-    const char *wrong = json_open(data, &value, &at);
+    const char *wrong = leat_json_open(data, &value, &at);
     bool needs_json = format->options.type == FORMAT_JSON_SCHEMA ||
                       (type != NULL && type->kind == TYPE_RECORD && type->logical == LOGICAL_NONE);
     if (wrong != NULL && needs_json) {

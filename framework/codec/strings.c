@@ -2,27 +2,13 @@
 /* Strings, symbols, bytes and UUIDs as JSON. See walk.h. */
 #include "codec/walk.h"
 
+#include "record/base64.h"
+#include "record/json_escape.h"
 #include "record/utf8.h"
 
 #include <stdio.h>
 
 static const char hex_digits[] = "0123456789abcdef";
-static const char base64_digits[] =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-static void put_escape(struct walk *walk, uint8_t byte)
-{
-    static const char bytes[] = "\"\\\b\f\n\r\t";
-    const char *known = memchr(bytes, byte, sizeof bytes - 1);
-    put_byte(walk, '\\');
-    if (known != NULL) {
-        put_byte(walk, "\"\\bfnrt"[known - bytes]);
-        return;
-    }
-    put_text(walk, "u00");
-    put_byte(walk, hex_digits[byte >> 4]);
-    put_byte(walk, hex_digits[byte & 15]);
-}
 
 /* Whether any of eight bytes needs an escape or is no ASCII. */
 static inline bool has_special(uint64_t word)
@@ -62,33 +48,20 @@ bool print_string(struct walk *walk, leat_bytes text)
     if (put_plain(walk, text)) {
         return true;
     }
-    const uint8_t *bytes = text.data;
-    size_t written = 0;
-    put_byte(walk, '"');
-    for (size_t at = 0; at < text.size;) {
-        uint8_t byte = bytes[at];
-        if (byte >= 0x80) {
-            uint32_t point = 0;
-            size_t size = leat_utf8_decode(bytes + at, text.size - at, &point);
-            if (size == 0) {
-                return walk_fail(walk, "the text is not UTF-8 at \"%s\"",
-                                 leat_utf8_excerpt(bytes + at, text.size - at).text);
-            }
-            at += size;
-        } else if (byte >= 0x20 && byte != '"' && byte != '\\') {
-            at++;
-        } else {
-            put_bytes(walk, bytes + written, at - written);
-            put_escape(walk, byte);
-            written = ++at;
-            if (!walk_fits(walk)) {
-                return false;
-            }
-        }
+    size_t good = leat_utf8_prefix(text.data, text.size);
+    if (good < text.size) {
+        return walk_fail(walk, "the text is not UTF-8 at \"%s\"",
+                         leat_utf8_excerpt((const char *)text.data + good, text.size - good).text);
     }
-    put_bytes(walk, bytes + written, text.size - written);
+    size_t room = leat_json_escape_room(text);
+    if (room > VALUE_SIZE_LIMIT) {
+        return walk_too_large(walk);
+    }
     put_byte(walk, '"');
-    return true;
+    size_t size = leat_json_escape(text, (char *)extend(&walk->out, room));
+    walk->out.size -= room - size;
+    put_byte(walk, '"');
+    return walk_fits(walk);
 }
 
 bool parse_string(struct walk *walk, const leat_json_field *value, leat_bytes *text)
@@ -124,70 +97,26 @@ bool parse_symbol(struct walk *walk, const struct type *type, const leat_json_fi
 
 bool print_base64(struct walk *walk, leat_bytes data)
 {
-    size_t size = (data.size + 2) / 3 * 4 + 2;
+    size_t size = leat_base64_size(data.size) + 2;
     if (size > VALUE_SIZE_LIMIT) {
         return walk_too_large(walk);
     }
-    const uint8_t *bytes = data.data;
     char *to = (char *)extend(&walk->out, size);
-    *to++ = '"';
-    for (size_t i = 0; i < data.size; i += 3, to += 4) {
-        size_t left = data.size - i;
-        uint32_t group = (uint32_t)bytes[i] << 16 | (left > 1 ? (uint32_t)bytes[i + 1] << 8 : 0) |
-                         (left > 2 ? bytes[i + 2] : 0);
-        to[0] = base64_digits[group >> 18];
-        to[1] = base64_digits[group >> 12 & 63];
-        to[2] = left > 1 ? base64_digits[group >> 6 & 63] : '=';
-        to[3] = left > 2 ? base64_digits[group & 63] : '=';
-    }
-    *to = '"';
+    to[0] = to[size - 1] = '"';
+    leat_base64_encode(data, to + 1);
     return true;
 }
 
-static int base64_value(char c)
-{
-    if (c >= 'A' && c <= 'Z') {
-        return c - 'A';
-    }
-    if (c >= 'a' && c <= 'z') {
-        return c - 'a' + 26;
-    }
-    if (c >= '0' && c <= '9') {
-        return c - '0' + 52;
-    }
-    return c == '+' ? 62 : c == '/' ? 63 : -1;
-}
-
-/* Padding is required, because ordinary words would otherwise pass for bytes. */
 bool parse_base64(struct walk *walk, const leat_json_field *value, leat_bytes *data)
 {
     leat_bytes text;
-    if (!parse_string(walk, value, &text) || text.size % 4 != 0) {
-        return walk_expected(walk, "bytes in base64", value);
+    *data = (leat_bytes){0};
+    if (parse_string(walk, value, &text)) {
+        walk->binary.size = 0;
+        *data = leat_base64_decode(text, walk->strict ? LEAT_BASE64_EXACT : LEAT_BASE64_PADDED,
+                                   extend(&walk->binary, text.size + 1));
     }
-    const char *digits = text.data;
-    for (int i = 0; i < 2 && text.size > 0 && digits[text.size - 1] == '='; i++) {
-        text.size--;
-    }
-    walk->binary.size = 0;
-    uint8_t *to = extend(&walk->binary, text.size + 1);
-    size_t size = 0;
-    uint32_t group = 0;
-    int bits = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        int digit = base64_value(digits[i]);
-        if (digit < 0) {
-            return walk_expected(walk, "bytes in base64", value);
-        }
-        group = (group & 0xff) << 6 | (uint32_t)digit;
-        bits += 6;
-        if (bits >= 8) {
-            bits -= 8;
-            to[size++] = (uint8_t)(group >> bits);
-        }
-    }
-    *data = (leat_bytes){to, size};
-    return !walk->strict || (group & ((1U << bits) - 1)) == 0;
+    return data->data != NULL || walk_expected(walk, "bytes in base64", value);
 }
 
 static bool uuid_has_dash_before(size_t byte)

@@ -22,53 +22,6 @@ bool json_is(const leat_json_field *value, const char *word)
            leat_json_same(value->text, value->escaped, text_of(word), false);
 }
 
-static bool is_space(char c)
-{
-    return c == ' ' || c == '\n' || c == '\t' || c == '\r';
-}
-
-const char *json_open(leat_bytes text, leat_json_field *value, size_t *at)
-{
-    const char *wrong = leat_json_scan(text, NULL, 0, at);
-    if (wrong != NULL) {
-        return wrong;
-    }
-    const char *begin = text.data;
-    const char *end = begin + text.size;
-    while (is_space(*begin)) {
-        begin++;
-    }
-    while (is_space(end[-1])) {
-        end--;
-    }
-    *value = (leat_json_field){.kind = LEAT_JSON_NUMBER, .text = {begin, (size_t)(end - begin)}};
-    switch (*begin) {
-    case '{':
-        value->kind = LEAT_JSON_OBJECT;
-        break;
-    case '[':
-        value->kind = LEAT_JSON_ARRAY;
-        break;
-    case 't':
-        value->kind = LEAT_JSON_TRUE;
-        break;
-    case 'f':
-        value->kind = LEAT_JSON_FALSE;
-        break;
-    case 'n':
-        value->kind = LEAT_JSON_NULL;
-        break;
-    case '"':
-        value->kind = LEAT_JSON_STRING;
-        value->text = (leat_bytes){begin + 1, value->text.size - 2};
-        value->escaped = memchr(begin, '\\', value->text.size + 1) != NULL;
-        break;
-    default:
-        break;
-    }
-    return NULL;
-}
-
 void json_members(const leat_json_field *object, leat_json_field *members, size_t count)
 {
     size_t at = 0;
@@ -80,19 +33,7 @@ void json_compact(struct buffer *out, const leat_json_field *value)
 {
     size_t quote = value->kind == LEAT_JSON_STRING ? 1 : 0;
     const char *at = (const char *)value->text.data - quote;
-    const char *end = at + value->text.size + 2 * quote;
-    uint8_t *to = buffer_extend(out, (size_t)(end - at));
-    for (bool quoted = false; at < end; at++) {
-        if (quoted || !is_space(*at)) {
-            *to++ = (uint8_t)*at;
-        }
-        if (*at == '\\') {
-            *to++ = (uint8_t) * ++at;
-        } else if (*at == '"') {
-            quoted = !quoted;
-        }
-    }
-    out->size = (size_t)(to - out->data);
+    text_compact_json(out, (struct bytes){at, value->text.size + 2 * quote});
 }
 
 /* ---- Schemas ---- */
@@ -207,7 +148,7 @@ enum status schema_open_json(struct schema *schema, leat_bytes text, leat_json_f
         blank_comments(copy);
     }
     size_t at = 0;
-    const char *wrong = json_open((leat_bytes){copy, text.size}, value, &at);
+    const char *wrong = leat_json_open((leat_bytes){copy, text.size}, value, &at);
     if (wrong == NULL) {
         return STATUS_OK;
     }

@@ -104,8 +104,6 @@ static inline leat_bytes text_of(const char *text)
 bool text_is(leat_bytes text, const char *word);
 /** Whether a scanned JSON value is this string. */
 bool json_is(const leat_json_field *value, const char *word);
-/** Checks a JSON text and gives its value. Returns NULL, or what is wrong at byte `*at`. */
-const char *json_open(leat_bytes text, leat_json_field *value, size_t *at);
 /** Finds members of a scanned value. All are absent if it is no object. */
 void json_members(const leat_json_field *object, leat_json_field *members, size_t count);
 /** Appends a checked JSON value without its white space. */

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # The lowest layer: the framework and the plugins both link it. It is installed as leat::json.
 add_library(leat_json STATIC
+    base64.c
     json.c
+    json_escape.c
+    loopback.c
     number.c
     partitioner.c
     path.c

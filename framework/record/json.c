@@ -619,6 +619,13 @@ static const char *take_value(struct scan *scan, const char *at, leat_json_field
     return behind;
 }
 
+const char *leat_json_open(leat_bytes text, leat_json_field *value, size_t *at)
+{
+    struct scan scan = scan_of(text);
+    *value = (leat_json_field){0};
+    return scan_finish(&scan, text, take_value(&scan, text.data, value), at);
+}
+
 bool leat_json_next(leat_bytes container, size_t *at, leat_json_field *name, leat_json_field *value)
 {
     leat_json_field root = leat_json_root(container);

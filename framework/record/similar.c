@@ -20,22 +20,24 @@ struct search {
 size_t leat_similar_distance(const char *wanted, const char *name)
 {
     enum { EDIT = LEAT_SIMILAR_EDIT };
-    size_t size = strnlen(name, LEAT_SIMILAR_SIZE - 1), row[LEAT_SIMILAR_SIZE];
+    size_t size = strnlen(name, LEAT_SIMILAR_SIZE - 1), rows[3][LEAT_SIMILAR_SIZE], i = 0;
     for (size_t j = 0; j <= size; j++) {
-        row[j] = j * EDIT;
+        rows[0][j] = j * EDIT;
     }
-    for (size_t i = 0; wanted[i] != 0 && i < LEAT_SIMILAR_SIZE; i++) {
-        size_t diagonal = row[0];
-        row[0] += EDIT;
+    for (; wanted[i] != 0 && i < LEAT_SIMILAR_SIZE; i++) {
+        size_t *older = rows[(i + 2) % 3], *above = rows[i % 3], *row = rows[(i + 1) % 3];
+        row[0] = above[0] + EDIT;
         for (size_t j = 0; j < size; j++) {
             bool alike = tolower((unsigned char)wanted[i]) == tolower((unsigned char)name[j]);
-            size_t change = diagonal + (alike ? wanted[i] != name[j] : EDIT);
-            size_t gap = (row[j] < row[j + 1] ? row[j] : row[j + 1]) + EDIT;
-            diagonal = row[j + 1];
+            bool swapped = i > 0 && j > 0 && wanted[i] == name[j - 1] && wanted[i - 1] == name[j];
+            size_t change = alike     ? above[j] + (wanted[i] != name[j])
+                            : swapped ? older[j - 1] + EDIT
+                                      : above[j] + EDIT;
+            size_t gap = (row[j] < above[j + 1] ? row[j] : above[j + 1]) + EDIT;
             row[j + 1] = change < gap ? change : gap;
         }
     }
-    return row[size];
+    return rows[i % 3][size];
 }
 
 static const char *last_name(const char *path)

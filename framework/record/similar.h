@@ -16,7 +16,8 @@ struct leat_similar {
 /** Looks through the fields of a scanned text, nested ones too. Returns true if one is more similar
  *  to `name` than the one that `similar` held, and then holds that. */
 bool leat_json_similar(leat_bytes text, const char *name, struct leat_similar *similar);
-/** Levenshtein's distance, in which an edit costs LEAT_SIMILAR_EDIT and a change of case 1. */
+/** The edit distance. To add, drop or change a letter or to swap two costs LEAT_SIMILAR_EDIT, and a
+ *  change of case 1. It compares at most LEAT_SIMILAR_SIZE bytes. */
 size_t leat_similar_distance(const char *wanted, const char *name);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "record/loopback.h"
 #include "serve/answers.h"
 
 #include <arpa/inet.h>
@@ -101,19 +102,6 @@ static enum MHD_Result send_answer(struct MHD_Connection *connection, struct ans
     return good;
 }
 
-/* A page of a foreign site may give its own name our address: DNS rebinding. */
-static bool is_local_name(const char *host)
-{
-    static const char *const names[] = {"localhost", "127.0.0.1", "[::1]"};
-    for (size_t i = 0; host != NULL && i < sizeof names / sizeof *names; i++) {
-        size_t size = strlen(names[i]);
-        if (strncasecmp(host, names[i], size) == 0 && (host[size] == 0 || host[size] == ':')) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Answers in its first call, as libmicrohttpd wants it: without a body that was not read. */
 static enum MHD_Result answer_request(void *opaque, struct MHD_Connection *connection,
                                       const char *path, const char *method, const char *version,
@@ -123,7 +111,8 @@ static enum MHD_Result answer_request(void *opaque, struct MHD_Connection *conne
     const struct http *http = opaque;
     struct answer answer = {0};
     const char *host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Host");
-    if (http->loopback && !is_local_name(host)) {
+    /* A page of a foreign site may give its own name our address: DNS rebinding. */
+    if (http->loopback && (host == NULL || !leat_is_loopback_server(host, strlen(host)))) {
         answer_text(&answer, 403, "This port is for this machine: ask for localhost.");
     } else if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
         answer_text(&answer, 405, "Only GET and HEAD.");

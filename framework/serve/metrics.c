@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Metrics: see answers.h. Each series is there from the start, with 0. */
-#include "base/text.h"
 #include "leat/version.h"
+#include "record/utf8.h"
 #include "serve/answers.h"
 
 #include <dirent.h>
@@ -163,7 +163,7 @@ static void print_name(struct buffer *out, const char *text)
     const uint8_t *at = (const uint8_t *)text;
     for (size_t left = strlen(text), size; left > 0; at += size, left -= size) {
         uint32_t point;
-        size = text_character_size(at, left, &point);
+        size = leat_utf8_decode(at, left, &point);
         if (size == 0) {
             buffer_append_text(out, "\xef\xbf\xbd");
             size = 1;

@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/text.h"
+#include "record/utf8.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -29,7 +29,7 @@ static void put_line(struct buffer *out, const char *text, size_t width)
     const uint8_t *at = (const uint8_t *)text;
     for (size_t left = strlen(text), size; left > 0 && width > 0; at += size, left -= size) {
         uint32_t point = 0;
-        size = text_character_size(at, left, &point);
+        size = leat_utf8_decode(at, left, &point);
         bool good = size > 0 && point >= 0x20 && (point < 0x7f || point >= 0xa0);
         buffer_append(out, good ? (const char *)at : "?", good ? size : 1);
         size = size == 0 ? 1 : size;

@@ -2,32 +2,11 @@
 #include "list_key.h"
 
 #include "leat/json.h"
+#include "record/json_escape.h"
 
 #include <string.h>
 
-/* Escapes only what JSON requires, in the shortest way. The result is never longer than any other
-   escaped form of the same text. */
-static char *write_escaped(char *to, const char *text, size_t size)
-{
-    static const char special[] = "\"\\\b\f\n\r\t";
-    static const char letters[] = "\"\\bfnrt";
-    for (size_t i = 0; i < size; i++) {
-        unsigned char byte = (unsigned char)text[i];
-        const char *found = memchr(special, byte, sizeof special - 1);
-        if (found != NULL) {
-            *to++ = '\\';
-            *to++ = letters[found - special];
-        } else if (byte < 0x20) {
-            to = mempcpy(to, "\\u00", 4);
-            *to++ = (char)('0' + byte / 16);
-            *to++ = "0123456789abcdef"[byte % 16];
-        } else {
-            *to++ = (char)byte;
-        }
-    }
-    return to;
-}
-
+/* The result is never longer than any other escaped form of the same text. */
 static char *write_item(leat_context *ctx, char *to, leat_bytes item)
 {
     const char *at = item.data;
@@ -46,7 +25,7 @@ static char *write_item(leat_context *ctx, char *to, leat_bytes item)
             at += *at == '\\' ? 2 : 1;
         }
         size_t size = leat_json_unescape((leat_bytes){string, (size_t)(at - string)}, plain);
-        to = write_escaped(to, plain, size);
+        to += leat_json_escape((leat_bytes){plain, size}, to);
         *to++ = *at++;
     }
     return to;

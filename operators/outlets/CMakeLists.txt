@@ -6,7 +6,7 @@ add_subdirectory(sqlite)
 add_library(outlets_network STATIC network.c)
 set_target_properties(outlets_network PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_include_directories(outlets_network PUBLIC "${PROJECT_SOURCE_DIR}/operators")
-target_link_libraries(outlets_network PRIVATE leat_flags)
+target_link_libraries(outlets_network PUBLIC leat::json PRIVATE leat_flags)
 # The client libraries allocate once per process and never free, so they must stay loaded.
 target_link_options(outlets_network INTERFACE -Wl,-z,nodelete)
 

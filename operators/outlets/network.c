@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/network.h"
 
-#include <arpa/inet.h>
+#include "record/loopback.h"
+
 #include <errno.h>
 #include <poll.h>
-#include <string.h>
 #include <time.h>
 
 int64_t network_now_ms(void)
@@ -28,12 +28,7 @@ short network_wait(int socket, short events, int64_t deadline_ms)
     return count > 0 ? wanted.revents : 0;
 }
 
-bool network_is_local(const char *host)
+bool network_is_local(const char *host, size_t size)
 {
-    /* A name such as 127.example.org may lead anywhere. */
-    struct in_addr address;
-    if (host[strspn(host, "0123456789.")] == 0 && inet_aton(host, &address) != 0) {
-        return ntohl(address.s_addr) >> 24 == 127;
-    }
-    return *host == 0 || *host == '/' || strcmp(host, "localhost") == 0 || strcmp(host, "::1") == 0;
+    return size == 0 || *host == '/' || leat_is_loopback(host, size);
 }

@@ -7,6 +7,7 @@
 #define LEAT_OUTLETS_NETWORK_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /** A monotonic clock. */
@@ -15,6 +16,6 @@ int64_t network_now_ms(void);
  * has passed. */
 short network_wait(int socket, short events, int64_t deadline_ms);
 /** Whether the host is this machine: loopback, "" or the path of a Unix socket. */
-bool network_is_local(const char *host);
+bool network_is_local(const char *host, size_t size);
 
 #endif

@@ -2,7 +2,7 @@
 #include "json_text.h"
 
 #include "database.h"
-#include "record/json_runs.h"
+#include "record/json_escape.h"
 #include "record/utf8.h"
 
 #include <math.h>
@@ -35,32 +35,13 @@ void json_text_add(struct json_text *text, const void *data, size_t size)
     }
 }
 
-static void add_escape(struct json_text *text, char byte)
-{
-    static const char bytes[] = "\"\\\b\f\n\r\t", codes[] = "\"\\bfnrt";
-    const char *known = byte == 0 ? NULL : strchr(bytes, byte);
-    char escape[8];
-    int size = known != NULL ? snprintf(escape, sizeof escape, "\\%c", codes[known - bytes])
-                             : snprintf(escape, sizeof escape, "\\u%04x", (unsigned)byte);
-    json_text_add(text, escape, (size_t)size);
-}
-
 void json_text_add_string(struct json_text *text, leat_bytes string)
 {
-    json_text_add(text, "\"", 1);
-    for (const char *at = string.data, *end = at + string.size; at < end;) {
-        const char *stop = json_plain_end(at, end);
-        while (stop < end && (*stop & 0x80) != 0) {
-            stop++;
-        }
-        if (stop == at) {
-            add_escape(text, *stop++);
-        } else {
-            json_text_add(text, at, (size_t)(stop - at));
-        }
-        at = stop;
+    if (reserve(text, leat_json_escape_room(string) + 2)) {
+        text->data[text->size++] = '"';
+        text->size += leat_json_escape(string, text->data + text->size);
+        text->data[text->size++] = '"';
     }
-    json_text_add(text, "\"", 1);
 }
 
 void json_text_add_field(struct json_text *text, const struct leat_json_pick *field)

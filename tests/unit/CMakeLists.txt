@@ -55,7 +55,7 @@ leat_add_test(command_line
 leat_add_test(describe
     SOURCES ${cli}/describe.c ${cli}/text.c ${cli}/command_line.c ${cli}/command_config.c
     LINK test_support leat_engine)
-leat_add_test(json_text SOURCES ${cli}/json_text.c LINK leat_json leat_base Jansson::Jansson)
+leat_add_test(json_text SOURCES ${cli}/json_text.c LINK leat_json leat_base)
 target_include_directories(test_json_text PRIVATE "${PROJECT_SOURCE_DIR}/framework")
 if(TARGET topology)
     leat_add_test(case_command LINK test_support leat_topology)

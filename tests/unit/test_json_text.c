@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/status.h"
+#include "base/text.h"
 #include "cli/json_text.h"
 
 #include <criterion/criterion.h>
@@ -35,6 +36,12 @@ Test(json_text, compares_by_value)
         {"[1,2]", "[2,1]"},
         {"{\"a\":1}", "{\"a\":1,\"b\":null}"},
         {"{\"a\":1,\"a\":1}", "{\"a\":1}"},
+        {"{\"a\":1,\"a\":1}", "{\"a\":1,\"b\":1}"},
+        {"[{\"a\":1,\"\\u0061\":1}]", "[{\"a\":1,\"a\":1}]"},
+        {"[1]", "[1,1]"},
+        {"[]", "{}"},
+        {"true", "false"},
+        {"1", "\"\\u00001e0\""},
         {"01", "1"},
         {"", ""},
         {"a", "a"},
@@ -51,7 +58,7 @@ Test(json_text, compares_by_value)
 Test(json_text, leaves_out_blanks_between_parts_only)
 {
     struct buffer text = {0};
-    json_text_compact(bytes_of("{ \"a \\\" b\" :\n[ 12.50 , \"\\\\\" ] }"), &text);
+    text_compact_json(&text, bytes_of("{ \"a \\\" b\" :\n[ 12.50 , \"\\\\\" ] }"));
     cr_assert_str_eq(buffer_text(&text), "{\"a \\\" b\":[12.50,\"\\\\\"]}");
     buffer_finish(&text);
 }

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "record/base64.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -140,23 +141,15 @@ static enum status run_command(char *const *command, struct buffer *text, struct
 /* The claims of a JWT are base64url between its first two dots (RFC 7519). Else NULL. */
 static json_t *read_claims(const char *token)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     const char *dot = strchr(token, '.');
     if (dot == NULL) {
         return NULL;
     }
     AUTO(buffer_finish) struct buffer decoded = {0};
-    unsigned bits = 0;
-    unsigned count = 0;
-    for (size_t i = 1, end = 1 + strspn(dot + 1, digits); i < end; i++) {
-        bits = (bits << 6U | (unsigned)(strchr(digits, dot[i]) - digits)) & 0xffffU;
-        count += 6;
-        if (count >= 8) {
-            count -= 8;
-            *buffer_extend(&decoded, 1) = (uint8_t)(bits >> count);
-        }
-    }
-    return json_loads(buffer_text(&decoded), 0, NULL);
+    leat_bytes text = {dot + 1, strcspn(dot + 1, ".")};
+    leat_bytes claims =
+        leat_base64_decode(text, LEAT_BASE64_URL, buffer_extend(&decoded, text.size + 1));
+    return claims.data == NULL ? NULL : json_loadb(claims.data, claims.size, 0, NULL);
 }
 
 static int64_t life_ms(const char *token, const json_t *answer)

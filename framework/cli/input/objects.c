@@ -5,7 +5,7 @@
  */
 #include "cli/input/objects.h"
 
-#include "cli/json_text.h"
+#include "base/text.h"
 #include "leat/json.h"
 #include "record/utf8.h"
 
@@ -181,7 +181,7 @@ enum status objects_next(struct objects *objects, struct window *window, struct 
         return refuse_object(window, wrong, at, error);
     }
     objects->compact.size = 0;
-    json_text_compact((struct bytes){window->text, extent->size}, &objects->compact);
+    text_compact_json(&objects->compact, (struct bytes){window->text, extent->size});
     *object = (struct parsed){{objects->compact.data, objects->compact.size}, window->line};
     window_take(window, extent->size, extent->lines);
     *extent = (struct extent){0};

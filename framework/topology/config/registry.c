@@ -1,23 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The rules of the section `registry`. See config/read.h. */
+#include "record/loopback.h"
 #include "topology/config/read.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
-
-static bool is_loopback(struct arena *arena, const char *authority)
-{
-    if (strncmp(authority, "[::1]", 5) == 0) {
-        return true;
-    }
-    const char *host = config_copy(arena, authority, strcspn(authority, ":/"));
-    struct in_addr address;
-    return strcasecmp(host, "localhost") == 0 ||
-           (inet_pton(AF_INET, host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127);
-}
 
 static enum status check_url(const struct config_reader *reader, const struct config_node *section,
                              struct config_registry *registry, struct error *error)
@@ -42,7 +31,7 @@ static enum status check_url(const struct config_reader *reader, const struct co
         size--;
     }
     registry->url = config_copy(reader->arena, url, size);
-    registry->loopback = is_loopback(reader->arena, authority);
+    registry->loopback = leat_is_loopback_server(authority, strcspn(authority, "/"));
     if (plain && !registry->loopback && (registry->password != NULL || registry->token != NULL)) {
         return config_node_error(reader, node, error,
                                  "expected https:// with a secret, found http://, which would "

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Config rules: defaults that depend on other keys, and the rules that join several. See
  * config/read.h. */
+#include "record/loopback.h"
 #include "topology/config/read.h"
 
 #include <ctype.h>
@@ -177,29 +178,7 @@ static const struct named_value *find_property(const struct config_properties *p
     return NULL;
 }
 
-/* One of "host", "host:port", "[::1]:port", each perhaps behind "PROTOCOL://". */
-static bool is_loopback(const char *server, size_t size)
-{
-    char host[256];
-    if (size >= sizeof host) {
-        return false;
-    }
-    memcpy(host, server, size);
-    host[size] = 0;
-    const char *scheme = strstr(host, "://");
-    char *at = scheme == NULL ? host : host + (scheme - host) + 3;
-    if (*at == '[') {
-        return strncmp(at, "[::1]", 5) == 0 && (at[5] == 0 || at[5] == ':');
-    }
-    if (strcmp(at, "::1") == 0) {
-        return true;
-    }
-    at[strcspn(at, ":")] = 0;
-    ensure(strlen(at) < sizeof host);
-    bool address = strncmp(at, "127.", 4) == 0 && strspn(at, "0123456789.") == strlen(at);
-    return address || strcasecmp(at, "localhost") == 0;
-}
-
+/* Each server may stand after "PROTOCOL://". */
 static bool all_loopback(const char *servers)
 {
     size_t count = 0;
@@ -213,7 +192,9 @@ static bool all_loopback(const char *servers)
         }
         if (trimmed > 0) {
             count++;
-            if (!is_loopback(at, trimmed)) {
+            const char *scheme = memmem(at, trimmed, "://", 3);
+            size_t skipped = scheme == NULL ? 0 : (size_t)(scheme + 3 - at);
+            if (!leat_is_loopback_server(at + skipped, trimmed - skipped)) {
                 return false;
             }
         }

@@ -6,6 +6,7 @@
 #include "template.h"
 
 #include "outlets/network.h"
+#include "record/loopback.h"
 
 #include <curl/curl.h>
 #include <inttypes.h>
@@ -330,7 +331,7 @@ static leat_status read_origin(leat_context *ctx, const char *url, bool *local, 
     if (code == CURLUE_OK && (code = curl_url_set(parts, CURLUPART_URL, origin, 0)) == CURLUE_OK) {
         code = curl_url_get(parts, CURLUPART_HOST, &host, 0);
     }
-    *local = code == CURLUE_OK && (network_is_local(host) || strcmp(host, "[::1]") == 0);
+    *local = code == CURLUE_OK && leat_is_loopback_server(host, strlen(host));
     *has_user = strchr(origin, '@') != NULL;
     curl_free(host);
     curl_url_cleanup(parts);

@@ -164,7 +164,7 @@ leat_status session_init(struct session *session, leat_context *ctx)
             return status;
         }
     }
-    return decided || network_is_local(session->host)
+    return decided || network_is_local(session->host, strlen(session->host))
                ? LEAT_OK
                : leat_fail(ctx, LEAT_ERR_FATAL,
                            "\"connection\" leads over a network, so it must say tls=verify or "

@@ -90,12 +90,10 @@ static const char *option(const PQconninfoOption *options, const char *name)
 /* Whether each host of a list is this machine. */
 static bool are_local(const char *hosts)
 {
-    char host[256];
     bool local = true;
     while (*hosts != 0 && local) {
         size_t size = strcspn(hosts, ",");
-        (void)snprintf(host, sizeof host, "%.*s", (int)size, hosts);
-        local = network_is_local(host);
+        local = network_is_local(hosts, size);
         hosts += size + (hosts[size] == ',');
     }
     return local;

@@ -259,7 +259,7 @@ static leat_status follow(struct outlet *outlet, leat_context *ctx, const char *
     if (colon == host && outlet->node->address.host != NULL) {
         (void)snprintf(wanted.host, sizeof wanted.host, "%s", outlet->node->address.host);
     }
-    if (!wanted.address.tls && !network_is_local(wanted.host)) {
+    if (!wanted.address.tls && !network_is_local(wanted.host, strlen(wanted.host))) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "the cluster has a node at %s, so \"connection\" must begin with "
                          "rediss://, which is TLS",

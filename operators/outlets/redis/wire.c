@@ -89,7 +89,7 @@ leat_status wire_address_read(struct wire_address *address, leat_context *ctx)
             "\"connection\" has the port \"%s\" and the database \"%s\"; both are numbers",
             address->port, address->database);
     }
-    return address->tls || network_is_local(address->host)
+    return address->tls || network_is_local(address->host, strlen(address->host))
                ? LEAT_OK
                : leat_fail(ctx, LEAT_ERR_FATAL,
                            "\"connection\" leads over a network, so it must begin with rediss://, "

@@ -2,6 +2,7 @@
 #include "outlets/sql/query.h"
 
 #include "record/json.h"
+#include "record/similar.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -26,16 +27,15 @@ enum { PART_COUNT = sizeof parts / sizeof *parts };
 
 /* ---- Reading the text ---- */
 
-/* The part that a name misspells, by its end or by the order of its letters; NULL if none. */
-static const char *nearest(const char *name, size_t size)
+/* The part that a name misspells by its case or by one edit; NULL if none. */
+static const char *nearest(const char *at, size_t size)
 {
+    char name[LEAT_SIMILAR_SIZE];
+    (void)snprintf(name, sizeof name, "%.*s", (int)size, at);
     for (size_t i = 0; i < PART_COUNT; i++) {
-        const char *part = parts[i].name;
-        size_t length = strlen(part);
-        if (size + 1 >= length && size <= length + 1 &&
-            (strncasecmp(part, name, length - 1) == 0 ||
-             (*part == *name && strspn(name, part) >= size))) {
-            return part;
+        if (strcasecmp(name, parts[i].name) == 0 ||
+            leat_similar_distance(name, parts[i].name) <= LEAT_SIMILAR_EDIT) {
+            return parts[i].name;
         }
     }
     return NULL;

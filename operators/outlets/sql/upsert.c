@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/upsert.h"
 
+#include "record/base64.h"
 #include "record/json.h"
 #include "record/utf8.h"
 
@@ -26,30 +27,15 @@ leat_status upsert_check(const struct upsert_table *table, leat_context *ctx)
 
 bool upsert_decode(leat_context *ctx, struct query_value *value)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    const char *text = value->bytes.data;
-    size_t size = value->bytes.size;
-    if (value->kind != QUERY_TEXT || size % 4 != 0) {
+    if (value->kind != QUERY_TEXT) {
         return false;
     }
-    for (int i = 0; i < 2 && size > 0 && text[size - 1] == '='; i++) {
-        size--;
+    leat_bytes bytes = leat_base64_decode(value->bytes, LEAT_BASE64_PADDED,
+                                          leat_scratch(ctx, value->bytes.size + 1));
+    if (bytes.data != NULL) {
+        *value = (struct query_value){.kind = QUERY_BYTES, .bytes = bytes};
     }
-    unsigned char *bytes = leat_scratch(ctx, size + 1);
-    size_t count = 0;
-    uint32_t bits = 0;
-    for (size_t i = 0; i < size; i++) {
-        const char *digit = memchr(digits, text[i], sizeof digits - 1);
-        if (digit == NULL) {
-            return false;
-        }
-        bits = (bits & 0xff) << 6 | (uint32_t)(digit - digits);
-        if (i % 4 != 0) {
-            bytes[count++] = (unsigned char)(bits >> (6 - 2 * (i % 4)));
-        }
-    }
-    *value = (struct query_value){.kind = QUERY_BYTES, .bytes = {bytes, count}};
-    return true;
+    return bytes.data != NULL;
 }
 
 /* Debezium sends each value of a JSON column as a string, also a number or a quoted text. */
