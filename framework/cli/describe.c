@@ -251,8 +251,8 @@ static void describe_format(const struct config_format *format, const char *name
     if (format->compiled == NULL) {
         return;
     }
-    json_t *object = json_pack("{s:s}", "type", config_format_name(options->type));
-    buffer_format(text, "    %-10s %s", name, config_format_name(options->type));
+    json_t *object = json_pack("{s:s}", "type", format_name(options->type));
+    buffer_format(text, "    %-10s %s", name, format_name(options->type));
     describe_format_key(object, "framing", options->bare ? "none" : NULL, text);
     describe_format_key(object, "schema", format->schema, text);
     describe_format_key(object, "message", options->message, text);

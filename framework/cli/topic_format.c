@@ -145,7 +145,7 @@ static enum status prepare(struct topic_format *format, const struct config_form
     }
     const leat_bytes text = {data.data, data.size};
     size_t at = 0;
-    if (format->sink == NULL && given->options.type == FORMAT_CSV &&
+    if (format->sink == NULL && format_has(given->options.type, TAKES_COLUMNS) &&
         (leat_json_root(text).kind != LEAT_JSON_OBJECT ||
          leat_json_scan(text, NULL, 0, &at) != NULL)) {
         *compiled = NULL; /* It is a row already. */

@@ -1,16 +1,41 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What format.c, decode.c and encode.c share. This header is private to codec/. */
+/* What format.c, decode.c, encode.c and the file of each format share. This header is private to codec/. */
 #ifndef LEAT_CODEC_CODEC_H
 #define LEAT_CODEC_CODEC_H
 
-#include "codec/columns.h"
 #include "codec/format.h"
+#include "codec/walk.h"
+#include "codec/wire.h"
 
 #include <stdatomic.h>
 
-enum { DROPPED_NAME_LIMIT = 100, CONNECT_CACHE_SIZE = 16 };
+enum { DROPPED_NAME_LIMIT = 100 };
+
+/** What a format does. Each function may be NULL, and those that take a walk append to its output. */
+struct format_kind {
+    const char *title; /* as in "cannot be decoded as Avro" */
+    unsigned traits;
+    enum schema_language language; /* with TAKES_SCHEMA */
+    const struct type *type;       /* It is set if all data has this type. */
+    /** Completes `type` and `frame`, when the format is made and when it gets a schema. */
+    enum status (*bind)(struct format *format, struct error *error);
+    /** Takes what follows the id in a frame, and returns the type that it names, or NULL. */
+    const struct type *(*take_type)(struct wire *frame, const struct type *root);
+    /** Writes the JSON of data without a frame. Without it the data is JSON already. */
+    bool (*decode)(struct codec *codec, const struct format *format, const struct type *type,
+                   leat_bytes data);
+    /** Writes a key or value, after the frame. Without it they stay as they are. */
+    bool (*encode)(struct walk *walk, const struct format *format, leat_bytes data);
+    /** For encode_by_type. */
+    bool (*encode_value)(struct walk *walk, const struct format *format,
+                         const leat_json_field *value);
+};
+
+#define FORMAT_DECLARATION(constant, name, kind) extern const struct format_kind kind;
+FORMAT_ROWS(FORMAT_DECLARATION)
 
 struct format {
+    const struct format_kind *kind;
     struct format_options options;
     struct schema *schema;
     const struct type *type; /* What is written, or read bare. NULL while no schema is known. */
@@ -18,27 +43,12 @@ struct format {
     atomic_ullong dropped[DROPPED_NAME_LIMIT]; /* The hashes of the names that were warned of. */
 };
 
-/** What a codec keeps for a format of lines. The C library locks a regex_t while it matches, so
- *  threads do not share one. */
-struct line_reader {
-    const struct format *format;
-    struct csv_rows *rows;
-    regex_t regex;
-    struct line_reader *next;
-};
-
 struct codec {
     struct walk walk;
     struct buffer key, value, headers; /* These hold the last record. */
     struct buffer previous;            /* It holds the result of a first step. */
     struct warnings *warnings;
-    struct line_reader *line_readers;
-    /* Each record of Connect carries its schema, and the last ones are kept compiled. */
-    struct connect_entry {
-        struct buffer text;
-        struct schema *schema;
-    } connect[CONNECT_CACHE_SIZE];
-    size_t connect_next;
+    struct codec_state *states;
     char operation; /* It is the `op` of the last change event, or 0. */
 };
 
@@ -56,9 +66,14 @@ void codec_edit_headers(struct codec *codec, struct formats formats, leat_record
 /** Says that the key or the value failed for the walk's reason. */
 enum status codec_error(const struct codec *codec, const struct format *format, bool key,
                         const char *verb, struct error *error);
-/** The size of one of Java's numbers, and its type. */
-size_t java_number(enum format_type format, const struct type **type);
+/** What the codec keeps for a format. It is all zero at first, and `finish` gets it at the end. */
+void *codec_state(struct codec *codec, const struct format *format, size_t size,
+                  void (*finish)(void *state));
 
+/** The `encode` of a format with `encode_value`. Data that is no JSON is taken as a string. */
+bool encode_by_type(struct walk *walk, const struct format *format, leat_bytes data);
+/** Fails the walk unless the data is JSON. */
+bool encode_open_json(struct walk *walk, leat_bytes data, leat_json_field *value);
 /** Replaces `*data` by its JSON. `header` holds the frame, unless it is NULL. */
 bool decode_part(struct codec *codec, const struct format *format, const struct schema *schema,
                  const leat_header *header, struct buffer *kept, leat_bytes *data);

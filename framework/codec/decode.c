@@ -1,13 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decodes the key and the value of a record: the frame, the format, and Debezium's envelope. */
 #include "codec/codec.h"
-#include "codec/wire.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 /* ---- Frames ---- */
+
+static bool is_framed(const struct format *format)
+{
+    return (format->kind->traits & FORMAT_FRAMED) != 0 && !format->options.bare;
+}
+
+static bool needs_schema(const struct format *format)
+{
+    return (format->kind->traits & TAKES_FRAMING) != 0;
+}
 
 struct schema_id_text schema_id_text(const struct schema_id *id)
 {
@@ -53,33 +62,12 @@ bool format_needs_schema(const struct format *format, const leat_record *record,
                          struct schema_id *id)
 {
     leat_bytes data = key ? record->key : record->value;
-    if (format == NULL || data.data == NULL || !format_is_framed(&format->options) ||
-        format->options.type == FORMAT_JSON_SCHEMA) {
+    if (format == NULL || data.data == NULL || !is_framed(format) || !needs_schema(format)) {
         return false;
     }
     const leat_header *header = find_id_header(record, key);
     struct wire frame = wire_of(header == NULL ? data : header->value);
     return take_id(&frame, header != NULL, id) == NULL;
-}
-
-/* Returns NULL if the indexes lead to no message. */
-static const struct type *take_message(struct wire *frame, const struct type *file)
-{
-    int64_t count = 0;
-    if (!wire_zigzag(frame, &count) || count < 0) {
-        return NULL;
-    }
-    const struct type *message = count == 0 ? file->first_child : file;
-    for (; count > 0 && message != NULL; count--) {
-        int64_t index = 0;
-        if (!wire_zigzag(frame, &index) || index < 0) {
-            return NULL;
-        }
-        for (message = message->first_child; index > 0 && message != NULL; index--) {
-            message = message->sibling;
-        }
-    }
-    return message;
 }
 
 /* Leaves the data without its frame, and gives the type that it was written with. */
@@ -91,20 +79,21 @@ static bool take_frame(struct walk *walk, const struct format *format, const str
     struct schema_id id;
     const char *wrong = take_id(&frame, header != NULL, &id);
     if (wrong != NULL) {
-        bool may_be_bare = header == NULL && format->options.type != FORMAT_JSON_SCHEMA;
+        bool may_be_bare = header == NULL && needs_schema(format);
         return walk_fail(walk, "%s; it begins with \"%s\"%s", wrong,
                          leat_utf8_excerpt(framed.data, framed.size).text,
                          may_be_bare ? "; bare data needs \"framing\": \"none\"" : "");
     }
-    if (format->options.type != FORMAT_JSON_SCHEMA) {
+    if (needs_schema(format)) {
         if (schema == NULL) {
             return walk_fail(walk, "the registry has no schema %s", schema_id_text(&id).text);
         }
-        if (schema->language != format_language(format->options.type)) {
+        if (schema->language != format->kind->language) {
             return walk_fail(walk, "its schema %s is of the type %s", schema_id_text(&id).text,
                              schema_language_name(schema->language));
         }
-        *type = schema->language == SCHEMA_AVRO ? schema->root : take_message(&frame, schema->root);
+        *type = format->kind->take_type == NULL ? schema->root
+                                                : format->kind->take_type(&frame, schema->root);
         if (*type == NULL) {
             return walk_fail(walk, "its message indexes name no message of schema %s",
                              schema_id_text(&id).text);
@@ -117,117 +106,6 @@ static bool take_frame(struct walk *walk, const struct format *format, const str
 }
 
 /* ---- Formats ---- */
-
-static bool decode_java_number(struct walk *walk, enum format_type format, leat_bytes data)
-{
-    const struct type *type = NULL;
-    size_t size = java_number(format, &type);
-    if (data.size != size) {
-        return walk_fail(walk, "expected %zu bytes, found %zu", size, data.size);
-    }
-    const uint8_t *bytes = data.data;
-    uint64_t bits = type->kind == TYPE_INTEGER && bytes[0] >= 0x80 ? UINT64_MAX : 0;
-    for (size_t i = 0; i < size; i++) {
-        bits = bits << 8 | bytes[i];
-    }
-    if (type->kind == TYPE_INTEGER) {
-        print_whole(walk, (int64_t)bits);
-    } else {
-        print_real(walk, type->kind, bits);
-    }
-    return true;
-}
-
-static const struct schema *connect_schema(struct codec *codec, leat_bytes text)
-{
-    for (size_t i = 0; i < CONNECT_CACHE_SIZE; i++) {
-        const struct connect_entry *entry = &codec->connect[i];
-        if (entry->text.size == text.size && memcmp(entry->text.data, text.data, text.size) == 0) {
-            return entry->schema;
-        }
-    }
-    struct schema *schema = NULL;
-    struct error error;
-    if (schema_compile(&(struct schema_source){SCHEMA_CONNECT, text}, &schema, &error) !=
-        STATUS_OK) {
-        (void)walk_fail(&codec->walk, "its \"schema\" does not compile: %s", error.text);
-        return NULL;
-    }
-    struct connect_entry *entry = &codec->connect[codec->connect_next++ % CONNECT_CACHE_SIZE];
-    schema_destroy(entry->schema);
-    entry->schema = schema;
-    entry->text.size = 0;
-    buffer_append(&entry->text, text.data, text.size);
-    return schema;
-}
-
-static bool decode_connect(struct codec *codec, const struct format *format, leat_bytes data)
-{
-    struct walk *walk = &codec->walk;
-    leat_json_field members[] = {{"schema"}, {"payload"}};
-    size_t at = 0;
-    const char *wrong = leat_json_scan(data, members, 2, &at);
-    if (wrong != NULL) {
-        return walk_fail(walk, "it is not JSON: %s at byte %zu", wrong, at);
-    }
-    if (text_is(data, "null")) { /* This is how tools print a tombstone. */
-        put_text(walk, "null");
-        return true;
-    }
-    if (members[1].kind == LEAT_JSON_ABSENT) {
-        return walk_fail(walk, "it has no \"payload\"; the type raw reads JSON without a schema");
-    }
-    if (members[0].kind == LEAT_JSON_ABSENT || members[0].kind == LEAT_JSON_NULL) {
-        json_compact(&walk->out, &members[1]);
-        return true;
-    }
-    if (members[0].kind != LEAT_JSON_OBJECT) {
-        return walk_expected(walk, "an object in \"schema\"", &members[0]);
-    }
-    const struct schema *schema = connect_schema(codec, members[0].text);
-    return schema != NULL && connect_decode(walk, schema->root, &members[1], format->options.named);
-}
-
-static bool decode_line(struct codec *codec, const struct format *format, leat_bytes line)
-{
-    struct line_reader *reader = codec->line_readers;
-    while (reader != NULL && reader->format != format) {
-        reader = reader->next;
-    }
-    bool csv = format->options.type == FORMAT_CSV;
-    if (reader == NULL) {
-        reader = memory_allocate(sizeof *reader);
-        *reader = (struct line_reader){format, .next = codec->line_readers};
-        codec->line_readers = reader;
-        ensure(csv || regex_compile(format->options.pattern, &reader->regex, NULL) == STATUS_OK);
-    }
-    return csv ? csv_decode(&codec->walk, format->type, format->options.separator, &reader->rows,
-                            line)
-               : regex_decode(&codec->walk, format->type, format->options.pattern, &reader->regex,
-                              line);
-}
-
-static bool decode_data(struct codec *codec, const struct format *format, const struct type *type,
-                        leat_bytes data)
-{
-    struct walk *walk = &codec->walk;
-    const struct format_options *options = &format->options;
-    switch (options->type) {
-    case FORMAT_AVRO:
-        return type->kind == TYPE_BYTES && !options->bare
-                   ? print_binary(walk, type, data)
-                   : avro_decode(walk, type, data, options->named);
-    case FORMAT_PROTOBUF:
-        return protobuf_decode(walk, type, data, options->named);
-    case FORMAT_CONNECT_JSON:
-        return decode_connect(codec, format, data);
-    case FORMAT_CSV:
-    case FORMAT_REGEX:
-        return decode_line(codec, format, data);
-    default:
-        return decode_java_number(walk, options->type, data);
-    }
-}
 
 /* A whole string becomes its text, and a whole null becomes a null. */
 static leat_bytes keep_whole(struct codec *codec, struct buffer *kept)
@@ -247,11 +125,11 @@ bool decode_part(struct codec *codec, const struct format *format, const struct 
     const struct format_options *options = &format->options;
     const struct type *type = format->type;
     if (!codec_begin(codec, *data) ||
-        (format_is_framed(options) && !take_frame(walk, format, schema, header, data, &type))) {
+        (is_framed(format) && !take_frame(walk, format, schema, header, data, &type))) {
         return false;
     }
-    if (options->type != FORMAT_RAW && options->type != FORMAT_JSON_SCHEMA) {
-        if (!decode_data(codec, format, type, *data) || !walk_fits(walk)) {
+    if (format->kind->decode != NULL) {
+        if (!format->kind->decode(codec, format, type, *data) || !walk_fits(walk)) {
             return false;
         }
         *data = keep_whole(codec, options->unwrap ? &codec->previous : kept);

@@ -29,21 +29,22 @@ static bool is_new_name(struct format *format, leat_bytes name)
 static void warn_of_dropped(const struct codec *codec, struct format *format, const char *node,
                             bool key)
 {
-    bool message = format->options.type == FORMAT_PROTOBUF; /* It may be the wrong one. */
     const leat_json_field *names = (const void *)codec->walk.dropped.data;
     for (size_t i = 0; i < codec->walk.dropped.size / sizeof *names; i++) {
         if (!is_new_name(format, names[i].text)) {
             continue;
         }
         struct leat_excerpt name = leat_utf8_excerpt(names[i].text.data, names[i].text.size);
+        /* The message may be the wrong one. */
+        bool message = format_has(format->options.type, TAKES_MESSAGE);
         char id[sizeof name + 16];
         char text[sizeof name + 200];
         (void)snprintf(id, sizeof id, "dropped:%s", name.text);
-        (void)snprintf(text, sizeof text,
-                       "the field \"%s\" is dropped, because the %s's %s it%s%.100s", name.text,
-                       key ? "key" : "value",
-                       format->options.type == FORMAT_CSV ? "columns lack" : "schema lacks",
-                       message ? "; the message is " : "", message ? format->type->name : "");
+        (void)snprintf(
+            text, sizeof text, "the field \"%s\" is dropped, because the %s's %s it%s%.100s",
+            name.text, key ? "key" : "value",
+            format_has(format->options.type, TAKES_COLUMNS) ? "columns lack" : "schema lacks",
+            message ? "; the message is " : "", message ? format->type->name : "");
         if (codec->warnings != NULL) {
             warnings_once(codec->warnings, node, id, "%s", text);
         } else {
@@ -54,57 +55,12 @@ static void warn_of_dropped(const struct codec *codec, struct format *format, co
 
 /* ---- Formats ---- */
 
-static bool encode_java_number(struct walk *walk, enum format_type format,
-                               const leat_json_field *value)
+bool encode_open_json(struct walk *walk, leat_bytes data, leat_json_field *value)
 {
-    const struct type *type = NULL;
-    size_t size = java_number(format, &type);
-    int64_t number = 0;
-    uint64_t bits = 0;
-    if (!(type->kind == TYPE_INTEGER ? parse_integer(walk, type, value, &number)
-                                     : parse_real(walk, type->kind, value, &bits))) {
-        return false;
-    }
-    for (bits |= (uint64_t)number; size-- > 0;) {
-        put_byte(walk, (uint8_t)(bits >> 8 * size));
-    }
-    return true;
-}
-
-static bool encode_connect(struct walk *walk, const struct format *format,
-                           const leat_json_field *value)
-{
-    put_text(walk, "{\"schema\":");
-    put_bytes(walk, format->schema->text.data, format->schema->text.size);
-    put_text(walk, ",\"payload\":");
-    bool good = connect_encode(walk, format->type, value);
-    put_byte(walk, '}');
-    return good;
-}
-
-static bool encode_value(struct walk *walk, const struct format *format,
-                         const leat_json_field *value)
-{
-    leat_bytes bytes = {0};
-    bool good = false;
-    put_bytes(walk, format->frame.data, format->frame.size);
-    switch (format->options.type) {
-    case FORMAT_AVRO:
-        if (format->type->kind != TYPE_BYTES || format->options.bare) {
-            return avro_encode(walk, format->type, value);
-        }
-        good = parse_binary(walk, format->type, value, &bytes);
-        put_bytes(walk, bytes.data, bytes.size);
-        return good;
-    case FORMAT_PROTOBUF:
-        return protobuf_encode(walk, format->type, value);
-    case FORMAT_CONNECT_JSON:
-        return encode_connect(walk, format, value);
-    case FORMAT_CSV:
-        return csv_encode(walk, format->type, format->options.separator, value);
-    default:
-        return encode_java_number(walk, format->options.type, value);
-    }
+    size_t at = 0;
+    const char *wrong = leat_json_open(data, value, &at);
+    return wrong == NULL || walk_fail(walk, "it is not JSON: %s at byte %zu; it begins with \"%s\"",
+                                      wrong, at, leat_utf8_excerpt(data.data, data.size).text);
 }
 
 static bool encode_text(struct walk *walk, const struct format *format, leat_bytes text)
@@ -114,80 +70,51 @@ static bool encode_text(struct walk *walk, const struct format *format, leat_byt
         return walk_fail(walk, "it is not UTF-8 at \"%s\"",
                          leat_utf8_excerpt((const char *)text.data + good, text.size - good).text);
     }
-    return encode_value(walk, format, &(leat_json_field){.kind = LEAT_JSON_STRING, .text = text});
+    return format->kind->encode_value(walk, format,
+                                      &(leat_json_field){.kind = LEAT_JSON_STRING, .text = text});
 }
 
-static bool encode_data(struct walk *walk, const struct format *format, leat_bytes data)
+bool encode_by_type(struct walk *walk, const struct format *format, leat_bytes data)
 {
     const struct type *type = format->type;
-    if (type != NULL && type_reads_as_string(type)) {
+    if (type_reads_as_string(type)) {
         return encode_text(walk, format, data);
     }
     leat_json_field value;
     size_t at = 0;
-    const char *wrong = leat_json_open(data, &value, &at);
-    bool needs_json = format->options.type == FORMAT_JSON_SCHEMA ||
-                      (type != NULL && type->kind == TYPE_RECORD && type->logical == LOGICAL_NONE);
-    if (wrong != NULL && needs_json) {
-        return walk_fail(walk, "it is not JSON: %s at byte %zu; it begins with \"%s\"", wrong, at,
-                         leat_utf8_excerpt(data.data, data.size).text);
+    if (type->kind == TYPE_RECORD && type->logical == LOGICAL_NONE) {
+        return encode_open_json(walk, data, &value) &&
+               format->kind->encode_value(walk, format, &value);
     }
-    if (wrong != NULL) {
+    if (leat_json_open(data, &value, &at) != NULL) {
         return encode_text(walk, format, data);
     }
-    if (format->options.type == FORMAT_JSON_SCHEMA) {
-        put_bytes(walk, format->frame.data, format->frame.size);
-        put_bytes(walk, data.data, data.size);
-        return true;
-    }
-    if (encode_value(walk, format, &value)) {
+    if (format->kind->encode_value(walk, format, &value)) {
         return true;
     }
     /* The text "true" may have come from the string of a union that has no boolean. An object
        that does not fit is not taken for text, as that would hide the mistake. */
-    if (type == NULL || type->kind != TYPE_UNION || walk->exceeded ||
-        value.kind == LEAT_JSON_OBJECT || value.kind == LEAT_JSON_ARRAY) {
+    if (type->kind != TYPE_UNION || walk->exceeded || value.kind == LEAT_JSON_OBJECT ||
+        value.kind == LEAT_JSON_ARRAY) {
         return false;
     }
     walk_begin(walk, data.size);
+    put_bytes(walk, format->frame.data, format->frame.size);
     walk->trials++; /* The first reason stays. */
     return encode_text(walk, format, data);
 }
 
 /* `produce` writes to the topics of sources, whose formats may only be able to read. */
-static bool is_written_as_is(const struct format *format, leat_bytes data)
-{
-    enum format_type type = format->options.type;
-    return type == FORMAT_RAW || type == FORMAT_REGEX || data.data == NULL;
-}
-
-static bool wrap_without_schema(struct walk *walk, leat_bytes data)
-{
-    leat_json_field members[] = {{"schema"}, {"payload"}};
-    size_t at = 0;
-    bool json = leat_json_scan(data, members, 2, &at) == NULL;
-    if (json && members[0].kind != LEAT_JSON_ABSENT && members[1].kind != LEAT_JSON_ABSENT) {
-        put_bytes(walk, data.data, data.size);
-        return true;
-    }
-    put_text(walk, "{\"schema\":null,\"payload\":");
-    put_bytes(walk, data.data, json ? data.size : 0);
-    bool good = json || print_string(walk, data);
-    put_byte(walk, '}');
-    return good;
-}
-
 static enum status encode_part(struct codec *codec, struct format *format, const char *node,
                                bool key, leat_bytes *data, struct error *error)
 {
-    if (format == NULL || is_written_as_is(format, *data)) {
+    if (format == NULL || format->kind->encode == NULL || data->data == NULL) {
         return STATUS_OK;
     }
     struct walk *walk = &codec->walk;
-    bool schemaless = format->options.type == FORMAT_CONNECT_JSON && format->schema == NULL;
-    if (!codec_begin(codec, *data) ||
-        !(schemaless ? wrap_without_schema(walk, *data) : encode_data(walk, format, *data)) ||
-        !walk_fits(walk)) {
+    bool begun = codec_begin(codec, *data);
+    put_bytes(walk, format->frame.data, format->frame.size);
+    if (!begun || !format->kind->encode(walk, format, *data) || !walk_fits(walk)) {
         return codec_error(codec, format, key, "encoded", error);
     }
     warn_of_dropped(codec, format, node, key);
@@ -213,9 +140,8 @@ enum status codec_encode(struct codec *codec, struct formats formats, const char
 
 static struct format *if_offline(struct format *format)
 {
-    enum format_type type = format == NULL ? FORMAT_RAW : format->options.type;
-    return (type == FORMAT_AVRO || type == FORMAT_PROTOBUF) && format->schema == NULL ? NULL
-                                                                                      : format;
+    bool needs_schema = format != NULL && format_has(format->options.type, TAKES_FRAMING);
+    return needs_schema && format->schema == NULL ? NULL : format;
 }
 
 enum status codec_round_trip(struct codec *codec, struct formats formats, const char *node,

@@ -1,121 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Makes formats and codecs. See format.h. */
 #include "codec/codec.h"
-#include "codec/protobuf.h"
 
 #include <stdlib.h>
 
-enum schema_language format_language(enum format_type type)
+#define FORMAT_ROW(constant, name, kind) [constant] = {name, &(kind)},
+static const struct {
+    const char *name;
+    const struct format_kind *kind;
+} rows[] = {FORMAT_ROWS(FORMAT_ROW)};
+
+bool format_has(enum format_type type, enum format_trait trait)
 {
-    return type == FORMAT_AVRO           ? SCHEMA_AVRO
-           : type == FORMAT_PROTOBUF     ? SCHEMA_PROTOBUF
-           : type == FORMAT_CONNECT_JSON ? SCHEMA_CONNECT
-                                         : SCHEMA_JSON;
+    return (rows[type].kind->traits & trait) != 0;
 }
 
-size_t java_number(enum format_type format, const struct type **type)
+const char *format_name(enum format_type type)
 {
-    static const struct type types[] = {{TYPE_INTEGER, .bits = 16},
-                                        {TYPE_INTEGER, .bits = 32},
-                                        {TYPE_INTEGER, .bits = 64},
-                                        {TYPE_FLOAT, .bits = 32},
-                                        {TYPE_DOUBLE, .bits = 64}};
-    ensure(format >= FORMAT_SHORT && format <= FORMAT_DOUBLE);
-    *type = &types[format - FORMAT_SHORT];
-    return (size_t)(*type)->bits / 8;
+    return rows[type].name;
+}
+
+enum schema_language format_language(enum format_type type)
+{
+    return format_has(type, TAKES_SCHEMA) ? rows[type].kind->language : SCHEMA_JSON;
 }
 
 /* ---- Formats ---- */
-
-static enum status make_columns(struct format *format, struct error *error)
-{
-    const struct format_options *options = &format->options;
-    if (options->type == FORMAT_REGEX) {
-        regex_t regex;
-        if (regex_compile(options->pattern, &regex, error) != STATUS_OK) {
-            return error_prefix(error, "expected a POSIX extended expression in \"pattern\"");
-        }
-        size_t groups = regex.re_nsub;
-        regfree(&regex);
-        if (groups != options->column_count) {
-            return schema_error(error,
-                                "expected a name in \"columns\" for each of the %zu groups of "
-                                "\"pattern\", found %zu; the name \"\" leaves a group out",
-                                groups, options->column_count);
-        }
-    }
-    format->schema = schema_create(SCHEMA_JSON);
-    struct type *type = type_create(format->schema, TYPE_RECORD);
-    type->name = "\"columns\"";
-    format->type = type;
-    struct buffer fields = {0};
-    for (size_t i = 0; i < options->column_count; i++) {
-        struct type_field field = {text_of(options->columns[i]), .number = (int32_t)i + 1};
-        if (field.name.size > 0 || options->type == FORMAT_CSV) {
-            buffer_append(&fields, &field, sizeof field);
-        }
-    }
-    enum status status = type_set_fields(format->schema, type, &fields, error);
-    buffer_finish(&fields);
-    return status == STATUS_OK ? status : error_prefix(error, "expected distinct names");
-}
-
-static void append_zigzag(struct buffer *out, int64_t number)
-{
-    uint8_t bytes[10];
-    buffer_append(out, bytes, write_varint(bytes, to_zigzag(number)));
-}
-
-static void append_indexes(struct buffer *out, const struct type *message, int64_t count)
-{
-    if (message->parent == NULL) {
-        append_zigzag(out, count);
-        return;
-    }
-    append_indexes(out, message->parent, count + 1);
-    int64_t index = 0;
-    for (const struct type *other = message->parent->first_child; other != message;
-         other = other->sibling) {
-        index++;
-    }
-    append_zigzag(out, index);
-}
-
-/* The message that `name` means if it lacks the package, or else the first. */
-static const struct type *suggest_message(const struct type *file, const char *name)
-{
-    for (const struct type *message = file->first_child; name != NULL && message != NULL;
-         message = message->sibling) {
-        const char *dot = strrchr(message->name, '.');
-        if (dot != NULL && strcmp(dot + 1, name) == 0) {
-            return message;
-        }
-    }
-    return file->first_child;
-}
-
-static enum status find_message(struct format *format, struct error *error)
-{
-    const struct type *file = format->schema->root;
-    const char *name = format->options.message;
-    if (file->first_child == NULL) {
-        return schema_error(error, "expected a schema with a message, found none in it");
-    }
-    format->type = name == NULL ? file->first_child
-                                : schema_find(format->schema, text_of(name + (*name == '.')));
-    const struct type *top = format->type;
-    while (top != NULL && top->parent != NULL) {
-        top = top->parent;
-    }
-    if (top == file && format->type->kind == TYPE_RECORD) {
-        return STATUS_OK;
-    }
-    format->type = NULL;
-    return schema_error(error,
-                        "expected in \"message\" the full name of a message of the schema, such "
-                        "as \"%.100s\", found \"%.100s\"",
-                        suggest_message(file, name)->name, name);
-}
 
 enum status format_bind(struct format *format, int32_t id, struct schema *schema,
                         struct error *error)
@@ -125,23 +35,13 @@ enum status format_bind(struct format *format, int32_t id, struct schema *schema
         format->schema = schema;
         format->type = schema->root;
     }
-    bool protobuf = format->options.type == FORMAT_PROTOBUF && format->schema != NULL;
-    if (protobuf && find_message(format, error) != STATUS_OK) {
-        return STATUS_BAD_CONFIG;
+    if (format_is_framed(&format->options)) {
+        format->frame.size = 0;
+        uint8_t *frame = buffer_extend(&format->frame, 5);
+        frame[0] = 0;
+        put_u32(frame + 1, (uint32_t)id);
     }
-    if (!format_is_framed(&format->options)) {
-        return STATUS_OK;
-    }
-    format->frame.size = 0;
-    uint8_t *frame = buffer_extend(&format->frame, 5);
-    frame[0] = 0;
-    put_u32(frame + 1, (uint32_t)id);
-    if (protobuf && format->type == format->schema->root->first_child) {
-        append_zigzag(&format->frame, 0);
-    } else if (protobuf) {
-        append_indexes(&format->frame, format->type, 0);
-    }
-    return STATUS_OK;
+    return format->kind->bind == NULL ? STATUS_OK : format->kind->bind(format, error);
 }
 
 enum status format_create(const struct format_options *options, struct schema *schema,
@@ -149,10 +49,9 @@ enum status format_create(const struct format_options *options, struct schema *s
 {
     struct format *format = memory_allocate(sizeof *format);
     format->options = *options;
-    bool lines = options->type == FORMAT_CSV || options->type == FORMAT_REGEX;
-    ensure(!lines || schema == NULL);
-    enum status status =
-        lines ? make_columns(format, error) : format_bind(format, 0, schema, error);
+    format->kind = rows[options->type].kind;
+    format->type = format->kind->type;
+    enum status status = format_bind(format, 0, schema, error);
     if (status != STATUS_OK) {
         format_destroy(format);
         return status;
@@ -177,6 +76,28 @@ enum format_type format_type(const struct format *format)
 
 /* ---- Codecs ---- */
 
+struct codec_state {
+    struct codec_state *next;
+    const struct format *format;
+    void (*finish)(void *state);
+    max_align_t state[];
+};
+
+void *codec_state(struct codec *codec, const struct format *format, size_t size,
+                  void (*finish)(void *state))
+{
+    struct codec_state *entry = codec->states;
+    while (entry != NULL && (entry->format != format || entry->finish != finish)) {
+        entry = entry->next;
+    }
+    if (entry == NULL) {
+        entry = memory_allocate(sizeof *entry + size);
+        *entry = (struct codec_state){codec->states, format, finish};
+        codec->states = entry;
+    }
+    return entry->state;
+}
+
 struct codec *codec_create(struct warnings *warnings)
 {
     struct codec *codec = memory_allocate(sizeof *codec);
@@ -189,16 +110,11 @@ void codec_destroy(struct codec *codec)
     if (codec == NULL) {
         return;
     }
-    while (codec->line_readers != NULL) {
-        struct line_reader *reader = codec->line_readers;
-        codec->line_readers = reader->next;
-        csv_rows_destroy(reader->rows);
-        regfree(&reader->regex);
-        free(reader);
-    }
-    for (size_t i = 0; i < CONNECT_CACHE_SIZE; i++) {
-        buffer_finish(&codec->connect[i].text);
-        schema_destroy(codec->connect[i].schema);
+    while (codec->states != NULL) {
+        struct codec_state *entry = codec->states;
+        codec->states = entry->next;
+        entry->finish(entry->state);
+        free(entry);
     }
     walk_finish(&codec->walk);
     buffer_finish(&codec->key);
@@ -253,10 +169,7 @@ void codec_edit_headers(struct codec *codec, struct formats formats, leat_record
 enum status codec_error(const struct codec *codec, const struct format *format, bool key,
                         const char *verb, struct error *error)
 {
-    static const char *const names[] = {"JSON",         "Avro",   "Protobuf", "JSON Schema",
-                                        "Connect JSON", "CSV",    "a line",   "a short",
-                                        "an int",       "a long", "a float",  "a double"};
     (void)walk_error(&codec->walk, error);
     return error_prefix(error, "the %s cannot be %s as %s", key ? "key" : "value", verb,
-                        names[format->options.type]);
+                        format->kind->title);
 }

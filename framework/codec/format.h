@@ -11,20 +11,42 @@
 #include "base/warnings.h"
 #include "codec/schema.h"
 
-enum format_type {
-    FORMAT_RAW,
-    FORMAT_AVRO,
-    FORMAT_PROTOBUF,
-    FORMAT_JSON_SCHEMA,
-    FORMAT_CONNECT_JSON,
-    FORMAT_CSV,
-    FORMAT_REGEX,
-    FORMAT_SHORT, /* This and all below are Java's numbers. */
-    FORMAT_INT,
-    FORMAT_LONG,
-    FORMAT_FLOAT,
-    FORMAT_DOUBLE
+/** The table of formats. A row has the name in topology files, and the `struct format_kind` (codec.h)
+ *  that the format's file defines. Messages list the formats in this order. */
+#define FORMAT_ROWS(ROW)                                                                           \
+    ROW(FORMAT_RAW, "raw", format_raw)                                                             \
+    ROW(FORMAT_AVRO, "avro", format_avro)                                                          \
+    ROW(FORMAT_PROTOBUF, "protobuf", format_protobuf)                                              \
+    ROW(FORMAT_JSON_SCHEMA, "json_schema", format_json_schema)                                     \
+    ROW(FORMAT_CONNECT_JSON, "connect_json", format_connect_json)                                  \
+    ROW(FORMAT_CSV, "csv", format_csv)                                                             \
+    ROW(FORMAT_REGEX, "regex", format_regex)                                                       \
+    ROW(FORMAT_SHORT, "short", format_short)                                                       \
+    ROW(FORMAT_INT, "int", format_int)                                                             \
+    ROW(FORMAT_LONG, "long", format_long)                                                          \
+    ROW(FORMAT_FLOAT, "float", format_float)                                                       \
+    ROW(FORMAT_DOUBLE, "double", format_double)
+
+#define FORMAT_CONSTANT(constant, name, kind) constant,
+enum format_type { FORMAT_ROWS(FORMAT_CONSTANT) FORMAT_TYPES };
+
+/** All that the rest of the program knows of a format. TAKES_X says that it has the key `x`. */
+enum format_trait {
+    TAKES_FRAMING = 1 << 0, /* Its data cannot be read without the writer's schema. */
+    TAKES_SCHEMA = 1 << 1,
+    TAKES_MESSAGE = 1 << 2,
+    TAKES_NAMED = 1 << 3,
+    TAKES_UNWRAP = 1 << 4,
+    TAKES_COLUMNS = 1 << 5,
+    TAKES_SEPARATOR = 1 << 6,
+    TAKES_PATTERN = 1 << 7,
+    FORMAT_FRAMED = 1 << 8, /* A schema id stands before the data, unless that is bare. */
+    FORMAT_SOURCE_ONLY = 1 << 9,
+    FORMAT_CANONICAL = 1 << 10 /* Equal values have equal bytes. */
 };
+
+bool format_has(enum format_type type, enum format_trait trait);
+const char *format_name(enum format_type type);
 
 /** The strings must outlive the format. */
 struct format_options {
@@ -40,8 +62,7 @@ struct format_options {
 
 static inline bool format_is_framed(const struct format_options *options)
 {
-    return options->type == FORMAT_JSON_SCHEMA ||
-           (!options->bare && (options->type == FORMAT_AVRO || options->type == FORMAT_PROTOBUF));
+    return !options->bare && format_has(options->type, FORMAT_FRAMED);
 }
 
 /** The language of the type's schemas, if it has any. */

@@ -28,9 +28,6 @@ static inline struct formats config_compiled(const struct config_formats *format
     return (struct formats){formats->key.compiled, formats->value.compiled};
 }
 
-/** Returns the type as a topology file names it. */
-const char *config_format_name(enum format_type type);
-
 struct config_registry {
     const char *url; /* It has no slash at its end. NULL means that there is no registry. */
     bool loopback;

@@ -28,8 +28,8 @@ static enum status refuse(const struct graph *graph, uint32_t node, const struct
         "expected equal keys to lie in equal partitions of the topics that feed the state of "
         "\"%.60s\", found the key_format %s in %.80s and %s in %.80s%s; put a repartition after "
         "source \"%.60s\"",
-        graph->nodes[node].name, config_format_name(key_format(graph, topic)), topic->name,
-        config_format_name(key_format(graph, other)), other->name,
+        graph->nodes[node].name, format_name(key_format(graph, topic)), topic->name,
+        format_name(key_format(graph, other)), other->name,
         key_format(graph, topic) == key_format(graph, other) ? ", whose bytes may differ" : "",
         source->name);
 }
@@ -48,7 +48,7 @@ static enum status check_node(const struct graph *graph, uint32_t node, struct e
             continue;
         }
         enum format_type type = key_format(graph, topic);
-        if (type != FORMAT_RAW && type < FORMAT_SHORT) {
+        if (!format_has(type, FORMAT_CANONICAL)) {
             return refuse(graph, node, topic, first, error);
         }
         if (type != key_format(graph, first)) {

@@ -49,7 +49,8 @@ static inline void fuzz_format(const struct format_options *options, leat_bytes 
     }
     struct warnings *warnings = warnings_create();
     struct codec *codec = codec_create(warnings);
-    bool writes = schema != NULL || options->type == FORMAT_CSV || options->type >= FORMAT_SHORT;
+    bool is_number = options->type != FORMAT_RAW && format_has(options->type, FORMAT_CANONICAL);
+    bool writes = schema != NULL || options->type == FORMAT_CSV || is_number;
     leat_record record = {.value = data};
     if (codec_decode(codec, formats, (struct writer_schemas){schema, schema}, &record, &error) ==
             STATUS_OK &&
@@ -58,7 +59,7 @@ static inline void fuzz_format(const struct format_options *options, leat_bytes 
         ensure(leat_utf8_prefix(record.value.data, record.value.size) == record.value.size);
         /* Only a whole string may be no JSON, and a message or a line is never one. */
         ensure(options->type == FORMAT_AVRO || options->type == FORMAT_CONNECT_JSON ||
-               options->type >= FORMAT_FLOAT ||
+               options->type == FORMAT_FLOAT || options->type == FORMAT_DOUBLE ||
                leat_json_scan(record.value, NULL, 0, &at) == NULL ||
                (schema_text.data != NULL &&
                 memmem(schema_text.data, schema_text.size, "google", 6) != NULL));

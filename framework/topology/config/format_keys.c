@@ -10,26 +10,10 @@
     .offset = offsetof(struct config, registry.member),                                            \
     .width = sizeof(((struct config *)NULL)->registry.member)
 
-static const struct config_choice types[] = {{"raw", FORMAT_RAW},
-                                             {"avro", FORMAT_AVRO},
-                                             {"protobuf", FORMAT_PROTOBUF},
-                                             {"json_schema", FORMAT_JSON_SCHEMA},
-                                             {"connect_json", FORMAT_CONNECT_JSON},
-                                             {"csv", FORMAT_CSV},
-                                             {"regex", FORMAT_REGEX},
-                                             {"short", FORMAT_SHORT},
-                                             {"int", FORMAT_INT},
-                                             {"long", FORMAT_LONG},
-                                             {"float", FORMAT_FLOAT},
-                                             {"double", FORMAT_DOUBLE},
-                                             {0}};
+#define FORMAT_CHOICE(constant, name, kind) {name, constant},
+static const struct config_choice types[] = {FORMAT_ROWS(FORMAT_CHOICE){0}};
 static const struct config_choice framings[] = {{"registry", false}, {"none", true}, {0}};
 static const struct config_choice envelopes[] = {{"none", false}, {"debezium", true}, {0}};
-
-const char *config_format_name(enum format_type type)
-{
-    return types[type].name;
-}
 
 const struct config_key config_format_keys[] = {
     {.name = "type",

@@ -19,41 +19,50 @@ struct site {
 
 /* ---- Keys ---- */
 
-static bool is_binary(enum format_type type)
+/* Returns NULL if the format has the trait, and else names those that have it. */
+static const char *only_with(const struct site *site, enum format_trait trait)
 {
-    return type == FORMAT_AVRO || type == FORMAT_PROTOBUF;
+    const char *text = "only with", *last = NULL, *gap = " ";
+    if (format_has(site->format->options.type, trait)) {
+        return NULL;
+    }
+    for (enum format_type type = 0; type != FORMAT_TYPES; type++) {
+        if (format_has(type, trait) && last != NULL) {
+            text = config_format(site->reader->arena, "%s%s%s", text, gap, last);
+            gap = ", ";
+        }
+        last = format_has(type, trait) ? format_name(type) : last;
+    }
+    return config_format(site->reader->arena, "%s%s%s", text, *gap == ',' ? " or " : " ", last);
 }
 
 /* Returns NULL if the key applies, and else where it would. */
-static const char *misplaced_on_source(const struct config_format *format, const char *key)
+static const char *misplaced_on_source(const struct site *site, const char *key)
 {
-    enum format_type type = format->options.type;
+    const struct config_format *format = site->format;
     if (strcmp(key, "schema") == 0 || strcmp(key, "message") == 0) {
         return format->options.bare ? NULL : "on a source only with \"framing\": \"none\"";
     }
     if (strcmp(key, "named") == 0) {
-        return is_binary(type) || type == FORMAT_CONNECT_JSON
-                   ? NULL
-                   : "only with avro, protobuf or connect_json";
+        return only_with(site, TAKES_NAMED);
     }
     if (strcmp(key, "unwrap") == 0) {
-        return format->is_key                ? "only in \"format\""
-               : type <= FORMAT_CONNECT_JSON ? NULL
-                                             : "only with a format of JSON, Avro or Protobuf";
+        return format->is_key ? "only in \"format\""
+               : format_has(format->options.type, TAKES_UNWRAP)
+                   ? NULL
+                   : "only with a format of JSON, Avro or Protobuf";
     }
     return "only on a sink";
 }
 
-static const char *misplaced_on_sink(const struct config_format *format, const char *key)
+static const char *misplaced_on_sink(const struct site *site, const char *key)
 {
-    enum format_type type = format->options.type;
+    const struct config_format *format = site->format;
     if (strcmp(key, "named") == 0 || strcmp(key, "unwrap") == 0) {
         return "only on a source";
     }
     if (strcmp(key, "schema") == 0 || strcmp(key, "message") == 0) {
-        return type >= FORMAT_AVRO && type <= FORMAT_CONNECT_JSON
-                   ? NULL
-                   : "only with avro, protobuf, json_schema or connect_json";
+        return only_with(site, TAKES_SCHEMA);
     }
     if (!format_is_framed(&format->options)) {
         return "only with a format that uses the registry";
@@ -66,38 +75,37 @@ static const char *misplaced_on_sink(const struct config_format *format, const c
 
 static const char *misplaced(const struct site *site, const char *key)
 {
-    enum format_type type = site->format->options.type;
-    if (strcmp(key, "type") == 0) {
-        return NULL;
+    static const struct {
+        const char *key;
+        enum format_trait trait;
+    } of_both[] = {{"framing", TAKES_FRAMING},
+                   {"columns", TAKES_COLUMNS},
+                   {"separator", TAKES_SEPARATOR},
+                   {"pattern", TAKES_PATTERN}};
+    for (size_t i = 0; i < sizeof of_both / sizeof *of_both; i++) {
+        if (strcmp(key, of_both[i].key) == 0) {
+            return only_with(site, of_both[i].trait);
+        }
     }
-    if (strcmp(key, "framing") == 0) {
-        return is_binary(type) ? NULL : "only with avro or protobuf";
+    const char *where = strcmp(key, "message") == 0 ? only_with(site, TAKES_MESSAGE) : NULL;
+    if (where != NULL || strcmp(key, "type") == 0) {
+        return where;
     }
-    if (strcmp(key, "columns") == 0) {
-        return type == FORMAT_CSV || type == FORMAT_REGEX ? NULL : "only with csv or regex";
-    }
-    if (strcmp(key, "separator") == 0) {
-        return type == FORMAT_CSV ? NULL : "only with csv";
-    }
-    if (strcmp(key, "pattern") == 0) {
-        return type == FORMAT_REGEX ? NULL : "only with regex";
-    }
-    if (strcmp(key, "message") == 0 && type != FORMAT_PROTOBUF) {
-        return "only with protobuf";
-    }
-    return (site->sink ? misplaced_on_sink : misplaced_on_source)(site->format, key);
+    return (site->sink ? misplaced_on_sink : misplaced_on_source)(site, key);
 }
 
+/* A sink that has no registry to ask needs the file of its schema. */
 static const char *missing_key(const struct site *site)
 {
     const struct format_options *options = &site->format->options;
-    if (options->type == FORMAT_REGEX && options->pattern == NULL) {
+    if (format_has(options->type, TAKES_PATTERN) && options->pattern == NULL) {
         return "pattern";
     }
-    if (options->type == FORMAT_CSV || options->type == FORMAT_REGEX) {
-        return options->column_count == 0 ? "columns" : NULL;
+    if (format_has(options->type, TAKES_COLUMNS) && options->column_count == 0) {
+        return "columns";
     }
-    bool needs_file = options->bare || (site->sink && options->type == FORMAT_CONNECT_JSON);
+    bool needs_file = options->bare || (site->sink && format_has(options->type, TAKES_SCHEMA) &&
+                                        !format_is_framed(options));
     return needs_file && site->format->schema == NULL ? "schema" : NULL;
 }
 
@@ -106,10 +114,10 @@ static enum status check_keys(const struct site *site, const struct config *conf
 {
     const struct config_reader *reader = site->reader;
     const struct config_format *format = site->format;
-    const char *type = config_format_name(format->options.type);
-    if (site->sink && format->options.type == FORMAT_REGEX) {
+    const char *type = format_name(format->options.type);
+    if (site->sink && format_has(format->options.type, FORMAT_SOURCE_ONLY)) {
         return config_node_error(reader, site->node, error,
-                                 "expected regex only on a source, found it on a sink");
+                                 "expected %s only on a source, found it on a sink", type);
     }
     for (const struct config_node *key = site->node->first; key != NULL; key = key->next) {
         const char *where = misplaced(site, key->key);
@@ -128,10 +136,11 @@ static enum status check_keys(const struct site *site, const struct config *conf
     if (!format_is_framed(&format->options)) {
         return STATUS_OK;
     }
-    if (config->registry.url == NULL && (site->sink || is_binary(format->options.type))) {
-        return config_node_error(
-            reader, site->node, error, "expected the section \"registry\" for %s, found none%s",
-            type, is_binary(format->options.type) ? "; bare data needs \"framing\": \"none\"" : "");
+    bool binary = format_has(format->options.type, TAKES_FRAMING);
+    if (config->registry.url == NULL && (site->sink || binary)) {
+        return config_node_error(reader, site->node, error,
+                                 "expected the section \"registry\" for %s, found none%s", type,
+                                 binary ? "; bare data needs \"framing\": \"none\"" : "");
     }
     if (site->sink && format->is_key && format->schema == NULL &&
         (format->version == NULL || strcmp(format->version, "latest") == 0)) {
