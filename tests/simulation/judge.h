@@ -65,6 +65,11 @@ bool judge_wall_check(struct judge_lists *fired, const struct broker_record *rec
  * of offset; state too. */
 void judge_windows(struct judge *judge);
 
+/* ---- judge_order.c ---- */
+
+/** Chains are those of one task that reads all partitions in order of time; state too. */
+void judge_order(struct judge *judge);
+
 /* ---- judge_state.c ---- */
 
 /** The changelog folds to the states of the lists; its last stamps say the committed offsets. */

@@ -237,7 +237,7 @@ void oracle_judge(struct scenario *scenario)
         check_copy(judge, "in", input);
     }
     if (scenario->topology == TOPOLOGY_WINDOWS) {
-        judge_windows(judge);
+        (scenario->sorts ? judge_order : judge_windows)(judge);
         return;
     }
     struct judge_lists *lists = check_chains(judge, input, "out");

@@ -45,6 +45,7 @@ static bool read_to_end(struct scenario *scenario, const char *topic)
 struct pending {
     struct sim_rows rows;
     int64_t until_ms; /* later ones need not fire */
+    int64_t waiting;  /* records in the sorter of the partition that is being read */
 };
 
 /* The timers that have still to fire, those that will be bad among them. */
@@ -54,6 +55,12 @@ static bool note_pending(void *context, const struct broker_record *record)
     struct pending *pending = context;
     struct sim_rows *rows = &pending->rows;
     const uint8_t *key = record->key.data;
+    const uint8_t *end = key + record->key.size - 1;
+    if (record->key.size > 8 && memcmp(key, ".order", 7) == 0 &&
+        memchr(key + 7, 0, record->key.size - 7) == end) {
+        const uint8_t *state = record->value.data;
+        pending->waiting = state == NULL ? 0 : (int64_t)get_u64(state + 8);
+    }
     /* Behind it come the kind and the time, whose first bit is turned over. */
     if (record->key.size < sizeof prefix + 9 || memcmp(key, prefix, sizeof prefix) != 0 ||
         (int64_t)(get_u64(key + sizeof prefix + 1) ^ (UINT64_C(1) << 63)) > pending->until_ms) {
@@ -88,8 +95,9 @@ static bool all_fired(struct scenario *scenario)
         for (int32_t i = 0;
              topic->role == TOPIC_CHANGELOG && i < scenario->facts[t].partition_count; i++) {
             sim_read_committed(world->cluster, topic->name, i, note_pending, &pending);
+            fired = fired && pending.waiting == 0;
         }
-        fired = pending.rows.count == 0;
+        fired = fired && pending.rows.count == 0;
         sim_rows_free(&pending.rows);
     }
     return fired;
@@ -279,7 +287,10 @@ static void describe(struct scenario *scenario, struct verdict *verdict)
         " s%s%s; slow %u broken %u late %" PRId64 " refused %u init %u markers %" PRId64
         " fence %" PRId64 " rebalance %" PRId64 " compact %" PRId64 " points %" PRIu64
         " crash %u pause %u",
-        names[scenario->topology], scenario->levels == 2 ? " of windows" : "",
+        !scenario->sorts         ? names[scenario->topology]
+        : scenario->order_ms > 0 ? "order of 1h"
+                                 : "order",
+        scenario->levels == 2 ? " on two levels" : "",
         scenario->levels > 0 && scenario->joined ? " of two sources" : "",
         scenario->backlog ? " of a backlog" : "", fronts[scenario->front],
         scenario->combines ? ", combined" : "", scenario->closes ? ", closed" : "",

@@ -105,6 +105,8 @@ struct scenario {
     bool joined;               /* "in2" is read with "in" */
     int32_t levels;            /* of windows, each behind a repartition */
     enum front front;
+    bool sorts;          /* in place of windows, each level is a chain after a sorter */
+    int64_t order_ms;    /* the `order` of the first, if that is a duration */
     bool combines;       /* the first repartition takes partials */
     bool closes;         /* its run with until_end closes the windows */
     bool backlog;        /* all of it is there at the start */
@@ -230,7 +232,7 @@ void judge_outlets(struct scenario *scenario);
 /** Whether a dead letter is of one of these sinks. */
 bool judge_letter_of_outlet(const struct broker_record *letter);
 
-/* ---- chain.c, chain_wall.c, chain_windows.c ---- */
+/* ---- chain.c, chain_order.c, chain_wall.c, chain_windows.c ---- */
 
 enum {
     CHAIN_TEXT_SIZE = 32,
@@ -238,7 +240,9 @@ enum {
     CHAIN_DELAY_MS = 700,
     CHAIN_SLOW_MS = 7000,
     CHAIN_WINDOW_MS = 3600000,
-    CHAIN_GRACE_MS = 600000
+    CHAIN_GRACE_MS = 600000,
+    CHAIN_TICK_MS =
+        1200000 /* with a sorter all times are multiples of it, so that many are equal */
 };
 #define CHAIN_BAD '!'     /* a value that ends so is bad, found after its put and forward */
 #define CHAIN_REFUSED '?' /* one whose output the broker refuses, for its timestamp */
@@ -256,6 +260,9 @@ int64_t chain_timer_ms(int64_t timestamp_ms);
 const leat_operator *wall_chain_operator(bool schedules);
 /** Windows of an hour, closed by stream time: chain_windows.c. */
 const leat_operator *windows_chain_operator(void);
+/** A chain of records and timers that needs order, with a `second` level or not: chain_order.c. */
+const leat_operator *order_chain_operator(bool second);
+int64_t chain_order_timer_ms(int64_t timestamp_ms);
 /** The number of the window that a timestamp lies in, and the stream time that closes it. */
 int64_t chain_window(int64_t timestamp_ms);
 int64_t chain_window_closes_ms(int64_t window);

@@ -47,7 +47,9 @@ static void add_windows(const struct scenario *scenario, struct buffer *text)
                                            : "\"front\"",
                   front == FRONT_DIAMOND ? ", \"round\": {\"from\": [\"front.round\"]}" : "",
                   two ? ", \"again\": {\"from\": [\"chain\"]}" : "");
-    buffer_format(text, "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": [\"by_key\"]}%s",
+    buffer_format(text,
+                  "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": [\"by_key\"]%s}%s",
+                  scenario->order_ms > 0 ? ", \"order\": \"1h\"" : "",
                   two ? ", \"second\": {\"use\": \"chain\", \"from\": [\"again\"]}" : "");
     if (front != FRONT_NONE) {
         buffer_format(text, ", \"front\": {\"use\": \"front\", \"from\": %s%s}",
@@ -158,6 +160,7 @@ static void make_program(struct scenario *scenario, struct process *process, con
     size_t operators = process->config->operator_count;
     size_t count = operators + process->config->sink_count;
     program->plugins = memory_allocate(count * sizeof *program->plugins);
+    program->warnings = warnings_create();
     program->late = late_create(program->graph);
     program->parameters = memory_allocate(count * sizeof *program->parameters);
     const struct place place = {"/simulation.json", 1, "$.operators.chain"};
@@ -186,6 +189,7 @@ void scenario_free_program(struct process *process)
     }
     free(process->program.parameters);
     free(process->program.plugins);
+    warnings_destroy(process->program.warnings);
     late_destroy(process->program.late);
     config_destroy(process->config);
 }
@@ -436,7 +440,8 @@ static void choose_shape(struct scenario *scenario)
                                                TOPOLOGY_WALL, TOPOLOGY_WALL};
     random_init(&scenario->random, scenario->seed ^ 0x5eed);
     scenario->topology = topologies[below(scenario, sizeof topologies / sizeof *topologies)];
-    if (scenario->seed % 5 == 3) {
+    scenario->sorts = scenario->seed % 10 == 7;
+    if (scenario->seed % 5 == 3 || scenario->sorts) {
         scenario->topology = TOPOLOGY_WINDOWS;
     }
     scenario->partitions = 1 + (int32_t)below(scenario, 4);
@@ -477,6 +482,9 @@ static void choose_shape(struct scenario *scenario)
 
 static const leat_operator *choose_operator(const struct scenario *scenario)
 {
+    if (scenario->sorts) {
+        return order_chain_operator(scenario->levels == 2);
+    }
     return scenario->topology == TOPOLOGY_TIMERS    ? timer_chain_operator()
            : scenario->topology == TOPOLOGY_WALL    ? wall_chain_operator(scenario->schedules)
            : scenario->topology == TOPOLOGY_WINDOWS ? windows_chain_operator()

@@ -30,6 +30,11 @@ void scenario_choose_windows(struct scenario *scenario)
     scenario->combines = scenario->seed / 5 % 11 % 3 == 0 && scenario->front != FRONT_NONE &&
                          scenario->front != FRONT_ASSIGNS;
     scenario->closes = scenario->seed % 3 == 0;
+    if (scenario->sorts) {
+        scenario->front = scenario->seed / 10 % 4 == 0 ? FRONT_DIAMOND : FRONT_NONE;
+        scenario->combines = false;
+        scenario->order_ms = scenario->closes && scenario->seed / 30 % 2 == 0 ? HOUR_MS : 0;
+    }
     scenario->until_end = scenario->until_end || scenario->closes;
     if (scenario->front != FRONT_NONE || scenario->closes) {
         scenario->epilogue = EPILOGUE_NONE;
@@ -67,6 +72,7 @@ static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition
     int64_t ordered_ms = TODAY_MS - 2 * SPAN_MS + share->span_ms * share->fed / share->records;
     int64_t timestamp_ms =
         ordered_ms - sim_between(sim, 0, sim_chance(sim, 1000) ? 3 * HOUR_MS : HOUR_MS / 10);
+    timestamp_ms -= scenario->sorts ? timestamp_ms % CHAIN_TICK_MS : 0;
     int key_number = (int)sim_below(sim, (uint64_t)scenario->keys);
     char key[32];
     char value[32];
