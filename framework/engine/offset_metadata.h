@@ -15,7 +15,7 @@
  *
  * If the entries of a task do not fit, most nodes share a *summary* (watermark.c). Its hash is that
  * of the node that assigns their time, or 0. The hash 0 in a mark of closing stands for all of
- * them.
+ * them, and in an entry 'w' for all sorters.
  *
  * `topology reset` writes METADATA_RESET instead. The empty state belongs to such an offset,
  * whatever the changelog holds.
@@ -39,7 +39,9 @@ enum metadata_entry {
     METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
     METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
     METADATA_GROUPING = 'g', /* on a source: the grouping of a node below it; else 0 */
-    METADATA_CLOSED = 'c'    /* 1: no timer at or above the node has a result left to release */
+    METADATA_WAITING =
+        'w',              /* 1: records wait in the node's sorter, and its `order` is no duration */
+    METADATA_CLOSED = 'c' /* 1: no timer at or above the node has a result left to release */
 };
 
 struct offset_metadata {

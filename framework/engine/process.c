@@ -48,7 +48,11 @@ void process_destroy(struct process *process)
 
 static const char *place_of(const struct origin *origin, char place[PLACE_SIZE])
 {
-    if (origin->input == NULL) {
+    const leat_record *released = task_released_record(origin->assigned->task);
+    if (origin->input == NULL && released != NULL) {
+        (void)snprintf(place, PLACE_SIZE, "topic %s partition %" PRId32 " offset %" PRId64,
+                       released->topic, released->partition, released->offset);
+    } else if (origin->input == NULL) {
         (void)snprintf(place, PLACE_SIZE, "a timer of task %s", origin->assigned->task->name);
     } else {
         (void)snprintf(place, PLACE_SIZE, "topic %s partition %" PRId32 " offset %" PRId64,
@@ -243,7 +247,7 @@ static enum status run_timer(struct process *process, struct assigned_task *assi
     }
     if (failed) {
         TRY(apply_error_policy(process, &origin, NULL, refused, error));
-        status = task_drop_timer(task, error);
+        status = letter_drop_timer(task, error);
     }
     TRY(status);
     process->retries = 0;
@@ -383,6 +387,9 @@ static enum status run_record(struct process *process, const struct input *input
         /* The offset moves on in a transaction, together with the dead letter if there is one. */
         leat_record original = record_view(read, input->topic, input->partition);
         original.timestamp_ms = record.timestamp_ms;
+        if (input->source == NULL) {
+            original.header_count = record.header_count; /* Leat's own are the last. */
+        }
         TRY(apply_error_policy(process, &origin, &original, refused, error));
         status = transaction_join(process->transaction, assigned, error);
     }

@@ -114,6 +114,11 @@ struct transaction *transaction_create(struct environment *env, struct assignmen
         .work_limit = (uint64_t)env->config->commit.records,
         .growth = 1,
     };
+    for (uint32_t t = 0; t < env->graph->topic_count; t++) {
+        if (env->graph->topics[t].role == TOPIC_SOURCE) {
+            transaction->partitions[t] = env->options.topics[t].partition_count;
+        }
+    }
     arena_init(&transaction->arena, 4 << 20);
     return transaction;
 }

@@ -177,16 +177,23 @@ static void wake_below(const struct input *source)
 void watermark_add_header(struct task *task, struct task_output *output)
 {
     leat_record *record = &output->record;
-    if (record->timestamp_ms == output->time_ms && output->time_ms != NO_TIME) {
+    bool needs_time = record->timestamp_ms != output->time_ms || output->time_ms == NO_TIME;
+    if (!needs_time && output->sort_key.data == NULL) {
         return;
     }
-    leat_header *headers = arena_take(&task->arena, (record->header_count + 1) * sizeof *headers);
-    uint8_t *time = arena_take(&task->arena, 8);
-    put_u64(time, (uint64_t)output->time_ms);
+    leat_header *headers = arena_take(&task->arena, (record->header_count + 2) * sizeof *headers);
     if (record->header_count > 0) {
         memcpy(headers, record->headers, record->header_count * sizeof *headers);
     }
-    headers[record->header_count++] = (leat_header){TIME_HEADER, {time, 8}};
+    if (output->sort_key.data != NULL) {
+        headers[record->header_count++] =
+            (leat_header){SORT_HEADER, {output->sort_key.data, output->sort_key.size}};
+    }
+    if (needs_time) {
+        uint8_t *time = arena_take(&task->arena, 8);
+        put_u64(time, (uint64_t)output->time_ms);
+        headers[record->header_count++] = (leat_header){TIME_HEADER, {time, 8}};
+    }
     record->headers = headers;
 }
 
@@ -201,14 +208,26 @@ static int64_t take_header(leat_record *record)
     return larger((int64_t)get_u64(last->value.data), NO_TIME);
 }
 
+static struct bytes take_sort_key(leat_record *record)
+{
+    if (record->header_count == 0 ||
+        strcmp(record->headers[record->header_count - 1].name, SORT_HEADER) != 0) {
+        return (struct bytes){0};
+    }
+    leat_bytes value = record->headers[--record->header_count].value;
+    return (struct bytes){value.data, value.size};
+}
+
 void watermark_take_record(const struct input *input, leat_record *record)
 {
     struct assigned_task *assigned = input->assigned;
     struct input_watch *watch = watch_of(input);
     struct record_time time = {record->timestamp_ms,
                                !input->extracts_time || source_time_counts(input->source, record)};
+    struct bytes sort_key = {0};
     if (watch->repartition) {
         time.ms = take_header(record);
+        sort_key = take_sort_key(record);
         watch->record_time = time.ms == NO_TIME ? watch->record_time : time.ms;
         watch->idle = false;
     }
@@ -218,7 +237,7 @@ void watermark_take_record(const struct input *input, leat_record *record)
         }
         note_idle(assigned);
     }
-    task_take_time(assigned->task, input->position, time);
+    task_take_time(assigned->task, input->position, time, sort_key);
 }
 
 int64_t watermark_record_time(const struct input *input)
@@ -335,9 +354,10 @@ static int64_t least_fired(const struct task *task)
 static bool needs_mark(const struct graph *graph, uint32_t node)
 {
     const struct graph_node *own = &graph->nodes[node];
-    bool needs = own->time_use.releases;
+    bool needs = graph_releases(own);
     for (uint32_t i = 0; own->kind == GRAPH_REPARTITION && i < graph->node_count && !needs; i++) {
-        needs = graph->nodes[i].has_timers && graph_reaches(graph, i, node, GRAPH_IN_TASK);
+        needs = (graph->nodes[i].has_timers || graph_releases(&graph->nodes[i])) &&
+                graph_reaches(graph, i, node, GRAPH_IN_TASK);
     }
     return needs;
 }
@@ -435,6 +455,22 @@ static void publish_summary(const struct input *input, int64_t least, char *meta
     (void)publish_clocks(input, summaries, least, metadata);
 }
 
+/* T8. If there is little room, one entry stands for all sorters. */
+static bool publish_waiting(const struct task *task, char *metadata)
+{
+    for (size_t i = 0; task->sorts && i < task->instance_count; i++) {
+        const struct graph_node *node = task->instances[i].graph_node;
+        if (node->waiting.order_ms > 0 || task_view_sorter(&task->instances[i]).count == 0) {
+            continue;
+        }
+        if (strlen(metadata) >= OWN_ENTRIES_SIZE) {
+            return metadata_add(metadata, METADATA_WAITING, 0, 1);
+        }
+        (void)metadata_add(metadata, METADATA_WAITING, node->name_hash, 1);
+    }
+    return true;
+}
+
 enum status watermark_publish(const struct input *input, int64_t sequence,
                               char metadata[BROKER_METADATA_SIZE], struct error *error)
 {
@@ -442,7 +478,8 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     const struct environment *env = input->assigned->watermark->all->env;
     int64_t least = least_fired(task);
     metadata_write(metadata, env->transactional_id, sequence, least, watermark_record_time(input));
-    if (!groupings_note(env->graph, &env->graph->topics[input->index], metadata)) {
+    if (!groupings_note(env->graph, &env->graph->topics[input->index], metadata) ||
+        !publish_waiting(task, metadata)) {
         return error_set(
             error, STATUS_BAD_CONFIG, ERROR_CONFIG,
             "topic %s feeds too many nodes with \"by\" or \"table\": an offset takes %d "
@@ -488,6 +525,21 @@ static bool closed_in(const char *metadata, const struct graph_node *node)
     bool own = metadata_find(metadata, METADATA_PUBLISHED, node->name_hash, INT64_MIN) != INT64_MIN;
     return metadata_find(metadata, METADATA_CLOSED, node->name_hash, 0) == 1 ||
            (!own && metadata_find(metadata, METADATA_CLOSED, 0, 0) == 1);
+}
+
+/* Whether records wait in a sorter of the task, at the node or above it. */
+static bool waiting_in(const struct graph *graph, const char *metadata, uint32_t node)
+{
+    bool waiting = false;
+    for (uint32_t i = 0; i < graph->node_count && !waiting; i++) {
+        const struct graph_node *above = &graph->nodes[i];
+        waiting = above->waiting.sorter &&
+                  (i == node || (graph_reaches(graph, i, node, GRAPH_IN_TASK) &&
+                                 graph_reaches(graph, i, node, GRAPH_IN_TIME))) &&
+                  (metadata_find(metadata, METADATA_WAITING, above->name_hash, 0) == 1 ||
+                   metadata_find(metadata, METADATA_WAITING, 0, 0) == 1);
+    }
+    return waiting;
 }
 
 /* The same of the largest timestamp of a clock that is not a timed repartition. A renamed node
@@ -685,6 +737,7 @@ struct progress {
     bool present;      /* it has an input that the node follows */
     bool silent;       /* these inputs are, and so is everything above them */
     bool closed;       /* it has the mark */
+    bool waiting;      /* T8 */
     bool overrun;      /* it has read a source beyond the end that until_end waits for */
     int64_t published; /* the node's fired time */
     int64_t reachable; /* the watermark of the node once all inputs are idle */
@@ -722,6 +775,7 @@ static struct progress find_progress(struct fetch *fetch, const struct graph_nod
         progress.present = true;
         progress.silent &= seen->silent;
         progress.closed |= closed_in(offset->metadata, node);
+        progress.waiting |= waiting_in(graph, offset->metadata, (uint32_t)(node - graph->nodes));
         progress.overrun |= offset->offset > end_of(fetch, topic, partition);
         progress.published =
             larger(progress.published,
@@ -738,7 +792,8 @@ static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct progre
     bool overrun = progress.overrun && fetch->graph->nodes[node].kind == GRAPH_OPERATOR;
     bool open =
         fetch->all->options->close_windows && !progress.closed && needs_mark(fetch->graph, node);
-    return progress.silent && !open && (progress.published >= progress.reachable || overrun);
+    return progress.silent && !open && (!progress.waiting || overrun) &&
+           (progress.published >= progress.reachable || overrun);
 }
 
 /* A table moves a join with `wait` forward, but not the repartition behind it, whose own times
@@ -987,13 +1042,13 @@ static bool needs_fetch(const struct input *input)
     return (watch->timed || input->first_end == FIRST_END_UNKNOWN) && needs_time(input->assigned);
 }
 
-/* Only a task with several inputs waits for one of them. */
+/* Only a task with several inputs waits for one of them, and a sorter for its only one. */
 static bool seems_silent(const struct input *input)
 {
     struct assigned_task *assigned = input->assigned;
     const struct input_watch *watch = watch_of(input);
-    return assigned->input_count > 1 && !watch->timed && input->end >= 0 &&
-           input->end != watch->idle_end &&
+    return (assigned->input_count > 1 || assigned->task->sorts) && !watch->timed &&
+           input->end >= 0 && input->end != watch->idle_end &&
            assigned->watermark->all->env->now_us - input->end_us >=
                larger(input->idle_us, IDLE_US) &&
            needs_time(assigned);

@@ -25,6 +25,8 @@
  *      The end of such a repartition is found again until the task has taken another record.
  *  T7. The watermark of an awaited table (inputs.h) is replaced only while a record needs a newer
  *      one. Else the end that goes with it could run away from the reader.
+ *  T8. While records wait in a sorter that idle inputs would release, neither its node nor a node
+ *      downstream of it is idle. The offsets say so with an entry 'w'.
  */
 #ifndef LEAT_ENGINE_WATERMARK_H
 #define LEAT_ENGINE_WATERMARK_H
@@ -34,6 +36,8 @@
 /** The last header of a record in a timed repartition whose record time is not its timestamp: that
  * time, 8 bytes, big-endian; -1 = none. */
 #define TIME_HEADER "leat.time"
+/** The header before that one in a repartition above a sorter: the encoded sort key. */
+#define SORT_HEADER "leat.sort"
 
 /* ---- Of a worker ---- */
 
@@ -52,9 +56,9 @@ enum status watermarks_done(struct watermarks *all, bool *done, struct error *er
 /** Release it with free. */
 struct watermark *watermark_create(const struct watermarks *all, const struct task *task);
 
-/** Takes the time of the record that runs next. Operators do not see its header. */
+/** Takes the time of the record that runs next. Operators do not see these headers. */
 void watermark_take_record(const struct input *input, leat_record *record);
-/** Adds TIME_HEADER to an output for a timed repartition, if that is needed. */
+/** Adds SORT_HEADER and TIME_HEADER to an output for a timed repartition, if they are needed. */
 void watermark_add_header(struct task *task, struct task_output *output);
 /** Takes what was fetched, as far as the task has read, and `idle_advance`. True: others wait for
  * the result, so the task is to be committed even if it has no record. */

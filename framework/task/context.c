@@ -135,8 +135,11 @@ static enum status deliver_assigned(struct instance *instance, const struct grap
     task->record_time =
         node_times_assign(task->times, instance->node, record->timestamp_ms, before);
     task->assigned = true;
+    int64_t sort_time_ms = task->sort_key.time_ms;
+    task->sort_key.time_ms = sort_time_ms < 0 ? NO_TIME : task->record_time.ms;
     enum status status = task_deliver(task, output, record);
     task->record_time = before;
+    task->sort_key.time_ms = sort_time_ms;
     return status;
 }
 

@@ -15,9 +15,10 @@ void letter_stage(struct task *task, const struct letter *letter)
 {
     const struct program *program = task->program;
     ensure(task->outputs == NULL && program->graph->dead_letter != GRAPH_NONE);
+    const leat_record *read = letter->record != NULL ? letter->record : task_released_record(task);
     struct dead_letter dead = {
-        .record = letter->record == NULL ? &task->given : letter->record,
-        .from_topic = letter->record != NULL,
+        .record = read == NULL ? &task->given : read,
+        .from_topic = read != NULL,
         .why = letter->why->text,
         .application = program->config->application,
         .attempts = letter->attempts,
@@ -45,12 +46,8 @@ bool letter_keeps_record(const struct task *task, uint32_t node)
     return owner != NULL && owner->inputs[0].rows != NULL;
 }
 
-enum status letter_keep_record(struct task *task, uint32_t node, const leat_record *record,
-                               struct error *error)
+static enum status require_change(enum status status, struct error *error)
 {
-    leat_record change = *record;
-    change.flags = RECORD_WITHOUT_RESULT;
-    enum status status = task_run_record(task, node, &change, task->wall_ms, error);
     if (status != STATUS_BAD_RECORD) {
         return status;
     }
@@ -59,4 +56,20 @@ enum status letter_keep_record(struct task *task, uint32_t node, const leat_reco
                      "%.250s; \"on_error\" cannot leave out a change of a table, since its group "
                      "would stay wrong",
                      why.text);
+}
+
+enum status letter_keep_record(struct task *task, uint32_t node, const leat_record *record,
+                               struct error *error)
+{
+    leat_record change = *record;
+    change.flags = RECORD_WITHOUT_RESULT;
+    return require_change(task_run_record(task, node, &change, task->wall_ms, error), error);
+}
+
+enum status letter_drop_timer(struct task *task, struct error *error)
+{
+    bool keeps = task->releasing != NULL && task->releasing->config->owner == NULL &&
+                 task->releasing->config->inputs[0].rows != NULL;
+    return keeps ? require_change(task_drop_timer(task, RECORD_WITHOUT_RESULT, error), error)
+                 : task_drop_timer(task, 0, error);
 }

@@ -7,8 +7,9 @@
 #include "task/task.h"
 
 struct letter {
-    const leat_record *record; /* NULL: what the failing node of a timer's unit was given */
-    uint32_t node;             /* that failed; GRAPH_NONE = no node did */
+    const leat_record *record; /* NULL: the released record, or what the failing node of a timer's
+                                  unit was given */
+    uint32_t node; /* that failed; GRAPH_NONE = no node did */
     const struct error *why;
     int attempts;  /* the first included */
     unsigned omit; /* see dead_letter_shrink */
@@ -25,5 +26,7 @@ bool letter_keeps_record(const struct task *task, uint32_t node);
 /** Runs such a record once more, as a unit without a result. STATUS_FATAL if that fails too. */
 enum status letter_keep_record(struct task *task, uint32_t node, const leat_record *record,
                                struct error *error);
+/** task_drop_timer, which does the same for such a record that a sorter has released. */
+enum status letter_drop_timer(struct task *task, struct error *error);
 
 #endif

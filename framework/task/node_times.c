@@ -198,8 +198,8 @@ void node_times_update(struct node_times *times)
             int64_t pull = node->kind == GRAPH_OPERATOR ? pull_of_readers(times, node) : NO_TIME;
             int64_t time = larger(time_of_clocks(times, node, true), pull);
             struct time_node *own = &times->nodes[index];
-            own->pull = own->stream_pull = node->timed ? time : pull;
-            if (node->time_use.lookups != 0 && node->timed && !node->time_use.expires) {
+            own->pull = own->stream_pull = node->pulls ? time : pull;
+            if (node->time_use.lookups != 0 && node->pulls && !node->time_use.expires) {
                 own->stream_pull = larger(time_of_clocks(times, node, false), pull);
             }
             raise_watermark(times, index, time);
@@ -270,6 +270,16 @@ struct record_time node_times_begin_record(struct node_times *times)
     return times->taken;
 }
 
+uint32_t node_times_input(const struct node_times *times)
+{
+    return times->taken_input;
+}
+
+void node_times_set_input(struct node_times *times, uint32_t input)
+{
+    times->taken_input = input;
+}
+
 /* What a timer forwards counts for the partition of the last record. */
 struct record_time node_times_assign(struct node_times *times, uint32_t node, int64_t timestamp_ms,
                                      struct record_time before)
@@ -331,7 +341,7 @@ void node_times_restore_clock(struct node_times *times, uint32_t clock, int64_t 
 bool node_times_is_saved(const struct graph_node *node)
 {
     return node->kind == GRAPH_OPERATOR && (node->has_timers || node->has_store) &&
-           !node->time_use.unused;
+           (!node->time_use.unused || node->waiting.sorter);
 }
 
 void node_times_restore_fired(struct node_times *times, uint32_t node, int64_t fired)

@@ -13,7 +13,7 @@
  *  - A watermark falls only when the task begins again from what was committed.
  *  - When a timed node moves on, so do the nodes above it: their results would be late otherwise.
  *    Closing and `idle_advance` move one node alone. So does the lookup table of a node that keeps
- *    no history, since such a node takes records of any age.
+ *    no history, since such a node takes records of any age. A sorter moves no other node.
  *
  * Nodes are named by their index in the graph, inputs by their position in the sub-topology.
  */
@@ -71,6 +71,9 @@ bool node_times_idle(const struct node_times *times, uint32_t node);
 
 /** Begins the record that was taken last, when no timer is due. */
 struct record_time node_times_begin_record(struct node_times *times);
+/** The input of the record that was taken last. A released record sets its own for a while. */
+uint32_t node_times_input(const struct node_times *times);
+void node_times_set_input(struct node_times *times, uint32_t input);
 /** The record time behind a node that assigns this timestamp. */
 struct record_time node_times_assign(struct node_times *times, uint32_t node, int64_t timestamp_ms,
                                      struct record_time before);

@@ -86,6 +86,7 @@ struct task *task_create(const struct program *program, uint32_t sub_topology, i
     task->tables = memory_allocate(OWN_TABLES * sizeof *task->tables);
     task->tables[TIMER_TABLE].name = memory_text(".timers");
     task->tables[FORMAT_TABLE].name = memory_text(".formats");
+    task->tables[ORDER_TABLE].name = memory_text(".order");
     task->table_count = OWN_TABLES;
     task_make_instances(task);
     task_forget_timers(task);
@@ -205,17 +206,17 @@ enum status task_open_instances(struct task *task, int64_t wall_ms, struct error
     task->doom = STATUS_OK;
     task->record_time = (struct record_time){NO_TIME, true};
     task->quiet_until_ms = INT64_MIN;
-    for (size_t i = 0; i < task->instance_count; i++) {
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < task->instance_count && status == STATUS_OK; i++) {
         ensure(task->instances[i].phase == INSTANCE_CLOSED);
-        enum status status = instance_open(&task->instances[i], error);
-        if (status != STATUS_OK) {
-            task_close_instances(task);
-            task_end_unit(task);
-            return status;
-        }
+        status = instance_open(&task->instances[i], error);
+    }
+    status = status == STATUS_OK ? task_open_sorters(task, error) : status;
+    if (status != STATUS_OK) {
+        task_close_instances(task);
     }
     task_end_unit(task);
-    return STATUS_OK;
+    return status;
 }
 
 void task_close_instances(struct task *task)
@@ -238,6 +239,7 @@ void task_close_instances(struct task *task)
         instance->schedules = NULL;
         instance->schedule_count = 0;
     }
+    task_close_sorters(task);
     leat_picks_free(&task->shared.picks.root);
     crash_task = NULL; /* the task may end now */
 }
@@ -259,8 +261,10 @@ void task_abort(struct task *task)
     task_forget_timers(task);
 }
 
-void task_take_time(struct task *task, uint32_t input, struct record_time time)
+void task_take_time(struct task *task, uint32_t input, struct record_time time,
+                    struct bytes sort_key)
 {
+    task->taken_sort_key = sort_key;
     if (node_times_take_record(task->times, input, time)) {
         task_update_time(task);
     }
@@ -272,6 +276,9 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
     ensure(task->doom == STATUS_OK);
     task_begin_unit(task, wall_ms);
     task->record_time = node_times_begin_record(task->times);
+    if (task->sorts) {
+        task_key_record(task, record);
+    }
     task->origin = record;
     task->shared.value = record->value;
     task->shared.picks.scanned = NULL;
@@ -352,11 +359,15 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
     uint32_t node = task->program->graph->topics[topic].node;
     if (task->program->graph->topics[topic].timed) {
         output->time_ms = task_stream_time(task, node);
+        output->sort_key = task->program->graph->topics[topic].sorted
+                               ? sort_key_encode(&task->sort_key, &task->arena)
+                               : (struct bytes){0};
     }
     while (all && ++partition < task->partitions[topic]) {
         struct task_output *copy = add_output(task, topic, partition);
         copy->record = output->record;
         copy->time_ms = output->time_ms;
+        copy->sort_key = output->sort_key;
     }
     if (node != GRAPH_NONE) {
         meters_add(task->meters, meter_slot(node, METER_IN), all ? partition : 1);
@@ -385,10 +396,13 @@ static leat_status process_row(struct instance *instance, const leat_record *row
 {
     struct task *task = instance->task;
     struct record_time before = task->record_time;
+    int64_t sort_time_ms = task->sort_key.time_ms;
     task->record_time = (struct record_time){NO_TIME, false};
+    task->sort_key.time_ms = NO_TIME;
     leat_status returned =
         instance->plugin->descriptor.process(instance->self, &instance->context, row);
     task->record_time = before;
+    task->sort_key.time_ms = sort_time_ms;
     return returned;
 }
 
@@ -412,6 +426,41 @@ static leat_status process_null(struct instance *instance, const leat_record *re
     return returned;
 }
 
+static inline enum status call_process(struct instance *instance, const leat_record *record,
+                                       bool lookup)
+{
+    struct task *task = instance->task;
+    instance->input = record->input;
+    task_enter(instance, record->timestamp_ms);
+    leat_status returned =
+        lookup ? process_row(instance, record)
+        : record->value.data == NULL
+            ? process_null(instance, record)
+            : instance->plugin->descriptor.process(instance->self, &instance->context, record);
+    enum status status = task_leave(instance, returned);
+    if (status != STATUS_OK && task->origin == NULL &&
+        task->failed_node == instance->graph_node->owner) {
+        task->given = task_copy_record(&task->arena, record);
+    }
+    return status;
+}
+
+enum status task_process(struct instance *instance, const leat_record *record)
+{
+    return call_process(instance, record, false);
+}
+
+static enum status call_sorted(struct instance *instance, const struct graph_edge *edge,
+                               const leat_record *record)
+{
+    const struct sort_key before = instance->task->sort_key;
+    enum status status = task_sort_record(instance, edge, record)
+                             ? STATUS_OK
+                             : call_process(instance, record, edge->lookup);
+    instance->task->sort_key = before;
+    return status;
+}
+
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record)
 {
@@ -428,24 +477,16 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         }
         leat_record given = *record;
         given.input = output->edges[i].input;
-        instance->input = given.input;
         if (instance->keys.of_records != NULL) {
             key_sample_add(instance->keys.of_records, given.key, LEAT_KEY_STATE, given.input, 0);
         }
         if (!output->inner) {
             meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_IN), 1);
         }
-        task_enter(instance, given.timestamp_ms);
-        leat_status returned =
-            output->edges[i].lookup ? process_row(instance, &given)
-            : given.value.data == NULL
-                ? process_null(instance, &given)
-                : instance->plugin->descriptor.process(instance->self, &instance->context, &given);
-        enum status status = task_leave(instance, returned);
+        enum status status = instance->sorter == NULL
+                                 ? call_process(instance, &given, output->edges[i].lookup)
+                                 : call_sorted(instance, &output->edges[i], &given);
         if (status != STATUS_OK) {
-            if (task->origin == NULL && task->failed_node == instance->graph_node->owner) {
-                task->given = task_copy_record(&task->arena, &given);
-            }
             return status;
         }
     }

@@ -4,7 +4,8 @@
  * runs records and timers. It knows nothing of consumers, producers and committed offsets, nor of
  * who owns it (engine/assignment.h), so a test can run it as the engine does.
  *
- * A *unit* is the handling of one record or of one due timer, in all nodes it reaches.
+ * A *unit* is the handling of one record or of one due timer, in all nodes it reaches. A record
+ * that a sorter releases (sorting.c) counts as a timer.
  *
  * Invariants
  *  1. A unit leaves everything or nothing: when it fails, its writes, timers and forwards in all
@@ -31,6 +32,7 @@
 #include "task/key_sample.h"
 #include "task/node_times.h"
 #include "task/program.h"
+#include "task/sort_key.h"
 
 struct task;
 struct instance;
@@ -93,7 +95,8 @@ struct instance {
     const struct parameters *parameters;
     void *self;
     enum instance_phase phase;
-    uint32_t input; /* of the record that it handles, or handled last */
+    uint32_t input;        /* of the record that it handles, or handled last */
+    struct sorter *sorter; /* NULL: it has none, or is closed. sorting.c writes it. */
     struct instance_keys keys;
     int busy_before;           /* what the worker did before the running callback */
     int64_t time_ms;           /* of what the running callback handles; < 0 = it has none */
@@ -109,10 +112,10 @@ struct instance {
     char fail_text[512];             /* of leat_fail in the running callback; "" = none */
 };
 
-/** The first two of a task are Leat's own; the others are stores of its operators. */
-enum { TIMER_TABLE, FORMAT_TABLE, OWN_TABLES };
+/** The first three of a task are Leat's own; the others are stores of its operators. */
+enum { TIMER_TABLE, FORMAT_TABLE, ORDER_TABLE, OWN_TABLES };
 struct task_table {
-    char *name; /* "node/store", or of Leat's own ".timers" and ".formats" */
+    char *name; /* "node/store", or of Leat's own ".timers", ".formats" and ".order" */
     struct store_table *table;
     uint32_t format; /* as the operator declares it */
 };
@@ -126,10 +129,11 @@ struct undo {
 
 /** One staged output. */
 struct task_output {
-    uint32_t topic;     /* its index in the graph */
-    int32_t partition;  /* to write to */
-    leat_record record; /* as task_copy_record leaves it */
-    int64_t time_ms;    /* its record time, if the topic is timed; or NO_TIME */
+    uint32_t topic;        /* its index in the graph */
+    int32_t partition;     /* to write to */
+    leat_record record;    /* as task_copy_record leaves it */
+    int64_t time_ms;       /* its record time, if the topic is timed; or NO_TIME */
+    struct bytes sort_key; /* if the topic is timed: encoded, in the arena; or null */
     struct task_output *next;
 };
 
@@ -144,7 +148,7 @@ struct task {
     struct instance *instances; /* by position among sub->nodes that are operators */
     struct instance **by_node;  /* graph node -> instance or NULL */
     size_t instance_count;
-    const int32_t *partitions; /* by index of graph->topics, of those written */
+    const int32_t *partitions; /* by index of graph->topics, of those read or written */
 
     struct store *store; /* NULL: not open, or there is no state */
     bool writing;        /* the store's transaction is open */
@@ -159,6 +163,18 @@ struct task {
     struct record_time record_time; /* at the node whose callback runs */
     bool assigned;                  /* the running unit has assigned time */
     int64_t quiet_until_ms; /* no timer is due before this wall time; INT64_MIN: not known */
+
+    bool closing; /* The input is complete, and windows are being closed. */
+
+    /* Order. Only `sorts` counts in a task that has no sorter and feeds none. */
+    bool sorts;
+    struct sort_key sort_key; /* at the node whose callback runs */
+    struct bytes
+        taken_sort_key;     /* of the record that runs next, if a repartition has carried one */
+    uint32_t *topic_hashes; /* by position of the input */
+    struct admitted *admitted, *last_admitted; /* what the running unit has for the sorters */
+    struct instance *releasing;                /* whose sorter releases a record in that unit */
+    struct sort_item *released;                /* that record, in the arena; or NULL */
 
     /* The running unit. */
     struct arena arena;
@@ -212,9 +228,13 @@ enum status task_attach_store(struct task *task, struct store *store, struct err
 /** Closes the store only (after its instances were closed). */
 void task_detach_store(struct task *task);
 
-/** With the claim of a task: notes each node's extra grace in the store, and finds the time that the
- *  node had reached under the former one. */
+/** With the claim of a task: notes each node's extra grace in the store, and finds the time that
+ * the node had reached under the former one. */
 enum status task_settle_grace(struct task *task, struct error *error);
+
+/** Loads what waits in the sorters, as task_open_instances does. A claim needs that earlier: it
+ *  publishes times, and these must stay behind the records that wait. */
+enum status task_open_sorters(struct task *task, struct error *error);
 
 /** Init of every instance, in graph order. STATUS_BAD_CONFIG when one fails, STATUS_RETRY when it
  *  asks for that: none is open then. */
@@ -231,8 +251,10 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
 enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms,
                                const struct error *why, struct error *error);
 /** Takes the time of the next record, before its timers and the record itself run. `input` is a
- * position among the inputs of the sub-topology. */
-void task_take_time(struct task *task, uint32_t input, struct record_time time);
+ * position among the inputs of the sub-topology. `sort_key` is what a repartition has carried, or
+ * null; the view must last until the record has run. */
+void task_take_time(struct task *task, uint32_t input, struct record_time time,
+                    struct bytes sort_key);
 /** Moves the watermarks after the inputs were changed in `times`. Timers may be due then. */
 void task_update_time(struct task *task);
 /** Runs the earliest due timer or tick. STATUS_NOT_FOUND: none is due. Else as task_run_record, but
@@ -240,13 +262,14 @@ void task_update_time(struct task *task);
  * there, and is not called. */
 enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task_barred *barred,
                            struct error *error);
-/** Removes a timer that was a bad record and is skipped, so that it does not fire again. */
-enum status task_drop_timer(struct task *task, struct error *error);
+/** Removes a timer that was a bad record and is skipped, so that it does not fire again. A released
+ * record leaves its sorter; with `flags` (record/flags.h) it is processed once more. */
+enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error);
 /** Whether a timer or tick is due (cheap). */
 bool task_timer_due(struct task *task, int64_t wall_ms);
 /** No wall-clock timer or tick is due before this wall time; INT64_MAX = there is none. */
 int64_t task_next_wall(struct task *task, int64_t wall_ms);
-/** Whether a timer or tick of stream time may be waiting for a watermark. */
+/** Whether a record, a timer or a tick of stream time may be waiting for a watermark. */
 bool task_waits_for_time(const struct task *task);
 /** Moves the fired times as far as the timers have run. */
 void task_note_fired(struct task *task);
@@ -257,6 +280,18 @@ bool task_close_next(struct task *task);
 bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
 /** Adds the durable timers of stream time to `counts`, which is by node of the graph. */
 enum status task_count_timers(struct task *task, int64_t *counts, struct error *error);
+
+/** What waits in the sorter of an instance. */
+struct sorter_view {
+    int64_t count;
+    int64_t first_ms;  /* the smallest sort time; INT64_MAX: nothing waits */
+    int64_t newest_ms; /* the largest sort time so far, or NO_TIME */
+};
+struct sorter_view task_view_sorter(const struct instance *instance);
+/** Makes all records due that wait in the sorter, whatever the watermark is. */
+void task_drain_sorter(struct instance *instance);
+/** After task_run_timer: the record of a topic that a sorter has released, or NULL. */
+const leat_record *task_released_record(const struct task *task);
 
 /** Right before task_abort. If the store lags, it takes back what the running transaction wrote and
  * commits the former ones: their changelog may be what is lost. A doomed task keeps nothing. */
@@ -290,7 +325,8 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
 /** The same, and gives the error. */
 enum status task_put(struct task *task, uint32_t table, struct bytes key, struct bytes value,
                      struct error *error);
-/** Gives the store the values that are in `changes` alone. It is due before each commit. */
+/** Gives the store what waits in sorters, and the values that are in `changes` alone. It is due
+ *  before each commit. */
 enum status task_write_deferred(struct task *task, struct error *error);
 /** Dooms the transaction with what the store said; returns the status it is doomed to. */
 enum status task_store_failed(struct task *task, const struct error *error);
@@ -309,6 +345,8 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record);
 /** Hands a record to every reader of an output. */
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record);
+/** Calls `process` of an instance for a record of the running unit, past its sorter. */
+enum status task_process(struct instance *instance, const leat_record *record);
 /** The time of a node before its extra grace is taken off, or NO_TIME. */
 static inline int64_t task_stream_time(const struct task *task, uint32_t node)
 {
@@ -326,6 +364,27 @@ static inline int64_t instance_time(const struct instance *instance, int64_t tim
 void task_enter(struct instance *instance, int64_t time_ms);
 enum status task_leave(struct instance *instance, leat_status returned);
 void task_close_cursors(struct instance *instance);
+
+/* sorting.c. Sorters are closed with the instances. */
+void task_close_sorters(struct task *task);
+enum status task_save_sorters(struct task *task, struct error *error);
+/** These give a unit its sort key, if the task `sorts`. A timer gets it before the fired time
+ * moves. */
+void task_key_record(struct task *task, const leat_record *record);
+void task_key_timer(struct instance *instance, const leat_timer *timer, int64_t due_ms);
+/** True: the sorter takes the record. Else it is to be processed now, with task->sort_key. */
+bool task_sort_record(struct instance *instance, const struct graph_edge *edge,
+                      const leat_record *record);
+/** Ends the running unit for the sorters. */
+void task_finish_sorting(struct task *task, bool clean);
+/** The due time of the first record in the sorter of an instance; INT64_MAX: there is none. */
+int64_t task_next_release(const struct instance *instance);
+/** Whether that record is due. It may raise the watermark of the node. */
+bool task_release_is_due(struct instance *instance, bool above_may_send);
+/** Makes that record the subject of the running unit. A failure is that of the store. */
+enum status task_begin_release(struct instance *instance, struct error *error);
+/** Processes it, with these further flags (record/flags.h). */
+enum status task_release(struct task *task, uint32_t flags);
 
 /** The table that operators call through their context. */
 extern const leat_host context_host;

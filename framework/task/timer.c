@@ -209,6 +209,7 @@ struct due {
     int64_t time_ms;           /* its due time */
     int64_t now;               /* the stream time of its node by the watermark, or the wall time */
     int64_t earliest; /* of all timers and ticks of the kind, due or not, none is before this */
+    bool release;     /* It is neither, but a record in the sorter of the instance. */
 };
 
 /* `one` has the time that it was set for. */
@@ -226,6 +227,19 @@ static void consider(struct due *best, leat_time_kind kind, struct due one)
     }
 }
 
+static bool is_closed_above(struct task *task, uint32_t node);
+
+/* While windows are closed, their results still come although the inputs are idle. */
+static void consider_release(struct due *best, struct instance *instance)
+{
+    struct task *task = instance->task;
+    int64_t time_ms = task_next_release(instance);
+    if (time_ms < best->time_ms &&
+        task_release_is_due(instance, task->closing && !is_closed_above(task, instance->node))) {
+        *best = (struct due){instance, NULL, time_ms, 0, best->earliest, true};
+    }
+}
+
 /* Instances are in graph order. So of equal timers that of the node nearer to the source comes
    first, and a node below sees all that is made at that time. */
 static enum status find_due(struct task *task, leat_time_kind kind, int64_t wall_ms,
@@ -234,6 +248,9 @@ static enum status find_due(struct task *task, leat_time_kind kind, int64_t wall
     *due = (struct due){.time_ms = INT64_MAX, .earliest = INT64_MAX};
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
+        if (instance->sorter != NULL && kind == LEAT_STREAM_TIME) {
+            consider_release(due, instance);
+        }
         if (instance->next_timer[kind].time_ms == INT64_MAX && instance->schedule_count == 0) {
             continue;
         }
@@ -296,7 +313,8 @@ bool task_waits_for_time(const struct task *task)
     bool waits = false;
     for (size_t i = 0; i < task->instance_count && !waits; i++) {
         const struct instance *instance = &task->instances[i];
-        waits = instance->next_timer[LEAT_STREAM_TIME].time_ms != INT64_MAX;
+        waits = instance->next_timer[LEAT_STREAM_TIME].time_ms != INT64_MAX ||
+                task_next_release(instance) != INT64_MAX;
         for (size_t s = 0; s < instance->schedule_count; s++) {
             waits = waits || instance->schedules[s].kind == LEAT_STREAM_TIME;
         }
@@ -315,17 +333,20 @@ void task_note_fired(struct task *task)
 
 /* ---- Closing ---- */
 
-/* The due time of the next timer that releases results; INT64_MAX: none. INT64_MIN: the store has failed. */
-static int64_t next_release(struct instance *instance)
+/* The due time of the next timer that releases results, or of the next record in the sorter.
+   INT64_MAX: there is none. INT64_MIN: the store has failed. */
+static int64_t next_result(struct instance *instance)
 {
     struct error error;
     if (!instance->graph_node->time_use.releases) {
-        return INT64_MAX;
+        return task_next_release(instance);
     }
-    bool known = timer_seek(instance, LEAT_STREAM_TIME, INT64_MAX, NULL, &error) == STATUS_OK;
-    return known ? due_time(instance, LEAT_STREAM_TIME,
-                            instance->next_timer[LEAT_STREAM_TIME].time_ms)
-                 : INT64_MIN;
+    if (timer_seek(instance, LEAT_STREAM_TIME, INT64_MAX, NULL, &error) != STATUS_OK) {
+        return INT64_MIN;
+    }
+    return smaller(
+        task_next_release(instance),
+        due_time(instance, LEAT_STREAM_TIME, instance->next_timer[LEAT_STREAM_TIME].time_ms));
 }
 
 static bool is_closed_above(struct task *task, uint32_t node)
@@ -333,7 +354,7 @@ static bool is_closed_above(struct task *task, uint32_t node)
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *above = &task->instances[i];
         if (graph_reaches(task->program->graph, above->node, node, GRAPH_IN_TASK) &&
-            next_release(above) != INT64_MAX) {
+            next_result(above) != INT64_MAX) {
             return false;
         }
     }
@@ -346,10 +367,10 @@ bool task_close_next(struct task *task)
     int64_t earliest = INT64_MAX;
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
-        bool ready = instance->graph_node->time_use.releases &&
+        bool ready = graph_releases(instance->graph_node) &&
                      node_times_idle(task->times, instance->node) &&
                      is_closed_above(task, instance->node);
-        int64_t time_ms = ready ? next_release(instance) : INT64_MAX;
+        int64_t time_ms = ready ? next_result(instance) : INT64_MAX;
         if (time_ms < earliest) {
             best = instance;
             earliest = time_ms;
@@ -367,7 +388,7 @@ bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms)
 {
     struct instance *own = task->by_node[node];
     return !task_timer_due(task, wall_ms) && is_closed_above(task, node) &&
-           (own == NULL || next_release(own) == INT64_MAX);
+           (own == NULL || next_result(own) == INT64_MAX);
 }
 
 enum status task_count_timers(struct task *task, int64_t *counts, struct error *error)
@@ -401,11 +422,14 @@ static leat_record timer_record(const leat_timer *timer)
 
 /* Timers fire ahead of the record that makes them due, so the time is not yet the record's: it is
    just before the timer's own, and never goes back. */
-static void timer_set_now(const struct instance *instance, const leat_timer *timer)
+static void timer_set_now(struct instance *instance, const leat_timer *timer)
 {
     struct task *task = instance->task;
     bool stream = timer->kind == LEAT_STREAM_TIME;
     int64_t due_ms = due_time(instance, timer->kind, timer->time_ms);
+    if (task->sorts) {
+        task_key_timer(instance, timer, due_ms);
+    }
     node_times_fire_until(task->times, stream ? due_ms : INT64_MAX);
     task->record_time = (struct record_time){stream && due_ms > 0 ? due_ms - 1 : NO_TIME, true};
     task->firing = stream ? instance : NULL;
@@ -490,6 +514,19 @@ static enum status run_durable(struct instance *instance, leat_time_kind kind,
     return task_finish_unit(task, error);
 }
 
+static enum status run_release(struct instance *instance, const struct task_barred *barred,
+                               struct error *error)
+{
+    struct task *task = instance->task;
+    if (task_begin_release(instance, error) != STATUS_OK) {
+        return task_store_failed(task, error);
+    }
+    if (!is_barred(task, barred)) {
+        (void)task_release(task, 0);
+    }
+    return task_finish_unit(task, error);
+}
+
 enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task_barred *barred,
                            struct error *error)
 {
@@ -500,6 +537,9 @@ enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task
         if (find_due(task, kind, wall_ms, &due, error) != STATUS_OK) {
             return task_store_failed(task, error);
         }
+        if (due.release) {
+            return run_release(due.instance, barred, error);
+        }
         if (due.instance != NULL) {
             return due.schedule != NULL ? run_tick(task, &due, barred, error)
                                         : run_durable(due.instance, kind, barred, error);
@@ -508,7 +548,7 @@ enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task
     return STATUS_NOT_FOUND;
 }
 
-enum status task_drop_timer(struct task *task, struct error *error)
+enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error)
 {
     ensure(task->failed && task->doom == STATUS_OK);
     ensure(task->timer.data != NULL);
@@ -518,6 +558,12 @@ enum status task_drop_timer(struct task *task, struct error *error)
     }
     task->failed = false; /* it is undone; this is all that is left of it, and its dead letter */
     task->undo_count = 0;
+    if (task->releasing != NULL) {
+        if (flags != 0) {
+            (void)task_release(task, flags);
+        }
+        return task_finish_unit(task, error);
+    }
     (void)task_write(task, TIMER_TABLE, task->timer, (struct bytes){0});
     task_forget_timers(task);
     return task_finish_unit(task, error);

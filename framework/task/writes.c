@@ -11,6 +11,7 @@
  * A key that changes often reaches the store twice in a transaction.
  */
 #include "base/log.h"
+#include "base/try.h"
 #include "task/crash.h"
 #include "task/task.h"
 
@@ -152,6 +153,7 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
 
 enum status task_write_deferred(struct task *task, struct error *error)
 {
+    TRY(task_save_sorters(task, error));
     for (size_t i = 0; task->changes.deferred_count > 0; i++) {
         const struct change *change = &task->changes.items[i];
         if (change->deferred && write_store(task, change, change->value, error) != STATUS_OK) {
@@ -219,6 +221,8 @@ void task_end_unit(struct task *task)
     task->origin = NULL;
     task->timer = (struct bytes){0};
     task->tick = NULL;
+    task->releasing = NULL;
+    task->released = NULL;
     arena_reset(&task->arena);
     store_end_views(task->store);
 }
@@ -280,6 +284,9 @@ enum status task_finish_unit(struct task *task, struct error *error)
     ensure(!task->failed || task->failure.status != STATUS_OK);
     bool clean = !task->failed && task->doom == STATUS_OK;
     meters_end_unit(task->meters, clean);
+    if (task->sorts) {
+        task_finish_sorting(task, clean);
+    }
     if (task->assigned) {
         task->assigned = false;
         node_times_end_assign(task->times, clean);

@@ -20,8 +20,9 @@
 struct driver_output {
     uint32_t topic; /* its index in the graph */
     bool read;
-    leat_record record; /* in the arena; if an outlet gets it, `topic` is the name of the sink */
-    int64_t time_ms;    /* its record time, in a timed repartition */
+    leat_record record;    /* in the arena; if an outlet gets it, `topic` is the name of the sink */
+    int64_t time_ms;       /* its record time, in a timed repartition */
+    struct bytes sort_key; /* likewise, in the arena; or null */
 };
 
 /** What was handed in: a record for its topic or, where that is NULL, `ms` that passed. */

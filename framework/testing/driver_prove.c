@@ -175,7 +175,8 @@ static bool same_drivers(const leat_driver *expected, const leat_driver *found, 
     for (uint32_t i = 0; i < expected->program->graph->sub_topology_count; i++) {
         struct task *task = expected->tasks[i];
         for (uint32_t j = 0; same && task->stateful && j < task->table_count; j++) {
-            same = same_table(task, found->tasks[i], j, error);
+            /* The blocks of a sorter follow the transactions, which differ on purpose. */
+            same = j == ORDER_TABLE || same_table(task, found->tasks[i], j, error);
         }
     }
     return same;

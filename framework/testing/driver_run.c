@@ -36,7 +36,13 @@ static void keep_task_output(leat_driver *driver, const struct task_output *outp
     keep_output(driver, output->topic,
                 topic->role == TOPIC_OUTLET ? graph->nodes[topic->node].name : topic->name,
                 &output->record);
-    driver->outputs[driver->output_count - 1].time_ms = topic->timed ? output->time_ms : NO_TIME;
+    struct driver_output *kept = &driver->outputs[driver->output_count - 1];
+    kept->time_ms = topic->timed ? output->time_ms : NO_TIME;
+    if (topic->timed && output->sort_key.data != NULL) {
+        kept->sort_key =
+            (struct bytes){arena_copy(&driver->arena, output->sort_key.data, output->sort_key.size),
+                           output->sort_key.size};
+    }
 }
 
 static void keep_task_outputs(leat_driver *driver, const struct task_output *outputs)
@@ -168,7 +174,7 @@ static enum status run_timers(leat_driver *driver, struct task *task)
         }
         if (status == STATUS_BAD_RECORD) {
             status = judge(driver, task, NULL, attempts, &error);
-            status = task_drop_timer(task, &error) == STATUS_OK ? status : STATUS_FATAL;
+            status = letter_drop_timer(task, &error) == STATUS_OK ? status : STATUS_FATAL;
         }
         attempts = 0;
         (void)tell(driver, status, &error);
@@ -200,9 +206,9 @@ static bool date_record(const leat_driver *driver, uint32_t index, leat_record *
     return true;
 }
 
-/* `time_ms` is the record time that a timed repartition has carried. */
+/* `time_ms` and `sort_key` are what a timed repartition has carried. */
 static enum status run_record(leat_driver *driver, uint32_t index, const leat_record *given,
-                              int64_t time_ms)
+                              int64_t time_ms, struct bytes sort_key)
 {
     ensure(driver->open);
     const struct graph_topic *topic = &driver->program->graph->topics[index];
@@ -220,7 +226,8 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
         bool counts = from->kind != GRAPH_SOURCE ||
                       source_time_counts(&driver->config->sources[from->config_index], &record);
         task_take_time(task, topic->position,
-                       (struct record_time){topic->timed ? time_ms : record.timestamp_ms, counts});
+                       (struct record_time){topic->timed ? time_ms : record.timestamp_ms, counts},
+                       sort_key);
     }
     enum status first = run_timers(driver, task);
     if (!driver->open || !may_go_on(first)) {
@@ -297,8 +304,8 @@ static enum status deliver_repartitions(leat_driver *driver, enum status first)
         if (output.record.timestamp_ms < 0) {
             output.record.timestamp_ms = driver->wall_ms; /* as brokers do */
         }
-        first =
-            first_failure(first, run_record(driver, output.topic, &output.record, output.time_ms));
+        first = first_failure(first, run_record(driver, output.topic, &output.record,
+                                                output.time_ms, output.sort_key));
     }
     return first;
 }
@@ -344,11 +351,9 @@ static enum status end_input(leat_driver *driver, const struct graph_topic *topi
     return catch_up(driver, task, first);
 }
 
-static enum status end_inputs(leat_driver *driver, const struct graph_topic *read,
-                              enum status first)
+static enum status end_repartitions(leat_driver *driver, enum status first)
 {
     const struct graph *graph = driver->program->graph;
-    first = end_input(driver, read, deliver_repartitions(driver, first));
     for (uint32_t i = 0; i < graph->node_count; i++) {
         const struct graph_node *node = &graph->nodes[graph->order[i]];
         if (node->kind == GRAPH_REPARTITION) {
@@ -372,7 +377,8 @@ static enum status run_input(leat_driver *driver, uint32_t index, const leat_rec
         driver->config->sources[from->config_index].timestamp == NULL) {
         node_times_lift_limit(times, read->position);
     }
-    return end_inputs(driver, read, run_record(driver, index, record, record->timestamp_ms));
+    enum status first = run_record(driver, index, record, record->timestamp_ms, (struct bytes){0});
+    return end_repartitions(driver, end_input(driver, read, deliver_repartitions(driver, first)));
 }
 
 /* ---- The calls ---- */
@@ -446,7 +452,7 @@ static enum status advance_quiet(leat_driver *driver)
         if (node->kind == GRAPH_OPERATOR) {
             struct task *task = driver->tasks[node->sub_topology];
             node_times_advance_quiet(task->times, graph->order[i], driver->wall_ms, wait_ms);
-            first = catch_up(driver, task, first);
+            first = end_repartitions(driver, catch_up(driver, task, first));
         }
     }
     return first;
@@ -464,7 +470,8 @@ leat_status leat_driver_advance(leat_driver *driver, int64_t ms)
     for (uint32_t i = 0; i < driver->program->graph->sub_topology_count; i++) {
         first = first_failure(first, run_timers(driver, driver->tasks[i]));
     }
-    return note_call(driver, NULL, NULL, ms, answer_of(deliver_repartitions(driver, first)));
+    first = end_repartitions(driver, deliver_repartitions(driver, first));
+    return note_call(driver, NULL, NULL, ms, answer_of(first));
 }
 
 static enum status close_task(leat_driver *driver, struct task *task, enum status first)
@@ -476,6 +483,13 @@ static enum status close_task(leat_driver *driver, struct task *task, enum statu
     return deliver_repartitions(driver, first);
 }
 
+static void set_closing(leat_driver *driver, bool closing)
+{
+    for (uint32_t i = 0; i < driver->program->graph->sub_topology_count; i++) {
+        driver->tasks[i]->closing = closing;
+    }
+}
+
 /* A repartition is idle only after its writer has closed, so that no result is late. */
 leat_status driver_close_windows(leat_driver *driver)
 {
@@ -485,6 +499,7 @@ leat_status driver_close_windows(leat_driver *driver)
     const struct graph *graph = driver->program->graph;
     enum status first = STATUS_OK;
     driver->error.text[0] = 0;
+    set_closing(driver, true);
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         const struct graph_topic *topic = &graph->topics[t];
         if (graph_is_input(topic)) {
@@ -502,5 +517,6 @@ leat_status driver_close_windows(leat_driver *driver)
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
         first = close_task(driver, driver->tasks[i], first);
     }
+    set_closing(driver, false);
     return answer_of(first);
 }

@@ -48,6 +48,7 @@ struct graph_topic {
     enum leat_partitioner partitioner;
     bool first;     /* it leads to an input that wants to be read first */
     bool timed;     /* a repartition that leads to a timed node, also through other repartitions */
+    bool sorted;    /* It is a timed repartition whose records carry sort keys for a sorter. */
     bool awaited;   /* It is a table that `by` regroups, and other inputs wait for its writers. */
     bool wins_ties; /* Of records with equal timestamps, a task takes those of this topic first. */
     bool takes_partials; /* A part `combine` writes it. */
@@ -131,7 +132,9 @@ struct graph_node {
     uint32_t output_count;
     bool has_store, has_timers; /* of an operator; the second means a timer callback */
     struct graph_time_use time_use;
-    bool timed; /* an operator with timers that needs time, or a repartition above one */
+    bool timed; /* an operator with a sorter or with timers that needs time, or a repartition above
+                   one */
+    bool pulls; /* It is timed for more than a sorter, so the nodes above it go along with it. */
     struct graph_follow *follows; /* of a repartition: where it is written */
     uint32_t follow_count;
     uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
@@ -209,6 +212,9 @@ static inline bool graph_releases(const struct graph_node *node)
 }
 /** Whether the node has some of its time from a repartition that its task reads. */
 bool graph_follows_repartition(const struct graph *graph, uint32_t node);
+/** Whether records reach the node on one way alone, and each topic on it has one partition.
+ *  `partitions` is by index of the topics. */
+bool graph_has_one_lane(const struct graph *graph, uint32_t node, const int32_t *partitions);
 /** Whether the node or one below it has a timer callback. */
 bool graph_leads_to_timers(const struct graph *graph, uint32_t node);
 /** Whether a repartition is read first, up to all that its writers had to read at the start. Its

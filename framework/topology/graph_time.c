@@ -86,16 +86,52 @@ static void find_reach(struct graph *graph)
                 const struct graph_node *reader = &graph->nodes[edge->node];
                 edge->lookup = has_port(reader->time_use.lookups, edge->input);
                 bool releases = reader->time_use.releases || !reader->time_use.expires;
-                edge->counts = !edge->lookup || (reader->timed && releases);
+                edge->counts = !edge->lookup || (reader->pulls && releases);
                 reach_through(graph, index, edge);
             }
         }
-        node->timed = is_operator(graph, index) ? node->has_timers && !node->time_use.unused
-                                                : is_awaited(graph, index);
+        node->pulls = graph_has_event_timers(node) || is_awaited(graph, index);
+        node->timed = node->pulls || node->waiting.sorter;
         for (uint32_t to = 0; node->kind == GRAPH_REPARTITION && to < graph->node_count; to++) {
-            node->timed |= graph_reaches(graph, index, to, GRAPH_IN_TIME) && graph->nodes[to].timed;
+            if (graph_reaches(graph, index, to, GRAPH_IN_TIME)) {
+                node->pulls |= graph->nodes[to].pulls;
+                node->timed |= graph->nodes[to].timed;
+            }
         }
     }
+}
+
+/* The one node that feeds `to`, lookup tables aside; GRAPH_NONE if there are several. */
+static uint32_t only_feed(const struct graph *graph, uint32_t to)
+{
+    uint32_t feed = GRAPH_NONE;
+    uint32_t count = 0;
+    for (uint32_t from = 0; from < graph->node_count; from++) {
+        const struct graph_node *node = &graph->nodes[from];
+        for (uint32_t o = 0; o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                if (node->outputs[o].edges[e].node == to && !node->outputs[o].edges[e].lookup) {
+                    feed = from;
+                    count += 1;
+                }
+            }
+        }
+    }
+    return count == 1 ? feed : GRAPH_NONE;
+}
+
+bool graph_has_one_lane(const struct graph *graph, uint32_t node, const int32_t *partitions)
+{
+    for (node = only_feed(graph, node); node != GRAPH_NONE; node = only_feed(graph, node)) {
+        const struct graph_node *above = &graph->nodes[node];
+        if (above->kind != GRAPH_OPERATOR && partitions[above->topic] != 1) {
+            return false;
+        }
+        if (above->kind == GRAPH_SOURCE) {
+            return graph->config->sources[above->config_index].topic_count == 1;
+        }
+    }
+    return false;
 }
 
 /* A timed node that does not wait for its lookup table looks rows up by time, so a row must be
@@ -106,7 +142,7 @@ static bool feeds_versions(const struct graph *graph, uint32_t index)
     for (uint32_t o = 0; o < node->output_count; o++) {
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
-            if (!edge->counts && graph->nodes[edge->node].timed) {
+            if (!edge->counts && graph->nodes[edge->node].pulls) {
                 return true;
             }
         }
@@ -179,10 +215,10 @@ static void pass_clock(const struct graph_output *output, struct graph_follow fo
    source, so the largest timestamp would say nothing of the records to come. */
 static bool may_assign(const struct graph *graph, uint32_t node)
 {
-    bool may = !graph->nodes[node].timed;
+    bool may = !graph->nodes[node].pulls;
     for (uint32_t from = 0; from < graph->node_count && may; from++) {
         may = !graph_reaches(graph, from, node, GRAPH_IN_TIME) ||
-              !(graph->nodes[from].timed || graph->nodes[from].kind == GRAPH_REPARTITION);
+              !(graph->nodes[from].pulls || graph->nodes[from].kind == GRAPH_REPARTITION);
     }
     return may;
 }
@@ -284,6 +320,17 @@ static bool is_looped(const struct graph *graph, const struct graph_topic *topic
     return looped;
 }
 
+/* Partials have no sort key. They go to a node whose results need none of theirs. */
+static bool is_sorted(const struct graph *graph, const struct graph_topic *topic)
+{
+    bool sorted = false;
+    for (uint32_t to = 0; to < graph->node_count && !topic->takes_partials; to++) {
+        sorted |=
+            graph->nodes[to].waiting.sorter && graph_reaches(graph, topic->node, to, GRAPH_IN_TIME);
+    }
+    return sorted;
+}
+
 static void mark_repartitions(struct graph *graph)
 {
     for (uint32_t t = 0; t < graph->topic_count; t++) {
@@ -292,6 +339,7 @@ static void mark_repartitions(struct graph *graph)
             continue;
         }
         topic->timed = graph->nodes[topic->node].timed;
+        topic->sorted = is_sorted(graph, topic);
         topic->looped = is_looped(graph, topic);
         topic->awaited = is_awaited(graph, topic->node);
         graph->sub_topologies[topic->sub_topology].looped |= topic->looped;

@@ -433,6 +433,7 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
     }
     if (reconciler->replacement == NULL) {
         TRY(task_settle_grace(assigned->task, error));
+        TRY(task_open_sorters(assigned->task, error));
         return watermark_claim_first(assigned, error);
     }
     if (full) {
@@ -445,7 +446,7 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
     bool done = false;
     TRY(replacement_step(reconciler->replacement, &done, error));
     assigned->override.partial = !done;
-    return STATUS_OK;
+    return done ? task_open_sorters(assigned->task, error) : STATUS_OK;
 }
 
 enum status reconciler_prepare_claim(struct reconciler *reconciler, bool started, bool full,
