@@ -57,7 +57,7 @@ static bool compiles(leat_context *ctx, const char *text)
     return valid;
 }
 
-/* A bracket makes a call if it follows a word directly, as in `round(x)` but not in `price (EUR)`. */
+/* A bracket directly after a word makes a call, as in `round(x)` but not in `price (EUR)`. */
 static bool looks_computed(const char *text)
 {
     bool may_be_sql = false;

@@ -7,6 +7,7 @@
 
 enum { OVERLAP_LIMIT = 1000, FILL_LIMIT = 10000 };
 
+/* `advance` and `fill` are periods only so that a message can say where months work. */
 const leat_param aggregate_parameters[] = {
     {"function", LEAT_PARAM_ENUM, "count",
      "count|sum: without columns and window: the number of records, or the sum of values, as text"},
@@ -17,14 +18,14 @@ const leat_param aggregate_parameters[] = {
      "none|tumbling|hopping|session|sliding: over which records of a key the columns go"},
     {"size", LEAT_PARAM_PERIOD, "0ms",
      "length of a window; tumbling ones may be months or years: 3mo, 1y"},
-    {"advance", LEAT_PARAM_DURATION, "0ms", "how long after a hopping window the next one begins"},
+    {"advance", LEAT_PARAM_PERIOD, "0ms", "how long after a hopping window the next one begins"},
     {"offset", LEAT_PARAM_DURATION, "0ms",
      "moves the starts of the windows; 23h = midnight in UTC+1"},
     {"time_zone", LEAT_PARAM_STRING, "UTC",
      "windows of whole days begin at midnight in this zone, such as Europe/Berlin"},
     {"gap", LEAT_PARAM_DURATION, "0ms", "how far the records of a session are apart at most"},
     {"grace", LEAT_PARAM_DURATION, "0ms", "how much later than its end a window closes"},
-    {"fill", LEAT_PARAM_DURATION, "0ms",
+    {"fill", LEAT_PARAM_PERIOD, "0ms",
      "for how long after a window with records the empty ones give a result"},
     {"emit", LEAT_PARAM_ENUM, "close",
      "close|update: one result a window when it closes, or one a record with the result so far"},
@@ -137,13 +138,14 @@ static const char *mistake_of_mode(leat_context *ctx, enum window_kind kind)
 static const char *mistake_of_calendar(leat_context *ctx, enum window_kind kind)
 {
     int64_t size = leat_param_int(ctx, "size");
-    if (size < 0 && kind != WINDOW_TUMBLING) {
-        return "a `size` in months or years needs window \"tumbling\"; for other windows write "
-               "days, such as \"30d\"";
+    if ((size < 0 && kind != WINDOW_TUMBLING) || leat_param_int(ctx, "advance") < 0) {
+        return "a length in months or years needs window \"tumbling\"; for other windows write "
+               "`size` and `advance` in days, such as \"30d\"";
     }
-    if (size < 0 && leat_param_int(ctx, "fill") != 0) {
-        return "`fill` does not work with a `size` in months or years, which differ in length; "
-               "remove one of them";
+    int64_t fill = leat_param_int(ctx, "fill");
+    if (fill < 0 || (size < 0 && fill > 0)) {
+        return "`fill` does not work with months or years, which differ in length; remove it, or "
+               "write `size` and `fill` in days";
     }
     if (parameters_have_zone(ctx) && kind == WINDOW_SLIDING) {
         return "`time_zone` has no effect with window \"sliding\"; remove it";
