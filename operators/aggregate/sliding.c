@@ -92,7 +92,8 @@ leat_status sliding_process(const struct windows *windows, leat_context *ctx,
     int64_t now = leat_stream_time(ctx), time = record->timestamp_ms;
     now = now > group.last_time ? now : group.last_time;
     if (time < now) {
-        return windows_late(windows, ctx, arrivals, windows->grace + now - time);
+        int64_t behind = now - time < TIME_LIMIT_MS ? now - time : TIME_LIMIT_MS;
+        return windows_late(windows, ctx, arrivals, windows->grace + behind);
     }
     /* A tombstone has the broker's timestamp, which may be years after the source's event time. */
     return slide(&group, arrivals, record->value.data == NULL ? now : time);

@@ -231,6 +231,9 @@ class Model(harness.TestCase):
     def test_a_sliding_window_has_the_earlier_records_of_its_key(self):
         self.check_sliding(5, grace=0)
 
+    def test_a_sliding_window_sorts_the_records_within_its_grace(self):
+        self.check_sliding(6, grace=15)
+
     def test_months_follow_the_calendar_of_the_zone(self):
         dice, nodes, expected = random.Random(7), [], []
         shapes = [("1mo", 1, "UTC", 0), ("3mo", 3, "Europe/Berlin", 6), ("7mo", 7, "America/Santiago", 24 * 40),
