@@ -255,7 +255,8 @@ class Model(harness.TestCase):
 
     def test_fill_may_change_while_there_is_state_but_its_windows_may_not(self):
         def run(time, code=0, **params):
-            self.job.write({"application": "fill", "sources": {"in": {"topic": "in"}}, "sinks": {"out": {"topic": "out", "from": "n"}},
+            self.job.write({"application": "fill", "sources": {"in": {"topic": "in"}},
+                            "sinks": {"out": {"topic": "out", "from": "n"}},
                             "operators": {"n": {"use": "aggregate", "from": "in", "where": "key = 'a'",
                                                 "params": {"window": "tumbling", "size": "10ms", **params}}}})
             if time == 1:

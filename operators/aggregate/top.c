@@ -124,5 +124,5 @@ char *top_write(const struct call *call, char *at)
         *at++ = before;
         at = mempcpy(at, json.data, json.size);
     }
-    return mempcpy(at, "]", call->total->text.size > 0);
+    return call->total->text.size > 0 ? mempcpy(at, "]", 1) : at;
 }
