@@ -249,7 +249,7 @@ Test(case_command, names_the_line_that_is_no_step)
         {"{\"from\": \"total\"}",
          "\"from\": expected a topic of a sink, found \"total\"; did you mean \"totals\"?"},
         {"{\"form\": \"totals\"}", "expected one of \"to\", \"from\", \"wait\", \"restart\", "
-                                   "\"note\"; did you mean \"from\"?"},
+                                   "\"close\", \"note\"; did you mean \"from\"?"},
         {"{\"to\": 1}", "\"to\": expected the name of a topic"},
         {"{\"to\": \"orders\", \"valeu\": 1}", "unknown name \"valeu\"; did you mean \"value\"?"},
         {"{\"to\": \"orders\", \"key\": 1}", "\"key\": expected a string or null"},

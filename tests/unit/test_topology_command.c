@@ -145,7 +145,8 @@ Test(topology_command, check_says_that_a_good_file_is_good)
     cr_expect_eq(RUN("check", "t.json", "--json"), 0);
     cr_expect_str_eq(here.out,
                      "{\"file\":\"t.json\",\"good\":true,\"application\":\"app\",\"nodes\":3,"
-                     "\"sub_topologies\":1,\"outlets\":0,\"online\":false,\"warnings\":[]}\n");
+                     "\"sub_topologies\":1,\"outlets\":0,\"online\":false,\"warnings\":[],"
+                     "\"notes\":[],\"repeatable\":true}\n");
 }
 
 Test(topology_command, check_finds_faults_of_every_kind)
