@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "engine/checkpoint.h"
 #include "engine/groupings.h"
+#include "engine/progress.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -12,15 +13,12 @@
 #include <string.h>
 
 enum {
-    IDLE_US = 2000000,    /* a partition that is silent for so long is not waited for */
     FETCH_MS = 200,       /* least time between two fetches */
     FETCH_TO_END_MS = 20, /* also while a record waits for a table */
-    FETCH_WAIT_MS = 500,
-    FAILED_FACTOR = 10,  /* the pause after a fetch without an answer is so many times as long, */
-    FAILED_SHARE = 4,    /* and so many times as long as that fetch took: records need the time */
-    STALLED_MS = 60000,  /* after this, the log names the partition that holds a watermark back */
-    COUNT_US = 30000000, /* how often the partitions of a source are counted */
-    SLEPT_US = 1000000,  /* a longer gap between two turns means that the process was suspended */
+    FAILED_FACTOR = 10,   /* the pause after a fetch without an answer is so many times as long, */
+    FAILED_SHARE = 4,     /* and so many times as long as that fetch took: records need the time */
+    STALLED_MS = 60000,   /* after this, the log names the partition that holds a watermark back */
+    SLEPT_US = 1000000,   /* a longer gap between two turns means that the process was suspended */
     PENDING_LIMIT = 32,
     OWN_ENTRIES_SIZE = 2500 /* of the metadata, if the other nodes are summarized */
 };
@@ -30,14 +28,7 @@ enum {
 
 /* ---- What a worker keeps between fetches ---- */
 
-/* Since when the end of a partition has not moved. */
-struct silence {
-    int64_t committed, end, since_us;
-};
-
 struct topic_watch {
-    int32_t partitions;
-    struct silence *silences; /* by partition */
     int64_t stalled_time, stalled_us;
     int64_t *filled_ends; /* where it ended when it had all that was above it at the start */
     int32_t filled_count;
@@ -48,7 +39,8 @@ struct watermarks {
     const struct worker_options *options;
     const struct graph *graph;
     const struct assignment *assignment;
-    int64_t next_us, counted_us;
+    struct fetch_history *history;
+    int64_t next_us;
     int64_t soon_us, at_once_us; /* in place of next_us while a record waits: enum table_wait */
     struct topic_watch *topics;  /* by index of graph->topics */
 };
@@ -86,23 +78,18 @@ static struct input_watch *watch_of(const struct input *input)
 struct watermarks *watermarks_create(struct environment *env, const struct assignment *assignment)
 {
     struct watermarks *all = memory_allocate(sizeof *all);
-    *all = (struct watermarks){env, &env->options, env->graph, assignment};
+    *all =
+        (struct watermarks){env, &env->options, env->graph, assignment, fetch_history_create(env)};
     all->topics = memory_allocate(all->graph->topic_count * sizeof *all->topics);
-    for (uint32_t t = 0; t < all->graph->topic_count; t++) {
-        struct topic_watch *topic = &all->topics[t];
-        topic->partitions = env->options.topics[t].partition_count;
-        topic->silences =
-            memory_allocate((size_t)(topic->partitions + 1) * sizeof *topic->silences);
-    }
     return all;
 }
 
 void watermarks_destroy(struct watermarks *all)
 {
     for (uint32_t t = 0; t < all->graph->topic_count; t++) {
-        free(all->topics[t].silences);
         free(all->topics[t].filled_ends);
     }
+    fetch_history_destroy(all->history);
     free(all->topics);
     free(all);
 }
@@ -350,22 +337,10 @@ static int64_t least_fired(const struct task *task)
     return least == INT64_MAX ? node_times_least_input(task->times) : least;
 }
 
-/* Whether --close-windows waits for a mark of this node: timers may still send something to it. */
-static bool needs_mark(const struct graph *graph, uint32_t node)
-{
-    const struct graph_node *own = &graph->nodes[node];
-    bool needs = graph_releases(own);
-    for (uint32_t i = 0; own->kind == GRAPH_REPARTITION && i < graph->node_count && !needs; i++) {
-        needs = (graph->nodes[i].has_timers || graph_releases(&graph->nodes[i])) &&
-                graph_reaches(graph, i, node, GRAPH_IN_TASK);
-    }
-    return needs;
-}
-
 static bool is_closed(struct assigned_task *assigned, uint32_t node)
 {
     const struct watermarks *all = assigned->watermark->all;
-    return all->options->close_windows && needs_mark(all->graph, node) &&
+    return all->options->close_windows && progress_needs_mark(all->graph, node) &&
            !assigned->override.replacing &&
            task_is_closed(assigned->task, node, env_wall_ms(all->env));
 }
@@ -441,7 +416,7 @@ static void publish_summary(const struct input *input, int64_t least, char *meta
             (void)publish_node(assigned, index, INT64_MIN, metadata);
             continue;
         }
-        closed = closed && (!needs_mark(all->graph, index) || is_closed(assigned, index));
+        closed = closed && (!progress_needs_mark(all->graph, index) || is_closed(assigned, index));
         for (uint32_t f = 0; f < node->follow_count; f++) {
             int64_t *summary = &summaries[node->follows[f].clock];
             if (!node->follows[f].holds) {
@@ -500,59 +475,6 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     return STATUS_OK;
 }
 
-/* What a task has committed of a node's fired time, with the offset of the input at `position`. */
-static int64_t published_in(const struct graph *graph, const struct offset_metadata *parsed,
-                            const char *metadata, const struct graph_node *node, uint32_t position)
-{
-    if (!parsed->known) {
-        return NO_TIME;
-    }
-    int64_t own = metadata_find(metadata, METADATA_PUBLISHED, node->name_hash, INT64_MIN);
-    int64_t shared = parsed->published;
-    for (uint32_t f = 0; own == INT64_MIN && f < node->follow_count; f++) {
-        const struct graph_clock *clock =
-            &graph->sub_topologies[node->sub_topology].clocks[node->follows[f].clock];
-        if (clock->input == position && !node->follows[f].holds) {
-            shared = larger(shared, metadata_find(metadata, METADATA_SUMMARY,
-                                                  clock_hash(graph, clock), NO_TIME));
-        }
-    }
-    return own == INT64_MIN ? shared : own;
-}
-
-static bool closed_in(const char *metadata, const struct graph_node *node)
-{
-    bool own = metadata_find(metadata, METADATA_PUBLISHED, node->name_hash, INT64_MIN) != INT64_MIN;
-    return metadata_find(metadata, METADATA_CLOSED, node->name_hash, 0) == 1 ||
-           (!own && metadata_find(metadata, METADATA_CLOSED, 0, 0) == 1);
-}
-
-/* Whether records wait in a sorter of the task, at the node or above it. */
-static bool waiting_in(const struct graph *graph, const char *metadata, uint32_t node)
-{
-    bool waiting = false;
-    for (uint32_t i = 0; i < graph->node_count && !waiting; i++) {
-        const struct graph_node *above = &graph->nodes[i];
-        waiting = above->waiting.sorter &&
-                  (i == node || (graph_reaches(graph, i, node, GRAPH_IN_TASK) &&
-                                 graph_reaches(graph, i, node, GRAPH_IN_TIME))) &&
-                  (metadata_find(metadata, METADATA_WAITING, above->name_hash, 0) == 1 ||
-                   metadata_find(metadata, METADATA_WAITING, 0, 0) == 1);
-    }
-    return waiting;
-}
-
-/* The same of the largest timestamp of a clock that is not a timed repartition. A renamed node
-   has no entry, and the record time alone may be years ahead of what it assigns. */
-static int64_t clock_in(const struct graph *graph, const struct offset_metadata *parsed,
-                        const char *metadata, const struct graph_clock *clock)
-{
-    return clock->assigner == GRAPH_NONE || !parsed->known
-               ? parsed->record_time
-               : metadata_find(metadata, METADATA_ASSIGNED, graph->nodes[clock->assigner].name_hash,
-                               smaller(parsed->published, parsed->record_time));
-}
-
 void watermark_restore(struct assigned_task *assigned, const struct broker_offset *offsets)
 {
     struct task *task = assigned->task;
@@ -566,7 +488,7 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
         for (uint32_t c = 0; c < task->sub->clock_count; c++) {
             const struct graph_clock *clock = &task->sub->clocks[c];
             if (clock->input == input->position) {
-                int64_t time = clock_in(graph, &input->metadata, offsets[i].metadata, clock);
+                int64_t time = progress_clock(graph, &input->metadata, offsets[i].metadata, clock);
                 node_times_restore_clock(task->times, c, watch->timed ? NO_TIME : time);
             }
         }
@@ -575,327 +497,41 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
         const struct graph_node *node = &graph->nodes[task->sub->nodes[n]];
         int64_t fired = NO_TIME;
         for (size_t i = 0; i < assigned->input_count; i++) {
-            fired = larger(fired,
-                           published_in(graph, &assigned->inputs[i].metadata, offsets[i].metadata,
-                                        node, assigned->inputs[i].position));
+            fired = larger(fired, progress_published(graph, &assigned->inputs[i].metadata,
+                                                     offsets[i].metadata, node,
+                                                     assigned->inputs[i].position));
         }
         node_times_restore_fired(task->times, task->sub->nodes[n], fired);
     }
 }
 
-/* ---- A fetch: what the group has committed, and where the logs end ---- */
-
-struct seen_topic {
-    bool asked;
-    size_t first; /* its partition 0 among the offsets */
-};
-
-struct seen_partition {
-    int64_t end;
-    bool silent; /* all of it is committed, and has been for a while */
-    struct offset_metadata parsed;
-};
-
-/* How far all tasks of a timed node are, or all that write to a timed repartition. */
-struct found {
-    bool known;
-    bool idle;    /* all of them are */
-    int64_t time; /* the smallest time of those that are not; else `most` */
-    int64_t most;
-    int32_t last; /* the partition of the one that is waited for */
-};
-
-struct fetch {
-    struct watermarks *all;
-    const struct graph *graph;
-    int64_t asked_us; /* an answer says nothing of what came after that */
-    struct broker_offset *offsets;
-    struct seen_partition *partitions; /* as offsets */
-    size_t count;
-    struct seen_topic *topics; /* by index of graph->topics */
-    struct found *nodes;       /* by index of graph->nodes */
-};
-
-static struct fetch fetch_begin(struct watermarks *all)
-{
-    return (struct fetch){
-        .all = all,
-        .graph = all->graph,
-        .topics = memory_allocate(all->graph->topic_count * sizeof(struct seen_topic)),
-        .nodes = memory_allocate(all->graph->node_count * sizeof(struct found)),
-    };
-}
-
-static void fetch_end(struct fetch *fetch)
-{
-    free(fetch->offsets);
-    free(fetch->partitions);
-    free(fetch->topics);
-    free(fetch->nodes);
-}
-
-static int32_t partitions_of(const struct fetch *fetch, uint32_t topic)
-{
-    return fetch->all->topics[topic].partitions;
-}
-
-static size_t place_of(const struct fetch *fetch, uint32_t topic, int32_t partition)
-{
-    ensure(fetch->topics[topic].asked && fetch->partitions != NULL);
-    return fetch->topics[topic].first + (size_t)partition;
-}
-
-static void add_topic(struct fetch *fetch, uint32_t topic)
-{
-    if (fetch->topics[topic].asked) {
-        return;
-    }
-    size_t count = fetch->count + (size_t)partitions_of(fetch, topic);
-    fetch->topics[topic] = (struct seen_topic){true, fetch->count};
-    fetch->offsets = memory_resize(fetch->offsets, count * sizeof *fetch->offsets);
-    for (int32_t p = 0; fetch->count < count; p++) {
-        fetch->offsets[fetch->count++] =
-            (struct broker_offset){fetch->graph->topics[topic].name, p, BROKER_NO_OFFSET, ""};
-    }
-}
-
-/* Adds every topic whose records can get to the node. */
-static void add_above(struct fetch *fetch, uint32_t node)
-{
-    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
-        const struct graph_topic *topic = &fetch->graph->topics[t];
-        if (graph_is_input(topic) &&
-            graph_reaches(fetch->graph, topic->node, node, GRAPH_ANYWHERE)) {
-            add_topic(fetch, t);
-        }
-    }
-}
-
-/* With until_end a source ends where it did at the start. */
-static int64_t end_of(const struct fetch *fetch, uint32_t topic, int32_t partition)
-{
-    const int64_t *targets = fetch->all->options->topics[topic].ends;
-    int64_t end = fetch->partitions[place_of(fetch, topic, partition)].end;
-    return targets != NULL ? smaller(end, targets[partition]) : end;
-}
-
-/* Whether the partition is idle by the answers of the broker (T3). */
-static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partition)
-{
-    struct watermarks *all = fetch->all;
-    size_t at = place_of(fetch, topic, partition);
-    int64_t committed = fetch->offsets[at].offset;
-    struct silence *silence = &all->topics[topic].silences[partition];
-    if (silence->since_us == 0 || silence->committed != committed ||
-        silence->end != fetch->partitions[at].end) {
-        *silence = (struct silence){committed, fetch->partitions[at].end, all->env->now_us};
-    }
-    const struct graph_node *node = &all->graph->nodes[all->graph->topics[topic].node];
-    int64_t idle_us = node->kind != GRAPH_SOURCE
-                          ? 0
-                          : all->graph->config->sources[node->config_index].idle_ms * 1000;
-    return committed >= larger(end_of(fetch, topic, partition), 0) &&
-           (all->options->until_end ||
-            fetch->asked_us - silence->since_us >= larger(idle_us, IDLE_US));
-}
-
-/* Fetches the committed offsets first, and then the ends of the logs (T1). */
-static enum status ask(struct fetch *fetch, struct error *error)
-{
-    ensure(fetch->count > 0 && fetch->partitions == NULL);
-    struct broker *broker = fetch->all->options->broker;
-    const char *application = fetch->graph->config->application;
-    fetch->asked_us = fetch->all->env->now_us;
-    TRY(broker_committed_unstable(broker, application, fetch->offsets, fetch->count, FETCH_WAIT_MS,
-                                  error));
-    AUTO_FREE struct broker_partition *partitions =
-        memory_allocate(fetch->count * sizeof *partitions);
-    AUTO_FREE int64_t *ends = memory_allocate(fetch->count * sizeof *ends);
-    for (size_t i = 0; i < fetch->count; i++) {
-        partitions[i] =
-            (struct broker_partition){fetch->offsets[i].topic, fetch->offsets[i].partition};
-    }
-    enum status status = broker_log_ends(broker, partitions, fetch->count, ends, error);
-    env_tick(fetch->all->env);
-    TRY(status);
-    fetch->partitions = memory_allocate(fetch->count * sizeof *fetch->partitions);
-    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
-        for (int32_t p = 0; fetch->topics[t].asked && p < partitions_of(fetch, t); p++) {
-            size_t at = place_of(fetch, t, p);
-            metadata_read(&fetch->partitions[at].parsed, fetch->offsets[at].metadata, application);
-            fetch->partitions[at].end = ends[at];
-            fetch->partitions[at].silent = is_silent(fetch, t, p);
-        }
-    }
-    return STATUS_OK;
-}
-
-/* ---- How far the tasks of a node are ---- */
-
-/* One task of a node, as its committed offsets show it. */
-struct progress {
-    bool present;      /* it has an input that the node follows */
-    bool silent;       /* these inputs are, and so is everything above them */
-    bool closed;       /* it has the mark */
-    bool waiting;      /* T8 */
-    bool overrun;      /* it has read a source beyond the end that until_end waits for */
-    int64_t published; /* the node's fired time */
-    int64_t reachable; /* the watermark of the node once all inputs are idle */
-};
-
-static const struct found *find_time(struct fetch *fetch, uint32_t node);
-
-static uint32_t followed_topic(const struct graph *graph, const struct graph_node *node, uint32_t i)
-{
-    const struct graph_sub_topology *sub = &graph->sub_topologies[node->sub_topology];
-    return sub->inputs[sub->clocks[node->follows[i].clock].input];
-}
-
-static struct progress find_progress(struct fetch *fetch, const struct graph_node *node,
-                                     int32_t partition)
-{
-    const struct graph *graph = fetch->graph;
-    struct progress progress = {.silent = true, .published = NO_TIME, .reachable = NO_TIME};
-    for (uint32_t i = 0; i < node->follow_count; i++) {
-        uint32_t topic = followed_topic(graph, node, i);
-        if (partition >= partitions_of(fetch, topic)) {
-            continue;
-        }
-        const struct broker_offset *offset = &fetch->offsets[place_of(fetch, topic, partition)];
-        const struct seen_partition *seen = &fetch->partitions[place_of(fetch, topic, partition)];
-        const struct graph_clock *clock =
-            &graph->sub_topologies[node->sub_topology].clocks[node->follows[i].clock];
-        int64_t time = smaller(clock_in(graph, &seen->parsed, offset->metadata, clock),
-                               seen->parsed.record_time);
-        if (graph->topics[topic].timed) {
-            const struct found *above = find_time(fetch, graph->topics[topic].node);
-            time = above->time;
-            progress.silent &= above->idle;
-        }
-        progress.present = true;
-        progress.silent &= seen->silent;
-        progress.closed |= closed_in(offset->metadata, node);
-        progress.waiting |= waiting_in(graph, offset->metadata, (uint32_t)(node - graph->nodes));
-        progress.overrun |= offset->offset > end_of(fetch, topic, partition);
-        progress.published =
-            larger(progress.published,
-                   published_in(graph, &seen->parsed, offset->metadata, node, clock->input));
-        progress.reachable = larger(progress.reachable, node->follows[i].holds ? NO_TIME : time);
-    }
-    return progress;
-}
-
-/* A task is idle when it has nothing to read and has published all that it knows, so that no timer
-   is due. Only the end of a run waits for an operator, and not for what came after its start. */
-static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct progress progress)
-{
-    bool overrun = progress.overrun && fetch->graph->nodes[node].kind == GRAPH_OPERATOR;
-    bool open =
-        fetch->all->options->close_windows && !progress.closed && needs_mark(fetch->graph, node);
-    return progress.silent && !open && (!progress.waiting || overrun) &&
-           (progress.published >= progress.reachable || overrun);
-}
-
-/* A table moves a join with `wait` forward, but not the repartition behind it, whose own times
-   therefore cannot show that the join still has records to release. Only a run to the end commits
-   the fired times of operators as soon as they move. */
-static bool is_idle_above(struct fetch *fetch, uint32_t node, int32_t partition)
-{
-    const struct graph *graph = fetch->graph;
-    bool held = false;
-    for (uint32_t i = 0; i < graph->nodes[node].follow_count; i++) {
-        held |= graph->nodes[node].follows[i].holds;
-    }
-    for (uint32_t n = 0; held && fetch->all->options->until_end && n < graph->node_count; n++) {
-        const struct graph_node *above = &graph->nodes[n];
-        if (n != node && above->timed && above->kind == GRAPH_OPERATOR &&
-            graph_reaches(graph, n, node, GRAPH_IN_TASK)) {
-            struct progress progress = find_progress(fetch, above, partition);
-            if (progress.present && !is_task_idle(fetch, n, progress)) {
-                return false;
-            }
-        }
-    }
-    return true;
-}
-
-/* Nodes form no cycle, so this ends also where a task reads what it writes. */
-static const struct found *find_time(struct fetch *fetch, uint32_t node)
-{
-    struct found *found = &fetch->nodes[node];
-    if (found->known) {
-        return found;
-    }
-    int64_t least = INT64_MAX;
-    *found = (struct found){.known = true, .idle = true, .most = NO_TIME};
-    for (int32_t p = 0;; p++) {
-        struct progress progress = find_progress(fetch, &fetch->graph->nodes[node], p);
-        if (!progress.present) {
-            break;
-        }
-        found->most = larger(found->most, progress.published);
-        if (progress.published <= least &&
-            !(is_task_idle(fetch, node, progress) && is_idle_above(fetch, node, p))) {
-            found->last = progress.published < least ? p : found->last;
-            found->idle = false;
-            least = progress.published;
-        }
-    }
-    found->time = found->idle ? found->most : least;
-    return found;
-}
+/* ---- The end of a run ---- */
 
 enum status watermarks_done(struct watermarks *all, bool *done, struct error *error)
 {
     const struct graph *graph = all->graph;
-    AUTO(fetch_end) struct fetch fetch = fetch_begin(all);
+    AUTO(fetch_end) struct fetch fetch = fetch_begin(all->history);
     for (uint32_t n = 0; n < graph->node_count; n++) {
         if (graph->nodes[n].timed) {
-            add_above(&fetch, n);
+            fetch_add_above(&fetch, n);
         }
     }
-    TRY(fetch.count == 0 ? STATUS_OK : ask(&fetch, error));
+    TRY(fetch.count == 0 ? STATUS_OK : fetch_ask(&fetch, error));
     for (uint32_t n = 0; n < graph->node_count && *done; n++) {
-        *done = !graph->nodes[n].timed || find_time(&fetch, n)->idle;
+        *done = !graph->nodes[n].timed || fetch_time(&fetch, n)->idle;
     }
     return STATUS_OK;
 }
 
 /* ---- Who holds the others up ---- */
 
-static int64_t unread(const struct fetch *fetch, size_t at)
-{
-    return fetch->partitions[at].end - larger(fetch->offsets[at].offset, 0);
-}
-
-/* Where the task that is waited for has most to read. If it has read all, it waits itself. */
-static size_t find_laggard(struct fetch *fetch, uint32_t node)
-{
-    const struct graph *graph = fetch->graph;
-    int32_t partition = find_time(fetch, node)->last;
-    size_t most = SIZE_MAX;
-    uint32_t waited = GRAPH_NONE;
-    for (uint32_t i = 0; i < graph->nodes[node].follow_count; i++) {
-        uint32_t topic = followed_topic(graph, &graph->nodes[node], i);
-        if (partition >= partitions_of(fetch, topic)) {
-            continue;
-        }
-        size_t at = place_of(fetch, topic, partition);
-        most = most == SIZE_MAX || unread(fetch, at) > unread(fetch, most) ? at : most;
-        if (graph->topics[topic].timed && !find_time(fetch, graph->topics[topic].node)->idle) {
-            waited = graph->topics[topic].node;
-        }
-    }
-    ensure(most != SIZE_MAX);
-    return unread(fetch, most) == 0 && waited != GRAPH_NONE ? find_laggard(fetch, waited) : most;
-}
-
 /* One line a minute while a watermark stands and other writers are ahead. */
 static void warn_stalled(struct fetch *fetch, const struct input *input)
 {
-    struct topic_watch *topic = &fetch->all->topics[input->index];
-    const struct found *found = find_time(fetch, input->node);
-    int64_t now_us = fetch->all->env->now_us;
+    const struct watermarks *all = input->assigned->watermark->all;
+    struct topic_watch *topic = &all->topics[input->index];
+    const struct found *found = fetch_time(fetch, input->node);
+    int64_t now_us = all->env->now_us;
     if (found->most - STALLED_MS <= found->time || topic->stalled_time != found->time) {
         topic->stalled_time = found->time;
         topic->stalled_us = now_us;
@@ -904,7 +540,7 @@ static void warn_stalled(struct fetch *fetch, const struct input *input)
         return;
     }
     topic->stalled_us = now_us;
-    size_t at = find_laggard(fetch, input->node);
+    size_t at = fetch_laggard(fetch, input->node);
     char time[24] = "-"; /* some task has none yet */
     if (found->time != NO_TIME) {
         (void)snprintf(time, sizeof time, "%" PRId64, found->time);
@@ -912,35 +548,35 @@ static void warn_stalled(struct fetch *fetch, const struct input *input)
     log_warn("task",
              "time stands at=%s task=%s waits for topic=%s partition=%" PRId32 " unread=%" PRId64,
              time, input->assigned->task->name, fetch->offsets[at].topic,
-             fetch->offsets[at].partition, unread(fetch, at));
+             fetch->offsets[at].partition, fetch_unread(fetch, at));
 }
 
 /* ---- A table that is read first ---- */
 
 /* Notes where a topic ends, as soon as all above it is committed up to the ends that were noted
    there (T1). Returns whether the topic itself is committed that far. */
-static bool note_filled(const struct fetch *fetch, uint32_t topic)
+static bool note_filled(const struct watermarks *all, const struct fetch *fetch, uint32_t topic)
 {
     const struct graph *graph = fetch->graph;
-    struct topic_watch *watch = &fetch->all->topics[topic];
-    size_t first = place_of(fetch, topic, 0);
+    struct topic_watch *watch = &all->topics[topic];
+    size_t first = fetch_place(fetch, topic, 0);
     bool passed = true;
     for (uint32_t t = 0; watch->filled_ends == NULL && t < graph->topic_count; t++) {
         if (graph_is_input(&graph->topics[t]) &&
             graph_reaches(graph, graph->topics[t].node, graph->topics[topic].node, GRAPH_IN_TASK)) {
-            passed = note_filled(fetch, t) && passed;
+            passed = note_filled(all, fetch, t) && passed;
         }
     }
     if (watch->filled_ends == NULL && passed) {
-        watch->filled_count = watch->partitions;
-        watch->filled_ends = memory_allocate((size_t)watch->partitions * sizeof(int64_t));
-        for (int32_t p = 0; p < watch->partitions; p++) {
+        watch->filled_count = fetch_partitions(fetch, topic);
+        watch->filled_ends = memory_allocate((size_t)watch->filled_count * sizeof(int64_t));
+        for (int32_t p = 0; p < watch->filled_count; p++) {
             watch->filled_ends[p] = fetch->partitions[first + (size_t)p].end;
         }
     }
     for (int32_t p = 0; passed && p < watch->filled_count; p++) {
         passed = fetch->offsets[first + (size_t)p].offset >=
-                 smaller(watch->filled_ends[p], end_of(fetch, topic, p));
+                 smaller(watch->filled_ends[p], fetch_log_end(fetch, topic, p));
     }
     return passed;
 }
@@ -1114,30 +750,16 @@ static enum table_wait table_wait_of(const struct assigned_task *assigned)
     return most;
 }
 
-/* When a fetch last saw a source above the node move. */
-static int64_t sources_quiet_us(const struct fetch *fetch, uint32_t node)
-{
-    const struct graph *graph = fetch->graph;
-    int64_t since_us = 0;
-    for (uint32_t t = 0; t < graph->topic_count; t++) {
-        bool above = graph->topics[t].role == TOPIC_SOURCE &&
-                     graph_reaches(graph, graph->topics[t].node, node, GRAPH_IN_TIME);
-        for (int32_t p = 0; above && p < partitions_of(fetch, t); p++) {
-            since_us = larger(since_us, fetch->all->topics[t].silences[p].since_us);
-        }
-    }
-    return since_us;
-}
-
 static void take_found(struct fetch *fetch, const struct input *input)
 {
     struct input_watch *watch = watch_of(input);
-    const struct topic_watch *topic = &fetch->all->topics[input->index];
+    const struct watermarks *all = input->assigned->watermark->all;
+    const struct topic_watch *topic = &all->topics[input->index];
     if (watch->timed) {
-        const struct found *found = find_time(fetch, input->node);
-        int64_t end = fetch->partitions[place_of(fetch, input->index, input->partition)].end;
+        const struct found *found = fetch_time(fetch, input->node);
+        int64_t end = fetch->partitions[fetch_place(fetch, input->index, input->partition)].end;
         note_pending(input, (struct pending){end, found->time, found->idle});
-        watch->quiet_us = sources_quiet_us(fetch, input->node);
+        watch->quiet_us = fetch_quiet_since(fetch, input->node);
         warn_stalled(fetch, input);
         if (fetch->graph->topics[input->index].awaited &&
             table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) { /* T7 */
@@ -1145,7 +767,7 @@ static void take_found(struct fetch *fetch, const struct input *input)
         }
     }
     if (input->first_end == FIRST_END_UNKNOWN) {
-        (void)note_filled(fetch, input->index);
+        (void)note_filled(all, fetch, input->index);
         inputs_set_first_end(input, topic->filled_ends != NULL
                                         ? topic->filled_ends[input->partition]
                                         : FIRST_END_UNKNOWN);
@@ -1157,52 +779,28 @@ static void take_found(struct fetch *fetch, const struct input *input)
 static void note_log_ends(const struct fetch *fetch, const struct assigned_task *assigned)
 {
     FOR_EACH_INPUT (input, assigned) {
-        if (input->partition < partitions_of(fetch, input->index)) {
+        if (input->partition < fetch_partitions(fetch, input->index)) {
             inputs_set_log_end(
-                input, fetch->partitions[place_of(fetch, input->index, input->partition)].end);
+                input, fetch->partitions[fetch_place(fetch, input->index, input->partition)].end);
         }
     }
-}
-
-/* Partitions may be added to a source while it is read. */
-static void count_partitions(const struct fetch *fetch)
-{
-    struct watermarks *all = fetch->all;
-    if (all->options->until_end || all->env->now_us - all->counted_us < COUNT_US) {
-        return;
-    }
-    for (uint32_t t = 0; t < all->graph->topic_count; t++) {
-        struct topic_watch *watch = &all->topics[t];
-        struct broker_topic found;
-        struct error ignored; /* it is asked again */
-        if (fetch->topics[t].asked && all->graph->topics[t].role == TOPIC_SOURCE &&
-            broker_topic_get(all->options->broker, all->graph->topics[t].name, &found, &ignored) ==
-                STATUS_OK &&
-            found.partition_count > watch->partitions) {
-            size_t added = (size_t)(found.partition_count - watch->partitions);
-            watch->silences = memory_resize(watch->silences, (size_t)found.partition_count *
-                                                                 sizeof *watch->silences);
-            memset(watch->silences + watch->partitions, 0, added * sizeof *watch->silences);
-            watch->partitions = found.partition_count;
-        }
-    }
-    all->counted_us = all->env->now_us;
 }
 
 /* Every worker asks for all partitions above its own, so many workers each ask more seldom. */
-static enum status fetch_for(struct fetch *fetch, int64_t *wait_ms, struct error *error)
+static enum status fetch_for(const struct watermarks *all, struct fetch *fetch, int64_t *wait_ms,
+                             struct error *error)
 {
     int64_t own = 0;
     int64_t partitions = 0;
-    FOR_EACH_TASK (assigned, fetch->all->assignment) {
+    FOR_EACH_TASK (assigned, all->assignment) {
         FOR_EACH_INPUT (input, assigned) {
             if (needs_fetch(input)) {
-                add_topic(fetch, input->index);
-                add_above(fetch, input->node);
-                partitions = larger(partitions, partitions_of(fetch, input->index));
+                fetch_add_topic(fetch, input->index);
+                fetch_add_above(fetch, input->node);
+                partitions = larger(partitions, fetch_partitions(fetch, input->index));
                 own += 1;
             } else if (assigned->task->sub->awaits && assigned->state == TASK_RUNNING) {
-                add_topic(fetch, input->index);
+                fetch_add_topic(fetch, input->index);
             }
         }
     }
@@ -1210,8 +808,8 @@ static enum status fetch_for(struct fetch *fetch, int64_t *wait_ms, struct error
         return STATUS_OK;
     }
     *wait_ms = larger(*wait_ms, (int64_t)fetch->count * partitions / own / 10);
-    TRY(ask(fetch, error));
-    FOR_EACH_TASK (assigned, fetch->all->assignment) {
+    TRY(fetch_ask(fetch, error));
+    FOR_EACH_TASK (assigned, all->assignment) {
         for (size_t i = 0; assigned->state == TASK_RUNNING && i < assigned->input_count; i++) {
             if (fetch->topics[assigned->inputs[i].index].asked) {
                 take_found(fetch, &assigned->inputs[i]);
@@ -1221,7 +819,7 @@ static enum status fetch_for(struct fetch *fetch, int64_t *wait_ms, struct error
             note_log_ends(fetch, assigned);
         }
     }
-    count_partitions(fetch);
+    fetch_count_partitions(fetch);
     return STATUS_OK;
 }
 
@@ -1248,8 +846,8 @@ void watermarks_fetch(struct watermarks *all)
         return;
     }
     bool answered = until_end || find_idle_sources(all, &error) == STATUS_OK;
-    AUTO(fetch_end) struct fetch fetch = fetch_begin(all);
-    answered = fetch_for(&fetch, &least_ms, &error) == STATUS_OK && answered;
+    AUTO(fetch_end) struct fetch fetch = fetch_begin(all->history);
+    answered = fetch_for(all, &fetch, &least_ms, &error) == STATUS_OK && answered;
     env_tick(all->env);
     int64_t wait_ms = until_end ? least_ms : larger(least_ms, FETCH_MS);
     if (!answered) { /* the watermarks stand */
