@@ -50,6 +50,7 @@ struct worker_options {
        0 means 20,000 and 10,000. */
     int64_t restore_batch;
     struct transport *registry_transport; /* NULL: HTTP */
+    int64_t sort_lead_size; /* for tests: in place of the 64 MiB of sort_limits.h, unless it is 0 */
     bool summarize_watermarks; /* for tests: as if they did not fit into the offset metadata */
     enum status (*store_open)(const char *directory, const struct store_options *options,
                               struct store **store, struct error *error);

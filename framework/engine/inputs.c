@@ -575,6 +575,13 @@ enum status inputs_refill(struct inputs *inputs, const struct input *input, stru
     return STATUS_OK;
 }
 
+enum status inputs_throttle(struct inputs *inputs, const struct input *input, bool paused,
+                            struct error *error)
+{
+    bool changes = input->held == NULL && input->private->paused != paused;
+    return changes ? set_paused(inputs, input, paused, error) : STATUS_OK;
+}
+
 void inputs_advance(const struct input *input, const struct broker_record *record, bool failed)
 {
     writable(input)->next = record->offset + 1;

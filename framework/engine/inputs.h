@@ -153,6 +153,10 @@ const struct input *inputs_pop(struct inputs *inputs, const struct assigned_task
 /** After a record from inputs_pop was processed: resumes the partition if there is room. */
 enum status inputs_refill(struct inputs *inputs, const struct input *input, struct error *error);
 
+/** Pauses or resumes the only input of a task, unless it has a held record. */
+enum status inputs_throttle(struct inputs *inputs, const struct input *input, bool paused,
+                            struct error *error);
+
 /** Moves `next` past a record whose results are in the open transaction. */
 void inputs_advance(const struct input *input, const struct broker_record *record, bool failed);
 /** The broker has committed `next` of each input. */

@@ -546,5 +546,9 @@ enum status process_advance(struct process *process, struct consumer *consumer,
             TRY(take_held(process, consumer, input, error));
         }
     }
+    if (assigned->input_count == 1) {
+        return inputs_throttle(process->inputs, assigned->inputs, watermark_is_ahead(assigned),
+                               error);
+    }
     return run_buffered(process, consumer, assigned, error);
 }

@@ -8,9 +8,10 @@ enum { COUNT_US = 30000000 }; /* how often the partitions of a source are counte
 
 /* ---- What a worker keeps between fetches ---- */
 
-/* Since when the end of a partition has not moved. */
+/* Since when the end of a partition has not moved, and where it was a while ago. */
 struct silence {
     int64_t committed, end, since_us;
+    int64_t older_end, newer_end, newer_us; /* two former ends, about 2 s apart */
 };
 
 struct topic_history {
@@ -184,7 +185,9 @@ static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partiti
     struct silence *silence = &all->topics[topic].silences[partition];
     if (silence->since_us == 0 || silence->committed != committed ||
         silence->end != fetch->partitions[at].end) {
-        *silence = (struct silence){committed, fetch->partitions[at].end, all->env->now_us};
+        silence->committed = committed;
+        silence->end = fetch->partitions[at].end;
+        silence->since_us = all->env->now_us;
     }
     const struct graph_node *node = &all->graph->nodes[all->graph->topics[topic].node];
     int64_t idle_us = node->kind != GRAPH_SOURCE
@@ -193,6 +196,20 @@ static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partiti
     return committed >= larger(fetch_log_end(fetch, topic, partition), 0) &&
            (all->options->until_end ||
             fetch->asked_us - silence->since_us >= larger(idle_us, IDLE_US));
+}
+
+/* Without a recent end to compare with, all that is unread counts. */
+static bool has_backlog(const struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    struct silence *ends = &fetch->all->topics[topic].silences[partition];
+    int64_t end = fetch_log_end(fetch, topic, partition);
+    int64_t age_us = ends->newer_us == 0 ? INT64_MAX : fetch->all->env->now_us - ends->newer_us;
+    if (age_us >= IDLE_US) {
+        ends->older_end = age_us >= 2 * (int64_t)IDLE_US ? end : ends->newer_end;
+        ends->newer_end = end;
+        ends->newer_us = fetch->all->env->now_us;
+    }
+    return larger(fetch->offsets[fetch_place(fetch, topic, partition)].offset, 0) < ends->older_end;
 }
 
 enum status fetch_ask(struct fetch *fetch, struct error *error)
@@ -220,6 +237,7 @@ enum status fetch_ask(struct fetch *fetch, struct error *error)
             metadata_read(&fetch->partitions[at].parsed, fetch->offsets[at].metadata, application);
             fetch->partitions[at].end = ends[at];
             fetch->partitions[at].silent = is_silent(fetch, t, p);
+            fetch->partitions[at].backlog = has_backlog(fetch, t, p);
         }
     }
     return STATUS_OK;
@@ -232,6 +250,7 @@ struct progress {
     bool present;      /* it has an input that the node follows */
     bool silent;       /* these inputs are, and so is everything above them */
     bool closed;       /* it has the mark */
+    bool backlog;      /* one of these inputs has */
     bool waiting;      /* T8 */
     bool overrun;      /* it has read a source beyond the end that until_end waits for */
     int64_t published; /* the node's fired time */
@@ -270,6 +289,7 @@ static struct progress find_progress(struct fetch *fetch, const struct graph_nod
         progress.silent &= seen->silent;
         progress.closed |= closed_in(offset->metadata, node);
         progress.waiting |= waiting_in(graph, offset->metadata, (uint32_t)(node - graph->nodes));
+        progress.backlog |= seen->backlog;
         progress.overrun |= offset->offset > fetch_log_end(fetch, topic, partition);
         progress.published =
             larger(progress.published,
@@ -367,14 +387,73 @@ size_t fetch_laggard(struct fetch *fetch, uint32_t node)
                                                                   : most;
 }
 
+struct slowest fetch_slowest(struct fetch *fetch, uint32_t node)
+{
+    const struct graph *graph = fetch->graph;
+    struct slowest slowest = {.time = INT64_MAX};
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        const struct graph_node *above = &graph->nodes[n];
+        bool counts = n == node || (above->kind == GRAPH_REPARTITION &&
+                                    graph_reaches(graph, n, node, GRAPH_IN_TIME));
+        for (int32_t p = 0; counts; p++) {
+            struct progress progress = find_progress(fetch, above, p);
+            if (progress.backlog && progress.published < slowest.time) {
+                slowest = (struct slowest){progress.published, above->sub_topology, p};
+            }
+            counts = progress.present;
+        }
+    }
+    return slowest;
+}
+
+static bool is_above(const struct graph *graph, uint32_t topic, uint32_t node)
+{
+    return graph_is_input(&graph->topics[topic]) &&
+           graph_reaches(graph, graph->topics[topic].node, node, GRAPH_IN_TIME);
+}
+
+static bool is_source_above(const struct graph *graph, uint32_t topic, uint32_t node)
+{
+    return graph->topics[topic].role == TOPIC_SOURCE && is_above(graph, topic, node);
+}
+
+bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node)
+{
+    bool backlog = false;
+    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
+        for (int32_t p = 0; is_above(fetch->graph, t, node) && p < fetch_partitions(fetch, t);
+             p++) {
+            backlog |= fetch->partitions[fetch_place(fetch, t, p)].backlog;
+        }
+    }
+    return backlog;
+}
+
+size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node)
+{
+    const struct seen_partition *best = NULL;
+    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
+        for (int32_t p = 0;
+             is_source_above(fetch->graph, t, node) && p < fetch_partitions(fetch, t); p++) {
+            const struct seen_partition *seen = &fetch->partitions[fetch_place(fetch, t, p)];
+            bool earlier =
+                best == NULL || (seen->silent != best->silent
+                                     ? best->silent
+                                     : seen->parsed.record_time < best->parsed.record_time);
+            best = earlier ? seen : best;
+        }
+    }
+    ensure(best != NULL);
+    return (size_t)(best - fetch->partitions);
+}
+
 int64_t fetch_quiet_since(const struct fetch *fetch, uint32_t node)
 {
     const struct graph *graph = fetch->graph;
     int64_t since_us = 0;
     for (uint32_t t = 0; t < graph->topic_count; t++) {
-        bool above = graph->topics[t].role == TOPIC_SOURCE &&
-                     graph_reaches(graph, graph->topics[t].node, node, GRAPH_IN_TIME);
-        for (int32_t p = 0; above && p < fetch_partitions(fetch, t); p++) {
+        for (int32_t p = 0; is_source_above(graph, t, node) && p < fetch_partitions(fetch, t);
+             p++) {
             since_us = larger(since_us, fetch->all->topics[t].silences[p].since_us);
         }
     }

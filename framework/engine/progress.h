@@ -9,6 +9,7 @@
 
 #include "engine/environment.h"
 #include "engine/offset_metadata.h"
+#include "task/node_times.h"
 
 enum {
     IDLE_US = 2000000, /* a partition that is silent for so long is not waited for */
@@ -28,7 +29,8 @@ struct seen_topic {
 
 struct seen_partition {
     int64_t end;
-    bool silent; /* all of it is committed, and has been for a while */
+    bool silent;  /* all of it is committed, and has been for a while */
+    bool backlog; /* it is not committed up to where it ended 2 s ago */
     struct offset_metadata parsed;
 };
 
@@ -39,6 +41,13 @@ struct found {
     int64_t time; /* the smallest time of those that are not; else `most` */
     int64_t most;
     int32_t last; /* the partition of the one that is waited for */
+};
+
+/* The task with a backlog that has published the smallest time. */
+struct slowest {
+    int64_t time; /* INT64_MAX: no task has a backlog */
+    uint32_t sub_topology;
+    int32_t partition;
 };
 
 struct fetch {
@@ -52,6 +61,11 @@ struct fetch {
     struct found *nodes;       /* by index of graph->nodes */
 };
 
+/** What stands for a clock in the metadata of its input. */
+static inline uint32_t clock_hash(const struct graph *graph, const struct graph_clock *clock)
+{
+    return clock->assigner == GRAPH_NONE ? 0 : graph->nodes[clock->assigner].name_hash;
+}
 /** Whether --close-windows waits for a mark of this node: timers may still send something to it. */
 bool progress_needs_mark(const struct graph *graph, uint32_t node);
 /** What a task has committed of a node's fired time, with the offset of the input at `position`. */
@@ -79,6 +93,11 @@ const struct found *fetch_time(struct fetch *fetch, uint32_t node);
 int64_t fetch_unread(const struct fetch *fetch, size_t at);
 /** Where the task that is waited for has most to read. If it has read all, it waits itself. */
 size_t fetch_laggard(struct fetch *fetch, uint32_t node);
+/** Among the tasks of a timed node, and those that write the repartitions above it. */
+struct slowest fetch_slowest(struct fetch *fetch, uint32_t node);
+bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node);
+/** The place of the source partition above the node that has the smallest time, idle ones last. */
+size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node);
 /** When a fetch last saw a source above the node move. */
 int64_t fetch_quiet_since(const struct fetch *fetch, uint32_t node);
 /** Partitions may be added to a source while it is read. */

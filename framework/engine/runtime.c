@@ -154,9 +154,11 @@ static void warn_late(const struct program *program, const struct metrics *metri
     }
 }
 
-static void warn_open_windows(const struct graph *graph, const struct metrics *metrics)
+static void warn_open_windows(const struct program *program, const struct metrics *metrics)
 {
+    const struct graph *graph = program->graph;
     for (uint32_t node = 0; node < graph->node_count; node++) {
+        late_warn_waiting(program->late, node);
         if (late_wants_timers(&graph->nodes[node])) {
             late_warn_open(&graph->nodes[node], metrics_open_timers(metrics, node));
         }
@@ -259,7 +261,7 @@ static enum status run_threads(const struct program *program, struct broker *bro
         status = key_guard_finish(worker.key_guard, complete, error);
     }
     if (status == STATUS_OK && complete) {
-        warn_open_windows(program->graph, options->metrics);
+        warn_open_windows(program, options->metrics);
         warnings_end(program->warnings);
     }
     print_statistics(options->metrics, -1);

@@ -404,7 +404,7 @@ enum status transaction_add(struct transaction *transaction, const struct origin
     }
     for (struct task_output *output = task->outputs; output != NULL; output = output->next) {
         if (transaction->env->graph->topics[output->topic].timed) {
-            watermark_add_header(task, output);
+            watermark_add_header(assigned, output);
         }
         size += output->record.key.size + output->record.value.size;
         if (hold) {
@@ -419,12 +419,12 @@ enum status transaction_add(struct transaction *transaction, const struct origin
     return STATUS_OK;
 }
 
-static enum status send_combined(struct transaction *transaction, struct task *task,
-                                 struct error *error)
+static enum status send_combined(struct transaction *transaction,
+                                 const struct assigned_task *assigned, struct error *error)
 {
-    struct task_output *output = combiner_drain(task->combiner);
+    struct task_output *output = combiner_drain(assigned->task->combiner);
     for (; output != NULL; output = output->next) {
-        watermark_add_header(task, output);
+        watermark_add_header(assigned, output);
         TRY(send_output(transaction, output, TAG_INTERNAL, error));
     }
     return STATUS_OK;
@@ -629,7 +629,7 @@ static enum status commit_at_broker(struct transaction *transaction, struct erro
     TRY(send_held(transaction, error));
     FOR_EACH_TASK (assigned, transaction->assignment) {
         if (assigned->in_transaction && assigned->task->combiner != NULL) {
-            TRY(send_combined(transaction, assigned->task, error));
+            TRY(send_combined(transaction, assigned, error));
         }
         if (assigned->in_transaction) {
             watermark_prepare_commit(assigned);

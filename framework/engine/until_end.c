@@ -31,6 +31,10 @@ static enum status count_open_timers(struct assigned_task *assigned, struct erro
     bool wanted = false;
     for (size_t i = 0; i < task->instance_count; i++) {
         wanted = wanted || late_wants_timers(task->instances[i].graph_node);
+        if (assigned->state == TASK_RUNNING) {
+            late_note_waiting(task->program->late, task->instances[i].graph_node->owner,
+                              task_view_sorter(&task->instances[i]).count);
+        }
     }
     if (!wanted || task->store == NULL) {
         return STATUS_OK;

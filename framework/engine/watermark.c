@@ -5,6 +5,7 @@
 #include "engine/checkpoint.h"
 #include "engine/groupings.h"
 #include "engine/progress.h"
+#include "engine/sort_limits.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -19,6 +20,7 @@ enum {
     FAILED_SHARE = 4,     /* and so many times as long as that fetch took: records need the time */
     STALLED_MS = 60000,   /* after this, the log names the partition that holds a watermark back */
     SLEPT_US = 1000000,   /* a longer gap between two turns means that the process was suspended */
+    LOOK_US = 1000000,
     PENDING_LIMIT = 32,
     OWN_ENTRIES_SIZE = 2500 /* of the metadata, if the other nodes are summarized */
 };
@@ -67,6 +69,9 @@ struct input_watch {
 struct watermark {
     const struct watermarks *all;
     int64_t turned_us, awake_us; /* when it last advanced, and since when without a gap */
+    struct sort_limits *limits;
+    int64_t looked_us;           /* when it last looked for a timer that a quiet partition keeps */
+    int64_t kept_us;             /* since when there is one; 0: there is none */
     struct input_watch inputs[]; /* by position in the sub-topology */
 };
 
@@ -94,12 +99,13 @@ void watermarks_destroy(struct watermarks *all)
     free(all);
 }
 
-struct watermark *watermark_create(const struct watermarks *all, const struct task *task)
+struct watermark *watermark_create(const struct watermarks *all, struct task *task)
 {
     const struct graph_sub_topology *sub = task->sub;
     struct watermark *watermark =
         memory_allocate(sizeof *watermark + sub->input_count * sizeof *watermark->inputs);
     watermark->all = all;
+    watermark->limits = sort_limits_create(all->env, task);
     for (uint32_t i = 0; i < sub->input_count; i++) {
         const struct graph_topic *topic = &all->graph->topics[sub->inputs[i]];
         watermark->inputs[i].timed = topic->timed;
@@ -108,6 +114,12 @@ struct watermark *watermark_create(const struct watermarks *all, const struct ta
         watermark->inputs[i].idle_end = -1;
     }
     return watermark;
+}
+
+void watermark_destroy(struct watermark *watermark)
+{
+    free(watermark->limits);
+    free(watermark);
 }
 
 /* ---- The time of a task's inputs ---- */
@@ -161,12 +173,16 @@ static void wake_below(const struct input *source)
 
 /* The readers of a timed repartition decide by the record time whether a record is late. A record
    without a timestamp gets one from the broker, which is no record time either. */
-void watermark_add_header(struct task *task, struct task_output *output)
+void watermark_add_header(const struct assigned_task *assigned, struct task_output *output)
 {
+    struct task *task = assigned->task;
     leat_record *record = &output->record;
     bool needs_time = record->timestamp_ms != output->time_ms || output->time_ms == NO_TIME;
     if (!needs_time && output->sort_key.data == NULL) {
         return;
+    }
+    if (output->sort_key.data != NULL) {
+        sort_limits_count(assigned->watermark->limits, output);
     }
     leat_header *headers = arena_take(&task->arena, (record->header_count + 2) * sizeof *headers);
     if (record->header_count > 0) {
@@ -277,6 +293,42 @@ static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
     }
 }
 
+/* A task that reads a source sees only its own partitions. While these are quiet its windows stay
+   open, which no default can cure without a loss. */
+static void look_for_kept_timers(const struct assigned_task *assigned)
+{
+    struct watermark *watermark = assigned->watermark;
+    struct task *task = assigned->task;
+    const struct program *program = task->program;
+    int64_t now_us = watermark->all->env->now_us;
+    bool at_end = true;
+    const struct instance *keeper = NULL;
+    watermark->looked_us = now_us;
+    FOR_EACH_INPUT (input, assigned) {
+        at_end = at_end && input->end >= 0 && now_us - input->end_us >= IDLE_US;
+    }
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        if (graph_releases(instance->graph_node) && !instance->config->per_partition &&
+            !graph_follows_repartition(program->graph, instance->node)) {
+            int64_t most = late_note_watermark(program->late, instance->node,
+                                               node_times_watermark(task->times, instance->node));
+            keeper = at_end && task_next_result(instance) <= most ? instance : keeper;
+        }
+    }
+    if (keeper == NULL || watermark->kept_us == 0) {
+        watermark->kept_us = keeper == NULL ? 0 : now_us;
+    } else if (now_us - watermark->kept_us >= STALLED_MS * INT64_C(1000)) {
+        late_warn_quiet(program->warnings, keeper->graph_node, keeper->plugin->input_count,
+                        task->partition);
+    }
+}
+
+bool watermark_is_ahead(const struct assigned_task *assigned)
+{
+    return sort_limits_pauses(assigned->watermark->limits);
+}
+
 bool watermark_advance(struct assigned_task *assigned)
 {
     const struct worker_options *options = assigned->watermark->all->options;
@@ -289,6 +341,9 @@ bool watermark_advance(struct assigned_task *assigned)
         advance_quiet(assigned, options->program->config->idle_advance_ms);
     }
     task_update_time(assigned->task);
+    if (assigned->watermark->all->env->now_us - assigned->watermark->looked_us >= LOOK_US) {
+        look_for_kept_timers(assigned);
+    }
     watermark_report(assigned);
     return node_times_moved(assigned->task->times) >=
            (options->until_end ? MOVED_NODE : MOVED_REPARTITION);
@@ -353,11 +408,6 @@ static bool publish_node(struct assigned_task *assigned, uint32_t node, int64_t 
     int64_t fired = node_times_fired(assigned->task->times, node);
     return (fired == implied || metadata_add(metadata, METADATA_PUBLISHED, hash, fired)) &&
            (!is_closed(assigned, node) || metadata_add(metadata, METADATA_CLOSED, hash, 1));
-}
-
-static uint32_t clock_hash(const struct graph *graph, const struct graph_clock *clock)
-{
-    return clock->assigner == GRAPH_NONE ? 0 : graph->nodes[clock->assigner].name_hash;
 }
 
 /* Adds the clocks of an input: each one's summary unless `summaries` is NULL, and its assigned
@@ -479,6 +529,7 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
 {
     struct task *task = assigned->task;
     const struct graph *graph = task->program->graph;
+    sort_limits_reset(assigned->watermark->limits);
     for (size_t i = 0; i < assigned->input_count; i++) {
         const struct input *input = &assigned->inputs[i];
         struct input_watch *watch = watch_of(input);
@@ -792,7 +843,10 @@ static enum status fetch_for(const struct watermarks *all, struct fetch *fetch, 
 {
     int64_t own = 0;
     int64_t partitions = 0;
+    bool limited = false;
     FOR_EACH_TASK (assigned, all->assignment) {
+        limited |=
+            assigned->state == TASK_RUNNING && sort_limits_ask(assigned->watermark->limits, fetch);
         FOR_EACH_INPUT (input, assigned) {
             if (needs_fetch(input)) {
                 fetch_add_topic(fetch, input->index);
@@ -804,16 +858,19 @@ static enum status fetch_for(const struct watermarks *all, struct fetch *fetch, 
             }
         }
     }
-    if (own == 0) {
+    if (own == 0 && !limited) {
         return STATUS_OK;
     }
-    *wait_ms = larger(*wait_ms, (int64_t)fetch->count * partitions / own / 10);
+    *wait_ms = larger(*wait_ms, (int64_t)fetch->count * partitions / larger(own, 1) / 10);
     TRY(fetch_ask(fetch, error));
     FOR_EACH_TASK (assigned, all->assignment) {
         for (size_t i = 0; assigned->state == TASK_RUNNING && i < assigned->input_count; i++) {
             if (fetch->topics[assigned->inputs[i].index].asked) {
                 take_found(fetch, &assigned->inputs[i]);
             }
+        }
+        if (assigned->state == TASK_RUNNING) {
+            sort_limits_take(assigned->watermark->limits, fetch);
         }
         if (assigned->task->sub->awaits && assigned->state == TASK_RUNNING) {
             note_log_ends(fetch, assigned);

@@ -53,16 +53,18 @@ enum status watermarks_done(struct watermarks *all, bool *done, struct error *er
 
 /* ---- Of a task ---- */
 
-/** Release it with free. */
-struct watermark *watermark_create(const struct watermarks *all, const struct task *task);
+struct watermark *watermark_create(const struct watermarks *all, struct task *task);
+void watermark_destroy(struct watermark *watermark);
 
 /** Takes the time of the record that runs next. Operators do not see these headers. */
 void watermark_take_record(const struct input *input, leat_record *record);
 /** Adds SORT_HEADER and TIME_HEADER to an output for a timed repartition, if they are needed. */
-void watermark_add_header(struct task *task, struct task_output *output);
+void watermark_add_header(const struct assigned_task *assigned, struct task_output *output);
 /** Takes what was fetched, as far as the task has read, and `idle_advance`. True: others wait for
  * the result, so the task is to be committed even if it has no record. */
 bool watermark_advance(struct assigned_task *assigned);
+/** Whether the task is so far ahead of the others that a sorter would grow (sort_limits.h). */
+bool watermark_is_ahead(const struct assigned_task *assigned);
 /** Shows the watermarks in the task's metrics. */
 void watermark_report(const struct assigned_task *assigned);
 /** The time of the last record taken from an input, or NO_TIME. */

@@ -11,7 +11,8 @@
 enum { WARN_EVERY_MS = 60000 };
 
 struct late_node {
-    atomic_llong behind_ms, grace_ms; /* the largest of each */
+    atomic_llong behind_ms, grace_ms, watermark; /* the largest of each */
+    atomic_llong waiting;
     atomic_bool backdates, delays, keeps_late;
     int64_t warned_count, warned_ms;
 };
@@ -198,6 +199,42 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     }
     log_warn("task", "node \"%s\": %s", graph->nodes[node].name, buffer_text(&text));
     buffer_finish(&text);
+}
+
+int64_t late_note_watermark(struct late *late, uint32_t node, int64_t watermark)
+{
+    raise_to(&late->nodes[node].watermark, watermark);
+    return atomic_load(&late->nodes[node].watermark);
+}
+
+void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, uint32_t input_count,
+                     int32_t partition)
+{
+    warnings_once(warnings, node->name, "kept by a quiet partition",
+                  "partition %" PRId32 " is quiet, and has kept results back for a minute although "
+                  "other partitions are past their time; set \"by\": %s on \"%s\". An application "
+                  "that has state needs a reset for that",
+                  partition,
+                  input_count > 1 ? "{\"left\": \"key\", \"right\": \"key\"}" : "\"key\"",
+                  node->name);
+}
+
+void late_note_waiting(struct late *late, uint32_t node, int64_t count)
+{
+    atomic_fetch_add(&late->nodes[node].waiting, count);
+}
+
+void late_warn_waiting(struct late *late, uint32_t node)
+{
+    int64_t count = atomic_load(&late->nodes[node].waiting);
+    if (count > 0) {
+        log_warn("task",
+                 "%" PRId64
+                 " record%s still wait%s for the \"order\" or \"grace\" of node \"%s\"; if the "
+                 "input is complete, run again with --until-end --close-windows",
+                 count, count == 1 ? "" : "s", count == 1 ? "s" : "",
+                 late->graph->nodes[node].name);
+    }
 }
 
 bool late_wants_timers(const struct graph_node *node)

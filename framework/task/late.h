@@ -27,6 +27,15 @@ void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node
 void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t node,
                        int64_t grace_ms);
 
+/** Any thread. Returns the largest watermark that a task of the process has noted for the node. */
+int64_t late_note_watermark(struct late *late, uint32_t node, int64_t watermark);
+/** A quiet partition has kept a result of the node for a minute, while other tasks are past it. */
+void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, uint32_t input_count,
+                     int32_t partition);
+/** Any thread. A run to the end leaves so many records in a sorter of the node. */
+void late_note_waiting(struct late *late, uint32_t node, int64_t count);
+void late_warn_waiting(struct late *late, uint32_t node);
+
 struct late_counts {
     int64_t dropped, partial; /* since the process began */
 };

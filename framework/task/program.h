@@ -26,10 +26,11 @@ struct program {
     struct declared *declaring;
 };
 
-/** Loads every plugin of `config` (each file once), checks the parameters, learns what the operators
- * declare, and builds the graph and its plan. That adds parts to `config`, which can be loaded only
- * once and must outlive the program. STATUS_BAD_CONFIG with place and remedy. With config->mistakes
- * (see config_load) they go there, and the program is good for program_check alone. */
+/** Loads every plugin of `config` (each file once), checks the parameters, learns what the
+ * operators declare, and builds the graph and its plan. That adds parts to `config`, which can be
+ * loaded only once and must outlive the program. STATUS_BAD_CONFIG with place and remedy. With
+ * config->mistakes (see config_load) they go there, and the program is good for program_check
+ * alone. */
 enum status program_load(struct config *config, struct program **program, struct error *error);
 /** The same with `descriptor` as the operator of every node, whatever its "use" says: for the
  * testing driver. */

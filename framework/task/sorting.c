@@ -66,10 +66,8 @@ static void open_sorter(struct instance *instance)
     struct sorter *sorter = instance->sorter = memory_allocate(sizeof *sorter);
     sorter->queue = sort_queue_create(name);
     sorter->order_ms = node->waiting.order_ms;
-    /* Timers of event time must fire before any later record, which only waiting ensures. */
     sorter->passes = !node->waiting.sorter ||
-                     (sorter->order_ms == 0 && !graph_has_event_timers(node) &&
-                      graph_has_one_lane(task->program->graph, instance->node, task->partitions));
+                     graph_sorter_passes(task->program->graph, instance->node, task->partitions);
     sorter->waiting_slot = meters_name(task->meters, node->owner, "sort_waiting");
     sorter->disorder_slot = meters_name(task->meters, node->owner, "out_of_order");
     task->sorts = true;

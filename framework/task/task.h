@@ -273,6 +273,9 @@ int64_t task_next_wall(struct task *task, int64_t wall_ms);
 bool task_waits_for_time(const struct task *task);
 /** Moves the fired times as far as the timers have run. */
 void task_note_fired(struct task *task);
+/** The due time of the next timer that releases results, or of the next record in the sorter.
+ *  INT64_MAX: there is none. INT64_MIN: the store has failed. */
+int64_t task_next_result(struct instance *instance);
 /** Closing, when no timer is due: moves the watermark of one node that releases results to its next
  * timer. That node's inputs are idle, and the nodes above it are closed. False: there is none. */
 bool task_close_next(struct task *task);
@@ -281,6 +284,7 @@ bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
 /** Adds the durable timers of stream time to `counts`, which is by node of the graph. */
 enum status task_count_timers(struct task *task, int64_t *counts, struct error *error);
 
+enum { SORT_ITEM_OVERHEAD = 81 }; /* what a sorter stores beside key, value and headers */
 /** What waits in the sorter of an instance. */
 struct sorter_view {
     int64_t count;

@@ -333,9 +333,7 @@ void task_note_fired(struct task *task)
 
 /* ---- Closing ---- */
 
-/* The due time of the next timer that releases results, or of the next record in the sorter.
-   INT64_MAX: there is none. INT64_MIN: the store has failed. */
-static int64_t next_result(struct instance *instance)
+int64_t task_next_result(struct instance *instance)
 {
     struct error error;
     if (!instance->graph_node->time_use.releases) {
@@ -354,7 +352,7 @@ static bool is_closed_above(struct task *task, uint32_t node)
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *above = &task->instances[i];
         if (graph_reaches(task->program->graph, above->node, node, GRAPH_IN_TASK) &&
-            next_result(above) != INT64_MAX) {
+            task_next_result(above) != INT64_MAX) {
             return false;
         }
     }
@@ -370,7 +368,7 @@ bool task_close_next(struct task *task)
         bool ready = graph_releases(instance->graph_node) &&
                      node_times_idle(task->times, instance->node) &&
                      is_closed_above(task, instance->node);
-        int64_t time_ms = ready ? next_result(instance) : INT64_MAX;
+        int64_t time_ms = ready ? task_next_result(instance) : INT64_MAX;
         if (time_ms < earliest) {
             best = instance;
             earliest = time_ms;
@@ -388,7 +386,7 @@ bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms)
 {
     struct instance *own = task->by_node[node];
     return !task_timer_due(task, wall_ms) && is_closed_above(task, node) &&
-           (own == NULL || next_result(own) == INT64_MAX);
+           (own == NULL || task_next_result(own) == INT64_MAX);
 }
 
 enum status task_count_timers(struct task *task, int64_t *counts, struct error *error)

@@ -212,9 +212,9 @@ static inline bool graph_releases(const struct graph_node *node)
 }
 /** Whether the node has some of its time from a repartition that its task reads. */
 bool graph_follows_repartition(const struct graph *graph, uint32_t node);
-/** Whether records reach the node on one way alone, and each topic on it has one partition.
+/** Whether the records of a sorter come in order anyway, so that they pass straight through.
  *  `partitions` is by index of the topics. */
-bool graph_has_one_lane(const struct graph *graph, uint32_t node, const int32_t *partitions);
+bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t *partitions);
 /** Whether the node or one below it has a timer callback. */
 bool graph_leads_to_timers(const struct graph *graph, uint32_t node);
 /** Whether a repartition is read first, up to all that its writers had to read at the start. Its

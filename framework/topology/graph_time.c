@@ -120,8 +120,13 @@ static uint32_t only_feed(const struct graph *graph, uint32_t to)
     return count == 1 ? feed : GRAPH_NONE;
 }
 
-bool graph_has_one_lane(const struct graph *graph, uint32_t node, const int32_t *partitions)
+/* One way alone must lead to the node, and each topic on it must have one partition. Timers of
+   event time must fire before any later record, which after a repartition only waiting ensures. */
+bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t *partitions)
 {
+    if (graph->nodes[node].waiting.order_ms > 0 || graph_has_event_timers(&graph->nodes[node])) {
+        return false;
+    }
     for (node = only_feed(graph, node); node != GRAPH_NONE; node = only_feed(graph, node)) {
         const struct graph_node *above = &graph->nodes[node];
         if (above->kind != GRAPH_OPERATOR && partitions[above->topic] != 1) {

@@ -149,6 +149,7 @@ static void make_workers(struct instance *instance, struct life *lives, atomic_b
             .begun = has_begun(scenario),
             .restore_batch = scenario->restore_batch,
             .registry_transport = sim_registry_transport(),
+            .sort_lead_size = scenario->seed / 10 % 2 == 0 ? 4096 : 0,
             .summarize_watermarks = scenario->seed % 3 == 0,
             .store_open = scenario->lmdb ? sim_lmdb_open : sim_store_open};
         lives[i].instance = instance;

@@ -142,7 +142,7 @@ static void close_task(struct recovery *recovery, struct assigned_task *assigned
     reconciler_destroy(assigned->recovery->reconciler);
     local_store_destroy(assigned->recovery->store);
     free(assigned->recovery);
-    free(assigned->watermark);
+    watermark_destroy(assigned->watermark);
     checkpoint_destroy(assigned->checkpoint);
     inputs_remove(assigned);
     assignment_remove(recovery->assignment, assigned);
