@@ -186,3 +186,18 @@ enum status csv_rows_next(struct csv_rows *rows, struct window *window, struct c
     rows->cell.begin = 0;
     return STATUS_OK;
 }
+
+struct bytes csv_cell_unquoted(const struct csv_cell *cell, struct bytes text, struct buffer *room)
+{
+    if (!cell->quoted || !cell->has_quote) {
+        return text;
+    }
+    const uint8_t *at = text.data;
+    room->size = 0;
+    uint8_t *to = buffer_extend(room, text.size);
+    size_t size = 0;
+    for (size_t i = 0; i < text.size; i += at[i] == '"' ? 2 : 1) {
+        to[size++] = at[i];
+    }
+    return (struct bytes){to, size};
+}

@@ -37,5 +37,7 @@ enum status csv_rows_next(struct csv_rows *rows, struct window *window, struct c
                           struct error *error);
 /** The text of a cell without the blanks around it. Quotes in it are still doubled. */
 struct bytes csv_cell_trimmed(const struct csv_row *row, size_t index);
+/** The text of a cell with its doubled quotes undone. It may lie in `room`. */
+struct bytes csv_cell_unquoted(const struct csv_cell *cell, struct bytes text, struct buffer *room);
 
 #endif

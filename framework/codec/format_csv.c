@@ -6,17 +6,9 @@
 static leat_bytes cell_text(struct walk *walk, const struct csv_row *row, size_t index)
 {
     const struct csv_cell *cell = &row->cells[index];
-    const char *at = row->text + cell->begin;
-    if (!cell->quoted || !cell->has_quote) {
-        return (leat_bytes){at, cell->size};
-    }
-    walk->text.size = 0;
-    uint8_t *to = extend(&walk->text, cell->size);
-    size_t size = 0;
-    for (size_t i = 0; i < cell->size; i += at[i] == '"' ? 2 : 1) {
-        to[size++] = (uint8_t)at[i];
-    }
-    return (leat_bytes){to, size};
+    struct bytes text =
+        csv_cell_unquoted(cell, (struct bytes){row->text + cell->begin, cell->size}, &walk->text);
+    return (leat_bytes){text.data, text.size};
 }
 
 static void finish_rows(void *state)

@@ -143,12 +143,6 @@ bool print_binary(struct walk *walk, const struct type *type, leat_bytes data)
     return true;
 }
 
-static int hex_value(char c)
-{
-    const char *found = memchr(hex_digits, c >= 'A' && c <= 'F' ? c | 0x20 : c, sizeof hex_digits);
-    return found == NULL || c == 0 ? -1 : (int)(found - hex_digits);
-}
-
 static bool parse_uuid(struct walk *walk, const leat_json_field *value, leat_bytes *data)
 {
     leat_bytes text;
@@ -159,11 +153,11 @@ static bool parse_uuid(struct walk *walk, const leat_json_field *value, leat_byt
     uint8_t *to = extend(&walk->binary, 16);
     const char *at = text.data;
     for (size_t i = 0; i < 16; i++, at += 2) {
-        if ((uuid_has_dash_before(i) && *at++ != '-') || hex_value(at[0]) < 0 ||
-            hex_value(at[1]) < 0) {
+        if ((uuid_has_dash_before(i) && *at++ != '-') || leat_hex_digit(at[0]) < 0 ||
+            leat_hex_digit(at[1]) < 0) {
             return walk_expected(walk, "a UUID", value);
         }
-        to[i] = (uint8_t)(hex_value(at[0]) * 16 + hex_value(at[1]));
+        to[i] = (uint8_t)(leat_hex_digit(at[0]) * 16 + leat_hex_digit(at[1]));
     }
     *data = (leat_bytes){to, 16};
     return true;

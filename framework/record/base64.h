@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Base64 by RFC 4648. */
+/* Base64 and hexadecimal digits by RFC 4648. */
 #ifndef LEAT_RECORD_BASE64_H
 #define LEAT_RECORD_BASE64_H
 
@@ -20,5 +20,15 @@ static inline size_t leat_base64_size(size_t bytes)
 void leat_base64_encode(leat_bytes data, char *to);
 /** Writes at most text.size bytes to `to`, and returns them. Null if the text lacks that form. */
 leat_bytes leat_base64_decode(leat_bytes text, enum leat_base64_form form, uint8_t *to);
+
+/** The value of a hexadecimal digit in either case, or -1. */
+static inline int leat_hex_digit(char digit)
+{
+    if (digit >= '0' && digit <= '9') {
+        return digit - '0';
+    }
+    int lower = digit | 0x20;
+    return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
+}
 
 #endif

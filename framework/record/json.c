@@ -11,6 +11,7 @@
  */
 #include "record/json.h"
 
+#include "record/base64.h"
 #include "record/json_runs.h"
 #include "record/utf8.h"
 
@@ -63,15 +64,6 @@ static HOT const char *scan_space(struct scan *scan, const char *at, const char 
 
 /* ---- Strings --------------------------------------------------------------------------------- */
 
-static int scan_hex(char digit)
-{
-    if (digit >= '0' && digit <= '9') {
-        return digit - '0';
-    }
-    int lower = digit | 0x20;
-    return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
-
 /* Four hexadecimal digits; -1 if they are not. */
 static int32_t scan_unit(const char *at, const char *end)
 {
@@ -80,7 +72,7 @@ static int32_t scan_unit(const char *at, const char *end)
         return -1;
     }
     for (int i = 0; i < 4; i++) {
-        int digit = scan_hex(at[i]);
+        int digit = leat_hex_digit(at[i]);
         if (digit < 0) {
             return -1;
         }

@@ -11,6 +11,7 @@
 #ifndef LEAT_OPERATORS_DATABASE_H
 #define LEAT_OPERATORS_DATABASE_H
 
+#include "base/scratch.h"
 #include "record_fields.h"
 #include "uses.h"
 
@@ -27,7 +28,7 @@ enum { JSON_SUBTYPE = 'J' }; /* by which SQLite marks a text as JSON */
 struct database_row {
     leat_context *ctx;
     const leat_record *record;
-    leat_bytes state, before; /* made by record_table_keep; null = none */
+    leat_bytes state, before; /* made by scratch_copy; null = none */
     leat_bytes value;         /* for the table alone: the value, once it was read as text */
 };
 
@@ -86,8 +87,6 @@ static inline void database_report(struct database *database, int field, enum ho
 int record_table_add(struct database *database);
 int functions_add(struct database *database);
 int escapes_add(struct database *database);
-/** A copy in scratch memory, with a NUL behind it. */
-leat_bytes record_table_keep(leat_context *ctx, const void *data, size_t size);
 /** Bytes as SQL sees them: TEXT if they are UTF-8 without NUL, else BLOB; null = NULL. */
 void record_table_result(sqlite3_context *context, leat_bytes bytes);
 /** Reads a JSON number that has neither fraction nor exponent, and fits 64 bits. */

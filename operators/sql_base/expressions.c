@@ -128,7 +128,7 @@ static leat_status read_row(struct compiled *item, leat_context *ctx, leat_bytes
     if (item->form == EXPRESSION_KEY) {
         leat_bytes key;
         leat_status status = statement_read_key(statement, ctx, 0, &key);
-        *result = record_table_keep(ctx, key.data, key.size);
+        *result = scratch_copy(ctx, key.data, key.size);
         return status;
     }
     if (item->form == EXPRESSION_ITEM && sqlite3_value_type(value) == SQLITE_FLOAT) {
@@ -148,7 +148,7 @@ static leat_status read_row(struct compiled *item, leat_context *ctx, leat_bytes
     if (statement->json.failed) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
-    *result = record_table_keep(ctx, statement->json.data, statement->json.size);
+    *result = scratch_copy(ctx, statement->json.data, statement->json.size);
     return LEAT_OK;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions that a statement has besides those of SQLite. NULL in any argument gives NULL. */
 #include "database.h"
+#include "json_text.h"
 #include "record/partitioner.h"
 
 #include <stdlib.h>
@@ -12,13 +13,6 @@ static bool any_null(int count, sqlite3_value **arguments)
         count--;
     }
     return count > 0;
-}
-
-/* A text or blob as it is, a number as SQLite writes it. */
-static leat_bytes bytes_of(sqlite3_value *value)
-{
-    const void *data = sqlite3_value_blob(value); /* first: it turns a number into text */
-    return (leat_bytes){data == NULL ? "" : data, (size_t)sqlite3_value_bytes(value)};
 }
 
 /* header(name): the last one of that name. */
@@ -42,7 +36,7 @@ static void call_hash(sqlite3_context *context, int count, sqlite3_value **argum
     if (any_null(count, arguments)) {
         return;
     }
-    leat_bytes bytes = bytes_of(arguments[0]);
+    leat_bytes bytes = json_text_bytes(arguments[0]);
     sqlite3_result_int64(context, leat_murmur2(bytes.data, bytes.size) & 0x7fffffff);
 }
 
@@ -101,7 +95,8 @@ static void call_regexp(sqlite3_context *context, int count, sqlite3_value **arg
     regmatch_t whole;
     const regex_t *regex = any_null(count, arguments) ? NULL : pattern_of(context, arguments[0]);
     if (regex != NULL) {
-        sqlite3_result_int(context, match(context, regex, bytes_of(arguments[1]), 0, &whole));
+        sqlite3_result_int(context,
+                           match(context, regex, json_text_bytes(arguments[1]), 0, &whole));
     }
 }
 
@@ -120,7 +115,7 @@ static void call_regexp_extract(sqlite3_context *context, int count, sqlite3_val
                              -1);
         return;
     }
-    leat_bytes text = bytes_of(arguments[0]);
+    leat_bytes text = json_text_bytes(arguments[0]);
     if (match(context, regex, text, (size_t)group + 1, groups) && groups[group].rm_so >= 0) {
         sqlite3_result_text(context, (const char *)text.data + groups[group].rm_so,
                             groups[group].rm_eo - groups[group].rm_so, SQLITE_TRANSIENT);
@@ -133,8 +128,8 @@ static void call_split_part(sqlite3_context *context, int count, sqlite3_value *
     if (any_null(count, arguments)) {
         return;
     }
-    leat_bytes text = bytes_of(arguments[0]);
-    leat_bytes separator = bytes_of(arguments[1]);
+    leat_bytes text = json_text_bytes(arguments[0]);
+    leat_bytes separator = json_text_bytes(arguments[1]);
     sqlite3_int64 n = sqlite3_value_int64(arguments[2]);
     if (n < 1) {
         sqlite3_result_error(context, "split_part counts the parts from 1 on", -1);

@@ -97,7 +97,7 @@ static bool add_short_real(struct json_text *text, double real)
     return true;
 }
 
-static leat_bytes bytes_of(sqlite3_value *result)
+leat_bytes json_text_bytes(sqlite3_value *result)
 {
     const void *data = sqlite3_value_blob(result); /* first: it turns a number into text */
     return (leat_bytes){data == NULL ? "" : data, (size_t)sqlite3_value_bytes(result)};
@@ -106,7 +106,7 @@ static leat_bytes bytes_of(sqlite3_value *result)
 static const char *add_text(struct json_text *text, sqlite3_value *result)
 {
     bool is_json = sqlite3_value_subtype(result) == JSON_SUBTYPE;
-    leat_bytes bytes = bytes_of(result);
+    leat_bytes bytes = json_text_bytes(result);
     if (leat_utf8_prefix(bytes.data, bytes.size) < bytes.size) {
         return "a text that is not UTF-8";
     }
@@ -132,7 +132,7 @@ const char *json_text_add_result(struct json_text *text, sqlite3_value *result)
             return "an infinite number";
         }
         if (!add_short_real(text, real)) {
-            leat_bytes digits = bytes_of(result);
+            leat_bytes digits = json_text_bytes(result);
             json_text_add(text, digits.data, digits.size);
         }
         return NULL;

@@ -19,6 +19,8 @@ void json_text_add(struct json_text *text, const void *data, size_t size);
 void json_text_add_string(struct json_text *text, leat_bytes string);
 /** Adds the field with the digits and escapes that it has in the record. */
 void json_text_add_field(struct json_text *text, const struct leat_json_pick *field);
+/** A text or blob as it is, and a number as SQLite writes it. */
+leat_bytes json_text_bytes(sqlite3_value *result);
 /** Adds a result. Returns NULL, or what it is if JSON cannot hold it, such as "a BLOB". */
 const char *json_text_add_result(struct json_text *text, sqlite3_value *result);
 

@@ -23,16 +23,6 @@ struct table {
     bool usual_taken;
 };
 
-leat_bytes record_table_keep(leat_context *ctx, const void *data, size_t size)
-{
-    char *kept = leat_scratch(ctx, size + 1);
-    if (size > 0) {
-        memcpy(kept, data, size);
-    }
-    kept[size] = 0;
-    return (leat_bytes){kept, size};
-}
-
 void record_table_result(sqlite3_context *context, leat_bytes bytes)
 {
     if (bytes.data == NULL) {
@@ -68,7 +58,7 @@ static void result_value(sqlite3_context *context, struct database_row *row)
     leat_bytes value = row->record->value;
     if (row->value.data == NULL && value.data != NULL &&
         leat_utf8_is_text(value.data, value.size)) {
-        row->value = record_table_keep(row->ctx, value.data, value.size);
+        row->value = scratch_copy(row->ctx, value.data, value.size);
     }
     if (row->value.data != NULL) {
         sqlite3_result_text(context, row->value.data, -1, SQLITE_STATIC);

@@ -106,7 +106,7 @@ static leat_bytes keep_number(leat_context *ctx, sqlite3_stmt *row)
             size += snprintf(text + size, sizeof text - (size_t)size, ".0");
         }
     }
-    return record_table_keep(ctx, text, (size_t)size);
+    return scratch_copy(ctx, text, (size_t)size);
 }
 
 /* What the parameter `state` makes of the record and of the state before; null = none. */
@@ -119,7 +119,7 @@ static leat_status find_state(struct keyed *keyed, leat_context *ctx, leat_bytes
         *state = keyed->database.row.state;
         return LEAT_OK;
     case SHORTCUT_INTEGER:
-        *state = record_table_keep(ctx, digits, decimal_write(integer, 0, digits));
+        *state = scratch_copy(ctx, digits, decimal_write(integer, 0, digits));
         return LEAT_OK;
     default:
         break;
@@ -129,8 +129,8 @@ static leat_status find_state(struct keyed *keyed, leat_context *ctx, leat_bytes
     int type = status == LEAT_OK ? sqlite3_column_type(row, 0) : SQLITE_NULL;
     *state = (leat_bytes){0};
     if (type == SQLITE_TEXT) {
-        *state = record_table_keep(ctx, sqlite3_column_blob(row, 0),
-                                   (size_t)sqlite3_column_bytes(row, 0));
+        *state =
+            scratch_copy(ctx, sqlite3_column_blob(row, 0), (size_t)sqlite3_column_bytes(row, 0));
     } else if (type == SQLITE_BLOB ||
                (type == SQLITE_FLOAT && isinf(sqlite3_column_double(row, 0)))) {
         status = leat_fail(ctx, LEAT_ERR_RECORD, "state is %s; expected a text or a number",
@@ -203,7 +203,7 @@ static leat_status find_before(struct keyed *keyed, leat_context *ctx, const lea
     if (status != LEAT_OK) {
         return status == LEAT_NOT_FOUND ? LEAT_OK : status;
     }
-    *before = record_table_keep(ctx, found.data, found.size);
+    *before = scratch_copy(ctx, found.data, found.size);
     status = find_end(keyed, ctx, *before, end_ms);
     if (status == LEAT_OK && *end_ms != NEVER && *end_ms <= leat_stream_time(ctx)) {
         status = end_state(keyed, ctx, record->key, *before, *end_ms);
@@ -276,7 +276,7 @@ static leat_status keyed_timer(void *self, leat_context *ctx, const leat_timer *
     if (status != LEAT_OK) {
         return status == LEAT_NOT_FOUND ? LEAT_OK : status;
     }
-    state = record_table_keep(ctx, state.data, state.size);
+    state = scratch_copy(ctx, state.data, state.size);
     database_show(&keyed->database, ctx, &record);
     status = find_end(keyed, ctx, state, &end_ms);
     if (status != LEAT_OK || end_ms == NEVER) {

@@ -86,17 +86,7 @@ static bool is_number(struct bytes text)
 static void append_string(struct csv *csv, const struct csv_cell *cell, struct bytes text,
                           struct buffer *out)
 {
-    if (cell->quoted && cell->has_quote) {
-        const char *at = text.data;
-        csv->scratch.size = 0;
-        uint8_t *to = buffer_extend(&csv->scratch, text.size);
-        size_t size = 0;
-        for (size_t i = 0; i < text.size; i += at[i] == '"' ? 2 : 1) {
-            to[size++] = (uint8_t)at[i];
-        }
-        text = (struct bytes){to, size};
-    }
-    text_print_json(out, text);
+    text_print_json(out, csv_cell_unquoted(cell, text, &csv->scratch));
 }
 
 /* Where the comma is the decimal sign, the point groups thousands, so 1.234 may mean 1234. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "session.h"
 
+#include "base/scratch.h"
 #include "outlets/network.h"
 
 #include <netinet/tcp.h>
@@ -198,7 +199,7 @@ static bool begins_with(const char *list, const char *item)
 
 static const char *keep(leat_context *ctx, const char *text)
 {
-    return memcpy(leat_scratch(ctx, strlen(text) + 1), text, strlen(text) + 1);
+    return scratch_copy(ctx, text, strlen(text)).data;
 }
 
 /* Finds the hosts behind the one that libpq is trying. Returns how long that one may take: libpq

@@ -3,7 +3,6 @@
 
 #include "record/json.h"
 #include "record/similar.h"
-#include "record/utf8.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -130,41 +129,40 @@ static leat_status check_end(leat_context *ctx, const char *name,
                      dash ? ". To subtract, put spaces around the minus sign" : "");
 }
 
+/* The index of the part that the colon at `at` names, or PART_COUNT. A header needs its name. */
+static size_t find_part(const char *at)
+{
+    size_t size = name_size(at + 1), i = 0;
+    while (i < PART_COUNT &&
+           (strlen(parts[i].name) != size || strncmp(parts[i].name, at + 1, size) != 0)) {
+        i++;
+    }
+    return i < PART_COUNT && parts[i].part == QUERY_HEADER && at[1 + size] != '.' ? PART_COUNT : i;
+}
+
 bool query_is_parameter(const char *at)
 {
-    size_t size = name_size(at + 1);
-    for (size_t i = 0; i < PART_COUNT; i++) {
-        if (strlen(parts[i].name) == size && strncmp(parts[i].name, at + 1, size) == 0) {
-            return parts[i].part != QUERY_HEADER || at[1 + size] == '.';
-        }
-    }
-    return false;
+    return find_part(at) < PART_COUNT;
 }
 
 leat_status query_add(struct query *query, leat_context *ctx, const char *name, const char *at,
                       size_t *size)
 {
-    size_t first = name_size(at + 1);
-    size_t whole = spelling_size(at + 1);
+    size_t first = name_size(at + 1), whole = spelling_size(at + 1), i = find_part(at);
     bool path = whole > first;
-    for (size_t i = 0; i < PART_COUNT; i++) {
-        if (strlen(parts[i].name) != first || strncmp(parts[i].name, at + 1, first) != 0 ||
-            (path && !parts[i].path) || (!path && parts[i].part == QUERY_HEADER)) {
-            continue;
-        }
-        char *spelling = make_room(query) ? strndup(at, whole + 1) : NULL;
-        if (spelling == NULL) {
-            return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
-        }
-        query->parameters[query->count++] = (struct query_parameter){
-            .part = parts[i].part, .name = spelling, .path = path ? spelling + first + 2 : NULL};
-        *size = whole + 1;
-        /* Other signs may follow a parameter in an address or in Lua, but not in SQL. */
-        return at[*size] == '-'
-                   ? check_end(ctx, name, &query->parameters[query->count - 1], at + *size)
-                   : LEAT_OK;
+    if (i == PART_COUNT || (path ? !parts[i].path : parts[i].part == QUERY_HEADER)) {
+        return refuse(ctx, name, at + 1, first, whole);
     }
-    return refuse(ctx, name, at + 1, first, whole);
+    char *spelling = make_room(query) ? strndup(at, whole + 1) : NULL;
+    if (spelling == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    query->parameters[query->count++] = (struct query_parameter){
+        .part = parts[i].part, .name = spelling, .path = path ? spelling + first + 2 : NULL};
+    *size = whole + 1;
+    /* Other signs may follow a parameter in an address or in Lua, but not in SQL. */
+    return at[*size] == '-' ? check_end(ctx, name, &query->parameters[query->count - 1], at + *size)
+                            : LEAT_OK;
 }
 
 bool query_is_field(const struct query_parameter *parameter)
@@ -273,26 +271,12 @@ void query_finish(struct query *query)
 
 /* ---- Values ---- */
 
-bool query_is_text(leat_bytes bytes)
-{
-    return leat_utf8_is_text(bytes.data, bytes.size);
-}
-
-static leat_bytes keep(leat_context *ctx, const void *data, size_t size)
-{
-    char *copy = leat_scratch(ctx, size + 1);
-    if (size > 0) {
-        memcpy(copy, data, size);
-    }
-    copy[size] = 0;
-    return (leat_bytes){copy, size};
-}
-
 static struct query_value number(leat_context *ctx, int64_t number)
 {
     char text[NUMBER_SIZE];
     int size = snprintf(text, sizeof text, "%" PRId64, number);
-    return (struct query_value){.kind = QUERY_NUMBER, .bytes = keep(ctx, text, (size_t)size)};
+    return (struct query_value){.kind = QUERY_NUMBER,
+                                .bytes = scratch_copy(ctx, text, (size_t)size)};
 }
 
 static struct query_value whole(leat_bytes bytes)
@@ -309,18 +293,18 @@ struct query_value query_field_value(leat_context *ctx, const leat_json_field *f
     case LEAT_JSON_NULL:
         return (struct query_value){0};
     case LEAT_JSON_NUMBER:
-        return (struct query_value){QUERY_NUMBER, keep(ctx, text.data, text.size), text};
+        return (struct query_value){QUERY_NUMBER, scratch_copy(ctx, text.data, text.size), text};
     case LEAT_JSON_TRUE:
     case LEAT_JSON_FALSE:
-        return (struct query_value){QUERY_BOOLEAN, keep(ctx, text.data, text.size), text};
+        return (struct query_value){QUERY_BOOLEAN, scratch_copy(ctx, text.data, text.size), text};
     case LEAT_JSON_STRING:
         break;
     default:
-        return (struct query_value){QUERY_TEXT, keep(ctx, text.data, text.size), text};
+        return (struct query_value){QUERY_TEXT, scratch_copy(ctx, text.data, text.size), text};
     }
     leat_bytes quoted = {(const char *)text.data - 1, text.size + 2};
     if (!field->escaped) {
-        return (struct query_value){QUERY_TEXT, keep(ctx, text.data, text.size), quoted};
+        return (struct query_value){QUERY_TEXT, scratch_copy(ctx, text.data, text.size), quoted};
     }
     char *copy = leat_scratch(ctx, text.size + 1);
     size_t size = leat_json_unescape(text, copy);

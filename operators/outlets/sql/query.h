@@ -11,8 +11,10 @@
 #define LEAT_OUTLETS_QUERY_H
 
 #include "base/fields.h"
+#include "base/scratch.h"
 #include "leat/outlet.h"
 #include "record/sql_lexer.h"
+#include "record/utf8.h"
 
 /** Which part of a record. Where a part is named twice there are two parameters, because the places
  * may want different types. */
@@ -82,7 +84,11 @@ bool query_is_json(const struct query_value *value, char first);
 /** What goes into a column for JSON. A string stays a string, unless it holds the text of an
  * object or a list. */
 leat_bytes query_as_json(const struct query_value *value);
+
 /** Whether the bytes are UTF-8 without NUL. */
-bool query_is_text(leat_bytes bytes);
+static inline bool query_is_text(leat_bytes bytes)
+{
+    return leat_utf8_is_text(bytes.data, bytes.size);
+}
 
 #endif

@@ -10,8 +10,7 @@ enum { INFO_NAME = 1, INFO_TYPE, INFO_KEY = 5, INFO_HIDDEN };
 static const char *text_of(leat_context *ctx, sqlite3_stmt *statement, int column)
 {
     const char *text = (const char *)sqlite3_column_text(statement, column);
-    size_t size = text == NULL ? 0 : strlen(text) + 1;
-    return text == NULL ? "" : memcpy(leat_scratch(ctx, size), text, size);
+    return text == NULL ? "" : scratch_copy(ctx, text, strlen(text)).data;
 }
 
 int table_describe(struct table *target, sqlite3 *connection, leat_context *ctx)
