@@ -5,6 +5,8 @@
 #include "record/json_escape.h"
 #include "record/utf8.h"
 
+#include <string.h>
+
 /* Controls could drive the terminal, and separators would break the line apart. */
 static bool printable(uint32_t point)
 {
@@ -31,19 +33,17 @@ void text_print(struct buffer *out, struct bytes bytes)
 
 void text_print_json(struct buffer *out, struct bytes bytes)
 {
-    buffer_append(out, "\"", 1);
-    for (size_t at = 0; at < bytes.size; at++) {
-        leat_bytes good = {(const char *)bytes.data + at};
-        good.size = leat_utf8_prefix(good.data, bytes.size - at);
-        size_t room = leat_json_escape_room(good);
-        size_t size = leat_json_escape(good, (char *)buffer_extend(out, room));
-        out->size -= room - size;
+    const char *at = bytes.data == NULL ? "" : bytes.data, *end = at + bytes.size;
+    *buffer_extend(out, 1) = '"';
+    for (bool whole = false; !whole; at += !whole) {
+        leat_bytes good = {at, leat_utf8_prefix(at, (size_t)(end - at))};
+        char *to = (char *)buffer_extend(out, leat_json_escape_room(good) + 3);
+        to += leat_json_escape(good, to);
         at += good.size;
-        if (at < bytes.size) {
-            buffer_append_text(out, "\xef\xbf\xbd");
-        }
+        whole = at == end;
+        to = whole ? mempcpy(to, "\"", 1) : mempcpy(to, "\xef\xbf\xbd", 3);
+        out->size = (size_t)((uint8_t *)to - out->data);
     }
-    buffer_append(out, "\"", 1);
 }
 
 void text_compact_json(struct buffer *out, struct bytes json)

@@ -57,10 +57,10 @@ bool print_string(struct walk *walk, leat_bytes text)
     if (room > VALUE_SIZE_LIMIT) {
         return walk_too_large(walk);
     }
-    put_byte(walk, '"');
-    size_t size = leat_json_escape(text, (char *)extend(&walk->out, room));
+    char *to = (char *)extend(&walk->out, room + 2);
+    size_t size = leat_json_escape(text, to + 1);
+    to[0] = to[size + 1] = '"';
     walk->out.size -= room - size;
-    put_byte(walk, '"');
     return walk_fits(walk);
 }
 

@@ -5,31 +5,58 @@
 
 #include <string.h>
 
+/* Long plain runs are copied at once. After each, and in a short text, so many bytes go singly. */
+enum { BLOCK = 16 };
+
+static bool needs_escape(uint8_t byte)
+{
+    return byte < ' ' || byte == '"' || byte == '\\';
+}
+
+static size_t write_escape(uint8_t byte, char *to)
+{
+    static const char letters[] = {['\b'] = 'b', ['\f'] = 'f', ['\n'] = 'n', ['\r'] = 'r',
+                                   ['\t'] = 't', ['"'] = '"',  ['\\'] = '\\'};
+    to[0] = '\\';
+    to[1] = letters[byte] == 0 ? 'u' : letters[byte];
+    if (letters[byte] != 0) {
+        return 2;
+    }
+    to[2] = to[3] = '0';
+    to[4] = (char)('0' + byte / 16);
+    to[5] = "0123456789abcdef"[byte % 16];
+    return LEAT_JSON_ESCAPE_SIZE;
+}
+
 size_t leat_json_escape(leat_bytes text, char *to)
 {
-    static const char special[] = "\"\\\b\f\n\r\t", letters[] = "\"\\bfnrt";
-    size_t size = 0;
-    for (size_t done = 0; done < text.size;) {
-        const char *at = (const char *)text.data + done, *end = at + (text.size - done);
-        const char *stop = json_plain_end(at, end);
-        while (stop < end && (*stop & 0x80) != 0) {
-            stop++;
+    const uint8_t *bytes = text.data;
+    char *start = to;
+    for (size_t at = 0; at < text.size;) {
+        if (text.size - at > BLOCK) {
+            const char *plain = (const char *)bytes + at;
+            size_t size = (size_t)(json_plain_end(plain, plain + (text.size - at)) - plain);
+            to = mempcpy(to, plain, size);
+            at += size;
         }
-        char escape[] = "\\u0000";
-        size_t piece = (size_t)(stop - at);
-        done += piece == 0 ? 1 : piece;
-        if (piece == 0) {
-            const char *known = memchr(special, *at, sizeof special - 1);
-            escape[1] = known == NULL ? 'u' : letters[known - special];
-            escape[4] = (char)('0' + *at / 16);
-            escape[5] = "0123456789abcdef"[*at % 16];
-            piece = known == NULL ? sizeof escape - 1 : 2;
-            at = escape;
+        for (size_t end = text.size - at > BLOCK ? at + BLOCK : text.size; at < end; at++) {
+            if (needs_escape(bytes[at])) {
+                to += write_escape(bytes[at], to);
+            } else {
+                *to++ = (char)bytes[at];
+            }
         }
-        if (to != NULL) {
-            memcpy(to + size, at, piece);
-        }
-        size += piece;
+    }
+    return (size_t)(to - start);
+}
+
+size_t leat_json_escaped_size(leat_bytes text)
+{
+    const char *at = text.data, *end = at + text.size;
+    char escape[LEAT_JSON_ESCAPE_SIZE];
+    size_t size = text.size;
+    for (; (at = json_plain_end(at, end)) < end; at++) {
+        size += needs_escape((uint8_t)*at) ? write_escape((uint8_t)*at, escape) - 1 : 0;
     }
     return size;
 }

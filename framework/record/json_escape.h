@@ -8,13 +8,16 @@
 
 #include "leat/operator.h"
 
-/** Returns the size, and only counts if `to` is NULL. The caller sees to it that the text is UTF-8. */
+enum { LEAT_JSON_ESCAPE_SIZE = 6 }; /* The most that one byte takes. */
+
+/** Returns the size. The caller sees to it that the text is UTF-8. */
 size_t leat_json_escape(leat_bytes text, char *to);
+size_t leat_json_escaped_size(leat_bytes text);
 
 /** Enough room for the escaped text. A short one is not worth counting. */
 static inline size_t leat_json_escape_room(leat_bytes text)
 {
-    return text.size <= 4096 ? text.size * (sizeof "\\u0000" - 1) : leat_json_escape(text, NULL);
+    return text.size <= 4096 ? text.size * LEAT_JSON_ESCAPE_SIZE : leat_json_escaped_size(text);
 }
 
 #endif

@@ -54,7 +54,7 @@ size_t leat_utf8_prefix(const void *data, size_t size)
         while (size - at >= 8 && eight_are_ascii(bytes + at)) {
             at += 8;
         }
-        while (at < size && bytes[at] < 0x80 && size - at < 8) {
+        while (at < size && bytes[at] < 0x80) {
             at++;
         }
         if (at == size) {

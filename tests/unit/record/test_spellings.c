@@ -125,7 +125,7 @@ Test(json_escape, writes_what_releases_stored)
         "\\u0000\\u0001\\b\\t\\n\\u000b\\f\\r\\u001f\\\"\\\\/\x7f\xc3\xa4.";
     char escaped[sizeof expected] = "";
     const leat_bytes bytes = {text, sizeof text - 1};
-    cr_assert_eq(leat_json_escape(bytes, NULL), strlen(expected));
+    cr_assert_eq(leat_json_escaped_size(bytes), strlen(expected));
     cr_expect_eq(leat_json_escape(bytes, escaped), strlen(expected));
     cr_expect_str_eq(escaped, expected);
 }
