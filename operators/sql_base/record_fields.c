@@ -2,6 +2,7 @@
 #include "record_fields.h"
 
 #include "base/fields.h"
+#include "record/json_runs.h"
 #include "record/picks.h"
 #include "record/utf8.h"
 
@@ -25,11 +26,17 @@ struct watch {
     struct watch *next;
     struct field field;
     struct field_watch missing;
-    uint64_t groups;         /* Each has the bit of its number modulo 64. */
-    uint64_t record;         /* the last one that was looked at */
-    struct type_watch *type; /* If it is set, nothing else is watched. */
-    const char *table;       /* NULL if the field is expected. Else it has the name of a column. */
-    char name[];             /* The name of a column is in double quotes, as JSON writes it. */
+    uint64_t groups;   /* Each has the bit of its number modulo 64. */
+    uint64_t record;   /* the last one that was looked at */
+    const char *table; /* NULL if the field is expected. Else it has the name of a column. */
+    char name[];       /* The name of a column is in double quotes, as JSON writes it. */
+};
+
+/* A field that SQLite reads by itself, and whose type is watched. */
+struct sample {
+    struct sample *next;
+    struct field field;
+    struct type_watch *type;
 };
 
 struct source {
@@ -43,6 +50,8 @@ struct record_fields {
     struct leat_shared_picks *shared; /* may be NULL */
     bool has_twins;
     struct watch *watches;
+    struct sample *samples;
+    uint64_t next_sample;   /* the count of records at which they are looked at again */
     uint64_t group, record; /* the bit of the present group, and a count of records */
     char message[320];
     int count;
@@ -54,6 +63,7 @@ struct record_fields *record_fields_create(struct leat_shared_picks *shared)
     struct record_fields *fields = calloc(1, sizeof *fields);
     if (fields != NULL) {
         fields->shared = shared;
+        fields->next_sample = UINT64_MAX;
         record_fields_begin_group(fields, 0);
     }
     return fields;
@@ -67,8 +77,13 @@ void record_fields_destroy(struct record_fields *fields)
     while (fields != NULL && fields->watches != NULL) {
         struct watch *watch = fields->watches;
         fields->watches = watch->next;
-        free(watch->type);
         free(watch);
+    }
+    while (fields != NULL && fields->samples != NULL) {
+        struct sample *sample = fields->samples;
+        fields->samples = sample->next;
+        free(sample->type);
+        free(sample);
     }
     free(fields);
 }
@@ -98,28 +113,26 @@ static bool is_same(const struct field *a, const struct field *b)
     return a->path == b->path && a->member == b->member;
 }
 
-/* Returns the watch, which may be an older one, or NULL if memory is short. */
-static struct watch *add_watch(struct record_fields *fields, struct field field, const char *table,
-                               bool of_type, const char *name)
+static bool add_watch(struct record_fields *fields, struct field field, const char *table,
+                      const char *name)
 {
     struct watch **last = &fields->watches;
     for (; *last != NULL; last = &(*last)->next) {
-        if (is_same(&(*last)->field, &field) && ((*last)->table == NULL) == (table == NULL) &&
-            ((*last)->type != NULL) == of_type) {
+        if (is_same(&(*last)->field, &field) && ((*last)->table == NULL) == (table == NULL)) {
             (*last)->groups |= fields->group;
-            return *last;
+            return true;
         }
     }
     *last = calloc(1, sizeof **last + strlen(name) + 1);
     if (*last == NULL) {
-        return NULL;
+        return false;
     }
     (*last)->field = field;
     (*last)->missing.of_key = field.source == FIELD_OF_KEY;
     (*last)->table = table;
     (*last)->groups = fields->group;
     memcpy((*last)->name, name, strlen(name) + 1);
-    return *last;
+    return true;
 }
 
 int record_fields_add(struct record_fields *fields, enum field_source source, const char *name,
@@ -155,8 +168,7 @@ void record_fields_begin_group(struct record_fields *fields, size_t group)
 bool record_fields_expect(struct record_fields *fields, enum field_source source, const char *name)
 {
     struct field field = {.source = source};
-    return add_path(fields, name, false, &field) &&
-           add_watch(fields, field, NULL, false, name) != NULL;
+    return add_path(fields, name, false, &field) && add_watch(fields, field, NULL, name);
 }
 
 bool record_fields_suspect(struct record_fields *fields, const char *table, const char *column)
@@ -164,17 +176,26 @@ bool record_fields_suspect(struct record_fields *fields, const char *table, cons
     struct field field = {.source = FIELD_OF_VALUE};
     char quoted[32];
     (void)snprintf(quoted, sizeof quoted, "\"%s\"", column);
-    return add_path(fields, column, true, &field) &&
-           add_watch(fields, field, table, false, quoted) != NULL;
+    return add_path(fields, column, true, &field) && add_watch(fields, field, table, quoted);
 }
 
 bool record_fields_watch_type(struct record_fields *fields, const char *name, leat_bytes shown,
                               unsigned wanted)
 {
     struct field field = {.source = FIELD_OF_VALUE};
-    struct watch *watch =
-        add_path(fields, name, false, &field) ? add_watch(fields, field, NULL, true, name) : NULL;
-    return watch != NULL && type_watch_want(&watch->type, shown, wanted);
+    if (!add_path(fields, name, false, &field)) {
+        return false;
+    }
+    struct sample **last = &fields->samples;
+    while (*last != NULL && !is_same(&(*last)->field, &field)) {
+        last = &(*last)->next;
+    }
+    if (*last == NULL && (*last = calloc(1, sizeof **last)) == NULL) {
+        return false;
+    }
+    (*last)->field = field;
+    fields->next_sample = 0;
+    return type_watch_want(&(*last)->type, shown, wanted);
 }
 
 /* ---- Reading ---- */
@@ -282,26 +303,6 @@ static bool observe_suspected(struct record_fields *fields, struct source *sourc
     return true;
 }
 
-static bool observe_type(struct record_fields *fields, struct source *source, leat_context *ctx,
-                         const struct watch *watch, leat_bytes text)
-{
-    if ((fields->record > SAMPLE_FIRST && fields->record % SAMPLE_STRIDE != 0) ||
-        !scan(fields, source, text)) {
-        return false;
-    }
-    const struct leat_json_pick *pick = find(source, &watch->field);
-    if (pick != NULL && pick->value.kind == LEAT_JSON_STRING) {
-        type_watch_report(watch->type, ctx, HOLDS_STRING, pick->value.text);
-    } else if (pick != NULL && pick->value.kind == LEAT_JSON_NUMBER) {
-        leat_bytes digits = pick->value.text;
-        bool whole = memchr(digits.data, '.', digits.size) == NULL &&
-                     memchr(digits.data, 'e', digits.size) == NULL &&
-                     memchr(digits.data, 'E', digits.size) == NULL;
-        type_watch_report(watch->type, ctx, whole ? HOLDS_INTEGER : HOLDS_REAL, digits);
-    }
-    return watch->type->wanted == 0;
-}
-
 static bool observe(struct record_fields *fields, leat_context *ctx, struct watch *watch,
                     const leat_record *record)
 {
@@ -311,21 +312,46 @@ static bool observe(struct record_fields *fields, leat_context *ctx, struct watc
         return false;
     }
     watch->record = fields->record;
-    if (watch->type != NULL) {
-        return observe_type(fields, source, ctx, watch, text);
-    }
     return watch->table == NULL ? observe_expected(fields, source, ctx, watch, text)
                                 : observe_suspected(fields, source, ctx, watch, text);
+}
+
+static bool is_whole(leat_bytes number)
+{
+    const char *at = number.data, *end = at + number.size;
+    return json_digits_end(at + (*at == '-'), end) == end;
+}
+
+__attribute__((noinline)) static void take_samples(struct record_fields *fields, leat_context *ctx,
+                                                   leat_bytes value)
+{
+    struct source *source = &fields->sources[FIELD_OF_VALUE];
+    fields->next_sample = fields->record + (fields->record < SAMPLE_FIRST ? 1 : SAMPLE_STRIDE);
+    if (value.size == 0 || !scan(fields, source, value)) {
+        return;
+    }
+    for (const struct sample *sample = fields->samples; sample != NULL; sample = sample->next) {
+        const struct leat_json_pick *pick = find(source, &sample->field);
+        leat_json_field found = pick == NULL ? (leat_json_field){0} : pick->value;
+        if (found.kind == LEAT_JSON_STRING) {
+            type_watch_report(sample->type, ctx, HOLDS_STRING, found.text);
+        } else if (found.kind == LEAT_JSON_NUMBER) {
+            enum holds holds = is_whole(found.text) ? HOLDS_INTEGER : HOLDS_REAL;
+            type_watch_report(sample->type, ctx, holds, found.text);
+        }
+    }
 }
 
 void record_fields_observe(struct record_fields *fields, leat_context *ctx,
                            const leat_record *record, size_t group)
 {
+    if (fields->record >= fields->next_sample) {
+        take_samples(fields, ctx, record->value);
+    }
     for (struct watch **link = &fields->watches; *link != NULL;) {
         struct watch *watch = *link;
         if ((watch->groups >> group % 64 & 1) != 0 && observe(fields, ctx, watch, record)) {
             *link = watch->next;
-            free(watch->type);
             free(watch);
         } else {
             link = &watch->next;

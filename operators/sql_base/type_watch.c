@@ -74,8 +74,7 @@ static bool is_number(leat_bytes text)
     return leat_json_compare(text, text, &order); /* It also takes "007". */
 }
 
-/* Most strings are neither number nor date, or are dates that are compared with dates. One or two
- * of their bytes tell that. */
+/* Dates that are compared with dates come in every record, so two bytes rule them out. */
 void type_watch_examine(struct type_watch *watch, leat_context *ctx, enum holds holds,
                         leat_bytes text)
 {
@@ -86,8 +85,7 @@ void type_watch_examine(struct type_watch *watch, leat_context *ctx, enum holds 
         if ((watch->wanted & HOLDS_DATE_IN_STRING) != 0 && is_date(text)) {
             warn_of_string(watch, ctx, text, true);
         }
-    } else if (text.size > 0 && *bytes >= '+' && *bytes <= '9' &&
-               text_is_digit(bytes[text.size - 1]) &&
+    } else if (text_is_digit(bytes[text.size - 1]) &&
                (watch->wanted & HOLDS_NUMBER_IN_STRING) != 0 && is_number(text)) {
         warn_of_string(watch, ctx, text, false);
     }

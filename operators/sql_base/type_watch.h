@@ -30,11 +30,14 @@ bool type_watch_want(struct type_watch **watch, leat_bytes name, unsigned wanted
 void type_watch_examine(struct type_watch *watch, leat_context *ctx, enum holds holds,
                         leat_bytes text);
 
-/** Reports HOLDS_INTEGER, HOLDS_REAL or HOLDS_STRING with the field's text. Takes NULL. */
+/** Reports HOLDS_INTEGER, HOLDS_REAL or HOLDS_STRING with the field's text, as scanned. Takes NULL. */
 static inline void type_watch_report(struct type_watch *watch, leat_context *ctx, enum holds holds,
                                      leat_bytes text)
 {
-    if (watch != NULL && (watch->wanted & holds) != 0) {
+    /* A number or a date begins with a digit, a sign or a point. An empty string has its quote. */
+    const char *first = text.data;
+    if ((holds != HOLDS_STRING || (*first >= '+' && *first <= '9')) && watch != NULL &&
+        (watch->wanted & holds) != 0) {
         type_watch_examine(watch, ctx, holds, text);
     }
 }
