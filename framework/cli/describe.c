@@ -180,7 +180,8 @@ static json_t *describe_plan(const struct program *program, const struct graph_n
             inputs, json_pack("{s:s, s:s, s:s, s:I}", "name", plugin->inputs[i].name, "kind", kind,
                               "order", order, "delay_ms", (json_int_t)input->delay_ms));
     }
-    if (node->waiting.sorter) {
+    bool sorter = planned->sorted_for != GRAPH_NONE;
+    if (sorter) {
         buffer_append_text(text, "    sorter     by time");
         if (node->waiting.order_ms > 0) {
             append_duration(text, ", also within a partition by up to ", node->waiting.order_ms);
@@ -191,8 +192,8 @@ static json_t *describe_plan(const struct program *program, const struct graph_n
         append_duration(text, "    waits      extra grace ", node->waiting.extra_grace_ms);
         buffer_format(text, ", for the delay of %s\n", nodes[planned->delayed_by].name);
     }
-    return json_pack("{s:o, s:b, s:I}", "inputs", inputs, "sorter", (int)node->waiting.sorter,
-                     "extra_grace_ms", (json_int_t)node->waiting.extra_grace_ms);
+    return json_pack("{s:o, s:b, s:I}", "inputs", inputs, "sorter", (int)sorter, "extra_grace_ms",
+                     (json_int_t)node->waiting.extra_grace_ms);
 }
 
 static json_t *describe_operator(const struct program *program, const struct graph_node *node,

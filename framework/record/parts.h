@@ -3,8 +3,8 @@
  * Parts: what shipped operators ask of the plan (topology/plan.h) beyond the declarations of
  * leat/operator.h. It is an extension, and no part of the ABI: raise the number when it changes.
  *
- * The plan first calls init with the parameters of the file. If it then hands over `by` or `having`,
- * it calls init again, and the second declarations count. So an operator must declare
+ * The plan first calls init with the parameters of the file. If it then hands over `by` or
+ * `having`, it calls init again, and the second declarations count. So an operator must declare
  * LEAT_PARTS_CLAUSES and LEAT_PARTS_ROWS even if init fails.
  */
 #ifndef LEAT_RECORD_PARTS_H

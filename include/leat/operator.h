@@ -533,16 +533,16 @@ static inline void leat_report_late(leat_context *ctx, uint32_t output, int64_t 
     LEAT_HOST(ctx)->report_late(ctx, output, grace_ms);
 }
 
-/* ---- Ports: in init only, and by the parameters alone, like leat_declare_time ----------------- */
+/* ---- Ports: in init only, and by the parameters alone, like leat_declare_time ---------------- */
 
 /* From these the host plans the job (docs/jobs.md). A port that is not declared has no flags, the
  * grace_ms -1 and the delay_ms 0. */
 
-/** `flags` are LEAT_PORT_TABLE, LEAT_PORT_NEEDS_ORDER and LEAT_PORT_ADDS_UP. Without the second, the
- *  input takes records in any order; with it, the host sorts them by time where that is needed.
- *  It takes records up to `grace_ms` behind its stream time: INT64_MAX means of any age, and -1 that
- *  the operator has no such setting. If the job itself delays records by more, the node's timers
- *  fire that much later. */
+/** `flags` are LEAT_PORT_TABLE, LEAT_PORT_NEEDS_ORDER and LEAT_PORT_ADDS_UP. Without the second,
+ *  the input takes records in any order; with it, the host sorts them by time where that is needed.
+ *  It takes records up to `grace_ms` behind its stream time: INT64_MAX means of any age, and -1
+ *  that the operator has no such setting. If the job itself delays records by more than a
+ *  `grace_ms` of 0 or above, the node's timers fire that much later. */
 static inline void leat_declare_input(leat_context *ctx, uint32_t input, uint32_t flags,
                                       int64_t grace_ms)
 {

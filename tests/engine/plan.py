@@ -140,6 +140,7 @@ class Order(PlanCase):
                 ({"n": count("a", order="tim")}, {}, 'did you mean "time"'),
                 ({"n": count("a", order=-1)}, {}, '"time", "arrival" or a duration'),
                 ({"n": sql("a", order="arrival")}, {}, "store or timers"),
+                ({"n": count("a", order="5s", table=True)}, {}, '"table": true'),
                 ({"n": keyed("a", order="5s")}, {"a": DEBEZIUM}, 'a table from "a"'),
                 ({"up": keyed("a", by="x", order="arrival"), "n": count("up", order="time")}, {}, 'results of "up"')]:
             self.define(sources, **operators)
@@ -274,9 +275,19 @@ class Tables(PlanCase):
         self.define(new=sql("b", REKEY), j=join("join_table", "a", "new", {"history": "1h"}, by=by))
         self.expect()
 
-    def test_rows_with_a_new_key_reach_an_aggregate(self):
-        self.define(top={"repartitions": {"r": {"from": "new"}}}, new=sql("a", REKEY), n=count("r", table=True))
-        self.expect(['"n": its rows have a new key'])
+    def test_rows_with_a_new_key_are_sorted_before_an_aggregate_keeps_them(self):
+        job = {"top": {"repartitions": {"r": {"from": "new"}}}, "new": sql("a", REKEY)}
+        columns = {"columns": ["sum(stock) AS stock"]}
+        self.define(**job, n=count("r", params=columns, table=True, order="arrival"))
+        self.expect(notes=['"order": "arrival"'])
+        self.define(**job, n=count("r", params=columns, table=True, by="'all'"))
+        self.assertEqual(self.sorted_nodes(), {"n"})
+        self.expect()
+        self.job.create_topics(partitions=3)
+        self.job.produce("a", [{"value": {"shop": f"s{i % 7}", "stock": i // 7}, "timestamp_ms": 1 + i, "partition": i % 3}
+                               for i in range(70)])
+        self.job.run()
+        self.assertEqual(json.loads(self.job.consume("out")[-1]["value"]), {"stock": 7 * 9})
 
     def test_unstable_updates_get_a_note_where_they_matter(self):
         note = ['"order": "time" on "n"']
@@ -357,7 +368,8 @@ class Plugins(PlanCase):
     def test_the_name_of_a_file_means_nothing(self):
         shutil.copy(DECLARING, self.job.folder / "aggregate.so")
         self.define(p=node("./aggregate.so", "a", by="shop", having="n > 1"))
-        self.job.test([to("a", None, {"shop": "s", "n": 1}), to("a", None, {"shop": "s", "n": 2}), out("s", {"shop": "s", "n": 2})])
+        self.job.test([to("a", None, {"shop": "s", "n": 1}), to("a", None, {"shop": "s", "n": 2}),
+                       out("s", {"shop": "s", "n": 2})])
         shutil.copy(harness.BUILD / "operators" / "aggregate.so", self.job.folder / "totals.so")
         self.define(n=node("./totals.so", "a", by="shop", table=True))
         self.job.test([to("a", "row", {"shop": "s"}), out("s", "1"), to("a", "row", None), out("s", None)])

@@ -69,7 +69,8 @@ static void pass_on_declared(struct planning *planning, uint32_t index)
 
 static void note_requests(struct planning *planning, uint32_t index)
 {
-    const struct config_operator *given = planning_given(planning, index);
+    const struct config_operator *given =
+        planning_given(planning, planning->graph->nodes[index].owner);
     uint32_t asker = planning->nodes[index].ordered_for;
     if (given->per_partition) {
         findings_add(planning, PLAN_NOTE, index, "per_partition",
@@ -159,11 +160,11 @@ void findings_on_nodes(struct planning *planning)
     for (uint32_t i = 0; i < planning->graph->node_count; i++) {
         if (planning->graph->nodes[i].kind == GRAPH_OPERATOR) {
             pass_on_declared(planning, i);
+            note_requests(planning, i);
         }
         if (!planning_is_operator(planning, i)) {
             continue;
         }
-        note_requests(planning, i);
         for (uint32_t input = 0; input < planning->nodes[i].input_count; input++) {
             if (flow_is_sorted(planning, i, input)) {
                 warn_of_delay(planning, i, input);

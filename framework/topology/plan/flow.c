@@ -131,6 +131,18 @@ static void choose_sorter(struct planning *planning, uint32_t index)
         .sorter = node->ordered_for != GRAPH_NONE && allowed && wanted, .order_ms = order->ms};
 }
 
+/* The rows of a table must be in order before they are stored, so that part has its own sorter. */
+static void choose_sorter_of_rows(struct planning *planning, uint32_t index)
+{
+    struct flow_node *node = &planning->nodes[index];
+    struct graph_node *part = &planning->graph->nodes[index];
+    bool scattered = flow_scatters_rows(&node->sorted);
+    node->ordered_for = scattered ? part->owner : node->ordered_for;
+    part->waiting.sorter =
+        scattered && node->sorted.arrival_by == GRAPH_NONE &&
+        planning_given(planning, part->owner)->order.kind != CONFIG_ORDER_ARRIVAL;
+}
+
 static void choose_extra_grace(struct planning *planning, uint32_t index)
 {
     const struct flow_node *node = &planning->nodes[index];
@@ -156,7 +168,7 @@ static void choose_extra_grace(struct planning *planning, uint32_t index)
 static void make_ordered(struct flow *flow)
 {
     flow->order = PLAN_ORDERED;
-    flow->unstable_by = flow->arrival_by = GRAPH_NONE;
+    flow->unstable_by = flow->unstable_table_by = flow->arrival_by = GRAPH_NONE;
 }
 
 static void find_order(const struct planning *planning, uint32_t index, uint32_t flags,
@@ -187,7 +199,7 @@ static void find_kind(const struct planning *planning, uint32_t index, uint32_t 
     } else if (table) {
         flow->table_by = either(flow->table_by, index);
     }
-    if (stores || table || flow->order != PLAN_UNSTABLE) {
+    if (stores || table) {
         flow->unstable_table_by = flow->table_by == GRAPH_NONE ? GRAPH_NONE : flow->unstable_by;
     }
     flow->at_close = (flags & LEAT_PORT_AT_CLOSE) != 0 || (flow->at_close && !stores);
@@ -200,6 +212,9 @@ static struct flow operator_output(const struct planning *planning, uint32_t ind
     struct flow flow = planning->nodes[index].sorted;
     if (graph_is_part(planning->graph, index)) {
         flow.rekeyed |= (flags & LEAT_PORT_KEEPS_KEY) == 0;
+        if (node->waiting.sorter) {
+            make_ordered(&flow);
+        }
         return flow;
     }
     find_order(planning, index, flags, &flow);
@@ -249,6 +264,8 @@ static void derive_node(struct planning *planning, uint32_t index)
         choose_extra_grace(planning, index);
         node->destabilizes = own->has_store && !looks_up && !own->waiting.sorter &&
                              node->sorted.order != PLAN_ORDERED;
+    } else if (planning_is_rows(planning, index)) {
+        choose_sorter_of_rows(planning, index);
     }
     for (uint32_t o = 0; o < own->output_count; o++) {
         node->outputs[o] = output_of(planning, index, o);

@@ -65,6 +65,13 @@ static inline bool planning_is_operator(const struct planning *planning, uint32_
            !graph_is_part(planning->graph, node);
 }
 
+/** Whether the node is the part that keeps the rows of a table for its node. */
+static inline bool planning_is_rows(const struct planning *planning, uint32_t node)
+{
+    const struct config_operator *given = planning_given(planning, node);
+    return given != NULL && given->part == CONFIG_PART_ROWS;
+}
+
 /* plan/flow.c */
 /** Fills the flows, and the `waiting` of all nodes. */
 void flow_derive(struct planning *planning);

@@ -37,6 +37,11 @@ static enum status check_order(const struct planning *planning, uint32_t index, 
                            "of \"%s\", which has \"order\": \"arrival\"; remove one of the two",
                            findings_name(planning, flow->arrival_by));
     }
+    if (order->ms > 0 && (declared->parts & LEAT_PARTS_ROWS) != 0) {
+        return place_error(order->place, error,
+                           "expected \"time\", found a duration, but the node has \"table\": true, "
+                           "and the updates of a table must keep the order of their partition");
+    }
     if (order->ms > 0 && flow->table_by != GRAPH_NONE) {
         return place_error(order->place, error,
                            "expected \"time\", found a duration, but the node reads the updates of "
@@ -60,6 +65,17 @@ static void keep_node(struct planning *planning, uint32_t index)
     }
 }
 
+/* A sorter in front of the part `rows` is shown as one of its node. */
+static void keep_sorter_of_rows(struct planning *planning, uint32_t index)
+{
+    const struct graph_node *part = &planning->graph->nodes[index];
+    struct plan_node *kept = &planning->plan->nodes[part->owner];
+    if (planning_is_rows(planning, index) && part->waiting.sorter) {
+        kept->sorted_for = part->owner;
+        kept->inputs->order = planning->nodes[index].sorted.order;
+    }
+}
+
 enum status plan_make(struct graph *graph, const struct declared *declared, struct plan **plan,
                       struct error *error)
 {
@@ -79,6 +95,8 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
             keep_node(&planning, i);
             status =
                 error_collect(graph->config->mistakes, check_order(&planning, i, error), error);
+        } else {
+            keep_sorter_of_rows(&planning, i); /* Parts come after their nodes. */
         }
     }
     findings_on_nodes(&planning);

@@ -47,26 +47,12 @@ static void check_operator(struct planning *planning, uint32_t index)
     }
 }
 
-/* A sorter stands in front of the operator, which is too late for the store of its part. */
-static void check_part_rows(struct planning *planning, uint32_t index)
-{
-    if (flow_scatters_rows(planning->nodes[index].inputs)) {
-        findings_add(planning, PLAN_WARNING, index, "mixed_table",
-                     "its rows have a new key, so updates of one row come from several partitions, "
-                     "and an older one may replace a newer; put an aggregate with \"by\" and "
-                     "latest(x) in front of it, which gets them in order of time");
-    }
-}
-
 static void check_inputs(struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
     const struct flow *flow = planning->nodes[index].inputs;
     if (planning_is_operator(planning, index)) {
         check_operator(planning, index);
-    } else if (node->kind == GRAPH_OPERATOR &&
-               planning_given(planning, index)->part == CONFIG_PART_ROWS) {
-        check_part_rows(planning, index);
     } else if (node->kind == GRAPH_SINK && flow->unstable_table_by != GRAPH_NONE &&
                (flow->windowed || flow->timestamped)) {
         note_unstable(planning, index, flow);
