@@ -2,7 +2,7 @@
 #include "cli/csv_output.h"
 
 #include "base/log.h"
-#include "record/json.h"
+#include "leat/json.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -140,7 +140,7 @@ static bool is_object(leat_bytes value)
 {
     size_t at = 0;
     return value.data != NULL && leat_json_scan(value, NULL, 0, &at) == NULL &&
-           leat_json_root(value).kind == LEAT_JSON_OBJECT;
+           ((const char *)value.data)[strspn(value.data, " \t\r\n")] == '{';
 }
 
 static void skip(struct csv_output *output, int32_t partition, const struct broker_record *record)

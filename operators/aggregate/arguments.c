@@ -6,6 +6,7 @@
 #include "sql_base/expressions.h"
 #include "syntax.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,7 +58,8 @@ static bool compiles(leat_context *ctx, const char *text)
     return valid;
 }
 
-/* A bracket directly after a word makes a call, as in `round(x)` but not in `price (EUR)`. */
+/* A bracket makes a call if it follows an ASCII letter or digit directly, as in `round(x)` but not
+ * in `price (EUR)` or `price_(EUR)`. */
 static bool looks_computed(const char *text)
 {
     bool may_be_sql = false;
@@ -66,8 +68,9 @@ static bool looks_computed(const char *text)
         if (leat_sql_is_one_of(token.text, token.size, "* -> ->>")) {
             return true;
         }
-        may_be_sql |=
-            *token.text == '"' || (token.kind == SQL_WORD && token.text[token.size] == '(');
+        const char *end = token.text + token.size;
+        bool calls = token.kind == SQL_WORD && *end == '(' && isalnum((unsigned char)end[-1]);
+        may_be_sql = may_be_sql || calls || *token.text == '"';
     }
     return may_be_sql && expressions_is_sql(text);
 }

@@ -22,6 +22,7 @@ Test(fields, are_paths_or_the_names_of_members)
         {"sum(km/h) AS x", "{\"km\\/h\":5}"},
         {"sum(größe) AS x", "{\"gr\\u00f6\\u00dfe\":5}"},
         {"sum(price (EUR)) AS x", "{\"price (EUR)\":5}"},
+        {"sum(price_(EUR)) AS x", "{\"price_(EUR)\":5}"},
         {"sum(\"a) as *->\") AS x", "{\"a) as *->\":5}"},
         {"sum(size 5\") AS x", "{\"size 5\\\"\":5}"},
         {"sum(distinct) AS x", "{\"distinct\":5}"},
