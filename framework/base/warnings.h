@@ -34,7 +34,8 @@ bool warnings_expect(struct warnings *warnings, const char *node, const char *id
 /** Replaces the text that the expectation would warn with. */
 void warnings_expect_text(struct warnings *warnings, const char *node, const char *id,
                           const char *text);
-/** Adds to the flags that the tasks have seen for a warning, and returns all; 0 if it is settled. */
+/** Adds to the flags that the tasks have seen for a warning, and returns all; 0 if it is
+ *  settled. */
 unsigned warnings_sight(struct warnings *warnings, const char *node, const char *id,
                         unsigned flags);
 /** The input is at its end: raises every expectation that was observed and never met. */

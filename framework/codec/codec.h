@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What format.c, decode.c, encode.c and the file of each format share. This header is private to codec/. */
+/* What format.c, decode.c, encode.c and the file of each format share. This header is private to
+ * codec/. */
 #ifndef LEAT_CODEC_CODEC_H
 #define LEAT_CODEC_CODEC_H
 
@@ -11,7 +12,8 @@
 
 enum { DROPPED_NAME_LIMIT = 100 };
 
-/** What a format does. Each function may be NULL, and those that take a walk append to its output. */
+/** What a format does. Each function may be NULL, and those that take a walk append to its
+ *  output. */
 struct format_kind {
     const char *title; /* as in "cannot be decoded as Avro" */
     unsigned traits;

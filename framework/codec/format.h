@@ -11,8 +11,8 @@
 #include "base/warnings.h"
 #include "codec/schema.h"
 
-/** The table of formats. A row has the name in topology files, and the `struct format_kind` (codec.h)
- *  that the format's file defines. Messages list the formats in this order. */
+/** The table of formats. A row has the name in topology files, and the `struct format_kind`
+ *  (codec.h) that the format's file defines. Messages list the formats in this order. */
 #define FORMAT_ROWS(ROW)                                                                           \
     ROW(FORMAT_RAW, "raw", format_raw)                                                             \
     ROW(FORMAT_AVRO, "avro", format_avro)                                                          \

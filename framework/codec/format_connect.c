@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The format connect_json: an envelope with "schema" and "payload". connect_json.c has the payload. */
+/* The format connect_json: an envelope with "schema" and "payload". connect_json.c has the
+ * payload. */
 #include "codec/codec.h"
 
 enum { CONNECT_CACHE_SIZE = 16 };

@@ -41,6 +41,7 @@ static enum status find_message(struct format *format, struct error *error)
 {
     const struct type *file = format->schema->root;
     const char *name = format->options.message;
+    format->type = NULL;
     if (file->first_child == NULL) {
         return schema_error(error, "expected a schema with a message, found none in it");
     }
@@ -62,8 +63,11 @@ static enum status find_message(struct format *format, struct error *error)
 
 static enum status bind_message(struct format *format, struct error *error)
 {
-    enum status status = format->schema == NULL ? STATUS_OK : find_message(format, error);
-    if (status != STATUS_OK || format->schema == NULL || format->options.bare) {
+    if (format->schema == NULL) {
+        return STATUS_OK;
+    }
+    enum status status = find_message(format, error);
+    if (format->type == NULL || format->options.bare) {
         return status;
     }
     if (format->type == format->schema->root->first_child) {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Writes the inside of a JSON string. It escapes only what JSON requires, in the shortest way, as
- * SQLite does. Stored keys are made of this form (operators/clause/list_key.h), so it never changes.
+ * SQLite does. Stored keys are made of this form (operators/clause/list_key.h), so it never
+ * changes.
  */
 #ifndef LEAT_RECORD_JSON_ESCAPE_H
 #define LEAT_RECORD_JSON_ESCAPE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Whether a host is this machine, by its spelling alone. That decides whether a secret may travel in
- * the clear, so nothing counts that a resolver could send elsewhere, such as 127.example.org.
+ * Whether a host is this machine, by its spelling alone. That decides whether a secret may travel
+ * in the clear, so nothing counts that a resolver could send elsewhere, such as 127.example.org.
  */
 #ifndef LEAT_RECORD_LOOPBACK_H
 #define LEAT_RECORD_LOOPBACK_H

@@ -56,7 +56,8 @@ class Warnings(harness.TestCase):
 
     def test_a_run_warns_of_a_number_in_a_string(self):
         nodes = places("a > 100")
-        self.expect_once_each(self.run_on_two_partitions(nodes, "5.10", "5.10"), nodes, "is the string", "5.10", "CAST(a AS REAL)")
+        log = self.run_on_two_partitions(nodes, "5.10", "5.10")
+        self.expect_once_each(log, nodes, "is the string", "5.10", "CAST(a AS REAL)")
 
     def test_check_warns_of_an_aggregate_function_as_state(self):
         self.job.write(job_of(total={"use": "sql_keyed", "params": {"state": "sum(a)"}}))

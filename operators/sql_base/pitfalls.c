@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "pitfalls.h"
 
+#include "record/utf8.h"
+
 #include <string.h>
 
 #define ARITHMETIC "+ - * / %"
@@ -26,7 +28,8 @@ static bool ends_operand(const struct draft *draft, const struct token *token)
            (token->kind >= TOKEN_NAME && token->kind <= TOKEN_NUMBER && !is_keyword(draft, token));
 }
 
-/* The other end of the bracket or CASE at the token if it lies in this direction, else the token. */
+/* The other end of the bracket or CASE at the token if it lies in this direction, else the
+ * token. */
 static const struct token *partner(const struct draft *draft, const struct token *token, int step)
 {
     const struct token *other = token;
@@ -126,6 +129,7 @@ static void check_division(struct draft *draft, const struct token *slash)
     char text[128], id[512];
     int size = (int)(whole.last->at + whole.last->size - whole.first->at);
     (void)snprintf(text, sizeof text, "%.*s", size, whole.first->at);
+    text[leat_utf8_prefix(text, strlen(text))] = 0;
     (void)snprintf(id, sizeof id, "division:%.300s:%s", draft->label, text);
     bool fits = (size_t)size < sizeof text && strpbrk(text, "\r\n") == NULL;
     for (char *at = text; (at = strpbrk(at, "\r\n")) != NULL;) {

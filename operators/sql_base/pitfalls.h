@@ -13,7 +13,8 @@ struct span {
     const struct token *first, *last;
 };
 
-/** Warns of the divisions and queries of a valid draft, and marks what stands in such a division. */
+/** Warns of the divisions and queries of a valid draft, and marks what stands in such a
+ *  division. */
 void pitfalls_warn(struct draft *draft);
 /** After pitfalls_warn: the flags of `enum holds` to watch for in the field that the span reads. */
 unsigned pitfalls_of_field(const struct draft *draft, struct span field);

@@ -11,8 +11,9 @@
 
 enum { STEP_LIMIT = 200 }; /* of a path. The scanner refuses JSON that is nested so deeply. */
 
-/* A field that SQLite reads by itself needs a scan for its type alone. So only the first records are
- * looked at, and then a sample. The stride is a prime, so that it meets every kind of record. */
+/* A field that SQLite reads by itself needs a scan for its type alone. So only the first records
+ * are looked at, and then a sample. The stride is a prime, so that it meets every kind of
+ * record. */
 enum { SAMPLE_FIRST = 100, SAMPLE_STRIDE = 101 };
 
 /* As in other operators, a member whose name is the whole text of the path comes first. */

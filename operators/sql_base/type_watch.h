@@ -30,7 +30,8 @@ bool type_watch_want(struct type_watch **watch, leat_bytes name, unsigned wanted
 void type_watch_examine(struct type_watch *watch, leat_context *ctx, enum holds holds,
                         leat_bytes text);
 
-/** Reports HOLDS_INTEGER, HOLDS_REAL or HOLDS_STRING with the field's text, as scanned. Takes NULL. */
+/** Reports HOLDS_INTEGER, HOLDS_REAL or HOLDS_STRING with the field's text, as scanned. Takes
+ *  NULL. */
 static inline void type_watch_report(struct type_watch *watch, leat_context *ctx, enum holds holds,
                                      leat_bytes text)
 {

@@ -38,8 +38,8 @@ static bool is_path(const char *path)
     return path[1] != 0 && strchr(path, '\\') == NULL && leat_path_is_valid(path);
 }
 
-/* The path that `value->'a'->>'b'` or `json_extract(value, '$.a')` applies to that word. Sets `*span`
- * if these tokens give the field as a value of SQL, which `->` does not. */
+/* The path that `value->'a'->>'b'` or `json_extract(value, '$.a')` applies to that word. Sets
+ * `*span` if these tokens give the field as a value of SQL, which `->` does not. */
 static bool read_path(const struct token *value, char *path, struct span *span)
 {
     const struct token *before = value - 1;

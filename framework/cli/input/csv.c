@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The guessing of a CSV's layout grows no further. A new doubt gets a message that names the option. */
+/* The guessing of a CSV's layout grows no further. A new doubt gets a message that names the
+ * option. */
 #include "cli/input/csv.h"
 
 #include "base/log.h"

@@ -7,7 +7,8 @@
  *
  * If no candidate finds a header, the file has one column and no titles.
  *
- * The guessing of a CSV's layout grows no further. A new doubt gets a message that names the option.
+ * The guessing of a CSV's layout grows no further. A new doubt gets a message that names the
+ * option.
  */
 #include "cli/input/csv_layout.h"
 

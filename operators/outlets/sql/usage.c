@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The guessing of a parameter's type grows no further. A new doubt gets a message that names the cast. */
+/* The guessing of a parameter's type grows no further. A new doubt gets a message that names the
+ * cast. */
 #include "outlets/sql/usage.h"
 
 #include <stdlib.h>

@@ -5,7 +5,8 @@
  * parameter. This is no parser of SQL: it looks at the tokens around a parameter, and says
  * USAGE_OTHER where it does not know the form.
  *
- * The guessing of a parameter's type grows no further. A new doubt gets a message that names the cast.
+ * The guessing of a parameter's type grows no further. A new doubt gets a message that names the
+ * cast.
  */
 #ifndef LEAT_OUTLETS_USAGE_H
 #define LEAT_OUTLETS_USAGE_H
