@@ -18,17 +18,19 @@ struct disorder {
     const struct graph *graph;
     const struct graph_node *node;
     struct warnings *warnings;
+    int64_t passed_ms;
     bool warned_back, warned_equal;
     struct last_record keys[KEYS];
 };
 
 struct disorder *disorder_create(const struct graph *graph, uint32_t node,
-                                 struct warnings *warnings)
+                                 struct warnings *warnings, int64_t passed_ms)
 {
     struct disorder *disorder = memory_allocate(sizeof *disorder);
     disorder->graph = graph;
     disorder->node = &graph->nodes[node];
     disorder->warnings = warnings;
+    disorder->passed_ms = passed_ms;
     return disorder;
 }
 
@@ -57,7 +59,7 @@ static void warn_back(const struct disorder *disorder, const struct last_record 
     }
     value_print_duration(behind_ms, duration);
     warnings_once(disorder->warnings, disorder->node->name, "out of order",
-                  "a key's records are out of order: timestamp %" PRId64 " came after %" PRId64
+                  "records are out of order: timestamp %" PRId64 " came after %" PRId64
                   ", because %s \"order\": \"%s\" on this node",
                   now->timestamp_ms, last->timestamp_ms, buffer_text(&cure), duration);
     buffer_finish(&cure);
@@ -84,8 +86,12 @@ bool disorder_take(struct disorder *disorder, const leat_record *record, const s
     }
     now.hash = hash_table(record->key.data, record->key.size) + record->input;
     struct last_record *slot = &disorder->keys[now.hash % KEYS];
-    const struct last_record last = *slot;
+    struct last_record last = *slot;
     *slot = now;
+    if (last.hash != now.hash && key->time_ms < disorder->passed_ms) {
+        /* Nobody knows any more whether an earlier run had a later record of this key. */
+        last = (struct last_record){now.hash, disorder->passed_ms, {GRAPH_NONE, 0}};
+    }
     if (last.hash != now.hash || last.timestamp_ms < now.timestamp_ms) {
         return false;
     }

@@ -254,8 +254,10 @@ static void watch_order(struct instance *instance, const leat_record *record,
     struct task *task = instance->task;
     struct sorter *sorter = instance->sorter;
     if (sorter->disorder == NULL) {
-        sorter->disorder =
-            disorder_create(task->program->graph, instance->node, task->program->warnings);
+        struct sort_key last;
+        sort_queue_last_key(sorter->queue, &last);
+        sorter->disorder = disorder_create(task->program->graph, instance->node,
+                                           task->program->warnings, last.time_ms);
     }
     if (disorder_take(sorter->disorder, record, key, time_ms, missed_ms)) {
         meters_add(task->meters, sorter->disorder_slot, 1);

@@ -202,7 +202,7 @@ bool windows_are_open(const struct windows *windows, leat_context *ctx, int64_t 
     }
     return windows->kind == WINDOW_NONE ||
            leat_stream_time(ctx) < (windows->kind == WINDOW_SESSION
-                                        ? session_close_time(windows, time)
+                                        ? time + windows->grace + 1
                                         : pane_close_time(windows, time));
 }
 

@@ -44,7 +44,8 @@ leat_status windows_open(leat_context *ctx, struct windows *windows);
 /** The same for the first half of a table, which has only the store `rows`. */
 leat_status windows_open_rows(leat_context *ctx, struct windows *windows);
 void windows_close(struct windows *windows);
-/** Whether the timestamp is valid, and late for none of its windows by the stream time. */
+/** Whether the timestamp is valid, and late for none of its windows by the stream time. For a
+ *  session that means within `grace`, since the node warns of a record beyond it. */
 bool windows_are_open(const struct windows *windows, leat_context *ctx, int64_t time);
 leat_status windows_process(const struct windows *windows, leat_context *ctx,
                             struct arrivals *arrivals);

@@ -16,7 +16,13 @@
 
 #define TODAY_MS INT64_C(1700000000000)
 
-enum { HOUR_MS = 3600000, SPAN_MS = 96 * HOUR_MS, ROUNDS = 40, ROUND_US = 1600000 };
+enum {
+    HOUR_MS = 3600000,
+    SPAN_MS = 96 * HOUR_MS,
+    ROUNDS = 40,
+    ROUND_US = 1600000,
+    LAST_RECORDS = 6
+};
 
 void scenario_choose_windows(struct scenario *scenario)
 {
@@ -72,6 +78,10 @@ static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition
     int64_t ordered_ms = TODAY_MS - 2 * SPAN_MS + share->span_ms * share->fed / share->records;
     int64_t timestamp_ms =
         ordered_ms - sim_between(sim, 0, sim_chance(sim, 1000) ? 3 * HOUR_MS : HOUR_MS / 10);
+    if (scenario->sorts && share->records - share->fed <= LAST_RECORDS) {
+        timestamp_ms =
+            TODAY_MS - SPAN_MS; /* These lie at the last watermark, and wait for idle inputs. */
+    }
     timestamp_ms -= scenario->sorts ? timestamp_ms % CHAIN_TICK_MS : 0;
     int key_number = (int)sim_below(sim, (uint64_t)scenario->keys);
     char key[32];

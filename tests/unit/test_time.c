@@ -99,6 +99,12 @@ static leat_status on_record(void *self, leat_context *context, const leat_recor
     (void)self;
     return leat_forward(context, 0, record);
 }
+static leat_status on_init(leat_context *context, void **self)
+{
+    (void)self;
+    leat_declare_time(context, LEAT_TIME_RELEASES, 0);
+    return LEAT_OK;
+}
 static leat_status on_timer(void *self, leat_context *context, const leat_timer *timer)
 {
     (void)self, (void)context, (void)timer;
@@ -109,7 +115,7 @@ static struct assigned_task *run_task(const char *topic)
 {
     uint32_t sub = program->graph->topics[graph_find_input(program->graph, topic)].sub_topology;
     const struct graph_sub_topology *part = &program->graph->sub_topologies[sub];
-    static const int32_t partitions[16];
+    static const int32_t partitions[] = {2, 2, 2, 2, 2, 2, 2, 2};
     struct assigned_task *assigned = assignment_add(assignment, sub, 0, partitions);
     assigned->watermark = watermark_create(watermarks, assigned->task);
     for (uint32_t i = 0; i < part->input_count; i++) {
@@ -126,7 +132,7 @@ static struct assigned_task *run_task(const char *topic)
 
 static void end_task(struct assigned_task *assigned)
 {
-    free(assigned->watermark);
+    watermark_destroy(assigned->watermark);
     inputs_remove(assigned);
     assignment_remove(assignment, assigned);
 }
@@ -137,17 +143,17 @@ static struct input *input_of(const struct assigned_task *assigned, int index)
     return (struct input *)&assigned->inputs[index];
 }
 
-static void set_up(void)
+static void set_up_with(const char *text)
 {
-    static const leat_operator descriptor = {LEAT_OPERATOR_SIZES,  .name = "x",
-                                             .version = "1",       .summary = "x",
-                                             .process = on_record, .timer = on_timer};
+    static const leat_operator descriptor = {
+        LEAT_OPERATOR_SIZES, .name = "x",          .version = "1",   .summary = "x",
+        .init = on_init,     .process = on_record, .timer = on_timer};
     static const struct broker_ops ops = {
         .topic_get = get_topic, .log_ends = get_ends, .committed_unstable = get_committed};
     static struct broker broker = {&ops};
     struct error error;
-    cr_assert_eq(config_parse(topology, sizeof topology - 1, "/t.json", NULL, &config, &error),
-                 STATUS_OK, "%s", error.text);
+    cr_assert_eq(config_parse(text, strlen(text), "/t.json", NULL, &config, &error), STATUS_OK,
+                 "%s", error.text);
     cr_assert_eq(program_adopt(config, &descriptor, &program, &error), STATUS_OK, "%s", error.text);
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {
         facts[i].partition_count = 2;
@@ -171,6 +177,11 @@ static void set_up(void)
     part_count = 2;
     lines = 0;
     log_set_sink(take_line, NULL);
+}
+
+static void set_up(void)
+{
+    set_up_with(topology);
 }
 
 static void clean_up(void)
@@ -330,4 +341,132 @@ Test(time, goes_on_by_the_clock_when_nothing_comes_but_not_for_the_time_that_the
     cr_expect_eq(watermark_of(reader, "one"), 5900);
     idle_for(5);
     cr_expect_eq(watermark_of(reader, "one"), 10800);
+}
+
+Test(time, goes_on_by_the_clock_from_the_last_record_of_the_sources_and_not_from_that_of_its_task)
+{
+    parts[0].published = parts[1].published = 1000;
+    input->next = input->end = 0;
+    input->end_us = now_us;
+    for (int second = 0; second < 20; second++) {
+        parts[1].committed = parts[1].end += 1; /* records for other tasks */
+        watermarks_fetch(watermarks);
+        idle_for(1);
+    }
+    for (int second = 0; second < 9; second++) {
+        watermarks_fetch(watermarks);
+        idle_for(1);
+    }
+    cr_expect_eq(watermark_of(reader, "one"), 1000);
+    idle_for(2);
+    cr_expect_eq(watermark_of(reader, "one"), 3000);
+}
+
+Test(time, waits_longer_for_the_clock_after_a_repartition_with_a_node_above_that_releases)
+{
+    cr_expect_eq(program->graph->nodes[graph_find(program->graph, "one")].releases_above, 0);
+    cr_expect_eq(program->graph->nodes[graph_find(program->graph, "two")].releases_above, 1);
+}
+
+/* ---- The limits on a sorter ---- */
+
+static void set_up_sorted(void)
+{
+    set_up_with(
+        "{\"application\": \"t\", \"instance\": \"a\", \"sources\": {\"s\": {\"topic\": \"in\"}}, "
+        "\"repartitions\": {\"by\": {\"from\": \"s\"}}, \"operators\": {"
+        "\"one\": {\"use\": \"x\", \"from\": \"by\", \"order\": \"time\"}, "
+        "\"own\": {\"use\": \"x\", \"from\": \"s\"}}, "
+        "\"sinks\": {\"out\": {\"topic\": \"out\", \"from\": \"one\"}, "
+        "\"other\": {\"topic\": \"other\", \"from\": \"own\"}}}");
+}
+TestSuite(sorter, .init = set_up_sorted, .fini = clean_up);
+
+static void send_to_sorter(int64_t time_ms)
+{
+    struct error error;
+    uint8_t key[9] = {0};
+    put_u64(key, (uint64_t)time_ms);
+    const leat_header header = {SORT_HEADER, {key, sizeof key}};
+    leat_record record = {.headers = &header, .header_count = 1, .timestamp_ms = time_ms};
+    cr_assert_eq(task_open_instances(reader->task, 0, &error), STATUS_OK);
+    watermark_take_record(input, &record);
+    cr_assert_eq(task_run_record(reader->task, input->node, &record, 0, &error), STATUS_OK);
+}
+
+/* Partition 1 gets a record each second, of which `unread` stay unread. */
+static bool is_released_after(int seconds, int64_t unread)
+{
+    for (int i = 0; i < seconds; i++) {
+        parts[1].published += 1000;
+        parts[1].end += 1;
+        parts[1].committed = parts[1].end - unread;
+        look_for(1);
+        (void)found();
+    }
+    return task_timer_due(reader->task, 0);
+}
+
+Test(sorter, releases_a_record_of_a_wrong_clock_after_a_minute_without_a_backlog)
+{
+    parts[1].end = 100;
+    send_to_sorter(4000000000000);
+    cr_expect_not(is_released_after(100, 50));
+    cr_expect_not(is_released_after(59, 0));
+    cr_expect(is_released_after(1, 0));
+    const char *warning = warnings_find(program->warnings, "one", "waited");
+    cr_assert_not_null(warning);
+    cr_expect_not_null(strstr(warning, "time 4000000000000 has waited a minute for topic in "
+                                       "partition 1, whose time is 160000"),
+                       "%s", warning);
+}
+
+static void send_mebibytes(struct assigned_task *writer, int count, int64_t time_ms)
+{
+    for (int i = 0; i < count; i++) {
+        struct task_output output = {.record = {.value = {"", 1 << 20}, .timestamp_ms = time_ms},
+                                     .time_ms = time_ms,
+                                     .sort_key = {"", 1}};
+        watermark_add_header(writer, &output);
+    }
+}
+
+Test(sorter, pauses_a_writer_64_mib_ahead_of_one_with_a_backlog_but_never_the_slowest)
+{
+    struct assigned_task *writer = run_task("in");
+    parts[0].end = parts[1].end = 100;
+    parts[0].published = 5000;
+    parts[1].published = 1000;
+    send_mebibytes(writer, 63, 5000);
+    look_for(1);
+    cr_expect_not(watermark_is_ahead(writer));
+    send_mebibytes(writer, 1, 5000);
+    look_for(1);
+    cr_expect(watermark_is_ahead(writer));
+    parts[1].committed = 100; /* The other one is slow, but has nothing to catch up on. */
+    look_for(1);
+    cr_expect_not(watermark_is_ahead(writer));
+    parts[1].committed = 0;
+    parts[0].published = 500;
+    look_for(1);
+    cr_expect_not(watermark_is_ahead(writer));
+    end_task(writer);
+}
+
+Test(sorter, a_quiet_partition_that_keeps_a_timer_for_a_minute_warns_of_by)
+{
+    struct assigned_task *quiet = run_task("in");
+    uint32_t node = graph_find(program->graph, "own");
+    input_of(quiet, 0)->next = input_of(quiet, 0)->end = 0;
+    quiet->task->by_node[node]->next_timer[LEAT_STREAM_TIME] = (struct next_timer){5000, true};
+    for (int second = 0; second <= 160; second++) {
+        cr_assert_null(warnings_find(program->warnings, "own", "kept by a quiet partition"));
+        (void)late_note_watermark(program->late, node, second < 100 ? 4999 : 5000);
+        look_for(1);
+        (void)watermark_advance(quiet);
+    }
+    const char *warning = warnings_find(program->warnings, "own", "kept by a quiet partition");
+    cr_assert_not_null(warning);
+    cr_expect_not_null(strstr(warning, "set \"by\": \"key\" on \"own\""), "%s", warning);
+    end_task(quiet);
 }

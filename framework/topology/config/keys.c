@@ -543,8 +543,9 @@ const struct config_key config_keys[] = {
      .minimum = 0,
      .maximum = DAY_MS,
      MEMBER(struct config, idle_advance_ms),
-     .summary = "when all that a task reads has brought nothing for this time, its watermark goes "
-                "on with the clock, so that windows close; 0ms = it stands still"},
+     .summary =
+         "when the sources above a node have brought nothing for this time, its watermark goes "
+         "on with the clock, so that windows close; 0ms = it stands still"},
     {.name = "on_error",
      .type = KEY_CHOICE,
      .choices = policies,

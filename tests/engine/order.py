@@ -1,0 +1,166 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Sorters and extra grace in runs on several partitions. The simulator has them under faults."""
+import json
+import unittest
+
+import harness
+
+T = 1714554000000  # a full hour
+SECOND, MINUTE = 1000, 60000
+BEFORE = {"state": "v", "select": "SELECT before AS before, v FROM record"}
+
+
+def reading(seconds, v, partition=0, device="a"):
+    return {"key": None, "value": {"device": device, "v": v}, "timestamp_ms": T + seconds * SECOND, "partition": partition}
+
+
+def event(key, minutes):
+    return {"key": key, "value": {"shop": "s"}, "timestamp_ms": T + minutes * MINUTE}
+
+
+class Runs(harness.TestCase):
+    def write(self, operators, sources=("in",), **settings):
+        self.job.write({"application": "t", "sources": {name: {"topic": name} for name in sources}, "operators": operators,
+                        "sinks": {"out": {"topic": "out", "from": list(operators)[-1]}}, **settings})
+
+    def values(self):
+        return [json.loads(record["value"]) for record in self.job.consume("out")]
+
+
+class Order(Runs):
+    def start(self, records, params=BEFORE, node=None, **settings):
+        self.write_step(params, node, **settings)
+        self.job.create_topics(partitions=3)
+        self.job.produce("in", records)
+
+    def write_step(self, params=BEFORE, node=None, **settings):
+        self.write({"step": {"use": "sql_keyed", "from": "in", "by": "device", "params": params, **(node or {})}}, **settings)
+
+    def pairs(self):
+        return [(value["before"], value["v"]) for value in self.values()]
+
+    def test_records_of_all_partitions_come_in_order_of_time_without_internal_headers(self):
+        self.start([reading(i, i, i % 3) for i in range(3000)])
+        log = self.job.run("--set", "commit.records=200", "--set", "workers=2")
+        self.assertEqual(self.pairs(), [(i - 1 if i else None, i) for i in range(3000)])
+        self.assertNotIn("level=warn", log)
+        self.assertFalse(any(record.get("headers") for record in self.job.consume("out")))
+
+    def test_a_released_record_fails_alone_and_its_dead_letter_names_its_place(self):
+        self.start([reading(i, i, i % 3) for i in range(6)], {**BEFORE, "state": "iif(v = 2, json('{'), v)"},
+                   on_error="dead_letter", dead_letter="dead")
+        self.job.run()
+        self.assertEqual(self.pairs(), [(None, 0), (0, 1), (1, 3), (3, 4), (4, 5)])
+        letter, = self.job.consume("dead")
+        self.assertEqual((letter["key"], json.loads(letter["value"])["v"]), ("a", 2))
+        self.assertIn("t-step_by-repartition", json.dumps(letter["headers"]))
+        self.assertNotIn("leat.sort", json.dumps(letter["headers"]))
+
+    def test_a_released_record_that_stops_the_run_is_kept(self):
+        self.start([reading(i, i, i % 3) for i in range(4)], {**BEFORE, "state": "iif(v = 2, json('{'), v)"})
+        self.assertRegex(self.job.run(code=1), r"topic t-step_by-repartition partition \d offset \d")
+        self.write_step()
+        self.job.run()
+        self.assertEqual(self.pairs(), [(None, 0), (0, 1), (1, 2), (2, 3)])
+
+    def test_a_duration_repairs_a_partition_and_what_waits_for_it_outlasts_the_run(self):
+        self.start([reading(10, 2), reading(8, 1), reading(20, 4), reading(17, 3)], node={"order": "5s"})
+        self.assertIn('2 records still wait for the "order"', self.job.run())
+        self.assertEqual(self.pairs(), [(None, 1), (1, 2)])
+        self.job.run("--close-windows", "--set", "state.directory=elsewhere")
+        self.assertEqual(self.pairs(), [(None, 1), (1, 2), (2, 3), (3, 4)])
+
+    def test_a_node_that_loses_its_sorter_first_processes_what_waits(self):
+        self.start([reading(2, 2), reading(1, 1)], node={"order": "1h"})
+        self.job.run()
+        self.write_step(node={"order": "arrival"})
+        self.job.produce("in", [reading(3, 3)])
+        self.job.run()
+        self.assertEqual(self.pairs(), [(None, 1), (1, 2), (2, 3)])
+
+    def test_a_record_that_missed_its_place_is_processed_with_a_warning(self):
+        self.start([reading(60, 1, 0)])
+        self.job.run()
+        self.job.produce("in", [reading(30, 2, 1)])
+        self.assertRegex(self.job.run(), r'out of order.*"idle": "32s" on source "in"')
+        self.assertEqual(self.pairs(), [(None, 1), (1, 2)])
+
+    def test_disorder_and_ties_between_partitions_warn_with_their_cure(self):
+        self.start([reading(9, 1, 0), reading(10, 9, 1, "b"), reading(4, 2, 1), reading(20, 3, 0), reading(20, 4, 2)])
+        log = self.job.run()
+        self.assertRegex(log, rf'timestamp {T + 4 * SECOND} came after {T + 9 * SECOND}.*"order": "6s"')
+        self.assertRegex(log, rf'timestamp {T + 20 * SECOND} in different partitions.*"timestamp" of source "in"')
+        self.assertIn("step.out_of_order=1", log)
+
+    def test_a_sorted_table_keeps_a_change_whose_result_fails(self):
+        self.write({"sum": {"use": "aggregate", "from": "in", "by": "'all'", "table": True, "order": "time",
+                            "params": {"columns": ["sum(v) AS total"]}, "select": "iif(total = 3, json('{'), total) AS total"}},
+                   on_error="skip")
+        self.job.create_topics(partitions=3)
+        self.job.produce("in", [{**reading(i, v, i), "key": f"k{i}"} for i, v in enumerate((1, 2, 4))])
+        self.job.run()
+        self.assertEqual(self.values(), [{"total": 1}, {"total": 7}])
+
+
+class Delay(Runs):
+    def write_orders(self, after):
+        self.write({"paid": {"use": "join_streams", "from": {"left": "in", "right": "payments"},
+                             "params": {"type": "left", "after": after}},
+                    "hours": {"use": "aggregate", "from": "paid", "by": "left.shop",
+                              "params": {"window": "tumbling", "size": "1h"}}}, ("in", "payments"))
+
+    def counts(self):
+        return [((value["window_start"] - T) // (60 * MINUTE), value["count"]) for value in self.values()]
+
+    def test_a_window_waits_for_the_unmatched_records_of_a_left_join(self):
+        self.write_orders("25m")
+        self.job.create_topics()
+        self.job.produce("in", [event(f"o{i}", 5 * i) for i in range(36)])
+        self.job.produce("payments", [event(f"o{i}", 5 * i + 1) for i in range(0, 36, 2)])
+        self.assertNotIn("late", self.job.run("--close-windows"))
+        self.assertEqual(self.counts(), [(0, 12), (1, 12), (2, 12)])
+
+    def test_a_closed_window_stays_closed_when_the_extra_grace_grows(self):
+        self.write_orders("1m")
+        self.job.create_topics()
+        self.job.produce("in", [event("a", 10), event("b", 70)])
+        self.job.run()
+        self.assertEqual(self.counts(), [(0, 1)])
+        self.write_orders("2h")
+        self.job.produce("in", [event("c", 50)])
+        self.job.produce("payments", [event("c", 51)])
+        self.assertIn("1 late record was dropped", self.job.run())
+        self.job.run("--close-windows")
+        self.assertEqual([hour for hour, _ in self.counts()], [0, 1])
+
+    def test_a_timer_that_exceeds_its_delay_names_the_grace(self):
+        silent = {"state": "timestamp", "select": "", "until": "state + 1800000", "end": "SELECT state AS timestamp, 1 AS n FROM record"}
+        self.write({"silent": {"use": "sql_keyed", "from": "in", "params": silent},
+                    "hours": {"use": "aggregate", "from": "silent", "params": {"window": "tumbling", "size": "1h"}}})
+        self.job.create_topics()
+        self.job.produce("in", [event("a", 0), event("b", 40)])
+        self.assertRegex(self.job.run(), r'"silent".*late for "hours".*"grace" of at least "30m"')
+
+    def test_a_row_of_a_table_with_wait_closes_no_window_above_its_join(self):
+        self.write({"hours": {"use": "aggregate", "from": "in", "params": {"window": "tumbling", "size": "1h"}},
+                    "named": {"use": "join_table", "from": {"left": "hours", "right": "shops"}, "params": {"wait": "1s"},
+                              "select": "left.window_start, left.count"}}, ("in", "shops"))
+        self.job.create_topics()
+        self.job.produce("shops", [event("s", 5000)])
+        for minutes, words in ((1, ()), (2, ("--close-windows",))):
+            self.job.produce("in", [event("s", minutes)])
+            self.job.run(*words)
+        self.assertEqual(self.counts(), [(0, 2)])
+
+    def test_a_record_beyond_grace_that_counts_after_by_warns_of_backlogs(self):
+        for params, needed in (({"window": "session", "gap": "10m"}, "7m"), ({"window": "hopping", "size": "20m", "advance": "10m"}, "301s")):
+            with self.subTest(params["window"]), harness.Job() as self.job:
+                self.write({"count": {"use": "aggregate", "from": "in", "by": "key", "params": params}})
+                self.job.create_topics()
+                self.job.produce("in", [event("a", minutes) for minutes in (0, 15, 8)])
+                self.assertRegex(self.job.run("--close-windows"), rf'backlog and of live input can differ.*"{needed}"')
+
+
+if __name__ == "__main__":
+    unittest.main()
