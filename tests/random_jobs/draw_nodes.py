@@ -1,13 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The kinds of nodes that jobs are made of. Each function takes the `Drawing`, and returns a node and the flow of its results."""
 import dataclasses
-import os
 from dataclasses import replace
 
 import draw_sql
 from data import DAY_MS
-
-LANDED = set(os.environ.get("LANDED", "").split(","))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -74,7 +71,8 @@ def stateless(drawing):
 
 
 def filtered_table(drawing):
-    flow = drawing.table()
+    """A node without a store gets no sorter, so it would pass on the updates of a rekeyed row in any order."""
+    flow = drawing.table(may_be_rekeyed=False)
     statement = f"SELECT * FROM record WHERE {draw_sql.condition(drawing, flow)}"
     return {"use": "sql", "from": flow.name, "params": {"select": statement, "table": True}}, flow
 
@@ -167,7 +165,7 @@ def window(drawing):
     waits_ms = grace_ms(drawing, flow)
     params["grace"] = ms(waits_ms)
     choices = SUMS + EXTREMES + OF_EVENTS
-    if "order" in LANDED and drawing.chance(0.25):
+    if drawing.chance(0.25):
         flow = ordered(drawing, node, flow)
         choices = LISTS + (BY_ARRIVAL if params["window"] == "tumbling" else [])
     bounds = {"window_start": "integer", "window_end": "integer"}
@@ -211,7 +209,7 @@ def running_totals(drawing):
         node["params"]["columns"] = [rank_column(drawing, flow, "row_number")]
         return node, replace(flow, fields={"ranked": "integer", "rank": "integer"}, is_table=True, placement="together")
     choices = SUMS + EXTREMES + OF_EVENTS
-    if "order" in LANDED and drawing.chance(0.5):
+    if drawing.chance(0.5):
         flow, choices = ordered(drawing, node, flow), LISTS + BY_ARRIVAL
     return node, replace(flow, fields=add_columns(drawing, node, flow, choices), is_table=True)
 
@@ -294,9 +292,6 @@ def join_tables(drawing):
     return node, replace(flow, fields=fields)
 
 
-WEIGHTS = {stateless: 2, filtered_table: 0.5, window: 7, window_with_late_records: 0.5, running_totals: 2, totals_of_rows: 2,
-           join_streams: 4, join_table: 2, join_tables: 1.5}
-if "order" in LANDED:
-    WEIGHTS |= {record_before: 3, silence: 3, distinct: 2}
-if "sliding" in LANDED:
-    WEIGHTS |= {sliding: 2}
+WEIGHTS = {stateless: 2, filtered_table: 0.5, record_before: 3, silence: 3, distinct: 2,
+           window: 8, window_with_late_records: 0.5, sliding: 2, running_totals: 2, totals_of_rows: 2,
+           join_streams: 5, join_table: 2.5, join_tables: 1.5}

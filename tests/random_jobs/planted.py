@@ -25,6 +25,14 @@ def one_less(parameter):
     return plant
 
 
+def without_order(job):
+    job = copy.deepcopy(job)
+    for node in job["topology"]["operators"].values():
+        if node.get("order", "time") != "time":
+            del node["order"]
+    return job
+
+
 def each_source(change):
     return lambda job: job | {"records": {name: change(records) for name, records in job["records"].items()}}
 
@@ -33,9 +41,9 @@ class Planted(unittest.TestCase):
     def find(self, plant, kind="results differ"):
         judge = Judge(plant=plant)
         jobs = (job for job in map(draw_job, SEEDS) if plant(job) != job)
-        failure = next(filter(None, (judge.try_way(job, ways.backlog(2)) for job in jobs)), None)
+        failures = filter(None, (judge.try_way(job, ways.backlog(2)) for job in jobs))
+        failure = next((failure for failure in failures if failure.kind == kind), None)
         self.assertIsNotNone(failure, "no seed shows the fault")
-        self.assertEqual(failure.kind, kind, failure.text)
         self.assertIsNone(Judge().try_way(failure.job, failure.way))
         return judge, failure
 
@@ -47,6 +55,9 @@ class Planted(unittest.TestCase):
 
     def test_a_join_interval_that_is_short_by_1_ms(self):
         self.find(one_less("after"))
+
+    def test_disorder_that_is_not_repaired(self):
+        self.find(without_order)
 
     def test_a_record_that_is_lost(self):
         self.find(each_source(lambda records: records[:5] + records[6:]))

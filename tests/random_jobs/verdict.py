@@ -14,6 +14,14 @@ Failure = collections.namedtuple("Failure", "kind text job way")
 BROKEN_CONDITION = ("late record", "an earlier timestamp than", "out of order")
 
 
+def is_false(job, warning):
+    """A join gets a sorter for the sake of a later node. That sorter also warns of disorder which the later one repairs."""
+    joins = [name for name, node in job["topology"]["operators"].items() if node["use"] == "join_streams"]
+    if any(f'node "{name}": a key\'s records are out of order' in warning for name in joins):
+        return False
+    return any(text in warning for text in BROKEN_CONDITION)
+
+
 class Judge:
     """`plant` changes the job that the program gets, but not the oracle's. `events` counts what the runs went through."""
 
@@ -35,7 +43,7 @@ class Judge:
         warnings = sorted({line.partition("level=warn ")[2][:400] for line in trial.log.splitlines() if "level=warn" in line})
         if lines:
             return Failure("results differ", "\n".join([*lines[:12], f"({len(lines)} in all)", *warnings[:6]]), job, way)
-        if wrong := [warning for warning in warnings if any(text in warning for text in BROKEN_CONDITION)]:
+        if wrong := [warning for warning in warnings if is_false(job, warning)]:
             return Failure("a false warning", "\n".join(wrong), job, way)
         return None
 
@@ -46,6 +54,9 @@ class Judge:
                 report = trial.check()
             except AssertionError as error:
                 return Failure("a command fails", str(error), job, ways.backlog(1))
+        # Only a quiet partition is drawn of all that `check` warns of.
+        if wrong := [warning for warning in report["warnings"] if "then drops them" not in warning]:
+            return Failure("check warns", "\n".join(wrong), job, ways.backlog(1))
         self.events["jobs"] += 1
         self.events["records"] += sum(map(len, job["records"].values()))
         chosen = [ways.draw_way(job, seed, in_one_run=bool(report["warnings"]))]
