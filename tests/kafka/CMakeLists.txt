@@ -56,6 +56,16 @@ leat_add_script_test(kafka_joins LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/joins.py" --records 8000 --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
 set_tests_properties(kills_kafka kafka_drain_windows kafka_joins PROPERTIES FIXTURES_REQUIRED kafka)
 
+leat_add_script_test(kafka_example_jumps LABEL kafka prove
+    COMMAND "${PROJECT_SOURCE_DIR}/tests/examples/jumps.py" --kafka "127.0.0.1:${kafka_port}")
+leat_needs_fixture(kafka_example_jumps kafka)
+if(NOT LEAT_SANITIZE)
+    leat_add_script_test(kafka_random_jobs LABEL kafka prove TIMEOUT 3600
+        COMMAND "${PROJECT_SOURCE_DIR}/tests/random_jobs/random_jobs.py" --seeds 1..40 --parallel 4
+        --kafka "127.0.0.1:${kafka_port}")
+    leat_needs_fixture(kafka_random_jobs kafka)
+endif()
+
 leat_add_script_test(kafka_formats LABEL kafka prove TIMEOUT 900
     COMMAND "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B "${PROJECT_SOURCE_DIR}/tests/formats/real_peers.py"
     "kafka:127.0.0.1:${kafka_port}")
