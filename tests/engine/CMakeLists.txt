@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The engine through the `topology` program, on the embedded broker, with an operator that runs the
-# statements it is given (script.c), one that crashes, and one that declares what it is told.
+# statements it is given (script.c), one that crashes, and two for the plan.
 
-foreach(operator script pure newer faulty declaring)
+foreach(operator script pure newer faulty declaring older)
     add_library(engine_${operator} MODULE)
     target_link_libraries(engine_${operator} PRIVATE leat::operator leat_flags)
     set_target_properties(engine_${operator} PROPERTIES PREFIX "" OUTPUT_NAME ${operator} SUFFIX ".so"
@@ -13,6 +13,7 @@ target_sources(engine_pure PRIVATE script.c)
 target_sources(engine_newer PRIVATE script.c)
 target_sources(engine_faulty PRIVATE faulty.c)
 target_sources(engine_declaring PRIVATE declaring.c)
+target_sources(engine_older PRIVATE older.c)
 target_compile_definitions(engine_pure PRIVATE PURE)
 target_compile_definitions(engine_newer PRIVATE FORMAT=1)
 

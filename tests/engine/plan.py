@@ -336,6 +336,14 @@ class Notes(PlanCase):
         self.assertEqual(self.job.call("describe").stderr, "")
 
 
+class ShippedJobs(PlanCase):
+    def test_examples_and_nexmark_give_no_warning(self):
+        names = "clickstream earthquakes inventory ledger orders payments payments_hourly sensors word_count".split()
+        for file in [*(harness.ROOT / "examples" / name / "topology.json" for name in names),
+                     *(harness.ROOT / "bench" / "nexmark").glob("q*.json")]:
+            self.assertEqual(json.loads(self.job.execute("check", file, "--json").stdout)["warnings"], [], file)
+
+
 class Plugins(PlanCase):
     def test_a_plugin_that_declares_no_input(self):
         self.define(p=node(DECLARING, "a", by="shop"))
@@ -373,6 +381,13 @@ class Plugins(PlanCase):
         shutil.copy(harness.BUILD / "operators" / "aggregate.so", self.job.folder / "totals.so")
         self.define(n=node("./totals.so", "a", by="shop", table=True))
         self.job.test([to("a", "row", {"shop": "s"}), out("s", "1"), to("a", "row", None), out("s", None)])
+
+    def test_the_aggregate_of_an_older_release_gets_its_parts(self):
+        self.define(n=node(DECLARING.with_name("older.so"), "a", by="shop", having="value > 1", table=True), s=sql("n"))
+        older = self.described()["n"]
+        self.assertEqual((older["params"]["by"], older["params"]["having"]), (["shop"], "value > 1"))
+        self.assertEqual([part["kind"] for part in older["parts"]], ["by", "rows", "repartition", "having"])
+        self.assertEqual(self.inputs("s"), [("table", "unstable", 0)])
 
     def test_a_file_that_names_a_part_gets_a_warning(self):
         self.define(p=node("part_clause", "a", {"where": "n > 1"}))
