@@ -66,13 +66,12 @@ enum status trial_learn(const struct program *program, size_t index, struct decl
 {
     const struct plugin *plugin = program->plugins[index];
     trial_forget(declared);
-    *declared = (struct declared){
-        .descriptor = &plugin->descriptor,
-        .param_count = plugin->param_count,
-        .input_count = plugin->input_count,
-        .output_count = plugin->output_count,
-        .inputs = memory_allocate((plugin->input_count + 1) * sizeof *declared->inputs),
-        .outputs = memory_allocate((plugin->output_count + 1) * sizeof *declared->outputs)};
+    declared->descriptor = &plugin->descriptor;
+    declared->param_count = plugin->param_count;
+    declared->input_count = plugin->input_count;
+    declared->output_count = plugin->output_count;
+    declared->inputs = memory_allocate((plugin->input_count + 1) * sizeof *declared->inputs);
+    declared->outputs = memory_allocate((plugin->output_count + 1) * sizeof *declared->outputs);
     for (uint32_t i = 0; i < plugin->input_count; i++) {
         declared->inputs[i].grace_ms = -1;
     }
