@@ -11,13 +11,20 @@ target_compile_options(leat_flags INTERFACE
     -fvisibility=hidden -fno-common
     $<$<BOOL:${LEAT_WERROR}>:-Werror>)
 
-# Hardening; tests/unit/test_hardening inspects the binary for it.
+# Hardening; scripts/check-hardening inspects the binary for it.
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
-include(CheckPIESupported)
-check_pie_supported(LANGUAGES C)
+if(NOT LEAT_SANITIZE STREQUAL "address")
+    include(CheckPIESupported)
+    check_pie_supported(LANGUAGES C)
+endif()
 if(NOT LEAT_SANITIZE)
+    if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
+        set(leat_branch_protection -fcf-protection=full)
+    elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
+        set(leat_branch_protection -mbranch-protection=standard)
+    endif()
     target_compile_options(leat_flags INTERFACE
-        -fstack-protector-strong -fstack-clash-protection -fcf-protection=full
+        -fstack-protector-strong -fstack-clash-protection ${leat_branch_protection}
         $<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE>
         $<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=3>)
 endif()
