@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash disable=SC2154
+#
+# The parts of scripts/prove, in the order in which they run. That script sets `minutes` and `first_seed`, and
+# defines `part NAME PRESET WHAT COMMAND...`. A new test with the label `prove` needs no line here.
+cores=$(nproc)
+tests=build/dev/tests
+ctest=(ctest --output-on-failure --no-tests=error)
+
+# suite NAME WHAT [ctest options]: a part of tests that the gate leaves out.
+suite() {
+    part "$1" dev "$2" "${ctest[@]}" --test-dir build/dev -L '^prove$' "${@:3}"
+}
+
+# each_test LABEL WHAT: one part LABEL/TEST for each such test, since together they take too long.
+each_test() {
+    local test found
+    found=$(ctest --test-dir build/dev -N -FA '.*' -L '^prove$' -L "^$1\$" -LE '^timed$' | sed -n 's/^ *Test *#[0-9]*: //p')
+    [ -n "$found" ] || usage "ctest knows no test with the labels prove and $1"
+    for test in $found; do
+        suite "$1/$test" "$2" -R "^$test\$"
+    done
+}
+
+# campaign PERCENT FUNCTION: calls the function with a number and minutes, for each slice of that share of `minutes`.
+# The slices leave a third of a part's time to the start and to the last trial.
+campaign() {
+    local left=$(((minutes * $1 + 99) / 100)) slice
+    for ((slice = 1; left > 0; slice++, left -= 20)); do
+        "$2" "$slice" $((left < 20 ? left : 20))
+    done
+}
+
+cmake --preset dev > "$logs/configure.log" 2>&1 || usage "cmake failed; see $logs/configure.log"
+
+part analyzer dev 'clang-tidy, with the analyzer at full depth' env LEAT_ANALYZER_NODES=225000 scripts/check-lint
+part model dev 'every variant of the model' tests/model/check-model
+part sweep dev 'every point, call and allocation' "$tests/sweep/sweep" --parallel "$cores"
+suite valgrind 'the engine under Valgrind' -j "$cores" -L '^valgrind$'
+suite timed 'bounds on elapsed time, and races' -L '^timed$'
+suite browser 'the page in Chromium' -L '^browser$'
+suite packages 'the Debian packages' -L '^package$'
+each_test kafka 'on a real Kafka'
+each_test crash 'kills, cut cables, full disks or single faults'
+
+# The gate runs these without a sanitizer, or not at all. Under ASan no bound on elapsed time holds.
+for label in sweep power history stress simulation; do
+    part "asan/$label" asan 'under ASan' "${ctest[@]}" --test-dir build/asan -j "$cores" -L "^$label\$" -LE '^timed$'
+done
+untimed=(env LEAT_NO_TIME_BOUNDS=1 "${ctest[@]}" --test-dir build/asan -L '^prove$')
+part asan/timed asan 'under ASan' "${untimed[@]}" -L '^timed$'
+for label in browser kafka database; do
+    part "asan/$label" asan 'under ASan' "${untimed[@]}" -L "^$label\$" -LE '^timed$'
+done
+
+# Criterion dies under TSan, so the Kafka client and the sinks meet their servers in the real program.
+tsan=(env TSAN_OPTIONS="halt_on_error=1 suppressions=$PWD/tests/tsan.supp")
+part tsan/stress tsan 'threads under TSan' "${tsan[@]}" "${ctest[@]}" --test-dir build/tsan -L '^stress$'
+part tsan/kafka tsan 'the Kafka client under TSan' \
+    "${tsan[@]}" tests/crash/crash.py --broker kafka --topology regroup --kills 10 --zombies 1
+part tsan/sinks tsan 'the sinks under TSan' "${tsan[@]}" tests/crash/outlets.py --kills 8 --zombies 4 --outages 4
+part tsan/sinks-kafka tsan 'a sink on Kafka under TSan' \
+    "${tsan[@]}" tests/crash/outlets.py --broker kafka --database postgresql --kills 4 --outages 1
+
+part planted fuzz 'the fuzz targets find planted bugs' "${ctest[@]}" --test-dir build/fuzz -j "$cores" -L '^fuzz$'
+part demo dev 'scripts/demo, with the release build' scripts/demo
+suite databases 'other servers and versions for the sinks' -j "$cores" -L '^database$' -LE '^timed$'
+suite random-jobs 'random jobs against a batch computation' -L '^random_jobs$' -LE '^kafka$'
+suite others 'all other tests with the label prove' -j "$cores" \
+    -LE '^(model|valgrind|timed|browser|package|kafka|crash|database|random_jobs)$'
+part seeds-fixed dev 'simulated seeds 2,501 to 10,000' "$tests/simulate" --seeds 2501..10000 --parallel "$cores"
+
+seeds() {
+    local first=$((first_seed + ($1 - 1) * 10000000))
+    part "seeds/$1" dev "simulated seeds from $first" \
+        "$tests/simulate" --seeds "$first..$((first + 9999999))" --parallel "$cores" --seconds $(($2 * 60))
+}
+kills() {
+    part "kills/$1" dev 'the real program, embedded broker' tests/crash/crash.py --minutes "$2" --parallel $((2 * cores))
+}
+kills_kafka() {
+    part "kills-kafka/$1" dev 'the real program, Kafka' \
+        tests/crash/crash.py --broker kafka --minutes "$2" --parallel $((cores + 1))
+}
+fuzz() {
+    local targets=(tests/fuzz/fuzz_*.c)
+    part "fuzz/$1" fuzz 'fuzzing' tests/fuzz/run --build build/fuzz --seconds $(($2 * 60 * cores / ${#targets[@]} + 5))
+}
+campaign 58 seeds
+campaign 18 kills
+campaign 18 kills_kafka
+# These count images, and are capped so that they keep to the limit.
+power_minutes=$((minutes < 480 ? minutes : 480))
+for mode in durable fast; do
+    part "power-$mode" dev "power losses, $mode stores" "$tests/power_images" --mode "$mode" --images $((power_minutes * 80 + 3500))
+done
+part power-engine dev 'power losses, engine' "$tests/power_engine" --images $((power_minutes * 5 + 60))
+campaign 4 fuzz
