@@ -12,6 +12,11 @@ set(LEAT_TEST_TIMEOUT 600)
 # Optimising Criterion's macros takes the compiler longer than it saves the tests.
 set(LEAT_UNOPTIMISED -O0 -U_FORTIFY_SOURCE)
 
+# For programs that fork thousands of times and open stores there. Symbols are bound once, in the parent. With a fixed
+# threshold, malloc maps fresh pages for LMDB's lists of 1 and 2 MiB, and need not clear them.
+set(LEAT_FORKING_ENVIRONMENT
+    LD_BIND_NOW=1 GLIBC_TUNABLES=glibc.malloc.mmap_threshold=131072:glibc.malloc.trim_threshold=64000000)
+
 # Linking the test programs takes lld a fraction of the time of GNU ld. It cannot read gcc's LTO objects.
 set(LEAT_TEST_LINKER "")
 if(LEAT_TESTS AND NOT CMAKE_BUILD_TYPE STREQUAL "Release")
@@ -22,6 +27,41 @@ if(LEAT_TESTS AND NOT CMAKE_BUILD_TYPE STREQUAL "Release")
     endif()
 endif()
 
+# Targets link these to start faster. Each source says how.
+if(LEAT_TESTS)
+    add_library(criterion_start OBJECT tests/support/criterion_start.c)
+    target_link_libraries(criterion_start PRIVATE leat_flags)
+    target_link_options(criterion_start INTERFACE -Wl,--export-dynamic-symbol=mbedtls_x509_crt_parse_file)
+    if(LEAT_SANITIZE STREQUAL "address")
+        add_library(sanitizer_start OBJECT tests/support/sanitizer_start.c)
+        target_link_libraries(sanitizer_start PRIVATE leat_flags)
+        target_link_options(sanitizer_start INTERFACE -no-pie ${LEAT_TEST_LINKER}) # No relocation of ASan's tables.
+    endif()
+endif()
+
+# leat_add_sources(TARGET SOURCE...): like target_sources, but of a source that belongs to a plugin or to the
+# program it takes the object from there, so that nothing is compiled twice.
+function(leat_add_sources target)
+    get_property(plugins GLOBAL PROPERTY LEAT_PLUGINS)
+    set(sources)
+    foreach(source ${ARGN})
+        cmake_path(ABSOLUTE_PATH source NORMALIZE)
+        list(APPEND sources "${source}")
+    endforeach()
+    foreach(owner ${plugins} leat_input topology)
+        get_target_property(folder ${owner} SOURCE_DIR)
+        get_target_property(owned ${owner} SOURCES)
+        foreach(file ${owned})
+            if("${folder}/${file}" IN_LIST sources)
+                list(REMOVE_ITEM sources "${folder}/${file}")
+                target_sources(${target} PRIVATE "$<FILTER:$<TARGET_OBJECTS:${owner}>,INCLUDE,/${file}[.]o>")
+                add_dependencies(${target} ${owner})
+            endif()
+        endforeach()
+    endforeach()
+    target_sources(${target} PRIVATE ${sources})
+endfunction()
+
 function(leat_add_test name)
     cmake_parse_arguments(T "PLAIN;TIMED" "TIMEOUT" "LABEL;SOURCES;LINK" ${ARGN})
     if(NOT T_LABEL)
@@ -30,13 +70,14 @@ function(leat_add_test name)
     if(NOT T_TIMEOUT GREATER LEAT_TEST_TIMEOUT)
         set(T_TIMEOUT ${LEAT_TEST_TIMEOUT})
     endif()
-    add_executable(test_${name} test_${name}.c ${T_SOURCES})
-    target_link_libraries(test_${name} PRIVATE leat_flags ${T_LINK})
+    add_executable(test_${name} test_${name}.c)
+    leat_add_sources(test_${name} ${T_SOURCES})
+    target_link_libraries(test_${name} PRIVATE leat_flags $<TARGET_NAME_IF_EXISTS:sanitizer_start> ${T_LINK})
     target_include_directories(test_${name} PRIVATE "${PROJECT_SOURCE_DIR}")
     target_link_options(test_${name} PRIVATE ${LEAT_TEST_LINKER})
     if(LEAT_SANITIZE STREQUAL "address")
-        # Optimising the tests' own code takes longer than it saves. Only gcc defines the macro by itself.
-        target_compile_options(test_${name} PRIVATE -O0 $<$<C_COMPILER_ID:Clang>:-D__SANITIZE_ADDRESS__>)
+        # Only gcc defines this macro by itself.
+        target_compile_options(test_${name} PRIVATE $<$<C_COMPILER_ID:Clang>:-D__SANITIZE_ADDRESS__>)
     elseif(NOT T_PLAIN)
         # The code under test stays optimised.
         set(cases test_${name}.c ${T_SOURCES})
@@ -44,7 +85,7 @@ function(leat_add_test name)
         set_source_files_properties(${cases} PROPERTIES COMPILE_OPTIONS "${LEAT_UNOPTIMISED}")
     endif()
     if(NOT T_PLAIN)
-        target_link_libraries(test_${name} PRIVATE Criterion::Criterion)
+        target_link_libraries(test_${name} PRIVATE criterion_start Criterion::Criterion)
     endif()
     set_target_properties(test_${name} PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
@@ -79,7 +120,7 @@ function(leat_add_script_test name)
     endif()
     add_test(NAME ${name} COMMAND ${T_COMMAND} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(${name} PROPERTIES LABELS "${T_LABEL}" TIMEOUT ${T_TIMEOUT}
-        ENVIRONMENT "LEAT_BUILD=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONPYCACHEPREFIX=${CMAKE_BINARY_DIR}/pycache"
+        ENVIRONMENT "LEAT_BUILD=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1"
         ENVIRONMENT_MODIFICATION "PATH=path_list_append:${PROJECT_SOURCE_DIR}/build/tools")
 endfunction()
 

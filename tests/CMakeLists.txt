@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-set(test_kinds unit engine serve history simulation power sweep model kafka databases crash abi releases headers fuzz stress random_jobs files formats examples package)
+set(test_kinds unit engine serve history simulation power sweep model kafka databases crash abi releases headers fuzz stress random_jobs files formats examples package scripts)
 if(LEAT_SANITIZE STREQUAL "thread")
     set(test_kinds stress history crash) # Criterion's programs die under it
 endif()
 include_directories("${PROJECT_SOURCE_DIR}") # Helpers of another folder are included as "tests/...".
 add_link_options(${LEAT_TEST_LINKER})
-if(LEAT_SANITIZE STREQUAL "address") # Optimising instrumented code takes longer than it saves the tests.
-    add_compile_options(-O0)
+if(LEAT_SANITIZE STREQUAL "address")
+    target_link_libraries(topology PRIVATE sanitizer_start)
 endif()
 
 # The helpers of many tests, compiled once. A test links them before the libraries that they call.
@@ -24,3 +24,12 @@ foreach(kind ${test_kinds})
         add_subdirectory(${kind})
     endif()
 endforeach()
+
+# The preset asan does not optimise, since that takes four times as long to compile. The tests spend their time in these.
+if(LEAT_SANITIZE STREQUAL "address")
+    foreach(library leat_base leat_state leat_simulation)
+        target_compile_options(${library} PRIVATE -O1)
+    endforeach()
+    set_source_files_properties(../framework/broker/local/batch.c ../framework/task/writes.c ../framework/testing/rows.c
+        TARGET_DIRECTORY leat_broker leat_task leat_testing PROPERTIES COMPILE_OPTIONS -O1)
+endif()

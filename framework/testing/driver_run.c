@@ -398,7 +398,10 @@ static leat_status note_call(leat_driver *driver, const leat_record *record, con
                              int64_t ms, leat_status answer)
 {
     ensure((record == NULL) == (topic == NULL));
-    driver->calls = memory_resize(driver->calls, (driver->call_count + 1) * sizeof *driver->calls);
+    if ((driver->call_count & (driver->call_count - 1)) == 0) { /* The list doubles. */
+        size_t room = driver->call_count == 0 ? 1 : 2 * driver->call_count;
+        driver->calls = memory_resize(driver->calls, room * sizeof *driver->calls);
+    }
     struct driver_call *call = &driver->calls[driver->call_count++];
     *call = (struct driver_call){.ms = ms, .undated = driver->undated, .answer = answer};
     if (record != NULL) {

@@ -2,6 +2,11 @@
 # Outlets: plugins by which sinks write into databases and services; one a folder. sql/ is what those
 # for SQL databases share, network.c those that speak to a server.
 add_subdirectory(sql)
+if(LEAT_TESTS) # What the tests of the sinks share.
+    add_library(outlets_testing STATIC testing_trial.c sql/testing_cases.c)
+    target_link_libraries(outlets_testing PRIVATE leat_flags leat_testing outlets_sql Criterion::Criterion)
+    target_compile_options(outlets_testing PRIVATE ${LEAT_UNOPTIMISED})
+endif()
 add_subdirectory(sqlite)
 add_library(outlets_network STATIC network.c)
 set_target_properties(outlets_network PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)

@@ -243,8 +243,10 @@ Test(sql, names_what_is_wrong_and_where)
 
 Test(sql, ends_what_takes_too_long_or_grows_too_large)
 {
-    expect_bad("WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c) "
-               "SELECT max(n) AS key FROM c",
+    /* A join takes its steps without the allocations of a recursion, which are slow under ASan. */
+    expect_bad("WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c), "
+               "d(n) AS MATERIALIZED (SELECT 1 UNION ALL SELECT n + 1 FROM d WHERE n < 1000) "
+               "SELECT max(c.n + d.n) AS key FROM c CROSS JOIN d",
                "", "ended after 100 million steps");
     expect_bad("SELECT zeroblob(32 * 1024 * 1024 + 1) AS key", "", "string or blob too big");
 }
@@ -253,10 +255,10 @@ Test(sql, counts_the_steps_of_each_record_apart)
 {
     leat_driver *driver =
         open_select("WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM "
-                    "c WHERE n < 5000000) SELECT max(n) AS key FROM c");
-    for (int i = 0; i < 2; i++) { /* each takes about 60 million */
+                    "c WHERE n < 3400) SELECT max(a.n + b.n) AS key FROM c a, c b");
+    for (int i = 0; i < 2; i++) { /* each takes about 70 million */
         send_text(driver, "a", "b");
-        expect_output(driver, "5000000", "b");
+        expect_output(driver, "6800", "b");
     }
     leat_driver_destroy(driver);
 }

@@ -34,4 +34,5 @@ leat_add_script_test(document_operators LABEL engine COMMAND "${CMAKE_CURRENT_SO
 leat_add_script_test(document_recipes LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/recipes.py")
 leat_add_script_test(nexmark LABEL engine TIMEOUT 300 COMMAND "${PROJECT_SOURCE_DIR}/bench/nexmark.py")
 leat_add_script_test(nexmark_long LABEL engine prove TIMEOUT 300 COMMAND "${PROJECT_SOURCE_DIR}/bench/nexmark.py" --long)
-set_property(TEST nexmark nexmark_long APPEND PROPERTY ENVIRONMENT "ASAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/asan.supp")
+set_property(TEST nexmark nexmark_long document_operators APPEND
+    PROPERTY ENVIRONMENT "ASAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/asan.supp")

@@ -14,8 +14,13 @@ endforeach()
 set(unit "${PROJECT_SOURCE_DIR}/tests/unit")
 set(cli "${PROJECT_SOURCE_DIR}/framework/cli")
 
+add_library(corpus_replay OBJECT replay.c)
+target_include_directories(corpus_replay PRIVATE "${PROJECT_SOURCE_DIR}/framework" "${PROJECT_SOURCE_DIR}/include")
+target_link_libraries(corpus_replay PRIVATE leat_flags)
+
 function(leat_fuzz_program program name)
-    add_executable(${program} fuzz_${name}.c ${ARGN})
+    add_executable(${program} fuzz_${name}.c)
+    leat_add_sources(${program} ${ARGN})
     target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}/framework"
         "${PROJECT_SOURCE_DIR}/include")
     set_target_properties(${program} PROPERTIES
@@ -27,8 +32,8 @@ endfunction()
 function(leat_add_fuzz name)
     cmake_parse_arguments(F "" "RUNS" "SOURCES;LINK" ${ARGN})
     if(NOT LEAT_SANITIZE STREQUAL "fuzzer")
-        leat_fuzz_program(replay_${name} ${name} replay.c ${F_SOURCES})
-        target_link_libraries(replay_${name} PRIVATE leat_flags ${F_LINK})
+        leat_fuzz_program(replay_${name} ${name} ${F_SOURCES})
+        target_link_libraries(replay_${name} PRIVATE corpus_replay leat_flags ${F_LINK})
         add_test(NAME replay_${name} COMMAND replay_${name} "${corpus}/${name}")
         set_tests_properties(replay_${name} PROPERTIES LABELS fuzz TIMEOUT 120
             ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1;UBSAN_OPTIONS=print_stacktrace=1")

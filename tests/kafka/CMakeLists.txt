@@ -13,6 +13,11 @@ leat_add_script_test(kafka_down LABEL kafka
 set_tests_properties(kafka_up PROPERTIES FIXTURES_SETUP kafka)
 set_tests_properties(kafka_down PROPERTIES FIXTURES_CLEANUP kafka)
 
+add_library(kafka_fixture OBJECT kafka_cluster.c)
+target_link_libraries(kafka_fixture PRIVATE leat_flags leat_broker Criterion::Criterion)
+target_compile_definitions(kafka_fixture PUBLIC LEAT_KAFKA_ADDRESS="127.0.0.1:${kafka_port}")
+target_compile_options(kafka_fixture PRIVATE ${LEAT_UNOPTIMISED})
+
 set(kafka_contract_sources ../unit/broker_contract.c ../unit/broker_contract_cases.c)
 set(kafka_slow_options prove timed) # Its transactions last a second.
 foreach(name kafka_log kafka_group kafka_producer)
@@ -21,9 +26,8 @@ endforeach()
 foreach(name kafka_log kafka_group kafka_producer kafka_fence kafka_leave kafka_contract kafka_slow
     kafka_expired kafka_time)
     leat_add_test(${name} LABEL kafka ${${name}_options}
-        SOURCES kafka_cluster.c ${${name}_sources} LINK test_support leat_broker)
+        SOURCES ${${name}_sources} LINK kafka_fixture test_support leat_broker)
     target_include_directories(test_${name} PRIVATE ../unit)
-    target_compile_definitions(test_${name} PRIVATE LEAT_KAFKA_ADDRESS="127.0.0.1:${kafka_port}")
     leat_needs_fixture(${name} kafka)
 endforeach()
 

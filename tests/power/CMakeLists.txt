@@ -4,14 +4,14 @@ add_library(leat_power STATIC power_log.c power_calls.c power_image.c)
 target_include_directories(leat_power PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(leat_power PRIVATE leat_flags PUBLIC leat_base)
 
-set(life content.c store_life.c task_store.c)
+add_library(power_life OBJECT content.c store_life.c task_store.c)
+target_link_libraries(power_life PRIVATE leat_flags leat_power leat_state)
 foreach(part log store)
-    leat_add_test(power_${part} LABEL power SOURCES ${life}
-        LINK test_support leat_power leat_state)
+    leat_add_test(power_${part} LABEL power LINK power_life test_support leat_power leat_state)
 endforeach()
 
-add_executable(power_images power_images.c power_options.c verdict.c ${life})
-target_link_libraries(power_images PRIVATE leat_flags leat_power leat_state)
+add_executable(power_images power_images.c power_options.c verdict.c)
+target_link_libraries(power_images PRIVATE power_life leat_flags leat_power leat_state)
 set_target_properties(power_images PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 
 add_executable(power_engine power_engine.c power_options.c engine_life.c)
@@ -22,7 +22,7 @@ add_dependencies(power_engine aggregate)
 
 function(power_test name program)
     add_test(NAME power_${name} COMMAND ${program} ${ARGN})
-    set_tests_properties(power_${name} PROPERTIES LABELS power TIMEOUT 900)
+    set_tests_properties(power_${name} PROPERTIES LABELS power TIMEOUT 900 ENVIRONMENT "${LEAT_FORKING_ENVIRONMENT}")
 endfunction()
 set(images 1000)
 if(LEAT_SANITIZE) # the shadow of a map of 16 GiB costs more than the image

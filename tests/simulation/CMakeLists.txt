@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # The deterministic simulator: sim (time, fibers), sim_broker (Kafka as it is), sim_store, world (instances).
-set_directory_properties(PROPERTIES COMPILE_OPTIONS "") # It runs long enough to be optimised under ASan too.
 add_library(leat_simulation STATIC sim.c sim_stack.c sim_log.c sim_transaction.c sim_group.c
     sim_member.c sim_consumer.c sim_producer.c sim_producer_end.c sim_broker.c sim_rows.c sim_disk.c sim_store.c
     sim_outlet.c world.c)

@@ -21,7 +21,7 @@ set_target_properties(sweep PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_CURRENT
 function(add_sweep name)
     add_test(NAME ${name} COMMAND sweep ${ARGN})
     set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 1800 PROCESSORS 2
-        ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1;UBSAN_OPTIONS=print_stacktrace=1")
+        ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1;UBSAN_OPTIONS=print_stacktrace=1;${LEAT_FORKING_ENVIRONMENT}")
 endfunction()
 set(labels sweep)
 if(LEAT_SANITIZE)

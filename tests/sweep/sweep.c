@@ -202,6 +202,12 @@ static void run_case(struct sweep *sweep, const struct sweep_case *given, int nu
     }
 }
 
+/* A canary has made its point with the first wrong case. */
+static bool is_decided(const struct sweep *sweep)
+{
+    return (sweep->options->early || sweep->options->keeping) && sweep->shared->shown > 0;
+}
+
 static void run_all(struct sweep *sweep)
 {
     pid_t children[PARALLEL_LIMIT];
@@ -211,7 +217,8 @@ static void run_all(struct sweep *sweep)
         ensure(children[i] >= 0);
         if (children[i] == 0) {
             size_t next;
-            while ((next = atomic_fetch_add(&sweep->shared->next, 1)) < sweep->count) {
+            while (!is_decided(sweep) &&
+                   (next = atomic_fetch_add(&sweep->shared->next, 1)) < sweep->count) {
                 run_case(sweep, &sweep->cases[next], i);
             }
             (void)fflush(stdout);

@@ -6,8 +6,8 @@ target_link_libraries(postgresql PRIVATE outlets_sql outlets_network PostgreSQL:
 if(LEAT_TESTS)
     foreach(name postgresql postgresql_trouble)
         leat_add_test(${name} TIMED LABEL database
-            SOURCES ${sources} test_database.c ../testing_trial.c ../sql/testing_cases.c
-            LINK leat_testing outlets_sql outlets_network PostgreSQL::PostgreSQL)
+            SOURCES ${sources} test_database.c
+            LINK outlets_testing leat_testing outlets_sql outlets_network PostgreSQL::PostgreSQL)
         leat_needs_databases(${name})
     endforeach()
 endif()
