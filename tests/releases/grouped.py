@@ -68,9 +68,9 @@ def add_input(add):
         add(part, "clicks", user, time, {"n": second})
         if second % 3 == 0:
             add(part, "answers", KEYS[second % 7], time + 100, {"n": second})
-    for key in KEYS:
+    for index, key in enumerate(KEYS):
         for topic in ("sales", "questions", "clicks"):
-            add(3, topic, key, END, {"shop": "last", "user": "last", "n": 0})
+            add(3, topic, key, END + index, {"shop": "last", "user": "last", "n": 0})
 
 
 def summary(records):
