@@ -105,7 +105,8 @@ bool disorder_take(struct disorder *disorder, const leat_record *record, const s
         return false;
     }
     /* Without a duration in `order`, a partition keeps its own order on purpose. */
-    bool back = apart || disorder->node->waiting.order_ms > 0;
+    bool back = (apart || disorder->node->waiting.order_ms > 0) &&
+                last.timestamp_ms - now.timestamp_ms > disorder->node->waiting.tolerated_ms;
     if (back && !disorder->warned_back) {
         disorder->warned_back = true;
         warn_back(disorder, &last, &now, time_ms, missed_ms);

@@ -116,6 +116,7 @@ struct graph_output {
 struct graph_waiting {
     bool sorter;            /* Its records pass a sorter, but for lookup and `first` inputs. */
     int64_t order_ms;       /* The sorter also repairs so much disorder within a partition. */
+    int64_t tolerated_ms;   /* So much disorder is no reason for the sorter to warn. */
     int64_t extra_grace_ms; /* Its timers fire so much later, and its stream time is earlier. */
 };
 

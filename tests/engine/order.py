@@ -102,6 +102,12 @@ class Order(Runs):
         self.job.run()
         self.assertEqual(self.values(), [{"total": 1}, {"total": 7}])
 
+    def test_rekeyed_rows_that_reach_a_sink_unsorted_get_a_note(self):
+        self.write({"keyed": {"use": "sql", "from": "in", "params": {"select": "SELECT device AS key FROM record"}},
+                    "rows": {"use": "sql", "from": "again", "params": {"select": "SELECT * FROM record", "table": True}}},
+                   repartitions={"again": {"from": "keyed"}})
+        self.assertIn("an older update may come last", self.job.check("--strict", code=2))
+
 
 class Delay(Runs):
     def write_orders(self, after):

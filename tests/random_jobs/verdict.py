@@ -14,11 +14,8 @@ Failure = collections.namedtuple("Failure", "kind text job way")
 BROKEN_CONDITION = ("late record", "an earlier timestamp than", "out of order")
 
 
-def is_false(job, warning):
-    """A join gets a sorter for the sake of a later node. That sorter also warns of disorder which the later one repairs."""
-    joins = [name for name, node in job["topology"]["operators"].items() if node["use"] == "join_streams"]
-    if any(f'node "{name}": a key\'s records are out of order' in warning for name in joins):
-        return False
+def is_false(warning):
+    """The drawn data keep all conditions, so no warning may say otherwise."""
     return any(text in warning for text in BROKEN_CONDITION)
 
 
@@ -43,7 +40,7 @@ class Judge:
         warnings = sorted({line.partition("level=warn ")[2][:400] for line in trial.log.splitlines() if "level=warn" in line})
         if lines:
             return Failure("results differ", "\n".join([*lines[:12], f"({len(lines)} in all)", *warnings[:6]]), job, way)
-        if wrong := [warning for warning in warnings if is_false(job, warning)]:
+        if wrong := [warning for warning in warnings if is_false(warning)]:
             return Failure("a false warning", "\n".join(wrong), job, way)
         return None
 

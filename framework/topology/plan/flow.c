@@ -129,6 +129,11 @@ static void choose_sorter(struct planning *planning, uint32_t index)
     bool wanted = order->ms > 0 || node->sorted.order != PLAN_ORDERED;
     *waiting = (struct graph_waiting){
         .sorter = node->ordered_for != GRAPH_NONE && allowed && wanted, .order_ms = order->ms};
+    /* A node that is sorted for the sake of a later one has its own `grace` for disorder. */
+    if (node->ordered_for != index && declared->input_count > 0 &&
+        declared->inputs[0].grace_ms != INT64_MAX) {
+        waiting->tolerated_ms = declared->inputs[0].grace_ms;
+    }
 }
 
 /* The rows of a table must be in order before they are stored, so that part has its own sorter. */

@@ -56,6 +56,13 @@ static void check_inputs(struct planning *planning, uint32_t index)
     } else if (node->kind == GRAPH_SINK && flow->unstable_table_by != GRAPH_NONE &&
                (flow->windowed || flow->timestamped)) {
         note_unstable(planning, index, flow);
+    } else if (node->kind == GRAPH_SINK && flow->table_by != GRAPH_NONE &&
+               flow_scatters_rows(flow)) {
+        findings_add(
+            planning, PLAN_NOTE, flow->table_by, "scattered_rows",
+            "its rows have a new key and reach \"%s\" from several partitions, so an older "
+            "update may come last; put an aggregate with \"by\" and latest(x) before the sink",
+            findings_name(planning, index));
     }
 }
 
