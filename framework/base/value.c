@@ -62,8 +62,8 @@ void value_print_duration(int64_t ms, char text[DURATION_TEXT_SIZE])
     while (units[i].ms > 1 && ms < 10 * units[i].ms && (ms == 0 || ms % units[i].ms != 0)) {
         i++;
     }
-    (void)snprintf(text, DURATION_TEXT_SIZE, "%lld%s",
-                   (long long)(ms / units[i].ms + (ms % units[i].ms != 0)), units[i].name);
+    long long count = ms / units[i].ms + (ms % units[i].ms != 0);
+    (void)snprintf(text, DURATION_TEXT_SIZE, "%lld%s", count, units[i].name);
 }
 
 bool value_parse_duration(const char *text, int64_t *ms)

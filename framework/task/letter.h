@@ -7,8 +7,8 @@
 #include "task/task.h"
 
 struct letter {
-    const leat_record *record; /* NULL: the released record, or what the failing node of a timer's
-                                  unit was given */
+    /* NULL: the released record, or what the failing node of a timer's unit was given */
+    const leat_record *record;
     uint32_t node; /* that failed; GRAPH_NONE = no node did */
     const struct error *why;
     int attempts;  /* the first included */

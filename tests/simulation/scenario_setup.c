@@ -419,7 +419,7 @@ static struct world_options choose_world(struct scenario *scenario, bool verbose
     if (scenario->tombstone_ms > 0) {
         age_tombstones(scenario, &options);
     } else if (scenario->topology == TOPOLOGY_WALL && one_in(scenario, 2)) {
-        options.faults.rebalance_ms = 1000 + (int64_t)below(scenario, 4000);
+        options.faults.rebalance_ms = 700 + (int64_t)below(scenario, 3000);
         options.faults.shuffle = !one_in(scenario, 4);
     } else if (scenario->topology == TOPOLOGY_WINDOWS && one_in(scenario, 2)) {
         aim_at_looks(scenario, &options);
