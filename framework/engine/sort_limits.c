@@ -13,7 +13,7 @@ struct waiting {
 struct sort_limits {
     const struct environment *env;
     struct task *task;
-    bool reads_one_source;
+    bool may_pause;
     int64_t marks[MARKS]; /* The record time after each 64th of the limit that was sent; a ring. */
     uint64_t mark_count;
     int64_t unmarked;   /* Bytes since the last mark. */
@@ -23,14 +23,26 @@ struct sort_limits {
     struct waiting waiting[]; /* By instance. */
 };
 
+/* The readers of a table that is read first take nothing else until its writers are done. They
+   would be the slowest tasks for ever. */
+static bool may_pause(const struct graph *graph, const struct graph_sub_topology *sub)
+{
+    const struct graph_topic *input = &graph->topics[sub->inputs[0]];
+    bool may = sub->input_count == 1 && input->role == TOPIC_SOURCE;
+    for (uint32_t t = 0; t < graph->topic_count && may; t++) {
+        may = !graph_fills_first(&graph->topics[t]) ||
+              !graph_reaches(graph, input->node, graph->topics[t].node, GRAPH_ANYWHERE);
+    }
+    return may;
+}
+
 struct sort_limits *sort_limits_create(const struct environment *env, struct task *task)
 {
     struct sort_limits *limits =
         memory_allocate(sizeof *limits + task->instance_count * sizeof *limits->waiting);
     limits->env = env;
     limits->task = task;
-    limits->reads_one_source = task->sub->input_count == 1 &&
-                               env->graph->topics[task->sub->inputs[0]].role == TOPIC_SOURCE;
+    limits->may_pause = may_pause(env->graph, task->sub);
     sort_limits_reset(limits);
     return limits;
 }
@@ -65,7 +77,7 @@ void sort_limits_count(struct sort_limits *limits, const struct task_output *out
 /* Whether the task has sent so many marks beyond the slowest task. */
 static bool leads_by(const struct sort_limits *limits, uint64_t marks)
 {
-    return limits->reads_one_source && limits->mark_count >= marks &&
+    return limits->may_pause && limits->mark_count >= marks &&
            limits->marks[(limits->mark_count - marks) % MARKS] > limits->slowest_ms;
 }
 

@@ -12,7 +12,8 @@ enum { WARN_EVERY_MS = 60000 };
 
 struct late_node {
     atomic_llong behind_ms, grace_ms, watermark; /* the largest of each */
-    atomic_llong waiting;
+    atomic_llong waiting, order_ms;
+    atomic_bool disordered;
     atomic_bool backdates, delays, keeps_late;
     int64_t warned_count, warned_ms;
 };
@@ -161,6 +162,29 @@ static void append_counts(struct buffer *text, struct late_counts counts)
     }
 }
 
+void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool warned)
+{
+    raise_to(&late->nodes[node].order_ms, order_ms);
+    if (warned) {
+        atomic_store(&late->nodes[node].disordered, true);
+    }
+}
+
+/* The sorter's own warning knows only the first record that was out of order. */
+static void warn_of_disorder(struct late *late, uint32_t node)
+{
+    const struct graph_node *own = &late->graph->nodes[node];
+    int64_t order_ms = atomic_load(&late->nodes[node].order_ms);
+    if (atomic_load(&late->nodes[node].disordered) && order_ms > own->waiting.order_ms) {
+        char order[DURATION_TEXT_SIZE];
+        value_print_duration(order_ms, order);
+        log_warn("task",
+                 "node \"%s\": \"order\": \"%s\" would have put all records of this run in order "
+                 "within their partitions",
+                 own->name, order);
+    }
+}
+
 void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
                bool end)
 {
@@ -169,6 +193,9 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     int64_t count = counts.dropped + counts.partial;
     int64_t since_ms = own->warned_count == 0 ? INT64_MAX : now_ms - own->warned_ms;
     bool due = end || (count > own->warned_count && since_ms >= WARN_EVERY_MS);
+    if (end) {
+        warn_of_disorder(late, node);
+    }
     if (count == 0 || !due) {
         return;
     }

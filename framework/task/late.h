@@ -36,6 +36,10 @@ void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, u
 void late_note_waiting(struct late *late, uint32_t node, int64_t count);
 void late_warn_waiting(struct late *late, uint32_t node);
 
+/** Any thread. A sorter has a record that needed this `order`. `warned`: it has warned of disorder.
+ */
+void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool warned);
+
 struct late_counts {
     int64_t dropped, partial; /* since the process began */
 };

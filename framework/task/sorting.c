@@ -237,7 +237,7 @@ void task_key_timer(struct instance *instance, const leat_timer *timer, int64_t 
     struct task *task = instance->task;
     int64_t fired = node_times_fired(task->times, instance->node);
     const struct bytes key = {timer->key.data, timer->key.size};
-    if (timer->kind != LEAT_STREAM_TIME) {
+    if (timer->kind != LEAT_STREAM_TIME && due_ms > 0) {
         task->sort_key.time_ms = NO_TIME;
     } else if (due_ms > larger(fired, 0)) {
         sort_key_of_timer(&task->sort_key, due_ms - 1, key);
@@ -259,8 +259,14 @@ static void watch_order(struct instance *instance, const leat_record *record,
         sorter->disorder = disorder_create(task->program->graph, instance->node,
                                            task->program->warnings, last.time_ms);
     }
-    if (disorder_take(sorter->disorder, record, key, time_ms, missed_ms)) {
+    bool back = disorder_take(sorter->disorder, record, key, time_ms, missed_ms);
+    if (back) {
         meters_add(task->meters, sorter->disorder_slot, 1);
+    }
+    bool dated = record->value.data != NULL && record->timestamp_ms >= 0 && time_ms >= 0;
+    int64_t behind_ms = dated ? time_ms - record->timestamp_ms : 0;
+    if (back || behind_ms > sorter->order_ms) {
+        late_note_disorder(task->program->late, instance->node, behind_ms, back);
     }
 }
 

@@ -322,11 +322,21 @@ bool task_waits_for_time(const struct task *task)
     return waits;
 }
 
+/* A timer of wall time for time 0 continues the unit that has set it. Where order counts, it fires
+   before all else and has that unit's sort key, so no time may pass meanwhile. */
+static bool find_continuation(struct task *task, struct due *due)
+{
+    struct error ignored; /* The store fails again where that is handled. */
+    return task->sorts && find_due(task, LEAT_WALL_TIME, 0, due, &ignored) == STATUS_OK &&
+           due->instance != NULL && due->schedule == NULL;
+}
+
 void task_note_fired(struct task *task)
 {
     struct due due;
     struct error error;
-    if (find_due(task, LEAT_STREAM_TIME, 0, &due, &error) == STATUS_OK) {
+    if (!find_continuation(task, &due) &&
+        find_due(task, LEAT_STREAM_TIME, 0, &due, &error) == STATUS_OK) {
         node_times_fire_until(task->times, due.time_ms);
     }
 }
@@ -428,7 +438,9 @@ static void timer_set_now(struct instance *instance, const leat_timer *timer)
     if (task->sorts) {
         task_key_timer(instance, timer, due_ms);
     }
-    node_times_fire_until(task->times, stream ? due_ms : INT64_MAX);
+    if (stream || !task->sorts || due_ms > 0) {
+        node_times_fire_until(task->times, stream ? due_ms : INT64_MAX);
+    }
     task->record_time = (struct record_time){stream && due_ms > 0 ? due_ms - 1 : NO_TIME, true};
     task->firing = stream ? instance : NULL;
 }
@@ -530,8 +542,11 @@ enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task
 {
     ensure(task->doom == STATUS_OK);
     task_begin_unit(task, wall_ms);
+    struct due due;
+    if (find_continuation(task, &due)) {
+        return run_durable(due.instance, LEAT_WALL_TIME, barred, error);
+    }
     for (leat_time_kind kind = LEAT_STREAM_TIME; kind <= LEAT_WALL_TIME; kind++) {
-        struct due due;
         if (find_due(task, kind, wall_ms, &due, error) != STATUS_OK) {
             return task_store_failed(task, error);
         }

@@ -108,6 +108,32 @@ class Order(Runs):
                    repartitions={"again": {"from": "keyed"}})
         self.assertIn("an older update may come last", self.job.check("--strict", code=2))
 
+    def test_the_end_of_a_run_names_the_order_that_all_records_needed(self):
+        self.start([reading(90, 1), reading(80, 2), reading(70, 3), reading(30, 4, 0, "b")], node={"order": "1s"})
+        self.assertRegex(self.job.run("--close-windows"), r'"order": "1m" would have put all')
+
+    def test_each_change_of_a_foreign_row_reaches_a_later_sorter_in_its_place(self):
+        self.write({"named": {"use": "join_tables", "from": {"left": "in", "right": "shops"},
+                              "params": {"key": "shop"}, "by": {"left": "key", "right": "key"}, "partitions": 1},
+                    "step": {"use": "sql_keyed", "from": "named", "by": "key", "partitions": 2,
+                             "params": {"state": "right.v", "select": "SELECT before AS before, right.v FROM record"}}},
+                   ("in", "shops"))
+        self.job.create_topics()
+        self.job.produce("shops", [{**event("s", minutes), "value": {"v": v}} for minutes, v in ((0, 1), (2, 2), (3, 3))])
+        self.job.produce("in", [event("order", 1)])
+        self.job.run()
+        self.assertEqual(self.pairs(), [(None, 1), (1, 2), (2, 3)])
+
+    def test_the_writer_of_a_large_table_that_is_read_first_never_pauses(self):
+        self.write({"named": {"use": "join_table", "from": {"left": "in", "right": "shops"}, "by": {"right": "key"},
+                              "params": {"wait": "1s"}, "select": "right.v"},
+                    "step": {"use": "sql_keyed", "from": "named", "by": "key", "partitions": 2, "params": BEFORE}}, ("in", "shops"))
+        self.job.create_topics()
+        self.job.produce("shops", [{**event("s", i), "value": {"v": i, "text": "x" * 900000}} for i in range(100)])
+        self.job.produce("in", [event("s", 100)])
+        self.job.run("--close-windows")
+        self.assertEqual(self.pairs(), [(None, 99)])
+
 
 class Delay(Runs):
     def write_orders(self, after):
