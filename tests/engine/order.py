@@ -167,7 +167,8 @@ class Delay(Runs):
         self.assertEqual([hour for hour, _ in self.counts()], [0, 1])
 
     def test_a_timer_that_exceeds_its_delay_names_the_grace(self):
-        silent = {"state": "timestamp", "select": "", "until": "state + 1800000", "end": "SELECT state AS timestamp, 1 AS n FROM record"}
+        silent = {"state": "timestamp", "select": "", "until": "state + 1800000",
+                  "end": "SELECT state AS timestamp, 1 AS n FROM record"}
         self.write({"silent": {"use": "sql_keyed", "from": "in", "params": silent},
                     "hours": {"use": "aggregate", "from": "silent", "params": {"window": "tumbling", "size": "1h"}}})
         self.job.create_topics()
@@ -186,7 +187,8 @@ class Delay(Runs):
         self.assertEqual(self.counts(), [(0, 2)])
 
     def test_a_record_beyond_grace_that_counts_after_by_warns_of_backlogs(self):
-        for params, needed in (({"window": "session", "gap": "10m"}, "7m"), ({"window": "hopping", "size": "20m", "advance": "10m"}, "301s")):
+        session, hopping = {"window": "session", "gap": "10m"}, {"window": "hopping", "size": "20m", "advance": "10m"}
+        for params, needed in ((session, "7m"), (hopping, "301s")):
             with self.subTest(params["window"]), harness.Job() as self.job:
                 self.write({"count": {"use": "aggregate", "from": "in", "by": "key", "params": params}})
                 self.job.create_topics()
