@@ -127,7 +127,8 @@ class Order(Runs):
     def test_the_writer_of_a_large_table_that_is_read_first_never_pauses(self):
         self.write({"named": {"use": "join_table", "from": {"left": "in", "right": "shops"}, "by": {"right": "key"},
                               "params": {"wait": "1s"}, "select": "right.v"},
-                    "step": {"use": "sql_keyed", "from": "named", "by": "key", "partitions": 2, "params": BEFORE}}, ("in", "shops"))
+                    "step": {"use": "sql_keyed", "from": "named", "by": "key", "partitions": 2, "params": BEFORE}},
+                   ("in", "shops"))
         self.job.create_topics()
         self.job.produce("shops", [{**event("s", i), "value": {"v": i, "text": "x" * 900000}} for i in range(100)])
         self.job.produce("in", [event("s", 100)])
