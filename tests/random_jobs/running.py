@@ -170,6 +170,7 @@ class Trial:
         run.end(signal.SIGCONT, 0)
 
     def kill_beside_second_instance(self, run, options):
+        run.read_in_background()  # On a full pipe it could stop while it holds the broker's lock.
         with Run(self, [*options, "--set", "instance=b"]) as second:
             second.read_until("component=runtime starting")
             self.kill(run, options)
