@@ -62,7 +62,7 @@ class Guard(harness.TestCase):
         self.topology(COUNT | {"params": {"window": "tumbling", "size": "1s"}})
         self.send("left", ("ann", 0), ("ann", 0), ("bob", 1))
         self.send("left", *(("tick", place) for place in range(PARTITIONS)), at=5000)
-        self.warns('key "tick" is in partition 0 and in partition 1')
+        self.warns('key "tick" is in partition ')  # Timing decides which two of the three it names.
         self.assertEqual({one["key"]: json.loads(one["value"])["count"] for one in self.results()}, {"ann": 2, "bob": 1})
 
     def test_samples_outlast_a_restart_and_go_with_a_reset(self):
