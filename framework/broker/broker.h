@@ -436,6 +436,7 @@ struct consumer_ops {
                           int64_t timeout_ms, struct error *);
     bool (*owns)(struct consumer *);
     void (*close)(struct consumer *);
+    void (*leave)(struct consumer *);
 };
 
 struct consumer {
@@ -518,6 +519,14 @@ static inline void consumer_close(struct consumer *consumer)
 {
     if (consumer != NULL) {
         consumer->ops->close(consumer);
+    }
+}
+/** As consumer_close, but a static member leaves too, so that its partitions move at once. One that
+ * has not been told ASSIGNED yet, or cannot reach the broker, may stay for its session time-out. */
+static inline void consumer_leave(struct consumer *consumer)
+{
+    if (consumer != NULL) {
+        consumer->ops->leave(consumer);
     }
 }
 

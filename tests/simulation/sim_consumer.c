@@ -468,17 +468,27 @@ static void consumer_free(struct sim_consumer *self)
     free(self);
 }
 
-static void sim_close(struct consumer *consumer)
+static void close_consumer(struct consumer *consumer, bool leaves)
 {
     struct sim_consumer *self = sim_consumer_of(consumer);
     sim_enter(self->client.cluster, "close consumer");
     sim_wait_us(self->client.sim, sim_latency_us(self->client.cluster));
     enum sim_cut cut = sim_cut_of(self->client.handle);
-    if (self->group[0] != '\0' && self->instance[0] == '\0' && self->member[0] != '\0' &&
+    if (self->group[0] != '\0' && leaves && self->member[0] != '\0' &&
         (cut == CUT_NOTHING || cut == CUT_IN)) {
         sim_group_leave(sim_group_get(self->client.cluster, self->group), self->member);
     }
     consumer_free(self);
+}
+
+static void sim_close(struct consumer *consumer)
+{
+    close_consumer(consumer, sim_consumer_of(consumer)->instance[0] == '\0');
+}
+
+static void sim_leave(struct consumer *consumer)
+{
+    close_consumer(consumer, true);
 }
 
 void sim_consumer_drop(struct sim_client *client)
@@ -497,6 +507,7 @@ static const struct consumer_ops operations = {
     .commit = sim_commit,
     .owns = sim_owns,
     .close = sim_close,
+    .leave = sim_leave,
 };
 
 enum status sim_consumer_open(struct broker *broker, const struct consumer_options *options,

@@ -124,6 +124,14 @@ static void seam_consumer_close(struct consumer *consumer)
     point_leave(CALL_CONSUMER_CLOSE);
 }
 
+static void seam_consumer_leave(struct consumer *consumer)
+{
+    (void)point_enter(CALL_CONSUMER_CLOSE);
+    consumer_leave(consumer_of(consumer));
+    free(consumer);
+    point_leave(CALL_CONSUMER_CLOSE);
+}
+
 static enum status open_consumer(struct broker *broker, const struct consumer_options *options,
                                  struct consumer **consumer, struct error *error)
 {
@@ -137,6 +145,7 @@ static enum status open_consumer(struct broker *broker, const struct consumer_op
         .committed = seam_committed,
         .owns = seam_owns,
         .close = seam_consumer_close,
+        .leave = seam_consumer_leave,
     };
     struct consumer *inner = NULL;
     enum status status = consumer_open(broker_of(broker), options, &inner, error);

@@ -446,6 +446,7 @@ const struct broker_contract_case broker_contract_cases[] = {
     {"two members share by range", contract_two_members_share_by_range},
     {"offsets of a past generation are refused", contract_offsets_of_a_past_generation_are_refused},
     {"a static restart disturbs nobody", contract_a_static_restart_disturbs_nobody},
+    {"a static member can leave", contract_a_static_member_can_leave},
     {"the same instance fences the older member",
      contract_the_same_instance_fences_the_older_member},
     {"a group is seen from outside", contract_a_group_is_seen_from_outside},

@@ -340,6 +340,27 @@ void contract_a_static_restart_disturbs_nobody(struct broker_contract *contract)
     broker_close(broker);
 }
 
+void contract_a_static_member_can_leave(struct broker_contract *contract)
+{
+    struct broker *broker = opened(contract);
+    const char *name = named(contract, "leaving");
+    const char *group = named(contract, "leaving-group");
+    step_topic(broker, name, 1);
+    struct consumer *member = step_member(broker, group, "a", name);
+    free(step_assigned(member, contract->patience_ms));
+    step_assign(member, name, 0, 0);
+    consumer_leave(member);
+    struct arena arena;
+    arena_init(&arena, 0);
+    const struct broker_member *members = NULL;
+    size_t count = 1;
+    struct error error;
+    must(EVENTUALLY(broker_group(broker, group, &arena, &members, &count, &error)));
+    cr_assert_eq(count, 0);
+    arena_finish(&arena);
+    broker_close(broker);
+}
+
 void contract_the_same_instance_fences_the_older_member(struct broker_contract *contract)
 {
     struct error error = {0};

@@ -14,6 +14,7 @@ void contract_a_takeover_fences(struct broker_contract *contract);
 void contract_two_members_share_by_range(struct broker_contract *contract);
 void contract_offsets_of_a_past_generation_are_refused(struct broker_contract *contract);
 void contract_a_static_restart_disturbs_nobody(struct broker_contract *contract);
+void contract_a_static_member_can_leave(struct broker_contract *contract);
 void contract_the_same_instance_fences_the_older_member(struct broker_contract *contract);
 void contract_a_group_is_seen_from_outside(struct broker_contract *contract);
 void contract_offsets_are_set_while_nobody_is_there(struct broker_contract *contract);

@@ -482,6 +482,14 @@ static void kafka_close(struct consumer *base)
     free(consumer);
 }
 
+/* librdkafka holds back the LeaveGroup of a static member only while it terminates, and not after
+   the unsubscribe that the close begins with. A test pins that, since it is not documented. */
+static void kafka_leave(struct consumer *base)
+{
+    of(base)->leaves = true;
+    kafka_close(base);
+}
+
 static const struct consumer_ops consumer_ops = {
     .poll = kafka_poll,
     .poll_restore = kafka_poll_restore,
@@ -493,6 +501,7 @@ static const struct consumer_ops consumer_ops = {
     .commit = kafka_commit_offsets,
     .owns = kafka_owns,
     .close = kafka_close,
+    .leave = kafka_leave,
 };
 
 enum status kafka_consumer_open(struct broker *base, const struct consumer_options *options,

@@ -24,7 +24,7 @@ struct kafka_consumer {
     bool reported;                      /* the caller has seen it */
     bool answered;                      /* the last assignment was, by consumer_assign */
     bool lost;                          /* librdkafka said so once; its flag is cleared by assign */
-    bool dynamic;                       /* a member without a group.instance.id */
+    bool leaves;                        /* at its close; a static member only if told to */
     bool closing, uncommitted;
     struct {
         rd_kafka_queue_t *answers;
@@ -43,7 +43,7 @@ enum status kafka_group_join(struct kafka_consumer *consumer,
 /** Assigns the slots that the member reads, each at its next offset. */
 enum status kafka_group_assign(struct kafka_consumer *consumer, struct error *error);
 enum status kafka_group_unassign(struct kafka_consumer *consumer, struct error *error);
-/** Closes `member`, at any stage of a rebalance. Only a dynamic member leaves the group. */
+/** Closes `member`, at any stage of a rebalance. It leaves the group only with `leaves`. */
 void kafka_group_close(struct kafka_consumer *consumer);
 /** Operations of the seam. */
 enum status kafka_committed(struct consumer *, struct broker_offset *, size_t, int64_t,

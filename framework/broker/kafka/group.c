@@ -284,7 +284,7 @@ enum status kafka_group_join(struct kafka_consumer *consumer,
                                   .instance_id = options->instance_id,
                                   .set_callbacks = set_callbacks};
     consumer->member.owner = consumer;
-    consumer->dynamic = options->instance_id == NULL;
+    consumer->leaves = options->instance_id == NULL;
     TRY(kafka_handle_open(&consumer->member, consumer->broker, use, error));
     rd_kafka_poll_set_consumer(consumer->member.rk);
     consumer->queue = rd_kafka_queue_get_consumer(consumer->member.rk);
@@ -339,7 +339,7 @@ void kafka_group_close(struct kafka_consumer *consumer)
     }
     await_commits(consumer);
     rd_kafka_queue_destroy(consumer->commits.answers);
-    if (consumer->dynamic && is_member(consumer) && !is_dead(consumer)) {
+    if (consumer->leaves && is_member(consumer) && !is_dead(consumer)) {
         leave(consumer);
     }
     forget(consumer);

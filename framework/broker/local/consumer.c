@@ -493,6 +493,15 @@ static void local_close(struct consumer *consumer)
     free(local);
 }
 
+static void local_leave(struct consumer *consumer)
+{
+    struct local_consumer *local = local_of(consumer);
+    if (local->membership != NULL) {
+        local->membership->leaves = true;
+    }
+    local_close(consumer);
+}
+
 static const struct consumer_ops local_consumer_ops = {
     .poll = local_poll,
     .poll_restore = local_poll_restore,
@@ -504,6 +513,7 @@ static const struct consumer_ops local_consumer_ops = {
     .commit = local_commit,
     .owns = local_owns,
     .close = local_close,
+    .leave = local_leave,
 };
 
 const struct local_credential *local_consumer_credential(struct consumer *consumer)

@@ -185,7 +185,7 @@ void local_membership_close(struct local_membership *membership)
     }
     ensure(*membership->id != 0 && membership->environment->upkeep != NULL);
     local_upkeep_discharge(membership->environment->upkeep, membership->id);
-    if (*membership->instance == 0 && membership->phase != LOCAL_LOST) {
+    if ((*membership->instance == 0 || membership->leaves) && membership->phase != LOCAL_LOST) {
         /* When it cannot be said, the lease runs out. */
         struct change change = {.membership = membership, .act = ACT_LEAVE};
         (void)local_write(membership->environment, LEAVE_TIMEOUT_MS, change_work, &change, NULL);

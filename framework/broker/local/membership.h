@@ -39,6 +39,7 @@ struct local_credential {
 struct local_membership {
     struct local_environment *environment;
     char *group, *instance;
+    bool leaves; /* at its close, although it is static */
     char **topics;
     size_t topic_count;
     int64_t session_ms, rebalance_ms;
@@ -60,7 +61,7 @@ enum status local_membership_open(struct local_environment *environment,
                                   const struct consumer_options *options, int64_t session_ms,
                                   int64_t rebalance_ms, struct local_membership **membership,
                                   struct error *error);
-/** A dynamic member leaves; a static one's lease runs out. Takes NULL. */
+/** A dynamic member leaves, as does one with `leaves`; another's lease runs out. Takes NULL. */
 void local_membership_close(struct local_membership *membership);
 /** Looks at the group's row if anything was committed since; sets `news`.
  * STATUS_REOPEN/ERROR_FENCED_INSTANCE. */
