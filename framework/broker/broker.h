@@ -66,6 +66,14 @@ struct broker_offset {
     char metadata[BROKER_METADATA_SIZE];
 };
 
+/** A committed offset in the list of all that a group has. */
+struct broker_group_offset {
+    const char *topic;
+    int32_t partition;
+    int64_t offset; /* Never BROKER_NO_OFFSET. */
+    const char *metadata;
+};
+
 /** Who is in a consumer group, and what the group gave to it. */
 struct broker_member {
     const char *instance; /* its instance id; "" = dynamic */
@@ -182,6 +190,9 @@ struct broker_ops {
                                       size_t count, int64_t timeout_ms, struct error *);
     enum status (*group)(struct broker *, const char *group, struct arena *,
                          const struct broker_member **, size_t *count, struct error *);
+    enum status (*group_offsets)(struct broker *, const char *group, struct arena *,
+                                 const struct broker_group_offset **, size_t *count,
+                                 struct error *);
     enum status (*set_offsets)(struct broker *, const char *group, const struct broker_offset *,
                                size_t count, struct error *);
     enum status (*offset_at)(struct broker *, const char *topic, int32_t partition,
@@ -346,6 +357,15 @@ static inline enum status broker_group(struct broker *broker, const char *group,
                                        size_t *count, struct error *error)
 {
     return broker->ops->group(broker, group, arena, members, count, error);
+}
+/** All committed offsets of a group, in the arena and in any order; none if there is no such group.
+ *  It neither joins nor waits for open transactions. STATUS_RETRY: not answered. */
+static inline enum status broker_group_offsets(struct broker *broker, const char *group,
+                                               struct arena *arena,
+                                               const struct broker_group_offset **offsets,
+                                               size_t *count, struct error *error)
+{
+    return broker->ops->group_offsets(broker, group, arena, offsets, count, error);
 }
 /** Commits offsets with their metadata for a group without members, in one request. They outlive
  * what transactions of former members commit later. ERROR_NOT_OWNER: the group has members, and
@@ -546,6 +566,9 @@ struct producer_ops {
     enum status (*commit)(struct producer *, int64_t timeout_ms, struct error *);
     enum status (*abort)(struct producer *, int64_t timeout_ms, struct error *);
     bool (*suspect)(struct producer *);
+    /* Both are NULL where broker_topic_get does not wait. */
+    void (*ask_counts)(struct producer *, const char *const *topics, size_t count);
+    enum status (*counts)(struct producer *, int32_t *counts, int64_t timeout_ms, struct error *);
     void (*close)(struct producer *);
 };
 
@@ -639,6 +662,23 @@ static inline enum status producer_abort(struct producer *producer, int64_t time
 static inline bool producer_suspect(struct producer *producer)
 {
     return producer->ops->suspect(producer);
+}
+/** Asks for the partition counts of topics without waiting, in place of an earlier question. The
+ *  names are copied. False: this broker answers broker_topic_get at once, so ask that. */
+static inline bool producer_ask_counts(struct producer *producer, const char *const *topics,
+                                       size_t count)
+{
+    if (producer->ops->ask_counts != NULL) {
+        producer->ops->ask_counts(producer, topics, count);
+    }
+    return producer->ops->ask_counts != NULL;
+}
+/** The answer to the last question, from a request that was sent after it; 0 for a topic that does
+ *  not exist. STATUS_RETRY: not yet, call again. */
+static inline enum status producer_counts(struct producer *producer, int32_t *counts,
+                                          int64_t timeout_ms, struct error *error)
+{
+    return producer->ops->counts(producer, counts, timeout_ms, error);
 }
 /** Takes NULL. Bounded; an open transaction stays open at the broker (Kafka) until fenced. */
 static inline void producer_close(struct producer *producer)

@@ -558,4 +558,5 @@ const leat_host context_host = {
     .declare_input = declare_input,
     .declare_output = declare_output,
     .declare_note = declare_note,
+    .declare_state = declare_state,
 };

@@ -2,9 +2,12 @@
 #include "task/declare.h"
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "task/task.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
 
 enum {
     INPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP,
@@ -98,6 +101,36 @@ void declare_note(leat_context *context, const char *text)
     struct declared *declared = declared_of(context, "leat_declare_note");
     if (declared != NULL) {
         keep_text(&declared->note, text);
+    }
+}
+
+/* With the plugin's name mixed in, two plugins may use the same numbers. The result is stored. */
+static uint32_t host_signature(const struct instance *instance, uint32_t signature)
+{
+    const char *name = instance->plugin->descriptor.name;
+    uint8_t number[4];
+    put_u32(number, signature);
+    uint32_t mixed = hash_crc32c(hash_crc32c(0, name, strlen(name)), number, sizeof number);
+    return mixed == 0 ? 1 : mixed;
+}
+
+void declare_state(leat_context *context, uint32_t signature, const uint32_t *older,
+                   uint32_t older_count)
+{
+    const struct instance *instance = context->instance;
+    struct declared *declared = declared_of(context, "leat_declare_state");
+    if (older == NULL && older_count > 0) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_state needs %u older signatures; found NULL", older_count);
+    } else if (declared != NULL) {
+        struct graph_signature *kept = &declared->signature;
+        free(kept->older);
+        *kept = (struct graph_signature){
+            host_signature(instance, signature),
+            memory_allocate(((size_t)older_count + 1) * sizeof *kept->older), older_count};
+        for (uint32_t i = 0; i < older_count; i++) {
+            kept->older[i] = host_signature(instance, older[i]);
+        }
     }
 }
 

@@ -86,6 +86,7 @@ void trial_forget(struct declared *declared)
 {
     free(declared->inputs);
     free(declared->outputs);
+    free(declared->signature.older);
     free(declared->note);
     free(declared->advice);
     *declared = (struct declared){0};

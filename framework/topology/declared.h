@@ -26,6 +26,7 @@ struct declared {
     struct declared_output *outputs;
     bool has_input; /* It has called leat_declare_input. */
     struct graph_time_use time_use;
+    struct graph_signature signature;
     uint32_t parts;   /* LEAT_PARTS_ flags. */
     int64_t order_ms; /* It goes with LEAT_PARTS_SORTER. */
     char *note;       /* The first text of leat_declare_note, or NULL. */

@@ -417,6 +417,7 @@ void graph_destroy(struct graph *graph)
             free(graph->nodes[i].outputs[j].edges);
         }
         free(graph->nodes[i].outputs);
+        free(graph->nodes[i].signature.older);
     }
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
         free(graph->sub_topologies[i].changelog);

@@ -120,6 +120,13 @@ struct graph_waiting {
     int64_t extra_grace_ms; /* Its timers fire so much later, and its stream time is earlier. */
 };
 
+/** What an operator has said with leat_declare_state, mixed with the name of its plugin. */
+struct graph_signature {
+    uint32_t value; /* 0: it has declared none. */
+    uint32_t *older;
+    uint32_t older_count;
+};
+
 struct graph_node {
     enum graph_kind kind;
     const char *name;
@@ -141,8 +148,9 @@ struct graph_node {
     uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
     uint32_t name_hash;      /* stands for it where its times are committed */
     uint32_t grouping; /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
-    struct graph_waiting waiting; /* Only the plan writes it, and the next. */
-    const char *passes_rows_to;   /* The node whose table needs this one's tombstones, or NULL. */
+    struct graph_waiting waiting; /* Only the plan writes it, and the next two. */
+    struct graph_signature signature;
+    const char *passes_rows_to; /* The node whose table needs this one's tombstones, or NULL. */
 };
 
 struct graph_sub_topology {

@@ -202,6 +202,8 @@ typedef struct leat_host {
     void (*declare_input)(leat_context *, uint32_t input, uint32_t flags, int64_t grace_ms);
     void (*declare_output)(leat_context *, uint32_t output, uint32_t flags, int64_t delay_ms);
     void (*declare_note)(leat_context *, const char *text);
+    void (*declare_state)(leat_context *, uint32_t signature, const uint32_t *older,
+                          uint32_t older_count);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -561,6 +563,15 @@ static inline void leat_declare_note(leat_context *ctx, const char *text)
 {
     LEAT_HOST(ctx)->declare_note(ctx, text);
 }
+/** `signature` says what the stored values mean: a hash of the parameters that they depend on.
+ *  `older` lists the signatures whose state the node can go on with; it is copied. A job whose
+ *  node has state of any other signature is refused before it starts. State that was written
+ *  without a signature is never refused. The last call counts. */
+static inline void leat_declare_state(leat_context *ctx, uint32_t signature, const uint32_t *older,
+                                      uint32_t older_count)
+{
+    LEAT_HOST(ctx)->declare_state(ctx, signature, older, older_count);
+}
 
 /* ---- The guard on keys ----------------------------------------------------------------------- */
 
@@ -592,6 +603,7 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        leat_stream_time in a timer is the time just before it, no longer the largest timestamp.
  *   0.3  leat_warn_once, leat_expect, leat_expect_text, leat_declare_keys, leat_report_key,
  *        leat_param_given, leat_declare_time, leat_report_late. LEAT_TABLE.
- *   0.4  leat_declare_input, leat_declare_output, leat_declare_note. LEAT_PARAM_PERIOD.
+ *   0.4  leat_declare_input, leat_declare_output, leat_declare_note, leat_declare_state.
+ *        LEAT_PARAM_PERIOD.
  */
 #endif

@@ -14,6 +14,7 @@ static leat_status every_init(leat_context *ctx, void **self)
     leat_declare_keys(ctx, 0);
     leat_declare_input(ctx, 0, LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP, -1);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE, 0);
+    leat_declare_state(ctx, 1, NULL, 0);
     leat_declare_note(ctx, "it reads the clock");
     if (leat_param_string(ctx, "string")[0] != leat_param_item(ctx, "list", 0)[0] ||
         leat_param_count(ctx, "list") > 1 || leat_param_given(ctx, "list") ||

@@ -87,6 +87,7 @@ static const struct broker_ops kafka_ops = {
     .check_cluster = kafka_check_cluster,
     .stable_ends = kafka_stable_ends,
     .delete_records = kafka_delete_records,
+    .group_offsets = kafka_group_offsets,
     .committed_unstable = kafka_committed_unstable,
     .group = kafka_group,
     .set_offsets = kafka_set_offsets,

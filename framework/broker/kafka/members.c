@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Kafka members: a group as others see it: who is in it, and offsets that are set from outside.
+ * Kafka members: a group as others see it: who is in it, and its offsets.
  */
 #include "broker/kafka/error.h"
 #include "broker/kafka/handle.h"
@@ -59,6 +59,57 @@ enum status kafka_group(struct broker *base, const char *group, struct arena *ar
     }
     *members = all;
     return code == GROUP_UNKNOWN ? STATUS_OK : kafka_status(error, code, NULL, "%s", what);
+}
+
+static enum status copy_offsets(const rd_kafka_topic_partition_list_t *list, struct arena *arena,
+                                const struct broker_group_offset **offsets, size_t *count,
+                                const char *what, struct error *error)
+{
+    TRY(kafka_offsets_read(NULL, 0, list, what, error));
+    struct broker_group_offset *all = arena_take(arena, (size_t)list->cnt * sizeof *all);
+    for (int i = 0; i < list->cnt; i++) {
+        const rd_kafka_topic_partition_t *item = &list->elems[i];
+        size_t size = item->metadata == NULL ? 0 : item->metadata_size;
+        char *metadata = arena_take(arena, size + 1);
+        memcpy(metadata, size == 0 ? "" : item->metadata, size);
+        metadata[size] = 0;
+        if (item->offset >= 0) {
+            all[(*count)++] = (struct broker_group_offset){copy_text(arena, item->topic),
+                                                           item->partition, item->offset, metadata};
+        }
+    }
+    *offsets = all;
+    return STATUS_OK;
+}
+
+/* rd_kafka_ListConsumerGroupOffsets crashes if it finds no coordinator (offsets.c). So it is called
+   only after the coordinator has just described the group to the same handle. */
+enum status kafka_group_offsets(struct broker *base, const char *group, struct arena *arena,
+                                const struct broker_group_offset **offsets, size_t *count,
+                                struct error *error)
+{
+    const struct broker_member *members = NULL;
+    TRY(kafka_group(base, group, arena, &members, count, error));
+    *offsets = NULL;
+    *count = 0;
+    AUTO_FREE char *what = memory_format("committed offsets of group %s", group);
+    AUTO(kafka_request_finish)
+    struct kafka_request request = kafka_request_begin(
+        kafka_of(base), RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPOFFSETS, KAFKA_REQUEST_MS);
+    rd_kafka_ListConsumerGroupOffsets_t *all = rd_kafka_ListConsumerGroupOffsets_new(group, NULL);
+    rd_kafka_ListConsumerGroupOffsets(kafka_of(base)->probe.rk, &all, 1, request.options,
+                                      request.queue);
+    rd_kafka_ListConsumerGroupOffsets_destroy(all);
+    TRY(kafka_request_wait(&request, what, error));
+    size_t answered = 0;
+    const rd_kafka_group_result_t *result = rd_kafka_ListConsumerGroupOffsets_result_groups(
+        rd_kafka_event_ListConsumerGroupOffsets_result(request.answer), &answered)[0];
+    ensure(answered == 1);
+    const rd_kafka_error_t *refusal = rd_kafka_group_result_error(result);
+    int code = refusal == NULL ? 0 : (int)rd_kafka_error_code(refusal);
+    TRY(code == GROUP_UNKNOWN ? STATUS_OK : kafka_status(error, code, NULL, "%s", what));
+    const rd_kafka_topic_partition_list_t *list = rd_kafka_group_result_partitions(result);
+    return list == NULL ? STATUS_OK : copy_offsets(list, arena, offsets, count, what, error);
 }
 
 enum status kafka_set_offsets(struct broker *base, const char *group,

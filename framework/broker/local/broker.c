@@ -304,6 +304,7 @@ static const struct broker_ops local_broker_ops = {
     .purge = local_purge,
     .committed_unstable = local_committed_unstable,
     .group = local_group_members,
+    .group_offsets = local_group_offsets,
     .set_offsets = local_set_offsets,
     .offset_at = local_offset_at,
     .blocking_header = local_blocking_header,

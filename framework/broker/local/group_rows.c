@@ -212,6 +212,56 @@ enum status local_offset_get(struct local_environment *environment, MDB_txn *txn
     return STATUS_OK;
 }
 
+/* `name` is the part of a key after the group. */
+static enum status list_offset(struct local_environment *environment, MDB_txn *txn,
+                               const char *group, struct bytes name, struct arena *arena,
+                               struct buffer *list, struct error *error)
+{
+    const char *topic = (const char *)name.data;
+    size_t size = strnlen(topic, name.size) + 1;
+    if (size + 4 != name.size || get_u32((const uint8_t *)topic + size) > INT32_MAX) {
+        return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
+                         "%s: a committed offset of group %s is damaged", environment->directory,
+                         group);
+    }
+    struct broker_offset offset = {.topic = arena_copy(arena, topic, size),
+                                   .partition = (int32_t)get_u32((const uint8_t *)topic + size)};
+    TRY(local_offset_get(environment, txn, group, &offset, error));
+    const struct broker_group_offset row = {
+        offset.topic, offset.partition, offset.offset,
+        arena_copy(arena, offset.metadata, strlen(offset.metadata) + 1)};
+    if (row.offset != BROKER_NO_OFFSET) {
+        buffer_append(list, &row, sizeof row);
+    }
+    return STATUS_OK;
+}
+
+enum status local_offset_list(struct local_environment *environment, MDB_txn *txn,
+                              const char *group, struct arena *arena, struct buffer *list,
+                              struct error *error)
+{
+    size_t prefix = strlen(group) + 1;
+    MDB_cursor *cursor = NULL;
+    MDB_val key = local_val(group, prefix);
+    MDB_val value;
+    enum status status = STATUS_OK;
+    int result = prefix > LOCAL_GROUP_SIZE ? MDB_NOTFOUND
+                                           : mdb_cursor_open(txn, environment->offsets, &cursor);
+    result = result == 0 ? mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE) : result;
+    while (result == 0 && status == STATUS_OK && key.mv_size > prefix &&
+           memcmp(key.mv_data, group, prefix) == 0) {
+        struct bytes name = {(const uint8_t *)key.mv_data + prefix, key.mv_size - prefix};
+        status = list_offset(environment, txn, group, name, arena, list, error);
+        result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
+    }
+    if (cursor != NULL) {
+        mdb_cursor_close(cursor);
+    }
+    return result == 0 || result == MDB_NOTFOUND
+               ? status
+               : local_failed(environment, result, "read the offsets of a group", error);
+}
+
 enum status local_offset_put(struct local_environment *environment, MDB_txn *txn, const char *group,
                              const struct broker_offset *offset, struct error *error)
 {

@@ -61,6 +61,22 @@ enum status local_group_members(struct broker *broker, const char *name, struct 
 
 /* ---- Offsets ---- */
 
+enum status local_group_offsets(struct broker *broker, const char *group, struct arena *arena,
+                                const struct broker_group_offset **offsets, size_t *count,
+                                struct error *error)
+{
+    struct local_environment *environment = environment_of(broker);
+    MDB_txn *txn = NULL;
+    TRY(local_read_begin(environment, &txn, error));
+    struct buffer list = {0};
+    enum status status = local_offset_list(environment, txn, group, arena, &list, error);
+    local_read_end(environment, txn);
+    *count = list.size / sizeof **offsets;
+    *offsets = *count == 0 ? NULL : arena_copy(arena, list.data, list.size);
+    buffer_finish(&list);
+    return status;
+}
+
 struct change {
     const char *group;
     const struct broker_offset *offsets;

@@ -9,6 +9,9 @@
 enum status local_group_members(struct broker *broker, const char *name, struct arena *arena,
                                 const struct broker_member **members, size_t *count,
                                 struct error *error);
+enum status local_group_offsets(struct broker *broker, const char *group, struct arena *arena,
+                                const struct broker_group_offset **offsets, size_t *count,
+                                struct error *error);
 enum status local_set_offsets(struct broker *broker, const char *group,
                               const struct broker_offset *offsets, size_t count,
                               struct error *error);

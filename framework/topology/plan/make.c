@@ -76,6 +76,16 @@ static void keep_sorter_of_rows(struct planning *planning, uint32_t index)
     }
 }
 
+static void keep_signature(struct graph_node *node, const struct graph_signature *declared)
+{
+    free(node->signature.older);
+    node->signature = *declared;
+    node->signature.older =
+        declared->older_count == 0
+            ? NULL
+            : memory_copy(declared->older, declared->older_count * sizeof *declared->older);
+}
+
 enum status plan_make(struct graph *graph, const struct declared *declared, struct plan **plan,
                       struct error *error)
 {
@@ -86,6 +96,7 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
     for (uint32_t i = 0; i < graph->node_count; i++) {
         if (graph->nodes[i].kind == GRAPH_OPERATOR) {
             graph->nodes[i].time_use = planning_declared(&planning, i)->time_use;
+            keep_signature(&graph->nodes[i], &planning_declared(&planning, i)->signature);
         }
     }
     flow_derive(&planning);
