@@ -48,7 +48,8 @@ def grace_ms(drawing, *flows):
 def ordered(drawing, node, flow, has_timers=False):
     """Gives a node that needs order its records by timestamp."""
     if flow.in_time_order and not (has_timers and flow.delay_ms) and drawing.chance(0.8):
-        return flow
+        # Delayed results count as ordered only for the first node with a store.
+        return replace(flow, in_time_order=not flow.delay_ms)
     wait_ms = max(flow.disorder_ms, flow.delay_ms) + drawing.data.duration_ms(0, 0, 0, 5)
     node["order"] = ms(wait_ms) if wait_ms else "time"
     return replace(flow, disorder_ms=0, delay_ms=wait_ms, in_time_order=wait_ms == 0)
@@ -134,7 +135,7 @@ def add_columns(drawing, node, flow, choices):
 
 
 def rank_column(drawing, flow, function):
-    x, y = draw_sql.field(drawing, flow, *NUMBERS) or "1", draw_sql.field(drawing, flow, "integer") or "1"
+    x, y = draw_sql.field(drawing, flow, *NUMBERS) or "0 + 1", draw_sql.field(drawing, flow, "integer") or "1"
     return f"{function}({x}, {drawing.random.randint(1, 3)}, coalesce({y}, 0)) AS ranked"
 
 
@@ -273,7 +274,8 @@ def join_table(drawing):
     keys, flow = {"left": join_key(drawing, left), "right": "key"}, replace(left, own_width=False, placement="scattered")
     if "history" not in params and drawing.chance(0.3) and (field := draw_sql.field(drawing, left, "group")):
         params["key"], right, keys, flow = field, broadcast(drawing, right), {}, left
-    if drawing.chance(0.25):
+    # With both, the table's time moves the nodes above, so `check` does not promise one result.
+    if drawing.chance(0.25) and "history" not in params:
         wait_ms = drawing.data.duration_ms(1, 10)
         params["wait"] = ms(wait_ms)
         flow = replace(flow, delay_ms=max(left.delay_ms, extra_ms + wait_ms), in_time_order=False)
