@@ -73,13 +73,16 @@ class Drawing:
         return Flow([one.name, other.name], shared, placement="hashed" if one.placement == other.placement == "hashed"
                     else "scattered", disorder_ms=disorder_ms, delay_ms=delay_ms, in_time_order=delay_ms + disorder_ms == 0)
 
-    def table(self, may_be_rekeyed=True):
+    def table(self, may_be_mixed=True):
         tables = [flow for flow in self.flows if flow.is_table]
         if tables and self.chance(0.7):
             return self.random.choice(tables)
-        if may_be_rekeyed and self.chance(0.5) and (flow := self.rekeyed_stream()):
+        if may_be_mixed and self.chance(0.5) and (flow := self.rekeyed_stream()):
             return flow
-        return self.source(self.data.table(), is_table=True, placement="hashed")
+        flow = self.source(self.data.table(), is_table=True, placement="hashed")
+        if may_be_mixed and self.chance(0.2):
+            return dataclasses.replace(flow, name=[flow.name, self.source(self.data.table()).name])
+        return flow
 
     def rekeyed_stream(self):
         """A table whose row is the last record of a stream with that new key."""

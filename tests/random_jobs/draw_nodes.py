@@ -73,7 +73,7 @@ def stateless(drawing):
 
 def filtered_table(drawing):
     """A node without a store gets no sorter, so it would pass on the updates of a rekeyed row in any order."""
-    flow = drawing.table(may_be_rekeyed=False)
+    flow = drawing.table(may_be_mixed=False)
     statement = f"SELECT * FROM record WHERE {draw_sql.condition(drawing, flow)}"
     return {"use": "sql", "from": flow.name, "params": {"select": statement, "table": True}}, flow
 

@@ -53,6 +53,12 @@ bool flow_scatters_rows(const struct flow *flow)
     return flow->feed_count > 0 && flow->order != PLAN_ORDERED && flow->rekeyed;
 }
 
+/* Whether updates of one row may overtake each other, since they come by several ways. */
+static bool mixes_rows(const struct flow *flow)
+{
+    return flow_scatters_rows(flow) || (flow->feed_count > 0 && flow->merged);
+}
+
 static uint32_t either(uint32_t node, uint32_t other)
 {
     return node != GRAPH_NONE ? node : other;
@@ -85,6 +91,7 @@ static void merge(struct flow *into, const struct flow *flow)
         into->delayed_by = flow->delayed_by;
     }
     into->rekeyed |= flow->rekeyed;
+    into->merged = true;
     into->at_close &= flow->at_close;
     into->windowed |= flow->windowed;
     into->timestamped |= flow->timestamped;
@@ -103,9 +110,9 @@ static bool declares_order(const struct planning *planning, uint32_t index)
         /* A part `rows` has turned the updates into changes, which add up in any order. */
         bool keeps_rows = (flags & LEAT_PORT_TABLE) != 0 && (parts & LEAT_PARTS_ROWS) == 0 &&
                           planning->graph->nodes[index].has_store;
-        needs = flow_is_sorted(planning, index, i) &&
-                ((flags & LEAT_PORT_NEEDS_ORDER) != 0 ||
-                 (keeps_rows && flow_scatters_rows(&node->inputs[i])));
+        needs =
+            flow_is_sorted(planning, index, i) &&
+            ((flags & LEAT_PORT_NEEDS_ORDER) != 0 || (keeps_rows && mixes_rows(&node->inputs[i])));
     }
     return needs;
 }
@@ -141,7 +148,7 @@ static void choose_sorter_of_rows(struct planning *planning, uint32_t index)
 {
     struct flow_node *node = &planning->nodes[index];
     struct graph_node *part = &planning->graph->nodes[index];
-    bool scattered = flow_scatters_rows(&node->sorted);
+    bool scattered = mixes_rows(&node->sorted);
     node->ordered_for = scattered ? part->owner : node->ordered_for;
     part->waiting.sorter =
         scattered && node->sorted.arrival_by == GRAPH_NONE &&
@@ -173,6 +180,7 @@ static void choose_extra_grace(struct planning *planning, uint32_t index)
 static void make_ordered(struct flow *flow)
 {
     flow->order = PLAN_ORDERED;
+    flow->merged = false;
     flow->unstable_by = flow->unstable_table_by = flow->arrival_by = GRAPH_NONE;
 }
 
@@ -197,6 +205,7 @@ static void find_kind(const struct planning *planning, uint32_t index, uint32_t 
     bool table = (flags & LEAT_PORT_TABLE) != 0;
     bool stores = planning->graph->nodes[index].has_store;
     flow->rekeyed = !(table && stores) && (flow->rekeyed || (flags & LEAT_PORT_KEEPS_KEY) == 0);
+    flow->merged &= !(table && stores);
     if (stores) {
         flow->table_by = table ? index : GRAPH_NONE;
         flow->windowed =
@@ -240,6 +249,7 @@ static struct flow output_of(const struct planning *planning, uint32_t index, ui
     if (node->kind == GRAPH_SOURCE) {
         const struct config_source *source = &planning->graph->config->sources[node->config_index];
         flow.order = source->topic_count > 1 ? PLAN_MIXED : PLAN_ORDERED;
+        flow.merged = source->topic_count > 1;
         flow.table_by = source->formats.value.options.unwrap ? index : GRAPH_NONE;
         flow.timestamped = source->timestamp != NULL;
     } else if (node->kind == GRAPH_REPARTITION) {

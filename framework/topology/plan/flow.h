@@ -23,6 +23,7 @@ struct flow {
     uint32_t delayed_by;
     uint32_t repartition; /* One of the file's `repartitions` that it has passed. */
     bool rekeyed;         /* The key has changed since the source or the last stored table. */
+    bool merged;          /* Several topics or feeds have met since then, and no sorter followed. */
     bool at_close;        /* It comes from outputs with LEAT_PORT_AT_CLOSE alone. */
     bool windowed;        /* The table's rows are results of windows. */
     bool timestamped;     /* It comes from a source with `timestamp`. */

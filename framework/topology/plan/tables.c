@@ -63,6 +63,11 @@ static void check_inputs(struct planning *planning, uint32_t index)
             "its rows have a new key and reach \"%s\" from several partitions, so an older "
             "update may come last; put an aggregate with \"by\" and latest(x) before the sink",
             findings_name(planning, index));
+    } else if (node->kind == GRAPH_SINK && flow->table_by != GRAPH_NONE && flow->merged) {
+        findings_add(planning, PLAN_NOTE, flow->table_by, "merged_rows",
+                     "rows reach \"%s\" from several topics or feeds, so if these share a key, an "
+                     "older update may come last; put an aggregate with latest(x) before the sink",
+                     findings_name(planning, index));
     }
 }
 
