@@ -208,6 +208,7 @@ struct config {
         bool fast;
         int64_t flush_interval_ms;
         bool flush_interval_given;
+        bool standby; /* "all" */
     } state;
     const char **operator_directories;
     size_t operator_directory_count;

@@ -23,6 +23,7 @@ static const struct config_choice broker_kinds[] = {
     {"local", CONFIG_BROKER_LOCAL}, {"kafka", CONFIG_BROKER_KAFKA}, {0}};
 static const struct config_choice memberships[] = {{"static", true}, {"dynamic", false}, {0}};
 static const struct config_choice durabilities[] = {{"durable", false}, {"fast", true}, {0}};
+static const struct config_choice standbys[] = {{"none", false}, {"all", true}, {0}};
 static const struct config_choice starts[] = {{"earliest", CONFIG_START_EARLIEST},
                                               {"latest", CONFIG_START_LATEST},
                                               {"stop", CONFIG_START_STOP},
@@ -141,6 +142,13 @@ static const struct config_key state_keys[] = {
      .summary =
          "how far the stores may lag behind the last commit; a kill replays that much. Unless it "
          "is set, large stores commit after every fourth transaction while the input never pauses"},
+    {.name = "standby",
+     .type = KEY_CHOICE,
+     .choices = standbys,
+     .default_text = "none",
+     MEMBER(struct config, state.standby),
+     .summary = "all: this instance keeps a copy of every task that it does not run, so tasks move "
+                "without a restore. Its disk then holds all state of the job"},
     {0}};
 
 static const struct config_key commit_keys[] = {
