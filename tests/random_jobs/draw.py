@@ -124,7 +124,8 @@ class Drawing:
 
 def feeds_of(node):
     feeds = node.get("from", [])
-    return [feeds] if isinstance(feeds, str) else list(feeds.values() if isinstance(feeds, dict) else feeds)
+    inputs = feeds.values() if isinstance(feeds, dict) else [feeds]
+    return [feed for given in inputs for feed in ([given] if isinstance(given, str) else given)]
 
 
 def prune(job, names):

@@ -131,7 +131,7 @@ class Oracle:
                 self.outputs[name] = [Record(record["key"], parse(record["value"]), record["timestamp_ms"])
                                       for record in self.job["records"][name]]
             elif name in topology["repartitions"]:
-                self.outputs[name] = self.output(topology["repartitions"][name]["from"])
+                self.outputs[name] = self.merged(topology["repartitions"][name]["from"])
             elif name.endswith(".late"):
                 node = topology["operators"][name.removesuffix(".late")]
                 self.outputs[name] = self.input(node, None, late=True)
@@ -139,10 +139,13 @@ class Oracle:
                 self.outputs[name] = self.compute(topology["operators"][name])
         return self.outputs[name]
 
+    def merged(self, feeds):
+        return self.output(feeds) if isinstance(feeds, str) else [record for feed in feeds for record in self.output(feed)]
+
     def input(self, node, side, late=False):
         """What the operator gets after `where` and `by`. `side` is None unless it is a join."""
         feeds, where, by = (node.get(clause, {}).get(side) if side else node.get(clause) for clause in ("from", "where", "by"))
-        records = self.output(feeds) if isinstance(feeds, str) else [record for feed in feeds for record in self.output(feed)]
+        records = self.merged(feeds)
         if node.get("x-late"):
             records = [record for record, is_late in with_lateness(node["params"], records) if is_late == late]
         if node["params"].get("table") or node["use"] == "join_tables":
