@@ -32,7 +32,8 @@ void arena_finish(struct arena *arena)
     *arena = (struct arena){.keep = arena->keep};
 }
 
-void arena_reset(struct arena *arena)
+/* Inlined, it would make each arena_reset save registers. */
+__attribute__((noinline)) static void free_surplus(struct arena *arena)
 {
     size_t kept = 0;
     struct arena_block **link = &arena->first;
@@ -47,6 +48,14 @@ void arena_reset(struct arena *arena)
         }
     }
     ensure(kept <= arena->keep);
+}
+
+void arena_reset(struct arena *arena)
+{
+    const struct arena_block *first = arena->first;
+    if (first != NULL && (first->next != NULL || first->size > arena->keep)) {
+        free_surplus(arena);
+    }
     arena->current = arena->first;
     arena->used = 0;
     arena->total = 0;

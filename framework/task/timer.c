@@ -240,18 +240,22 @@ static void consider_release(struct due *best, struct instance *instance)
     }
 }
 
+static bool may_have_timers(const struct instance *instance, leat_time_kind kind)
+{
+    return instance->next_timer[kind].time_ms != INT64_MAX || instance->schedule_count > 0;
+}
+
 /* Instances are in graph order. So of equal timers that of the node nearer to the source comes
    first, and a node below sees all that is made at that time. */
-static enum status find_due(struct task *task, leat_time_kind kind, int64_t wall_ms,
-                            struct due *due, struct error *error)
+static enum status search_instances(struct task *task, leat_time_kind kind, int64_t wall_ms,
+                                    struct due *due, struct error *error)
 {
-    *due = (struct due){.time_ms = INT64_MAX, .earliest = INT64_MAX};
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
         if (instance->sorter != NULL && kind == LEAT_STREAM_TIME) {
             consider_release(due, instance);
         }
-        if (instance->next_timer[kind].time_ms == INT64_MAX && instance->schedule_count == 0) {
+        if (!may_have_timers(instance, kind)) {
             continue;
         }
         int64_t now =
@@ -278,6 +282,18 @@ static enum status find_due(struct task *task, leat_time_kind kind, int64_t wall
         }
     }
     return STATUS_OK;
+}
+
+/* Each released record asks for timers of wall time several times, and most tasks have none. */
+static inline enum status find_due(struct task *task, leat_time_kind kind, int64_t wall_ms,
+                                   struct due *due, struct error *error)
+{
+    *due = (struct due){.time_ms = INT64_MAX, .earliest = INT64_MAX};
+    bool may_find = kind == LEAT_STREAM_TIME;
+    for (size_t i = 0; i < task->instance_count && !may_find; i++) {
+        may_find = may_have_timers(&task->instances[i], kind);
+    }
+    return may_find ? search_instances(task, kind, wall_ms, due, error) : STATUS_OK;
 }
 
 /* A store that fails here fails again in task_run_timer, where that is handled. */
