@@ -558,5 +558,6 @@ const leat_host context_host = {
     .declare_input = declare_input,
     .declare_output = declare_output,
     .declare_note = declare_note,
+    .declare_reader = declare_reader,
     .declare_state = declare_state,
 };

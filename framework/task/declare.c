@@ -134,6 +134,16 @@ void declare_state(leat_context *context, uint32_t signature, const uint32_t *ol
     }
 }
 
+void declare_reader(leat_context *context,
+                    leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes))
+{
+    struct declared *declared = declared_of(context, "leat_declare_reader");
+    context->instance->read = read;
+    if (declared != NULL) {
+        declared->readable = read != NULL;
+    }
+}
+
 static void ask_for_parts(leat_context *context, uint32_t flags, int64_t order_ms)
 {
     struct declared *declared = declared_of(context, "leat_declare_parts");

@@ -94,6 +94,7 @@ struct instance {
     const struct plugin *plugin;
     const struct parameters *parameters;
     void *self;
+    leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes); /* as declared, or NULL */
     enum instance_phase phase;
     uint32_t input;        /* of the record that it handles, or handled last */
     struct sorter *sorter; /* NULL: it has none, or is closed. sorting.c writes it. */

@@ -25,6 +25,7 @@ struct declared {
     struct declared_input *inputs;
     struct declared_output *outputs;
     bool has_input; /* It has called leat_declare_input. */
+    bool readable;  /* It has called leat_declare_reader. */
     struct graph_time_use time_use;
     struct graph_signature signature;
     uint32_t parts;   /* LEAT_PARTS_ flags. */

@@ -204,6 +204,8 @@ typedef struct leat_host {
     void (*declare_note)(leat_context *, const char *text);
     void (*declare_state)(leat_context *, uint32_t signature, const uint32_t *older,
                           uint32_t older_count);
+    void (*declare_reader)(leat_context *, leat_status (*read)(void *self, leat_context *,
+                                                               leat_bytes from, leat_bytes to));
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -573,6 +575,23 @@ static inline void leat_declare_state(leat_context *ctx, uint32_t signature, con
     LEAT_HOST(ctx)->declare_state(ctx, signature, older, older_count);
 }
 
+/* ---- Reading state from outside ------------------------------------------------------------- */
+
+/** In init, and by the parameters alone. `queries` and `topology state` then read the node through
+ *  `read`. It forwards to output 0 the rows whose keys are not below `from` and are below `to`, in
+ *  byte order of their keys; a null bound is open. A key may have several rows.
+ *
+ *  The host calls it on an instance of its own, which processes nothing and whose init saw empty
+ *  stores. `read` can use leat_get, leat_scan and leat_scratch, but can neither write nor set a
+ *  timer. leat_stream_time is the stored watermark. `read` returns at once what a failing
+ *  leat_forward returns: that is how the host ends a page. */
+static inline void leat_declare_reader(leat_context *ctx,
+                                       leat_status (*read)(void *self, leat_context *,
+                                                           leat_bytes from, leat_bytes to))
+{
+    LEAT_HOST(ctx)->declare_reader(ctx, read);
+}
+
 /* ---- The guard on keys ----------------------------------------------------------------------- */
 
 /* A key that turns up in two tasks of one node has two partial states. For an operator with a store
@@ -605,5 +624,6 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        leat_param_given, leat_declare_time, leat_report_late. LEAT_TABLE.
  *   0.4  leat_declare_input, leat_declare_output, leat_declare_note, leat_declare_state.
  *        LEAT_PARAM_PERIOD.
+ *        leat_declare_reader.
  */
 #endif

@@ -63,6 +63,12 @@ static const void *host_extension(leat_context *ctx, const char *id)
     return NULL;
 }
 
+static void host_reader(leat_context *ctx,
+                        leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes))
+{
+    (void)ctx;
+    (void)read;
+}
 static void host_note(leat_context *ctx, const char *text)
 {
     (void)ctx;
@@ -76,6 +82,7 @@ static const leat_host host = {.fail = host_fail,
                                .warn_once = host_warn,
                                .expect = host_expect,
                                .expect_text = host_warn,
+                               .declare_reader = host_reader,
                                .declare_note = host_note};
 static leat_host_object object = {&host};
 static leat_context *const context = (leat_context *)(void *)&object;

@@ -6,6 +6,11 @@
  */
 #include "leat/operator.h"
 
+static leat_status every_read(void *self, leat_context *ctx, leat_bytes from, leat_bytes to)
+{
+    return self != NULL && ctx != NULL && from.size <= to.size ? LEAT_OK : LEAT_ERR_FATAL;
+}
+
 static leat_status every_init(leat_context *ctx, void **self)
 {
     leat_store *store;
@@ -16,6 +21,7 @@ static leat_status every_init(leat_context *ctx, void **self)
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE, 0);
     leat_declare_state(ctx, 1, NULL, 0);
     leat_declare_note(ctx, "it reads the clock");
+    leat_declare_reader(ctx, every_read);
     if (leat_param_string(ctx, "string")[0] != leat_param_item(ctx, "list", 0)[0] ||
         leat_param_count(ctx, "list") > 1 || leat_param_given(ctx, "list") ||
         leat_param_bool(ctx, "bool") || leat_param_double(ctx, "double") > 0.5 ||
