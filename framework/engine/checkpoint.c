@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/checkpoint.h"
 
+#include "engine/open_stores.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -239,5 +241,10 @@ enum status checkpoint_flush(struct checkpoint *checkpoint, bool force, struct e
         return STATUS_OK;
     }
     checkpoint->flushed_us = env->now_us;
-    return task_commit_store(checkpoint->task, error);
+    TRY(task_commit_store(checkpoint->task, error));
+    if (env->options.stores != NULL && !marker_is_partial(checkpoint_marker(checkpoint))) {
+        open_stores_note(env->options.stores, checkpoint->task, checkpoint->sequence,
+                         checkpoint->offset);
+    }
+    return STATUS_OK;
 }

@@ -2,6 +2,7 @@
 #include "engine/runtime.h"
 
 #include "base/log.h"
+#include "engine/open_stores.h"
 #include "engine/prepare.h"
 #include "state/directory.h"
 #include "task/crash.h"
@@ -211,7 +212,8 @@ static enum status run_threads(const struct program *program, struct broker *bro
                                const struct prepared_topics *topics, struct error *error)
 {
     size_t workers = metrics_worker_count(options->metrics);
-    size_t count = workers + options->companion_count;
+    const struct companion sampler = {open_stores_run, options->stores};
+    size_t count = workers + options->companion_count + (options->stores != NULL);
     ensure(count > 0);
     AUTO_FREE struct thread *threads = memory_allocate(count * sizeof *threads);
     atomic_int stop = 0;
@@ -221,6 +223,7 @@ static enum status run_threads(const struct program *program, struct broker *bro
         .program = program,
         .broker = broker,
         .key_guard = key_guard_create(program),
+        .stores = options->stores,
         .clock = clock_system(),
         .until_end = options->until_end,
         .close_windows = options->close_windows,
@@ -242,7 +245,9 @@ static enum status run_threads(const struct program *program, struct broker *bro
             worker.recorder = metrics_recorder(options->metrics, (uint32_t)i);
             threads[i].worker = worker;
         } else {
-            threads[i].companion = &options->companions[i - workers];
+            threads[i].companion = i - workers < options->companion_count
+                                       ? &options->companions[i - workers]
+                                       : &sampler;
         }
         ensure(pthread_create(&threads[i].id, NULL, thread_main, &threads[i]) == 0);
     }
@@ -331,6 +336,9 @@ enum status runtime_run(const struct program *program, struct broker *broker,
                  program->config->application, program->config->instance, program->config->workers);
         warn_of_tasks(program, topics.items);
         metrics_set_task_total(options->metrics, count_tasks(program->graph, topics.items));
+        if (options->stores != NULL) {
+            open_stores_start(options->stores, broker, topics.items);
+        }
         metrics_set_phase(options->metrics, PROCESS_RUNNING);
         status = run_threads(program, broker, options, &signals, &topics, error);
     }

@@ -21,8 +21,9 @@ struct companion {
 struct runtime_options {
     bool until_end, close_windows;
     enum continue_from continue_from;
-    int64_t stats_interval_ms; /* 0 = never */
-    struct metrics *metrics;   /* of the same program */
+    int64_t stats_interval_ms;  /* 0 = never */
+    struct metrics *metrics;    /* of the same program */
+    struct open_stores *stores; /* of the same program, not started; may be NULL */
     struct companion *companions;
     size_t companion_count;
 };

@@ -10,6 +10,7 @@
  *  - Tables are opened before the first store_begin, in a transaction of their own.
  *  - Keys 1 byte to 64 KiB in byte order, values 0 bytes to 16 MiB; metadata is small.
  *  - One writing process and one thread at a time; the caller locks the directory (directory.h).
+ *    Another thread reads through store_snapshot.
  *
  * Errors: STATUS_FATAL with ERROR_CORRUPT (does not open, is truncated; any EIO), ERROR_DISK_FULL,
  * ERROR_DENIED; STATUS_RETRY with ERROR_MAP_FULL: abort, store_grow, again.
@@ -69,11 +70,14 @@ struct store_ops {
                           struct error *); /* NULL: as put */
     enum status (*copy)(struct store *, const char *directory, struct error *);
     void (*end_views)(struct store *); /* It is called only while `held` is set. */
+    enum status (*snapshot)(struct store *, struct store **, struct error *); /* may be NULL */
 };
 
 struct store {
     const struct store_ops *ops;
-    struct store_held *held; /* values that the store has copied to keep their views valid */
+    struct store_held *held;     /* values that the store has copied to keep their views valid */
+    void (*closing)(void *self); /* It is called first in store_close; may be NULL. */
+    void *closing_self;
 };
 struct store_table {
     struct store *store;
@@ -92,9 +96,22 @@ enum status store_lmdb_open(const char *directory, const struct store_options *o
  * store_sync has not seen; a failure of that is logged. Close cursors before. */
 static inline void store_close(struct store *store)
 {
+    if (store != NULL && store->closing != NULL) {
+        store->closing(store->closing_self);
+    }
     if (store != NULL) {
         store->ops->close(store);
     }
+}
+/** Gives one other thread the newest commit of a writer's store, as a read_only store that ends with
+ * store_close. There is one snapshot at a time. The writer waits for its end before it closes the
+ * store, adds a table or changes the map, and no snapshot begins while the writer waits. The caller
+ * must keep the store from closing during this call. */
+static inline enum status store_snapshot(struct store *store, struct store **snapshot,
+                                         struct error *error)
+{
+    ensure(store->ops->snapshot != NULL);
+    return store->ops->snapshot(store, snapshot, error);
 }
 /** Creates it when missing (read_only: STATUS_NOT_FOUND). Lives until store_close; the same name
  * gives the same table. Not inside a transaction. */

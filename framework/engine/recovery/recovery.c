@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "engine/checkpoint.h"
 #include "engine/key_watch.h"
+#include "engine/open_stores.h"
 #include "engine/recovery/reconcile.h"
 #include "engine/recovery/restore.h"
 
@@ -27,7 +28,8 @@ struct task_recovery {
     struct reconciler *reconciler;
     struct restore *restore; /* in TASK_RESTORING, once its target is known */
     struct blockage blockage;
-    bool resuming; /* it was suspended, and goes on if its offsets are unchanged */
+    int64_t fetched_us; /* A time before the request that gave its stable offsets. */
+    bool resuming;      /* it was suspended, and goes on if its offsets are unchanged */
 };
 
 struct recovery {
@@ -278,6 +280,20 @@ void recovery_give_up(struct recovery *recovery)
 
 /* ---- R5 to R8: restore and reconcile ---- */
 
+/* A restored store holds all that was committed before its offsets were asked for. One whose state
+   is about to be replaced must not be read. */
+static void list_store(const struct recovery *recovery, const struct assigned_task *assigned)
+{
+    struct open_stores *stores = recovery->env->options.stores;
+    if (assigned->override.replacing) {
+        open_stores_withdraw(stores, assigned->task);
+        return;
+    }
+    open_stores_note(stores, assigned->task, checkpoint_sequence(assigned->checkpoint),
+                     checkpoint_offset(assigned->checkpoint));
+    open_stores_note_current(stores, assigned->task, assigned->recovery->fetched_us);
+}
+
 /* Moves the task on as the outcome of its restore says. */
 static enum status after_restore(struct recovery *recovery, struct assigned_task *assigned,
                                  struct error *error)
@@ -298,6 +314,7 @@ static enum status after_restore(struct recovery *recovery, struct assigned_task
     case RESTORE_DONE:
         TRY(reconciler_check_state(own->reconciler, restore_contradiction(own->restore),
                                    recovery->started, error));
+        list_store(recovery, assigned);
         restore_report(own->restore);
         task_end_unit(assigned->task);
         end_restore(assigned);
@@ -422,6 +439,7 @@ static enum status take_offsets(struct recovery *recovery, struct assigned_task 
     struct task_recovery *own = assigned->recovery;
     bool resumes = own->resuming && is_unchanged(assigned, offsets, recovery->env);
     own->resuming = false;
+    own->fetched_us = recovery->fetch_since_us;
     inputs_rewind(recovery->inputs, assigned, offsets);
     watermark_restore(assigned, offsets);
     if (resumes) {
