@@ -3,6 +3,7 @@
 #include "registry/transport.h"
 
 #include "leat/version.h"
+#include "record/curl_tls.h"
 
 #include <curl/curl.h>
 #include <stdlib.h>
@@ -91,17 +92,10 @@ static struct transport_request *start(struct transport *transport, const char *
     return request;
 }
 
-/* The server's refusal of the client's certificate has no code of its own. */
 static bool is_refusal(const struct transport_request *request)
 {
-    const char *alert = strstr(request->problem, "alert");
-    return request->result == CURLE_PEER_FAILED_VERIFICATION ||
-           request->result == CURLE_SSL_CERTPROBLEM ||
-           request->result == CURLE_SSL_CACERT_BADFILE || request->result == CURLE_URL_MALFORMAT ||
-           request->result == CURLE_BAD_FUNCTION_ARGUMENT ||
-           strstr(request->problem, "wrong version number") != NULL ||
-           (alert != NULL &&
-            (strstr(alert, "certificate") != NULL || strstr(alert, "unknown ca") != NULL));
+    return request->result == CURLE_URL_MALFORMAT ||
+           leat_tls_fault(request->result, request->problem) != LEAT_TLS_NO_FAULT;
 }
 
 static enum transport_outcome poll_request(struct transport *transport,
