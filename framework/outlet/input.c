@@ -604,7 +604,7 @@ static void note_unanswered(struct input *input, const leat_batch *batch, size_t
     if (late && covered > 1) {
         input->limit = passed > 0 ? passed : covered / 2;
     }
-    if (input->sink->config->delivery == CONFIG_AT_MOST_ONCE) {
+    if (input->sink->config->delivery == CONFIG_AT_MOST_ONCE && !batch->unsent) {
         bool one = batch->bad < batch->count; /* The records behind that one were not tried. */
         input->position.offset = one ? batch->records[batch->bad].offset + 1 : batch->to.offset;
         drop(input, count_below(input, input->position.offset));
@@ -629,7 +629,7 @@ static void note_retry(struct input *input, const leat_batch *batch, size_t cove
         gauge_set(&input->metrics->retried, -1);
     }
     input->retried_count++;
-    if (!is_suspect(input) || batch->count == 0) {
+    if (!is_suspect(input) || batch->count == 0 || batch->unsent) {
         return;
     }
     if (batch->count > 1 && batch->bad != 0) {

@@ -254,6 +254,7 @@ enum status outlet_write(struct outlet *outlet, leat_batch *batch, struct error 
     batch->bad = batch->count;
     batch->written = 0;
     batch->retry_after_ms = 0;
+    batch->unsent = false;
     leat_status status = outlet->options.plugin->outlet.write(outlet->self, begin(outlet), batch);
     if (status == LEAT_MOVED || (status == LEAT_ERR_RECORD && batch->count > 0)) {
         const char *text = outlet->context.text;

@@ -79,6 +79,9 @@ typedef struct leat_batch {
     /** Out, with LEAT_ERR_RETRY: the destination has asked for a pause of this length. Since ABI
      *  0.3. */
     int64_t retry_after_ms;
+    /** Out, with LEAT_ERR_RETRY while no position is kept: no byte has left of the records from
+     *  `written` on. So at_most_once tries them again. Since ABI 0.4. */
+    bool unsent;
 } leat_batch;
 
 /** The descriptor. Static: it and all it points to live as long as the plugin is loaded. */

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Outlets: plugins by which sinks write into databases and services; one a folder. sql/ is what those
-# for SQL databases share, network.c those that speak to a server.
+# for SQL databases share, network.c those that speak to a server, and web/ those that speak HTTP.
 add_subdirectory(sql)
 if(LEAT_TESTS) # What the tests of the sinks share.
     add_library(outlets_testing STATIC testing_trial.c sql/testing_cases.c)
@@ -26,6 +26,7 @@ function(leat_outlet name package version)
         message(STATUS "Sink ${name} is left out: no ${package} ${version} (scripts/setup installs it)")
     endif()
 endfunction()
+leat_outlet(web CURL 7.88)
 leat_outlet(http CURL 7.88)
 leat_outlet(mysql MariaDB 3.3)
 leat_outlet(postgresql PostgreSQL 14)

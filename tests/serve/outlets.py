@@ -110,20 +110,22 @@ def check_retried(run):
 
 
 class Posts(Run):
-    """An HTTP address that nobody listens at: with at_most_once each record is lost."""
+    """An HTTP service that is too busy for the first record, which at_most_once gives up."""
     address = ("127.0.0.1", free_port())
     topology = {"application": "shop", "instance": "a", "sources": {"orders": {"topic": "orders"}},
                 "sinks": {"posts": {"from": "orders", "use": "http", "delivery": "at_most_once",
                                     "params": {"url": f"http://127.0.0.1:{address[1]}/"}}}}
 
     def fill(self):
+        self.server = http.server.HTTPServer(self.address, Taker)
+        threading.Thread(target=self.server.serve_forever, daemon=True).start()
         self.produce([{"n": 0}])
 
 
 class Taker(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
-        self.rfile.read(int(self.headers["Content-Length"]))
-        self.send_response(204)
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response(503 if b"0" in body else 204)
         self.end_headers()
 
     def log_message(self, *_):
@@ -134,8 +136,7 @@ def check_posts(run):
     run.wait(lambda: run.status()["nodes"][1]["stopped_ms"] > 1000, "nothing is posted")
     expect("Running, but nothing is written for" in run.ask("/ready")[2], run.ask("/ready"))
     expect(run.status()["skipped"] == 1 and run.status()["errors"][0]["what"] == "skipped", run.status())
-    with http.server.HTTPServer(run.address, Taker) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    with run.server as server:
         run.produce([{"n": 1}])
         run.wait(lambda: run.status()["nodes"][1]["stopped_ms"] == 0, "it posts again")
         server.shutdown()

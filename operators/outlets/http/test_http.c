@@ -132,6 +132,13 @@ static void write_three(enum status expected)
     cr_assert_eq(trial_write(&trial), expected, "%s", trial.error.text);
 }
 
+static const char *below(const char *rest)
+{
+    static char longer[200];
+    (void)snprintf(longer, sizeof longer, "%s%s", url, rest);
+    return longer;
+}
+
 /* ---- Requests ---- */
 
 Test(http, posts_each_value_in_order_with_a_key_that_tells_it_when_it_comes_again)
@@ -153,8 +160,42 @@ Test(http, sends_the_password_as_a_bearer_token_and_the_headers_that_were_given)
                      "POST /in text/plain Bearer hunter2 orders-3-0-86aa7f3ffe28dc36=1\n");
 }
 
+Test(http, takes_another_method_but_still_deletes)
+{
+    open_it(PARAMS("method", "PUT", "tombstones", "delete", "url", below("/:key")));
+    write_three(STATUS_OK);
+    const char *text = buffer_text(&got);
+    cr_assert(strncmp(text, "PUT /in/a application/json ", 27) == 0, "%s", text);
+    cr_assert(strstr(text, "\nDELETE /in/b ") && strstr(text, "\nPUT /in/c "), "%s", text);
+    cr_assert_not_null(strstr(text, "={\"n\":3}\n"), "%s", text);
+}
+
+Test(http, sends_the_password_with_a_user_or_in_the_header_that_was_named)
+{
+    static const char *const cases[][3] = {
+        {"user", "ann", " Basic YW5uOmh1bnRlcjI= "},
+        {"secret_header", "Authorization: ApiKey", " ApiKey hunter2 "},
+        {"secret_header", "X-A:", " application/json - "}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct trial other = {.usual = trial.usual};
+        cr_assert_eq(trial_open(&other, PARAMS("password", "hunter2", cases[i][0], cases[i][1])),
+                     STATUS_OK);
+        trial_add(&other, "a", "1");
+        trial_expect_written(&other);
+        trial_close(&other);
+        cr_expect_not_null(strstr(buffer_text(&got), cases[i][2]), "%s", buffer_text(&got));
+    }
+    cr_assert_str_eq(buffer_text(&targets), "/in [-]\n/in [-]\n/in [hunter2]\n");
+}
+
 Test(http, refuses_what_cannot_be_meant)
 {
+    trial_expect_refused(&trial, PARAMS("secret_header", "X-Key", "password", "hunter2"), "colon");
+    trial_expect_refused(&trial, PARAMS("secret_header", "X-Key:"), "needs \"password\"");
+    trial_expect_refused(&trial, PARAMS("ca", "ca.pem"), "\"ca\" needs https://");
+    trial_expect_refused(&trial, PARAMS("url", "https://localhost", "ca", "none.pem"),
+                         "./none.pem");
+    trial_expect_refused(&trial, PARAMS("url", "https://localhost", "key", "."), "need each other");
     static const char unsafe[] = "\"password\" would go over the network unencrypted";
     trial_expect_refused(&trial, PARAMS("url", "ftp://a"), "\"url\": expected one that begins");
     trial_expect_refused(&trial, PARAMS("headers", "X"), "expected \"Name: value\", found \"X\"");
@@ -190,13 +231,6 @@ Test(http, keeps_a_token_in_plain_text_away_from_the_proxy)
 }
 
 /* ---- Parameters ---- */
-
-static const char *below(const char *rest)
-{
-    static char longer[200];
-    (void)snprintf(longer, sizeof longer, "%s%s", url, rest);
-    return longer;
-}
 
 Test(http, encodes_parameters_so_that_they_stay_text)
 {

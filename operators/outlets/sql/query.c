@@ -160,9 +160,11 @@ leat_status query_add(struct query *query, leat_context *ctx, const char *name, 
     query->parameters[query->count++] = (struct query_parameter){
         .part = parts[i].part, .name = spelling, .path = path ? spelling + first + 2 : NULL};
     *size = whole + 1;
-    /* Other signs may follow a parameter in an address or in Lua, but not in SQL. */
-    return at[*size] == '-' ? check_end(ctx, name, &query->parameters[query->count - 1], at + *size)
-                            : LEAT_OK;
+    /* Other signs may follow a parameter in a template or in Lua, but not in SQL. After a closing
+       quote a dash cannot be part of the name. */
+    return at[*size] == '-' && at[whole] != '"'
+               ? check_end(ctx, name, &query->parameters[query->count - 1], at + *size)
+               : LEAT_OK;
 }
 
 bool query_is_field(const struct query_parameter *parameter)
