@@ -7,6 +7,7 @@
 
 #include "cli/cli.h"
 #include "cli/text.h"
+#include "plugin/parameter_secrets.h"
 #include "topology/config/keys.h"
 
 #include <inttypes.h>
@@ -24,6 +25,15 @@ static void describe_feeds(const struct config_feeds *feeds, json_t *names, stru
         buffer_format(text, "%s%s", json_array_size(names) == 0 ? "" : ", ", feeds->names[i]);
         (void)json_array_append_new(names, json_string(feeds->names[i]));
     }
+}
+
+static json_t *describe_string(const char *name, const char *value, struct buffer *text)
+{
+    char *shown = parameter_secrets_hide(name, value);
+    text_print_json(text, bytes_of(shown));
+    json_t *json = json_string(shown);
+    free(shown);
+    return json;
 }
 
 /* The value in effect, the operator's default included. */
@@ -60,8 +70,7 @@ static json_t *describe_parameter(const struct parameters *parameters, const lea
         return json_string(SECRET);
     case LEAT_PARAM_STRING:
     case LEAT_PARAM_ENUM:
-        text_print_json(text, bytes_of(parameters_string(parameters, name)));
-        return json_string(parameters_string(parameters, name));
+        return describe_string(name, parameters_string(parameters, name), text);
     default:
         break;
     }
@@ -71,8 +80,7 @@ static json_t *describe_parameter(const struct parameters *parameters, const lea
     for (size_t i = 0; i < parameters_count(parameters, name); i++) {
         const char *item = parameters_item(parameters, name, i);
         buffer_append_text(text, i == 0 ? "" : ", ");
-        text_print_json(text, bytes_of(item));
-        (void)json_array_append_new(list, json_string(item));
+        (void)json_array_append_new(list, describe_string(name, item, text));
     }
     buffer_append_text(text, "]");
     return list;

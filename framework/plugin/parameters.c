@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "plugin/parameter_secrets.h"
 #include "plugin/parameter_text.h"
 #include "plugin/plugin.h"
 
@@ -229,6 +230,8 @@ static enum status check_value(const struct check *check, const struct named_val
     values[i].given = true;
     if (secret) { /* written out in the file it is still one */
         log_redact(values[i].text);
+    } else if (param->type == LEAT_PARAM_STRING) {
+        parameter_secrets_redact(param->name, values[i].text);
     }
     return STATUS_OK;
 }

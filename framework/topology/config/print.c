@@ -2,6 +2,7 @@
 /* Config print: the effective settings, read from struct config by the tables that filled it. */
 #include "topology/config/read.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,16 +31,30 @@ static int64_t number_of(const struct config *config, const struct config_key *k
     return number;
 }
 
+/* A command that fetches a token often has a secret in an argument or in a variable before it. */
+static const char *without_arguments(const char *command, char *text, size_t size)
+{
+    size_t program = strcspn(command, " \t\r\n=");
+    if (command[program] == 0) {
+        return command;
+    }
+    (void)snprintf(text, size, "%.*s (secret)", (int)(program < 100 ? program : 100), command);
+    return text;
+}
+
 static void print_scalar(const struct printer *printer, const char *path,
                          const struct config_key *key)
 {
-    char text[32];
+    char text[128];
     const char *value = text;
     bool number = key->type == KEY_INTEGER;
     ensure(key->width > 0);
     if (key->type < KEY_INTEGER) {
         memcpy(&value, (const uint8_t *)printer->config + key->offset, sizeof value);
         value = key->type == KEY_SECRET && value != NULL ? "(secret)" : value;
+        if (value != NULL && strcmp(key->name, "token_command") == 0) {
+            value = without_arguments(value, text, sizeof text);
+        }
     } else if (key->type == KEY_CHOICE) {
         const struct config_choice *choice = key->choices;
         while (choice->number != number_of(printer->config, key)) {

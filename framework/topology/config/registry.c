@@ -24,7 +24,9 @@ static enum status check_url(const struct config_reader *reader, const struct co
         return config_node_error(reader, node, error,
                                  "expected one URL such as \"https://HOST\" or "
                                  "\"http://HOST:8081/PATH\", found %s",
-                                 config_node_found(reader->arena, node));
+                                 strchr(url, '?') != NULL /* A query may hold a token. */
+                                     ? "one with a query"
+                                     : config_node_found(reader->arena, node));
     }
     size_t size = strlen(url);
     while (url[size - 1] == '/') {
