@@ -68,7 +68,7 @@ static bool open_text(struct bytes text, leat_json_field *value)
 {
     size_t at = 0;
     return text.data != NULL &&
-           leat_json_open((leat_bytes){text.data, text.size}, value, &at) == NULL;
+           leat_json_check((leat_bytes){text.data, text.size}, value, &at) == NULL;
 }
 
 bool json_text_nested(struct bytes text)

@@ -153,7 +153,7 @@ static bool encode_pair(struct walk *walk, const struct type *map, const leat_js
             buffer_append(&copy, text.data, text.size);
             text.data = copy.data;
         }
-        (void)leat_json_open(text, &key, &at);
+        (void)leat_json_check(text, &key, &at);
     }
     size_t dropped = walk->dropped.size;
     put_byte(walk, '[');

@@ -58,7 +58,7 @@ static void warn_of_dropped(const struct codec *codec, struct format *format, co
 bool encode_open_json(struct walk *walk, leat_bytes data, leat_json_field *value)
 {
     size_t at = 0;
-    const char *wrong = leat_json_open(data, value, &at);
+    const char *wrong = leat_json_check(data, value, &at);
     return wrong == NULL || walk_fail(walk, "it is not JSON: %s at byte %zu; it begins with \"%s\"",
                                       wrong, at, leat_utf8_excerpt(data.data, data.size).text);
 }
@@ -86,7 +86,7 @@ bool encode_by_type(struct walk *walk, const struct format *format, leat_bytes d
         return encode_open_json(walk, data, &value) &&
                format->kind->encode_value(walk, format, &value);
     }
-    if (leat_json_open(data, &value, &at) != NULL) {
+    if (leat_json_check(data, &value, &at) != NULL) {
         return encode_text(walk, format, data);
     }
     if (format->kind->encode_value(walk, format, &value)) {

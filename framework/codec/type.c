@@ -148,7 +148,7 @@ enum status schema_open_json(struct schema *schema, leat_bytes text, leat_json_f
         blank_comments(copy);
     }
     size_t at = 0;
-    const char *wrong = leat_json_open((leat_bytes){copy, text.size}, value, &at);
+    const char *wrong = leat_json_check((leat_bytes){copy, text.size}, value, &at);
     if (wrong == NULL) {
         return STATUS_OK;
     }

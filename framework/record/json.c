@@ -611,7 +611,7 @@ static const char *take_value(struct scan *scan, const char *at, leat_json_field
     return behind;
 }
 
-const char *leat_json_open(leat_bytes text, leat_json_field *value, size_t *at)
+const char *leat_json_check(leat_bytes text, leat_json_field *value, size_t *at)
 {
     struct scan scan = scan_of(text);
     *value = (leat_json_field){0};

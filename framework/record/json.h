@@ -8,7 +8,7 @@
 /** The object or array that a scanned text is. For other values the kind is LEAT_JSON_ABSENT. */
 leat_json_field leat_json_root(leat_bytes text);
 /** As leat_json_scan, but gives the value that all of the text is. */
-const char *leat_json_open(leat_bytes text, leat_json_field *value, size_t *at);
+const char *leat_json_check(leat_bytes text, leat_json_field *value, size_t *at);
 /** The size with quotes of the JSON string that `text` begins with, or 0 if it is malformed. */
 size_t leat_json_string_size(leat_bytes text, bool *escaped);
 /** Whether two texts are equal once those that are `escaped`, and were scanned, are unescaped. */

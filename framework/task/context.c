@@ -558,6 +558,7 @@ const leat_host context_host = {
     .declare_input = declare_input,
     .declare_output = declare_output,
     .declare_note = declare_note,
+    .declare_flags = declare_flags,
     .declare_reader = declare_reader,
     .declare_state = declare_state,
 };

@@ -11,7 +11,8 @@
 
 enum {
     INPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_NEEDS_ORDER | LEAT_PORT_ADDS_UP,
-    OUTPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE
+    OUTPUT_FLAGS = LEAT_PORT_TABLE | LEAT_PORT_KEEPS_KEY | LEAT_PORT_AT_CLOSE,
+    NODE_FLAGS = LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE
 };
 
 /* Where the declaration goes. NULL if nobody asks for it, or if this is no init. */
@@ -79,6 +80,21 @@ void declare_output(leat_context *context, uint32_t output, uint32_t flags, int6
     } else if (declared != NULL) {
         declared->outputs[output].flags |= flags;
         declared->outputs[output].delay_ms = delay_ms;
+    }
+}
+
+void declare_flags(leat_context *context, uint32_t flags)
+{
+    struct instance *instance = context->instance;
+    struct declared *declared = declared_of(context, "leat_declare_flags");
+    if ((flags & ~(uint32_t)NODE_FLAGS) != 0) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "leat_declare_flags needs LEAT_NODE_ flags; found %u", flags);
+        return;
+    }
+    instance->flags |= flags;
+    if (declared != NULL) {
+        declared->flags |= flags;
     }
 }
 

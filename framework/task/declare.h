@@ -11,6 +11,7 @@
 void declare_time(leat_context *context, leat_time_use use, uint32_t port);
 void declare_input(leat_context *context, uint32_t input, uint32_t flags, int64_t grace_ms);
 void declare_output(leat_context *context, uint32_t output, uint32_t flags, int64_t delay_ms);
+void declare_flags(leat_context *context, uint32_t flags);
 void declare_note(leat_context *context, const char *text);
 void declare_reader(leat_context *context,
                     leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes));

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Program: a topology whose plugins are loaded and whose parameters are checked: config, graph
- * and plugins as one whole, which all workers share. Read-only but for `late` and `warnings`.
- * Runs nothing.
+ * and plugins as one whole, which all workers share. Read-only but for `late`, `shared` and
+ * `warnings`. Runs nothing.
  */
 #ifndef LEAT_TASK_PROGRAM_H
 #define LEAT_TASK_PROGRAM_H
@@ -21,7 +21,8 @@ struct program {
     struct parameters **parameters; /* the same */
     struct warnings *warnings;
     struct late *late;
-    bool time_planned; /* The graph has what the operators declare of time. */
+    struct shared *shared; /* shared.h */
+    bool time_planned;     /* The graph has what the operators declare of time. */
     /* In a trial (trial.h) it takes the operator's declarations, and the log gets nothing. */
     struct declared *declaring;
 };

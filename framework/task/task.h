@@ -30,6 +30,7 @@
 #include "task/changes.h"
 #include "task/combiner.h"
 #include "task/key_sample.h"
+#include "task/loans.h"
 #include "task/node_times.h"
 #include "task/program.h"
 #include "task/sort_key.h"
@@ -54,6 +55,7 @@ struct leat_cursor {
     struct leat_cursor *next;    /* open cursors of the running callback */
     struct instance *instance;
     uint32_t table;
+    struct cursor_views views;
 };
 
 enum instance_phase {
@@ -95,6 +97,10 @@ struct instance {
     const struct parameters *parameters;
     void *self;
     leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes); /* as declared, or NULL */
+    /* The operator's `process`. In a test it is loans_process, which calls that. */
+    leat_status (*process)(void *, leat_context *, const leat_record *);
+    uint32_t flags; /* LEAT_NODE_ flags, as init has declared them */
+    struct loans loans;
     enum instance_phase phase;
     uint32_t input;        /* of the record that it handles, or handled last */
     struct sorter *sorter; /* NULL: it has none, or is closed. sorting.c writes it. */
@@ -178,6 +184,7 @@ struct task {
     struct sort_item *released;                /* that record, in the arena; or NULL */
 
     /* The running unit. */
+    const void *thread; /* who runs it: the address of that thread's crash_task */
     struct arena arena;
     struct undo *undo;
     size_t undo_count, undo_capacity;
@@ -200,6 +207,7 @@ struct task {
 
     struct codec *codec; /* NULL unless a sink of the task has a format */
     bool round_trip;     /* for tests: what a sink encodes is decoded again */
+    bool exact_loans;    /* for tests: see loans.h. It is set before the instances open. */
 
     struct random *random; /* the caller's, as are the meters */
     struct meters *meters;

@@ -26,6 +26,7 @@ struct declared {
     struct declared_output *outputs;
     bool has_input; /* It has called leat_declare_input. */
     bool readable;  /* It has called leat_declare_reader. */
+    uint32_t flags; /* LEAT_NODE_ flags. */
     struct graph_time_use time_use;
     struct graph_signature signature;
     uint32_t parts;   /* LEAT_PARTS_ flags. */

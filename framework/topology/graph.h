@@ -139,6 +139,7 @@ struct graph_node {
     struct graph_output *outputs; /* a source's and repartition's one output; an operator's ports */
     uint32_t output_count;
     bool has_store, has_timers; /* of an operator; the second means a timer callback */
+    uint32_t flags; /* LEAT_NODE_ flags, as its operator has declared them to the plan */
     struct graph_time_use time_use;
     bool timed; /* an operator with a sorter or with timers that needs time, or a repartition above
                    one */

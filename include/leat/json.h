@@ -2,7 +2,8 @@
 /**
  * @file json.h
  * JSON for operators: checks a text (RFC 8259, UTF-8) from end to end and picks fields of it. It
- * builds no tree, allocates nothing, and keeps only views into the text.
+ * builds no tree, allocates nothing, and keeps only views into the text. A writer makes JSON in
+ * scratch memory. Numbers are read and written whatever the locale.
  *
  * Link with leat::json, a small static library.
  */
@@ -56,6 +57,37 @@ leat_status leat_json_require(leat_context *ctx, leat_bytes value, leat_json_fie
 /** A scanned field as bytes: a string's text, null for null and absent, the JSON text of all else.
  *  Valid until the callback returns. */
 leat_bytes leat_json_bytes(leat_context *ctx, const leat_json_field *field);
+
+/* ---- Calls without a status (see leat/operator.h): for operators, not for sink plugins ---- */
+
+/** A scanned number, scaled and rounded as by leat_json_integer. A field that is absent, no number
+ *  or out of range rejects the record with its name, and gives 0. */
+int64_t leat_field_integer(leat_context *ctx, const leat_json_field *field, int places);
+/** The same, as the nearest double. */
+double leat_field_double(leat_context *ctx, const leat_json_field *field);
+
+/** Writes valid JSON, or rejects the record: names and texts are escaped, and invalid UTF-8 is
+ *  rejected. In an object each value has a `name`, and in an array `name` is NULL. A mistake in
+ *  that stops the run. The writer and its text live until the callback returns. */
+typedef struct leat_json_writer leat_json_writer;
+
+/** Begins an object. Never NULL. */
+leat_json_writer *leat_json_begin(leat_context *ctx);
+/** Null bytes give null. */
+void leat_json_put_text(leat_json_writer *writer, const char *name, leat_bytes text);
+/** Writes value / 10^places, with 0 to 18 places: -5 with 2 is -0.05. */
+void leat_json_put_integer(leat_json_writer *writer, const char *name, int64_t value, int places);
+/** The text reads back as the same double. NaN and infinity give null. */
+void leat_json_put_double(leat_json_writer *writer, const char *name, double value);
+void leat_json_put_bool(leat_json_writer *writer, const char *name, bool value);
+/** Writes a field as it was scanned. An absent one gives null. */
+void leat_json_put_field(leat_json_writer *writer, const char *name, const leat_json_field *field);
+/** `kind` is LEAT_JSON_OBJECT or LEAT_JSON_ARRAY. */
+void leat_json_open(leat_json_writer *writer, const char *name, leat_json_kind kind);
+/** Closes what leat_json_open has opened last. */
+void leat_json_close(leat_json_writer *writer);
+/** Closes all that is open, and gives the text. The writer takes nothing after that. */
+leat_bytes leat_json_end(leat_json_writer *writer);
 
 /* ---- Fields as a topology file names them ---- */
 

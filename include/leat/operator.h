@@ -11,14 +11,21 @@
  * **Caveats.**
  * - An instance (node x task) is called by one thread at a time; instances run in parallel, so no
  *   mutable statics.
- * - Memory of an instance is a cache. After an abort the instance may be closed and initialised
- *   again; what must survive lives in a store or in a timer.
- * - No exception, longjmp, exit or fork may leave a callback.
- * - A context is used only inside a callback, on that callback's thread.
+ * - Memory of an instance is a cache of its stores. After an abort the instance may be closed and
+ *   initialised again. So it is when a record or timer fails for which it wrote to a store (since
+ *   0.4; see LEAT_NODE_NO_CACHE). What must survive lives in a store or in a timer.
+ * - No exception, longjmp or fork may leave a callback. `exit` ends the process with status 1.
+ * - A context is used only inside a callback, on that callback's thread. A call on a store, a timer
+ *   or leat_forward from another thread ends the process with status 1.
  * - Keys are 1 byte to 64 KiB, values 0 bytes to 16 MiB.
+ * - A callback that takes more than half of broker.transaction_timeout may outlive its transaction.
+ *   It then runs a second time, with no transaction open; a slow periodic timer is remembered, so
+ *   that its later ticks run once. One that exceeds callback_timeout is undone and repeated, and
+ *   after the third time its record fails.
  *
  * **Calling order.** init, then any number of process and timer calls, then close. `init` failed:
- * nothing to undo, no close. It succeeded: exactly one close, which neither forwards nor writes.
+ * it frees what it made, and no close follows. It succeeded: exactly one close, which neither
+ * forwards nor writes. Every command that loads a job also calls init and close on empty stores.
  *
  * **Threads.** Every function below is for the thread of the running callback only, unless it says
  * otherwise.
@@ -54,10 +61,12 @@
 #ifdef __cplusplus
 #define LEAT_EXPORT extern "C" LEAT_VISIBLE
 #define LEAT_CAST(type, value) static_cast<type>(value)
+#define LEAT_NULL nullptr
 extern "C" {
 #else
 #define LEAT_EXPORT LEAT_VISIBLE
 #define LEAT_CAST(type, value) ((type)(value))
+#define LEAT_NULL NULL
 #endif
 
 /* ---- Values: frozen for an ABI major, copied by value ---------------------------------------- */
@@ -66,7 +75,7 @@ typedef int32_t leat_status;
 enum {
     LEAT_OK = 0,
     LEAT_NOT_FOUND = 1,   /**< absent or at the end; not an error. Only from leat_get, leat_next */
-    LEAT_ERR_RECORD = -1, /**< this record is bad: the node's error policy decides */
+    LEAT_ERR_RECORD = -1, /**< the record fails and is undone: `retries` and `on_error` decide */
     LEAT_ERR_RETRY = -2,  /**< abort the transaction, back off, replay */
     LEAT_ERR_FATAL = -3   /**< stop the run; any other value counts as this */
 };
@@ -143,6 +152,9 @@ enum {
     LEAT_PORT_AT_CLOSE = 16    /**< output: only timers write to it */
 };
 
+/** What an operator says of its node: see leat_declare_flags. */
+enum { LEAT_NODE_SHORT_VIEWS = 1, LEAT_NODE_NO_CACHE = 2, LEAT_NODE_PURE = 4 };
+
 /** What an operator does with a key that it reports: see leat_report_key. */
 typedef int32_t leat_key_use;
 enum {
@@ -206,6 +218,14 @@ typedef struct leat_host {
                           uint32_t older_count);
     void (*declare_reader)(leat_context *, leat_status (*read)(void *self, leat_context *,
                                                                leat_bytes from, leat_bytes to));
+    void (*declare_flags)(leat_context *, uint32_t flags);
+    /** Fails the record with `status`, whatever the callback returns. A NULL text keeps that of
+     *  `fail`, or of the call that has just failed. */
+    void (*reject)(leat_context *, leat_status status, const char *text);
+    bool (*load)(leat_store *, leat_bytes key, void *to, size_t size);
+    void (*save)(leat_store *, leat_bytes key, const void *from, size_t size);
+    const char *(*param_path)(leat_context *, const char *name);
+    void *(*shared)(leat_context *, void *(*make)(leat_context *), void (*end)(void *));
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -220,7 +240,7 @@ typedef struct leat_host_object {
 
 typedef int32_t leat_param_type;
 enum {
-    LEAT_PARAM_STRING = 0,
+    LEAT_PARAM_STRING = 0, /**< in the file a string, or a list of its lines */
     LEAT_PARAM_INT = 1,
     LEAT_PARAM_DOUBLE = 2,
     LEAT_PARAM_BOOL = 3,
@@ -228,11 +248,12 @@ enum {
     LEAT_PARAM_SIZE = 5,     /**< bytes, "64MiB" in the file; read with leat_param_int */
     LEAT_PARAM_LIST = 6,     /**< strings; read with leat_param_count and leat_param_item */
     LEAT_PARAM_ENUM = 7,     /**< read with leat_param_string; summary begins "a|b|c: " */
+    LEAT_PARAM_SECRET = 8,   /**< {"file": ...} or {"env": ...}, never printed; leat_param_string */
     LEAT_PARAM_PERIOD = 9    /**< a duration, "3mo" or "1y"; leat_param_int gives ms, or -months */
 };
 
 /** A parameter. `default_value` is text ("a,b" for LIST, "true", "10s", "64MiB"; "" = empty);
- *  NULL = required. */
+ *  NULL = required. The file may also give any value as such a text, as "${RETRIES}" does. */
 typedef struct leat_param {
     const char *name;
     leat_param_type type;
@@ -241,11 +262,14 @@ typedef struct leat_param {
 } leat_param;
 
 /** An input or output. `first` is for an input that is a table: a new task reads it to the end that
- *  it has then, before it takes the first record of another input. It needs a store or a timer.
+ *  it has then, before it takes the first record of another input. It needs a store or a timer. If
+ *  the table comes through a repartition, the task waits for all that its sources held at the
+ *  start, and the operator needs a timer callback.
  *
  *  A summary that begins with LEAT_TABLE says that the key names a row and a null value deletes it.
  *  A row that fails the node's `where` or `having` then becomes a null value, `by` may read only
- *  the key, and `select` may not change the key. */
+ *  the key, and `select` may not change the key. A boolean parameter `table` that is true says the
+ *  same of all inputs and the first output. */
 typedef struct leat_port {
     const char *name, *summary;
     bool first;
@@ -259,7 +283,8 @@ typedef struct leat_store_spec {
     uint32_t format; /**< 0 if not given */
 } leat_store_spec;
 
-/** The descriptor. Static: it and all it points to live as long as the plugin is loaded. */
+/** The descriptor. Static: it and all it points to live as long as the plugin is loaded. Names of
+ *  operators, parameters, ports and stores are 1 to 100 of a-z A-Z 0-9 _ -. */
 typedef struct leat_operator {
     uint32_t struct_size, abi_version, param_size, port_size, store_size, reserved;
     const char *name, *version, *summary;
@@ -283,6 +308,13 @@ typedef struct leat_operator {
     LEAT_CAST(uint32_t, sizeof(leat_operator)), LEAT_ABI_VERSION,                                  \
         LEAT_CAST(uint32_t, sizeof(leat_param)), LEAT_CAST(uint32_t, sizeof(leat_port)),           \
         LEAT_CAST(uint32_t, sizeof(leat_store_spec)), 0u
+
+/** The same with designators, for C++20, which does not mix the two forms. */
+#define LEAT_OPERATOR_HEAD                                                                         \
+    .struct_size = LEAT_CAST(uint32_t, sizeof(leat_operator)), .abi_version = LEAT_ABI_VERSION,    \
+    .param_size = LEAT_CAST(uint32_t, sizeof(leat_param)),                                         \
+    .port_size = LEAT_CAST(uint32_t, sizeof(leat_port)),                                           \
+    .store_size = LEAT_CAST(uint32_t, sizeof(leat_store_spec)), .reserved = 0u
 
 /** The one symbol that a plugin exports. Any thread; always the same pointer. */
 LEAT_EXPORT const leat_operator *leat_operator_entry(void);
@@ -321,6 +353,12 @@ static inline bool leat_param_given(leat_context *ctx, const char *name)
 {
     return LEAT_HOST(ctx)->param_given(ctx, name);
 }
+/** A string parameter as a path. A relative one begins at the folder of the topology file, and ""
+ *  stays "". */
+static inline const char *leat_param_path(leat_context *ctx, const char *name)
+{
+    return LEAT_HOST(ctx)->param_path(ctx, name);
+}
 
 /* ---- Set-up: in init only -------------------------------------------------------------------- */
 
@@ -335,6 +373,27 @@ static inline leat_status leat_schedule(leat_context *ctx, leat_time_kind kind, 
                                         uint32_t id)
 {
     return LEAT_HOST(ctx)->schedule(ctx, kind, interval_ms, id);
+}
+/** By the parameters alone. The flags of several calls add up.
+ *  - LEAT_NODE_SHORT_VIEWS: a write to a store ends the views of that store, so the host need not
+ *    copy what leat_get and leat_next give. Such views have no alignment.
+ *  - LEAT_NODE_NO_CACHE: the instance keeps nothing of its stores in memory, so it need not be
+ *    closed and initialised again after a failed record or timer.
+ *  - LEAT_NODE_PURE: `process` uses no store and no timer, and has no side effect, so the host may
+ *    call it twice for a record. */
+static inline void leat_declare_flags(leat_context *ctx, uint32_t flags)
+{
+    LEAT_HOST(ctx)->declare_flags(ctx, flags);
+}
+/** Gives the one object of this node in this process, such as a model. The first init runs `make`,
+ *  which may read parameters and log, but must not keep the context. If it returns NULL, so does
+ *  this call, and init has failed with the text of leat_fail. The object outlives aborts and
+ *  rebalances. All workers use it, so it is read-only or has its own lock. `end` may be NULL. It
+ *  runs when the process ends in order, and at each restart in a test. */
+static inline void *leat_shared(leat_context *ctx, void *(*make)(leat_context *),
+                                void (*end)(void *))
+{
+    return LEAT_HOST(ctx)->shared(ctx, make, end);
 }
 
 /* ---- Forwarding: in process and timer -------------------------------------------------------- */
@@ -355,8 +414,11 @@ static inline leat_status leat_forward(leat_context *ctx, uint32_t output,
 
 /* ---- Stores ---------------------------------------------------------------------------------- */
 
-/** In init, process, timer. LEAT_NOT_FOUND if absent; the view lives until the next write to that
- *  store or the end of the callback. */
+/* What leat_get and leat_next give is a *view*: a copy, aligned for max_align_t, that no write
+ * changes. Beyond 64 MiB of copies in one callback the node warns, and its further views are those
+ * of LEAT_NODE_SHORT_VIEWS. */
+
+/** In init, process, timer. LEAT_NOT_FOUND if absent. The view lives until the callback returns. */
 static inline leat_status leat_get(leat_store *store, leat_bytes key, leat_bytes *value)
 {
     return LEAT_HOST(store)->get(store, key, value);
@@ -381,8 +443,8 @@ static inline leat_status leat_scan(leat_store *store, leat_bytes from, leat_byt
 {
     return LEAT_HOST(store)->scan(store, from, to, flags, cursor);
 }
-/** LEAT_NOT_FOUND at the end. The views live until the next leat_next on this cursor, the next
- *  write to its store, or the end of the callback. */
+/** LEAT_NOT_FOUND at the end. The views live until the next leat_next on this cursor, or until the
+ *  callback returns. Closing the cursor does not end them. */
 static inline leat_status leat_next(leat_cursor *cursor, leat_bytes *key, leat_bytes *value)
 {
     return LEAT_HOST(cursor)->next(cursor, key, value);
@@ -398,8 +460,10 @@ static inline void leat_cursor_close(leat_cursor *cursor)
 /* ---- Timers: in process and timer ------------------------------------------------------------ */
 
 /** A durable keyed timer; its identity is (node, kind, id, time, key). Survives restart and machine
- *  loss, fires exactly once. `key` may be null. Set in the past: fires right
- *  after this callback. */
+ *  loss, fires exactly once. `key` may be null. Set in the past: fires right after this callback.
+ *  Timers fire in the order of their times, upstream nodes first on a tie. Those of stream time
+ *  fire by the watermark, and before the record that makes them due. But the watermark can lag, so
+ *  compare times, and do not rely on whether a timer has fired. */
 static inline leat_status leat_timer_set(leat_context *ctx, leat_time_kind kind, uint32_t id,
                                          int64_t time_ms, leat_bytes key)
 {
@@ -410,6 +474,53 @@ static inline leat_status leat_timer_cancel(leat_context *ctx, leat_time_kind ki
                                             int64_t time_ms, leat_bytes key)
 {
     return LEAT_HOST(ctx)->timer_cancel(ctx, kind, id, time_ms, key);
+}
+
+/* ---- Calls without a status ------------------------------------------------------------------ */
+
+/* When one of these fails, the record or timer has failed, whatever the callback returns. Later
+ * forwards do nothing, and the first text counts. leat/json.h has more such calls. */
+
+/** Fails the record or timer with LEAT_ERR_RECORD; 1 KiB at most. In init it fails init, so no close
+ *  follows. */
+LEAT_FORMAT(2, 3)
+static inline void leat_reject(leat_context *ctx, const char *format, ...)
+{
+    char text[1024];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    LEAT_HOST(ctx)->reject(ctx, LEAT_ERR_RECORD, text);
+}
+/** In init, process, timer. Copies the value of a key to `to`. If it is absent, `to` is zeroed and
+ *  the result is false. A value of another size stops the run. */
+static inline bool leat_load(leat_store *store, leat_bytes key, void *to, size_t size)
+{
+    return LEAT_HOST(store)->load(store, key, to, size);
+}
+/** In process and timer. A null, empty or too long key rejects the record. Padding of a struct is
+ *  stored too, so fill the struct with leat_load or memset first. */
+static inline void leat_save(leat_store *store, leat_bytes key, const void *from, size_t size)
+{
+    LEAT_HOST(store)->save(store, key, from, size);
+}
+/** In process and timer. Cancels the timer at `*time_ms`, sets one at `to_ms`, and stores that in
+ *  `*time_ms`. 0 means none, for both. Keep `*time_ms` in the state of the key. */
+static inline void leat_timer_move(leat_context *ctx, leat_time_kind kind, uint32_t id,
+                                   leat_bytes key, int64_t *time_ms, int64_t to_ms)
+{
+    leat_status status = LEAT_OK;
+    if (*time_ms != 0) {
+        status = leat_timer_cancel(ctx, kind, id, *time_ms, key);
+    }
+    if (status == LEAT_OK && to_ms != 0) {
+        status = leat_timer_set(ctx, kind, id, to_ms, key);
+    }
+    if (status != LEAT_OK) {
+        LEAT_HOST(ctx)->reject(ctx, status, LEAT_NULL);
+    }
+    *time_ms = to_ms;
 }
 
 /* ---- In any callback ------------------------------------------------------------------------- */
@@ -522,7 +633,9 @@ static inline void leat_expect_text(leat_context *ctx, const char *id, const cha
 /** In init, before anything that may fail, and by the parameters alone: the host also calls init
  *  and close on empty stores to learn this. `port` is the input of LEAT_TIME_LOOKUP or the
  *  output of LEAT_TIME_ASSIGNS, below 64; else 0. `run --close-windows` fires all timers of a node
- *  with LEAT_TIME_RELEASES, new ones included, until none is left. */
+ *  with LEAT_TIME_RELEASES, new ones included, until none is left. An input that is a lookup table
+ *  of a node with LEAT_TIME_EXPIRES does not move that node's time either, and its rows come before
+ *  records of the same timestamp. */
 static inline void leat_declare_time(leat_context *ctx, leat_time_use use, uint32_t port)
 {
     LEAT_HOST(ctx)->declare_time(ctx, use, port);
@@ -531,7 +644,8 @@ static inline void leat_declare_time(leat_context *ctx, leat_time_use use, uint3
  *  that, the host warns. With LEAT_LATE_IN_PART it is kept but misses some results, and the host
  *  always warns. With LEAT_LATE_BUT_KEPT (since 0.4) it is more than `grace` behind and counts all
  *  the same; the host warns only where results may then depend on timing. `grace_ms` is the
- *  smallest `grace` that would have kept it. */
+ *  smallest `grace` that would have kept it. If `output` is called `late`, one that is called
+ *  `late_INPUT` also counts for the records of that input. */
 static inline void leat_report_late(leat_context *ctx, uint32_t output, int64_t grace_ms)
 {
     LEAT_HOST(ctx)->report_late(ctx, output, grace_ms);
@@ -624,6 +738,9 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        leat_param_given, leat_declare_time, leat_report_late. LEAT_TABLE.
  *   0.4  leat_declare_input, leat_declare_output, leat_declare_note, leat_declare_state.
  *        LEAT_PARAM_PERIOD.
- *        leat_declare_reader.
+ *        leat_declare_reader, leat_declare_flags, leat_shared, leat_param_path, leat_reject,
+ *        leat_load, leat_save, leat_timer_move, LEAT_OPERATOR_HEAD. LEAT_PARAM_SECRET for operators.
+ *        An instance is closed and initialised after a failed record or timer for which it wrote
+ *        to a store, unless it declares LEAT_NODE_NO_CACHE.
  */
 #endif

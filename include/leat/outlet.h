@@ -50,8 +50,6 @@ enum { LEAT_OUTLET_POSITIONS = 1 };
 enum { LEAT_OUTLET_CHECKS = 2 };
 /** The offset in `from` of a batch whose position the host keeps itself: store none. */
 enum { LEAT_NOT_KEPT = -2 };
-/** A parameter's type: a string that is never printed. Read with leat_param_string. */
-enum { LEAT_PARAM_SECRET = 8 };
 
 /** How far the records of a partition are written. */
 typedef struct leat_position {

@@ -66,6 +66,7 @@ static leat_status running_open(leat_context *ctx, struct aggregate *aggregate)
 
 static leat_status aggregate_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_keys(ctx, 0);
     struct aggregate *aggregate = calloc(1, sizeof *aggregate);
     if (aggregate == NULL) {

@@ -51,6 +51,7 @@ static enum partials_kind choose_kind(const struct windows *windows, leat_contex
 
 static leat_status combine_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
     struct combine *combine = calloc(1, sizeof *combine);
     if (combine == NULL) {

@@ -18,6 +18,7 @@ static void rows_close(void *self)
 
 static leat_status rows_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     struct rows *rows = calloc(1, sizeof *rows);
     if (rows == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

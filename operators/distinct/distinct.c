@@ -22,6 +22,7 @@ struct distinct {
 
 static leat_status distinct_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_time(ctx, leat_param_int(ctx, "ttl") > 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_UNUSED,
                       0);
     leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, INT64_MAX);

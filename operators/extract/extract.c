@@ -19,6 +19,7 @@ static void add_field(struct extract *extract, const char *name)
 
 static leat_status extract_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
     const char *key = leat_param_string(ctx, "key");
     const char *value = leat_param_string(ctx, "value");
     struct extract *extract = calloc(1, sizeof *extract);

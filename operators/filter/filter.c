@@ -45,6 +45,7 @@ static bool params_fit(leat_context *ctx, const struct filter *filter)
 
 static leat_status filter_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
     leat_declare_parts(ctx, LEAT_PARTS_DROPS_ROWS, 0);
     struct filter *filter = calloc(1, sizeof *filter);

@@ -50,6 +50,7 @@ static void declare_ports(const struct join_streams *join, leat_context *ctx)
 
 static leat_status streams_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     const char *type = leat_param_string(ctx, "type");
     leat_declare_time(ctx, strcmp(type, "inner") == 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES, 0);
     int64_t before = joined_duration(ctx, "before"), after = joined_duration(ctx, "after");

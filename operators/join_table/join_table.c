@@ -59,6 +59,7 @@ static void declare_ports(const struct join_table *join, leat_context *ctx)
 
 static leat_status table_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     bool waits = leat_param_int(ctx, "wait") > 0;
     if (leat_param_int(ctx, "history") > 0) {
         leat_declare_time(ctx, LEAT_TIME_EXPIRES, 0);

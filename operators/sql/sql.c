@@ -52,6 +52,7 @@ static void declare_ports(const struct sql *sql, leat_context *ctx)
 
 static leat_status sql_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
     struct sql *sql = calloc(1, sizeof *sql);
     if (sql == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");

@@ -62,6 +62,7 @@ static leat_status prepare_all(struct keyed *keyed, leat_context *ctx)
 
 static leat_status keyed_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_time(ctx,
                       is_given(ctx, "end")     ? LEAT_TIME_RELEASES
                       : is_given(ctx, "until") ? LEAT_TIME_EXPIRES

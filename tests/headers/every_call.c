@@ -11,6 +11,11 @@ static leat_status every_read(void *self, leat_context *ctx, leat_bytes from, le
     return self != NULL && ctx != NULL && from.size <= to.size ? LEAT_OK : LEAT_ERR_FATAL;
 }
 
+static void *every_make(leat_context *ctx)
+{
+    return leat_param_path(ctx, "string")[0] == 0 ? NULL : ctx;
+}
+
 static leat_status every_init(leat_context *ctx, void **self)
 {
     leat_store *store;
@@ -22,6 +27,10 @@ static leat_status every_init(leat_context *ctx, void **self)
     leat_declare_state(ctx, 1, NULL, 0);
     leat_declare_note(ctx, "it reads the clock");
     leat_declare_reader(ctx, every_read);
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
+    if (leat_shared(ctx, every_make, NULL) == NULL) {
+        leat_reject(ctx, "%s has no model", leat_node(ctx));
+    }
     if (leat_param_string(ctx, "string")[0] != leat_param_item(ctx, "list", 0)[0] ||
         leat_param_count(ctx, "list") > 1 || leat_param_given(ctx, "list") ||
         leat_param_bool(ctx, "bool") || leat_param_double(ctx, "double") > 0.5 ||
@@ -68,6 +77,11 @@ static leat_status every_process(void *self, leat_context *ctx, const leat_recor
         status = leat_timer_cancel(ctx, LEAT_STREAM_TIME, 7, leat_wall_time(ctx), record->key);
     }
     leat_log(ctx, LEAT_LOG_DEBUG, "%s %d", leat_node(ctx), leat_partition(ctx));
+    int64_t due_ms;
+    if (leat_load(store, record->key, &due_ms, sizeof due_ms)) {
+        leat_timer_move(ctx, LEAT_STREAM_TIME, 8, record->key, &due_ms, record->timestamp_ms);
+        leat_save(store, record->key, &due_ms, sizeof due_ms);
+    }
     leat_count(ctx, "seen", 1);
     leat_request_commit(ctx);
     leat_report_key(ctx, record->key, LEAT_KEY_STATE);
@@ -102,6 +116,7 @@ static const leat_param params[] = {
     {"duration", LEAT_PARAM_DURATION, "10s", "a time"},
     {"size", LEAT_PARAM_SIZE, "64MiB", "a size"},
     {"list", LEAT_PARAM_LIST, "a,b", "strings"},
+    {"secret", LEAT_PARAM_SECRET, "", "a token"},
     {"period", LEAT_PARAM_PERIOD, "3mo", "a time"},
     {"enum", LEAT_PARAM_ENUM, NULL, "a|b|c: a choice"},
     {NULL, LEAT_PARAM_STRING, NULL, NULL},

@@ -96,6 +96,7 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
     for (uint32_t i = 0; i < graph->node_count; i++) {
         if (graph->nodes[i].kind == GRAPH_OPERATOR) {
             graph->nodes[i].time_use = planning_declared(&planning, i)->time_use;
+            graph->nodes[i].flags = planning_declared(&planning, i)->flags;
             keep_signature(&graph->nodes[i], &planning_declared(&planning, i)->signature);
         }
     }
