@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { SIGNATURE_COUNT = 1, SIGNATURE_SUM = 2 };
+
 struct aggregate {
     bool sum;
     bool regrouped;         /* The node has `by`. */
@@ -56,12 +58,30 @@ static void aggregate_close(void *self)
 static leat_status running_open(leat_context *ctx, struct aggregate *aggregate)
 {
     aggregate->sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
+    leat_declare_state(ctx, aggregate->sum ? SIGNATURE_SUM : SIGNATURE_COUNT, NULL, 0);
     leat_status status = parameters_check_window(ctx);
     if (status != LEAT_OK) {
         return status;
     }
     status = numbers_open(&aggregate->numbers, ctx, "sum", NULL);
     return status == LEAT_OK ? leat_store_open(ctx, "state", &aggregate->state) : status;
+}
+
+/* The signature refuses this change, but an older release has left none. */
+static leat_status warn_of_other_form(leat_context *ctx, bool running)
+{
+    leat_store *other = NULL;
+    leat_status status = leat_store_open(ctx, running ? "windows" : "state", &other);
+    if (status == LEAT_OK) {
+        status = stored_find_any(other);
+    }
+    if (status == LEAT_OK) {
+        leat_warn_once(ctx, "other_form",
+                       "it has state from when it had %s, which stays unused: its results have "
+                       "started empty. Give the node a new name to end this warning",
+                       running ? "`columns` or a `window`" : "neither `columns` nor a `window`");
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
 static leat_status aggregate_init(leat_context *ctx, void **self)
@@ -80,6 +100,9 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
     declarations_make(ctx, &aggregate->windows.columns);
     if (status == LEAT_OK && (running || table)) {
         status = tables_check_state(ctx, table);
+    }
+    if (status == LEAT_OK) {
+        status = warn_of_other_form(ctx, running);
     }
     if (status == LEAT_OK) {
         status = results_open(ctx, &aggregate->windows.results);
@@ -169,7 +192,8 @@ static leat_status aggregate_process(void *self, leat_context *ctx, const leat_r
     struct arrivals arrivals;
     /* A running count has the hash 0, and a running sum gets no partials. */
     uint32_t hash = aggregate->sum ? 1 : aggregate->windows.hash;
-    leat_status status = arrivals_open(&arrivals, ctx, record, aggregate->regrouped, hash);
+    leat_status status = arrivals_open(&arrivals, ctx, record, aggregate->regrouped, hash,
+                                       &aggregate->windows.columns);
     if (status != LEAT_OK) {
         return status;
     }

@@ -21,7 +21,7 @@ static void begin_item(struct arrivals *arrivals)
 }
 
 leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const leat_record *record,
-                          bool regrouped, uint32_t hash)
+                          bool regrouped, uint32_t hash, const struct columns *columns)
 {
     *arrivals = (struct arrivals){
         .record = record,
@@ -36,7 +36,10 @@ leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const le
     uint64_t written = 0;
     arrivals->items =
         (leat_bytes){(const char *)record->value.data + skipped, record->value.size - skipped};
-    if (!stored_take(&arrivals->items, &written, HASH_SIZE) || written != hash) {
+    (void)stored_take(&arrivals->items, &written, HASH_SIZE); /* The kind vouches for the head. */
+    arrivals->width =
+        written == hash ? columns->count : columns_of_hash(columns, (uint32_t)written);
+    if (written != hash && arrivals->width == 0) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "its parameters changed while records were in its repartition; restore "
                          "them, or read the sources again with topology reset");
@@ -53,7 +56,7 @@ leat_status arrivals_take(struct arrivals *arrivals, leat_context *ctx,
         arrivals->more = false;
         return totals_read(ctx, columns, arrivals->record, totals);
     }
-    leat_status status = totals_load(ctx, columns, &arrivals->items, totals);
+    leat_status status = totals_load(ctx, columns, arrivals->width, &arrivals->items, totals);
     begin_item(arrivals);
     return status;
 }

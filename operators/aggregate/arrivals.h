@@ -14,6 +14,7 @@ struct arrivals {
     const leat_record *record;
     enum partials_kind kind;
     leat_bytes items; /* from the totals of the next one on */
+    size_t width;     /* the number of columns in an item */
     int64_t time;     /* the timestamp of the next one */
     bool more;        /* There is a next one. */
 };
@@ -30,9 +31,10 @@ static inline leat_record arrivals_next(const struct arrivals *arrivals)
 leat_bytes arrivals_write(leat_context *ctx, enum partials_kind kind, uint32_t hash,
                           const struct columns *columns, int64_t time, const struct total *totals);
 
-/** `regrouped` says that the node has `by`. LEAT_ERR_FATAL: the partials have another hash. */
+/** `regrouped` says that the node has `by`. LEAT_ERR_FATAL: the partials have neither this hash nor
+ *  that of the first few columns. */
 leat_status arrivals_open(struct arrivals *arrivals, leat_context *ctx, const leat_record *record,
-                          bool regrouped, uint32_t hash);
+                          bool regrouped, uint32_t hash, const struct columns *columns);
 /** As totals_read, for the next one. */
 leat_status arrivals_take(struct arrivals *arrivals, leat_context *ctx,
                           const struct columns *columns, struct total *totals);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "columns.h"
 
+#include "base/fields.h"
 #include "functions.h"
 #include "parameters.h"
 #include "record/path.h"
@@ -147,14 +148,6 @@ static const char *misfit_of_window(leat_context *ctx, unsigned traits)
     return NULL;
 }
 
-static const char *without_root(const char *path)
-{
-    if (strncmp(path, "value.", strlen("value.")) == 0) {
-        return path + strlen("value.");
-    }
-    return strncmp(path, "$.", 2) == 0 ? path + 2 : path;
-}
-
 /* Whether all rows of a group agree in the field. Without `by` the group is the key. */
 static bool is_field_of_by(leat_context *ctx, const char *field)
 {
@@ -164,7 +157,7 @@ static bool is_field_of_by(leat_context *ctx, const char *field)
         const char *item = leat_param_item(ctx, "by", i);
         if (strcmp(item, "key") == 0) {
             by_key = true;
-        } else if (strcmp(without_root(item), without_root(field)) == 0) {
+        } else if (strcmp(fields_without_root(item), fields_without_root(field)) == 0) {
             return true;
         }
     }
@@ -346,11 +339,13 @@ leat_status columns_open(leat_context *ctx, struct columns *columns)
 {
     size_t count = leat_param_count(ctx, "columns"), most = count + 2;
     *columns = (struct columns){.column = calloc(most, sizeof *columns->column),
+                                .hashes = calloc(most, sizeof *columns->hashes),
+                                .windowed = parameters_window(ctx) != WINDOW_NONE,
                                 .arguments = arguments_create(most * ARGUMENTS_OF_COLUMN),
                                 .table = leat_param_bool(ctx, "table")};
     columns->retracts = columns->table || parameters_window(ctx) == WINDOW_SLIDING;
     columns->as_text = columns->table && count == 0;
-    if (columns->column == NULL || columns->arguments == NULL) {
+    if (columns->column == NULL || columns->hashes == NULL || columns->arguments == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     int64_t limit = leat_param_int(ctx, "list_limit");
@@ -377,6 +372,20 @@ void columns_close(struct columns *columns)
         free(columns->column[i].text);
     }
     free(columns->column);
+    free(columns->hashes);
+}
+
+/* The rows of a table are not read again, so a new column of it would stay wrong. */
+size_t columns_of_hash(const struct columns *columns, uint32_t hash)
+{
+    size_t count = columns->shown;
+    if (columns->table) {
+        return hash == columns->hashes[count - 1] ? columns->count : 0;
+    }
+    while (count > 0 && columns->hashes[count - 1] != hash) {
+        count--;
+    }
+    return count;
 }
 
 leat_status columns_refuse_loss(leat_context *ctx)

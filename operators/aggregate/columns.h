@@ -9,11 +9,14 @@ struct columns {
     struct column *column;
     size_t count;
     size_t shown; /* A table has one more column than it shows: the number of rows in the group. */
+    /* Item i is the hash of the parameters with the first i + 1 columns alone. windows.c fills it. */
+    uint32_t *hashes;
     struct arguments *arguments;
     unsigned traits;        /* Each trait that one of the columns has. */
     bool by_record;         /* One of them counts records. */
     struct column *ranking; /* The one with row_number or rank, or NULL. */
     bool table;
+    bool windowed;
     bool retracts; /* Rows are taken out again: those of a table, or of a sliding window. */
     bool as_text;  /* The result is the number of the first column alone. */
 };
@@ -21,6 +24,9 @@ struct columns {
 /** Reads and checks the parameter. Close them also after a failure. */
 leat_status columns_open(leat_context *ctx, struct columns *columns);
 void columns_close(struct columns *columns);
+/** How many of the columns a stored value or partials with this hash have. It is less than their
+ *  count if columns were appended since, and 0 if other parameters wrote it. */
+size_t columns_of_hash(const struct columns *columns, uint32_t hash);
 /** LEAT_ERR_FATAL, for a row that leaves a group which does not have it. */
 leat_status columns_refuse_loss(leat_context *ctx);
 

@@ -2,6 +2,7 @@
 #include "entries.h"
 
 #include "base/stored.h"
+#include "totals.h"
 
 static const leat_bytes empty = {"", 0};
 
@@ -144,7 +145,7 @@ leat_status entries_finish(const struct entries *entries, struct total *totals,
     leat_status status = LEAT_OK;
     for (size_t i = 0; status == LEAT_OK && i < entries->columns->count; i++) {
         struct column *column = &entries->columns->column[i];
-        if (!column->in_entries || totals[i].count == 0) {
+        if (!column->in_entries || totals[i].count == 0 || totals[i].unknown) {
             continue;
         }
         for (size_t pane = 0; pane < count; pane++) {
@@ -161,6 +162,18 @@ leat_status entries_finish(const struct entries *entries, struct total *totals,
                            "the store `entries` lacks values that `windows` counts; reset the "
                            "application to compute them again")
                : status;
+}
+
+leat_status entries_remove_unknown(const struct entries *entries, const struct total *totals)
+{
+    const struct columns *columns = entries->columns;
+    leat_status status = LEAT_OK;
+    for (size_t i = totals_known(columns, totals); status == LEAT_OK && i < columns->count; i++) {
+        if (columns->column[i].in_entries && totals[i].count > 0) {
+            status = drain(entries, totals[i].time, i, NULL);
+        }
+    }
+    return status;
 }
 
 leat_status entries_remove(const struct entries *entries, const struct total *totals,

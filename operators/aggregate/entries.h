@@ -38,6 +38,8 @@ leat_status entries_merge(const struct entries *entries, struct total *totals,
 /** Computes the columns from the values of these panes, whose totals have been added. */
 leat_status entries_finish(const struct entries *entries, struct total *totals,
                            const int64_t *panes, size_t count);
+/** Removes the values of a session's unknown columns, whose totals are not stored. */
+leat_status entries_remove_unknown(const struct entries *entries, const struct total *totals);
 /** Removes the values of one pane, or those of `totals`. */
 leat_status entries_remove(const struct entries *entries, const struct total *totals,
                            const int64_t *pane);

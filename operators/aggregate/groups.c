@@ -9,8 +9,12 @@ leat_status group_load(struct group *group, const struct windows *windows, leat_
                        leat_bytes key, bool copies)
 {
     size_t count = windows->columns.count, size = count * sizeof *group->carries;
-    *group = (struct group){windows, ctx, key, .totals = totals_none(ctx, &windows->columns),
-                            .carries = memset(leat_scratch(ctx, size), 0, size)};
+    *group = (struct group){windows,
+                            ctx,
+                            key,
+                            .totals = totals_none(ctx, &windows->columns),
+                            .carries = memset(leat_scratch(ctx, size), 0, size),
+                            .known = count};
     leat_bytes stored;
     leat_status status = leat_get(windows->store, windows_key(ctx, key, GROUP_TIME), &stored);
     group->first = status == LEAT_NOT_FOUND;
@@ -22,6 +26,7 @@ leat_status group_load(struct group *group, const struct windows *windows, leat_
     }
     status = windows_load(windows, ctx, &stored, group->totals);
     if (windows->kind == WINDOW_SLIDING) {
+        totals_set_known(&windows->columns, group->totals, count);
         (void)stored_take_time(&stored, &group->oldest);
         (void)stored_take_time(&stored, &group->next);
         (void)stored_take_time(&stored, &group->last_time);
@@ -75,9 +80,13 @@ leat_status group_result(const struct group *group, leat_bytes *result)
             return numbers_refuse_sum(&columns->column[i].numbers, ctx);
         }
     }
-    if ((columns->traits & IN_ENTRIES) != 0) { /* What is made of the entries is not stored. */
-        const struct entries entries = windows_entries(group->windows, ctx, group->key);
+    bool counts_values = (columns->traits & IN_ENTRIES) != 0;
+    if (counts_values || group->known < columns->count) { /* What is made here is not stored. */
         totals = memcpy(totals_none(ctx, columns), totals, columns->count * sizeof *totals);
+        totals_set_known(columns, totals, group->known);
+    }
+    if (counts_values) {
+        const struct entries entries = windows_entries(group->windows, ctx, group->key);
         leat_status status = entries_finish(&entries, totals, &(int64_t){GROUP_TIME}, 1);
         if (status != LEAT_OK) {
             return status;

@@ -20,6 +20,9 @@ struct group {
     bool first;     /* The store did not have it. */
     struct total *totals;
     int64_t *carries; /* One for each column. */
+    /* The columns that all its rows have. The totals of appended ones count the newer rows, and are
+     * shown when the others have left. */
+    size_t known;
     /* A sliding window numbers its records, and has those from `oldest` to before `next`. */
     int64_t oldest, next, last_time;
 };

@@ -13,14 +13,18 @@ static void append_rank(leat_context *ctx, struct total *text, const char *befor
     total_append(ctx, text, numbers_format(rank, room));
 }
 
-/* The ranking column shows the text of its total, so that is set to y. */
+/* The ranking column shows the text of its total, so that is set to y. The rank 0 is null. */
 static leat_bytes result_of(const struct columns *columns, leat_context *ctx, struct total *totals,
                             leat_bytes bounds, struct top_item item, int64_t rank)
 {
     totals[columns->ranking - columns->column].text = item.json;
     struct total value = {.text = totals_result(ctx, columns, totals, bounds)};
     value.text.size--; /* The member `rank` goes before the closing brace. */
-    append_rank(ctx, &value, ",\"rank\":", rank);
+    if (rank > 0) {
+        append_rank(ctx, &value, ",\"rank\":", rank);
+    } else {
+        total_append(ctx, &value, (leat_bytes){",\"rank\":null", strlen(",\"rank\":null")});
+    }
     total_append(ctx, &value, (leat_bytes){"}", 1});
     return value.text;
 }
@@ -31,6 +35,10 @@ leat_status ranks_forward(const struct columns *columns, const struct results *r
 {
     struct column *column = columns->ranking;
     const struct total *total = &totals[column - columns->column];
+    if (total->unknown) { /* The other columns still have their result. */
+        record.value = result_of(columns, ctx, totals, bounds, (struct top_item){{0}}, 0);
+        return results_forward(results, ctx, &record, 0, true);
+    }
     if (total->count > 0) {
         list_report_cut(ctx, column, total->count);
     }

@@ -150,6 +150,10 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
     if (status == LEAT_OK) {
         status = add_records(windows, ctx, arrivals, &joined, totals);
     }
+    if (status == LEAT_OK && windows->entries != NULL) {
+        const struct entries entries = windows_entries(windows, ctx, record.key);
+        status = entries_remove_unknown(&entries, totals);
+    }
     if (status == LEAT_OK) {
         status = windows_put(windows, ctx, key, joined.last, totals);
     }

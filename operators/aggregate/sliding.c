@@ -11,6 +11,12 @@ static leat_status set_timer(const struct group *group)
                           group->last_time + group->windows->size + 1, group->key);
 }
 
+/* Columns are only ever appended, so the oldest record has the fewest. */
+static leat_status note_oldest(struct group *group, leat_bytes stored)
+{
+    return windows_take_hash(group->windows, group->ctx, &stored, &group->known);
+}
+
 /* Takes out the records up to that time. A record is stored as its totals and its timestamp. */
 static leat_status evict(struct group *group, int64_t until)
 {
@@ -25,7 +31,7 @@ static leat_status evict(struct group *group, int64_t until)
             return status == LEAT_NOT_FOUND ? columns_refuse_loss(ctx) : status;
         }
         if (windows_time(stored) > until) {
-            break;
+            return note_oldest(group, stored);
         }
         status = windows_load(windows, ctx, &stored, row);
         if (status == LEAT_OK) {

@@ -10,7 +10,8 @@
 /** All zero if there was no value. functions.c says which parts each function stores. */
 struct total {
     decimal number;
-    bool set; /* There is a number. */
+    bool set;     /* There is a number. */
+    bool unknown; /* Its window has a record from before the column was appended. */
     uint64_t count;
     int64_t time;
     leat_bytes text; /* Empty if there is none. It is a view, or lies at the beginning of `own`. */

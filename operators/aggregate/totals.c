@@ -63,15 +63,31 @@ leat_status totals_read(leat_context *ctx, const struct columns *columns, const 
     return status;
 }
 
+/* A function may overwrite the whole total. */
+static inline leat_status add_column(leat_context *ctx, struct column *column, struct total *total,
+                                     const struct total *later)
+{
+    bool unknown = total->unknown | later->unknown;
+    leat_status status = column->function->add(&(struct call){ctx, column, total}, later);
+    total->unknown = unknown;
+    return status;
+}
+
 leat_status totals_add(leat_context *ctx, const struct columns *columns, struct total *totals,
                        const struct total *later)
 {
     leat_status status = LEAT_OK;
     for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
-        struct column *column = &columns->column[i];
-        status = column->function->add(&(struct call){ctx, column, &totals[i]}, &later[i]);
+        status = add_column(ctx, &columns->column[i], &totals[i], &later[i]);
     }
     return status;
+}
+
+void totals_set_known(const struct columns *columns, struct total *totals, size_t known)
+{
+    for (size_t i = 0; i < columns->count; i++) {
+        totals[i].unknown = i >= known;
+    }
 }
 
 /* ---- In the store ---- */
@@ -92,7 +108,7 @@ leat_bytes totals_store(leat_context *ctx, const struct columns *columns,
     }
     unsigned char *made = memcpy(leat_scratch(ctx, most), head.data, head.size);
     unsigned char *at = made + head.size;
-    for (size_t i = 0; i < columns->count; i++) {
+    for (size_t i = 0; i < columns->count && !totals[i].unknown; i++) {
         const struct total *total = &totals[i];
         unsigned parts = columns->column[i].parts;
         if ((parts & PART_NUMBER) != 0) {
@@ -142,28 +158,34 @@ static leat_status refuse_short(leat_context *ctx)
     return leat_fail(ctx, LEAT_ERR_FATAL, "a stored value ends too early");
 }
 
-leat_status totals_load(leat_context *ctx, const struct columns *columns, leat_bytes *stored,
-                        struct total *totals)
+leat_status totals_load(leat_context *ctx, const struct columns *columns, size_t count,
+                        leat_bytes *stored, struct total *totals)
 {
-    for (size_t i = 0; i < columns->count; i++) {
+    for (size_t i = 0; i < count; i++) {
         if (!load(columns->column[i].parts, stored, &totals[i])) {
             return refuse_short(ctx);
         }
     }
+    for (size_t i = count; i < columns->count; i++) {
+        totals[i] = (struct total){.unknown = columns->windowed};
+    }
     return LEAT_OK;
 }
 
-leat_status totals_add_stored(leat_context *ctx, const struct columns *columns,
+leat_status totals_add_stored(leat_context *ctx, const struct columns *columns, size_t count,
                               struct total *totals, leat_bytes stored)
 {
     leat_status status = LEAT_OK;
-    for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
+    for (size_t i = count; i < columns->count; i++) {
+        totals[i].unknown = columns->windowed;
+    }
+    for (size_t i = 0; status == LEAT_OK && i < count; i++) {
         struct total later = {0};
         struct column *column = &columns->column[i];
         if (!load(column->parts, &stored, &later)) {
             return refuse_short(ctx);
         }
-        status = column->function->add(&(struct call){ctx, column, &totals[i]}, &later);
+        status = add_column(ctx, column, &totals[i], &later);
     }
     return status;
 }
@@ -172,7 +194,8 @@ leat_status totals_add_stored(leat_context *ctx, const struct columns *columns,
 
 static char *write_value(leat_context *ctx, char *at, struct column *column, struct total *total)
 {
-    char *end = column->function->write(&(struct call){ctx, column, total}, at);
+    char *end =
+        total->unknown ? at : column->function->write(&(struct call){ctx, column, total}, at);
     return end == at ? mempcpy(at, "null", 4) : end;
 }
 

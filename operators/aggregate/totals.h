@@ -16,14 +16,28 @@ leat_status totals_read(leat_context *ctx, const struct columns *columns, const 
 leat_status totals_add(leat_context *ctx, const struct columns *columns, struct total *totals,
                        const struct total *later);
 
-/** `head`, then the layout of the store (docs/stored-formats.md); in scratch memory. */
+/** The number of columns before the unknown ones, which are always the last. */
+static inline size_t totals_known(const struct columns *columns, const struct total *totals)
+{
+    size_t count = columns->count;
+    while (count > 0 && totals[count - 1].unknown) {
+        count--;
+    }
+    return count;
+}
+/** Makes the columns from `known` on unknown, and the others known. */
+void totals_set_known(const struct columns *columns, struct total *totals, size_t known);
+
+/** `head`, then the known columns in the layout of the store (docs/stored-formats.md); in scratch
+ *  memory. */
 leat_bytes totals_store(leat_context *ctx, const struct columns *columns,
                         const struct total *totals, leat_bytes head);
-/** Reads that layout and moves on. The totals hold views of it, so they are for reading only. */
-leat_status totals_load(leat_context *ctx, const struct columns *columns, leat_bytes *stored,
-                        struct total *totals);
+/** Reads `count` columns of that layout and moves on. The others become unknown, or empty without
+ *  a window. The totals hold views of it, so they are for reading only. */
+leat_status totals_load(leat_context *ctx, const struct columns *columns, size_t count,
+                        leat_bytes *stored, struct total *totals);
 /** As totals_load and totals_add. */
-leat_status totals_add_stored(leat_context *ctx, const struct columns *columns,
+leat_status totals_add_stored(leat_context *ctx, const struct columns *columns, size_t count,
                               struct total *totals, leat_bytes stored);
 
 /** The value of a result: a JSON object of `bounds`, which is empty or members that end with a

@@ -40,72 +40,68 @@ static void read_parameters(leat_context *ctx, struct windows *windows)
     windows->update = parameters_update(ctx);
 }
 
-/* FNV-1a, with the NUL. */
-static uint32_t add_hash(uint32_t hash, const char *text)
-{
-    do {
-        hash = (hash ^ (unsigned char)*text) * UINT32_C(16777619);
-    } while (*text++ != 0);
-    return hash;
-}
-
 /* A part that a column lacks adds nothing, so the columns of a release keep their hash. */
 static uint32_t add_column_hash(uint32_t hash, const struct column *column)
 {
-    hash = add_hash(hash, column->function->name);
-    hash = add_hash(hash, column->argument.text);
-    hash = add_hash(hash, column->name);
+    hash = stored_hash(hash, column->function->name);
+    hash = stored_hash(hash, column->argument.text);
+    hash = stored_hash(hash, column->name);
     if (column->function->parse != NULL) {
         char constant[32];
         (void)snprintf(constant, sizeof constant, "%" PRId64, column->constant);
-        hash = add_hash(hash, constant);
-        hash = add_hash(hash, column->shown.text == NULL ? "" : column->shown.text);
+        hash = stored_hash(hash, constant);
+        hash = stored_hash(hash, column->shown.text == NULL ? "" : column->shown.text);
     }
     if (column->filter.text != NULL) {
-        hash = add_hash(add_hash(hash, "FILTER"), column->filter.text);
+        hash = stored_hash(stored_hash(hash, "FILTER"), column->filter.text);
     }
     return hash;
 }
 
 /* Covers all that says what a stored value means. `grace`, `fill`, `emit`, `list_limit`,
- * `window_key` and `having` do not. */
-static uint32_t hash_of(leat_context *ctx, const struct windows *windows)
+ * `window_key`, `ttl` and `having` do not. */
+static uint32_t hash_of(leat_context *ctx, const struct windows *windows, size_t column_count)
 {
     char text[128];
     (void)snprintf(text, sizeof text, "%d %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64,
                    (int)windows->kind, leat_param_int(ctx, "size"), windows->advance,
                    windows->offset, windows->gap);
-    uint32_t hash = add_hash(UINT32_C(2166136261), text);
-    for (size_t i = 0; i < windows->columns.shown; i++) {
+    uint32_t hash = stored_hash(STORED_HASH_START, text);
+    for (size_t i = 0; i < column_count; i++) {
         hash = add_column_hash(hash, &windows->columns.column[i]);
     }
     int places = windows->columns.column[0].numbers.places;
     if (places != NUMBERS_DEFAULT_PLACES) { /* Stores from before the parameter have the default. */
         (void)snprintf(text, sizeof text, "places %d", places);
-        hash = add_hash(hash, text);
+        hash = stored_hash(hash, text);
     }
     if (parameters_have_zone(ctx)) {
-        hash = add_hash(hash, leat_param_string(ctx, "time_zone"));
+        hash = stored_hash(hash, leat_param_string(ctx, "time_zone"));
     }
     if (windows->columns.table) {
-        hash = add_hash(hash, windows->columns.as_text ? "table as text" : "table");
+        hash = stored_hash(hash, windows->columns.as_text ? "table as text" : "table");
     }
     return hash;
 }
 
-/* Takes the hash from the begin of a stored value, behind the last time of a session. */
-static leat_status take_hash(const struct windows *windows, leat_context *ctx, leat_bytes *value)
+leat_status windows_take_hash(const struct windows *windows, leat_context *ctx, leat_bytes *value,
+                              size_t *count)
 {
+    const struct columns *columns = &windows->columns;
     uint64_t hash = 0, last = 0;
+    *count = 0;
     if ((windows->kind != WINDOW_SESSION || stored_take(value, &last, TIME_SIZE)) &&
-        stored_take(value, &hash, HASH_SIZE) && hash == windows->hash) {
+        stored_take(value, &hash, HASH_SIZE)) {
+        *count = hash == windows->hash ? columns->count : columns_of_hash(columns, (uint32_t)hash);
+    }
+    if (*count > 0) {
         return LEAT_OK;
     }
     return leat_fail(ctx, LEAT_ERR_FATAL,
                      "its parameters changed; give the node a new name or restore them");
 }
 
-/* All values have the same hash, so one is enough: a change is found before anything is written.
+/* One value is enough to find a change in state that has no signature, before anything is written.
  * With `size` only a value of that size has a hash. LEAT_NOT_FOUND: the store is empty. */
 static leat_status open_store(const struct windows *windows, leat_context *ctx, const char *name,
                               size_t size, leat_store **store)
@@ -120,7 +116,7 @@ static leat_status open_store(const struct windows *windows, leat_context *ctx, 
         status = leat_next(cursor, &key, &value);
     }
     if (status == LEAT_OK && (size == 0 || value.size == size)) {
-        status = take_hash(windows, ctx, &value);
+        status = windows_take_hash(windows, ctx, &value, &(size_t){0});
     }
     leat_cursor_close(cursor);
     return status;
@@ -161,7 +157,9 @@ leat_status windows_plan(leat_context *ctx, struct windows *windows)
     if (windows->one == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
-    windows->hash = hash_of(ctx, windows);
+    for (size_t i = 0; i < windows->columns.shown; i++) {
+        windows->hash = windows->columns.hashes[i] = hash_of(ctx, windows, i + 1);
+    }
     return open_zone(ctx, windows);
 }
 
@@ -169,6 +167,9 @@ static leat_status open_with(leat_context *ctx, const char *store, struct window
 {
     leat_status status = windows_plan(ctx, windows);
     if (status == LEAT_OK) {
+        const struct columns *columns = &windows->columns;
+        leat_declare_state(ctx, windows->hash, columns->hashes,
+                           columns->table ? 0 : (uint32_t)columns->shown - 1);
         status = open_store(windows, ctx, store, 0, &windows->store);
     }
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
@@ -289,9 +290,11 @@ leat_bytes windows_value(const struct windows *windows, leat_context *ctx, int64
     if (skip == 0) {
         stored_put(head, (uint64_t)last, TIME_SIZE);
     }
-    stored_put(head + TIME_SIZE, windows->hash, HASH_SIZE);
-    return totals_store(ctx, &windows->columns, totals,
-                        (leat_bytes){head + skip, sizeof head - skip});
+    const struct columns *columns = &windows->columns;
+    size_t known = totals_known(columns, totals);
+    stored_put(head + TIME_SIZE,
+               known == columns->count ? windows->hash : columns->hashes[known - 1], HASH_SIZE);
+    return totals_store(ctx, columns, totals, (leat_bytes){head + skip, sizeof head - skip});
 }
 
 leat_status windows_put(const struct windows *windows, leat_context *ctx, leat_bytes stored_key,
@@ -303,15 +306,18 @@ leat_status windows_put(const struct windows *windows, leat_context *ctx, leat_b
 leat_status windows_add(const struct windows *windows, leat_context *ctx, leat_bytes value,
                         struct total *totals)
 {
-    leat_status status = take_hash(windows, ctx, &value);
-    return status == LEAT_OK ? totals_add_stored(ctx, &windows->columns, totals, value) : status;
+    size_t count = 0;
+    leat_status status = windows_take_hash(windows, ctx, &value, &count);
+    return status == LEAT_OK ? totals_add_stored(ctx, &windows->columns, count, totals, value)
+                             : status;
 }
 
 leat_status windows_load(const struct windows *windows, leat_context *ctx, leat_bytes *value,
                          struct total *totals)
 {
-    leat_status status = take_hash(windows, ctx, value);
-    return status == LEAT_OK ? totals_load(ctx, &windows->columns, value, totals) : status;
+    size_t count = 0;
+    leat_status status = windows_take_hash(windows, ctx, value, &count);
+    return status == LEAT_OK ? totals_load(ctx, &windows->columns, count, value, totals) : status;
 }
 
 leat_status windows_add_record(const struct windows *windows, leat_context *ctx,

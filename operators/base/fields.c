@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "fields.h"
 
+#include <string.h>
+
 struct hint {
     char text[LEAT_SIMILAR_SIZE + 40];
 };
@@ -57,4 +59,12 @@ leat_status fields_require(leat_context *ctx, leat_bytes value, leat_json_field 
     }
     return leat_fail(ctx, LEAT_ERR_RECORD, "the JSON object has no field \"%s\"%s", missing,
                      hint_of("", &similar).text);
+}
+
+const char *fields_without_root(const char *path)
+{
+    if (strncmp(path, "value.", strlen("value.")) == 0) {
+        return path + strlen("value.");
+    }
+    return strncmp(path, "$.", 2) == 0 ? path + 2 : path;
 }

@@ -20,4 +20,7 @@ void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes tex
 leat_status fields_require(leat_context *ctx, leat_bytes value, leat_json_field *fields,
                            struct field_watch *watches, size_t count);
 
+/** The path of a field without "value." or "$." in front, to compare it with another. */
+const char *fields_without_root(const char *path);
+
 #endif

@@ -5,6 +5,26 @@
 
 enum { NULL_SIZE = -1 /* as 32 bits: ffffffff */ };
 
+uint32_t stored_hash(uint32_t hash, const char *text)
+{
+    do {
+        hash = (hash ^ (unsigned char)*text) * UINT32_C(16777619);
+    } while (*text++ != 0);
+    return hash;
+}
+
+leat_status stored_find_any(leat_store *store)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes key, value;
+    leat_status status = leat_scan(store, (leat_bytes){0}, (leat_bytes){0}, 0, &cursor);
+    if (status == LEAT_OK) {
+        status = leat_next(cursor, &key, &value);
+    }
+    leat_cursor_close(cursor);
+    return status;
+}
+
 /* ---- Keys ---- */
 
 leat_status stored_check_key(leat_context *ctx, leat_bytes key, const char *need)

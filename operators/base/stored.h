@@ -52,6 +52,13 @@ enum { STORED_KEY_LIMIT = 64 * 1024 }; /* bytes that a store takes as a key */
 /** LEAT_ERR_RECORD if there is no key, or one that no store takes. `need` says why. */
 leat_status stored_check_key(leat_context *ctx, leat_bytes key, const char *need);
 
+/** The first argument of stored_hash for the first text. */
+#define STORED_HASH_START UINT32_C(2166136261)
+/** Adds a text with its NUL to a hash of parameters (FNV-1a). Stores and signatures hold these. */
+uint32_t stored_hash(uint32_t hash, const char *text);
+/** LEAT_OK if the store has a key, else LEAT_NOT_FOUND or an error. */
+leat_status stored_find_any(leat_store *store);
+
 /** A key in the making, in scratch memory: it lives until the callback returns. */
 struct stored_key {
     unsigned char *data;

@@ -17,8 +17,56 @@ struct distinct {
     leat_json_field field; /* name "" = the record key */
     int64_t ttl;           /* 0 = for ever */
     struct field_watch watch;
-    leat_store *seen, *recent;
+    leat_store *seen, *recent, *settings;
+    bool note_ttl; /* The store `settings` does not have this ttl yet. */
 };
+
+static const leat_bytes ttl_key = {"ttl", 3};
+
+/* The ttl with which the ids were stored, or -1 for another one than now. An older release has
+ * noted none, and neither has a node that never had one. */
+static leat_status find_stored_ttl(const struct distinct *distinct, int64_t *ttl, bool *noted)
+{
+    leat_bytes value;
+    leat_status status = leat_get(distinct->settings, ttl_key, &value);
+    *noted = status == LEAT_OK && stored_take_time(&value, ttl);
+    if (status != LEAT_NOT_FOUND) {
+        return status;
+    }
+    status = stored_find_any(distinct->ttl > 0 ? distinct->seen : distinct->recent);
+    *ttl = status == LEAT_OK ? -1 : distinct->ttl;
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+static leat_status check_ttl(struct distinct *distinct, leat_context *ctx)
+{
+    int64_t before = 0;
+    bool noted = false;
+    leat_status status = leat_store_open(ctx, "settings", &distinct->settings);
+    if (status == LEAT_OK) {
+        status = find_stored_ttl(distinct, &before, &noted);
+    }
+    if (status == LEAT_OK && before != distinct->ttl) {
+        leat_warn_once(ctx, "ttl",
+                       "`ttl` was changed, so what the node has seen is forgotten, and a duplicate "
+                       "of an earlier record may pass once more");
+    }
+    distinct->note_ttl = before != distinct->ttl || (!noted && distinct->ttl > 0);
+    return status;
+}
+
+/* Forwards a record that is the first of its id. */
+static leat_status pass(struct distinct *distinct, leat_context *ctx, const leat_record *record)
+{
+    leat_status status = leat_forward(ctx, 0, record);
+    if (status != LEAT_OK || !distinct->note_ttl) {
+        return status;
+    }
+    unsigned char value[TIME_SIZE];
+    stored_put(value, (uint64_t)distinct->ttl, TIME_SIZE);
+    distinct->note_ttl = false; /* If the record is undone, the next start notes it. */
+    return leat_put(distinct->settings, ttl_key, (leat_bytes){value, sizeof value});
+}
 
 static leat_status distinct_init(leat_context *ctx, void **self)
 {
@@ -35,9 +83,13 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     distinct->field = (leat_json_field){.name = field};
     distinct->ttl = leat_param_int(ctx, "ttl");
     leat_declare_keys(ctx, distinct->ttl);
+    leat_declare_state(ctx, 1, NULL, 0); /* Another `field` may well hold the same ids. */
     leat_status status = leat_store_open(ctx, "seen", &distinct->seen);
     if (status == LEAT_OK) {
         status = leat_store_open(ctx, "recent", &distinct->recent);
+    }
+    if (status == LEAT_OK) {
+        status = check_ttl(distinct, ctx);
     }
     if (status != LEAT_OK) {
         free(distinct);
@@ -108,7 +160,7 @@ static leat_status find_recent(const struct distinct *distinct, uint64_t bucket,
     return LEAT_OK;
 }
 
-static leat_status pass_recent(const struct distinct *distinct, leat_context *ctx,
+static leat_status pass_recent(struct distinct *distinct, leat_context *ctx,
                                const leat_record *record, leat_bytes identity)
 {
     if (record->timestamp_ms < 0) {
@@ -130,7 +182,7 @@ static leat_status pass_recent(const struct distinct *distinct, leat_context *ct
     if (status == LEAT_OK) {
         status = set_timer(distinct, ctx, bucket);
     }
-    return status == LEAT_OK ? leat_forward(ctx, 0, record) : status;
+    return status == LEAT_OK ? pass(distinct, ctx, record) : status;
 }
 
 /* Removes a bucket that is over, in steps, so that a large one is no long callback. */
@@ -175,7 +227,7 @@ static leat_status distinct_process(void *self, leat_context *ctx, const leat_re
         return status;
     }
     status = leat_put(distinct->seen, identity, (leat_bytes){"", 0});
-    return status == LEAT_OK ? leat_forward(ctx, 0, record) : status;
+    return status == LEAT_OK ? pass(distinct, ctx, record) : status;
 }
 
 static const leat_param params[] = {
@@ -189,6 +241,7 @@ static const leat_param params[] = {
 static const leat_store_spec stores[] = {
     {"seen", "without ttl: the key or field -> empty, for every one seen", 0},
     {"recent", "with ttl: a time and the key or field -> when it was passed", 0},
+    {"settings", "\"ttl\" -> the ttl of the last record that was passed, if it ever had one", 0},
     {0},
 };
 

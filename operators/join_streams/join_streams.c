@@ -60,6 +60,7 @@ static leat_status streams_init(leat_context *ctx, void **self)
     }
     join->grace = joined_duration(ctx, "grace");
     leat_declare_keys(ctx, 0);
+    leat_declare_state(ctx, 1, NULL, 0); /* It stores records as they came. */
     join->sides[JOINED_LEFT] =
         (struct side){.back = before, .ahead = after, .reported = strcmp(type, "inner") != 0};
     join->sides[JOINED_RIGHT] =

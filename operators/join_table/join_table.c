@@ -8,6 +8,7 @@
 
 enum { OUT, LATE };
 enum { WAIT_TIMER = 0 };
+enum { SIGNATURE_ROWS = 1, SIGNATURE_VERSIONS = 2 }; /* Rows can go on as versions of time 0. */
 
 struct join_table {
     leat_store *table, *waiting;
@@ -79,6 +80,8 @@ static leat_status table_init(leat_context *ctx, void **self)
     join->history = joined_duration(ctx, "history");
     join->inner = strcmp(leat_param_string(ctx, "type"), "inner") == 0;
     leat_declare_keys(ctx, 0);
+    leat_declare_state(ctx, join->history > 0 ? SIGNATURE_VERSIONS : SIGNATURE_ROWS,
+                       &(uint32_t){SIGNATURE_ROWS}, join->history > 0 ? 1 : 0);
     declare_ports(join, ctx);
     leat_status status = leat_store_open(ctx, "table", &join->table);
     if (status == LEAT_OK) {

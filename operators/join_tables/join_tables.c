@@ -43,6 +43,8 @@ static leat_status tables_init(leat_context *ctx, void **self)
     }
     join->key = key;
     leat_declare_keys(ctx, 0);
+    /* The store by_key is an index of this field. */
+    leat_declare_state(ctx, stored_hash(STORED_HASH_START, fields_without_root(key)), NULL, 0);
     join->needed[JOINED_LEFT] = !outer;
     join->needed[JOINED_RIGHT] = strcmp(type, "inner") == 0;
     leat_status status = leat_store_open(ctx, "left", &join->tables[JOINED_LEFT]);

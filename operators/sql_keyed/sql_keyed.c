@@ -73,6 +73,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     leat_declare_keys(ctx, 0);
+    leat_declare_state(ctx, 1, NULL, 0); /* Only the user knows what a state's text means. */
     leat_status status = database_open(&keyed->database, ctx, true);
     if (status == LEAT_OK) {
         status = prepare_all(keyed, ctx);
