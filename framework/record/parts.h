@@ -30,6 +30,15 @@ enum {
     LEAT_PARTS_DROPS_ROWS = 16
 };
 
+/** The ids of the timers of a `ttl` (operators/base/expiry.h), above all others of their node. They
+ *  release nothing, so `--close-windows` does not wait for them where other timers do. */
+enum { LEAT_PARTS_TIMER_EXPIRE = 0x7fff7e00, LEAT_PARTS_TIMER_ADOPT };
+
+static inline bool leat_parts_is_expiry(const leat_timer *timer)
+{
+    return timer->id == LEAT_PARTS_TIMER_EXPIRE || timer->id == LEAT_PARTS_TIMER_ADOPT;
+}
+
 struct leat_parts {
     void (*declare)(leat_context *, uint32_t flags, int64_t order_ms);
     void (*advise)(leat_context *, const char *text);

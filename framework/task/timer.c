@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/timer.h"
 
+#include "record/parts.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -359,6 +361,29 @@ void task_note_fired(struct task *task)
 
 /* ---- Closing ---- */
 
+/* Moves `*time_ms` on to the first timer of the instance that is not one of a `ttl`. Those come last
+   among the timers of their time, so one search passes them all. */
+static enum status skip_expiry(struct instance *instance, int64_t *time_ms, struct error *error)
+{
+    enum status status = STATUS_OK;
+    for (bool found = false; status == STATUS_OK && !found && *time_ms != INT64_MAX;) {
+        struct store_cursor *cursor = NULL;
+        struct bytes key;
+        leat_timer timer;
+        status = timer_from(instance, LEAT_STREAM_TIME, *time_ms, &cursor, &key, error);
+        if (status == STATUS_OK) {
+            (void)timer_parse(instance->task, key, &timer);
+            int order =
+                strcmp((const char *)key.data + TIMER_HEAD_SIZE, instance->graph_node->name);
+            found = order == 0 && !leat_parts_is_expiry(&timer);
+            *time_ms = timer.time_ms + (!found && order >= 0 && timer.time_ms != INT64_MAX);
+        }
+        store_cursor_close(cursor);
+    }
+    *time_ms = status == STATUS_NOT_FOUND ? INT64_MAX : *time_ms;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 int64_t task_next_result(struct instance *instance)
 {
     struct error error;
@@ -368,9 +393,12 @@ int64_t task_next_result(struct instance *instance)
     if (timer_seek(instance, LEAT_STREAM_TIME, INT64_MAX, NULL, &error) != STATUS_OK) {
         return INT64_MIN;
     }
-    return smaller(
-        task_next_release(instance),
-        due_time(instance, LEAT_STREAM_TIME, instance->next_timer[LEAT_STREAM_TIME].time_ms));
+    int64_t time_ms = instance->next_timer[LEAT_STREAM_TIME].time_ms;
+    if (instance->graph_node->time_use.lookups != 0 &&
+        skip_expiry(instance, &time_ms, &error) != STATUS_OK) {
+        return INT64_MIN;
+    }
+    return smaller(task_next_release(instance), due_time(instance, LEAT_STREAM_TIME, time_ms));
 }
 
 static bool is_closed_above(struct task *task, uint32_t node)
@@ -426,7 +454,7 @@ enum status task_count_timers(struct task *task, int64_t *counts, struct error *
     while (status == STATUS_OK && (status = store_next(cursor, &key, &value, error)) == STATUS_OK) {
         leat_timer timer;
         const struct instance *owner = timer_parse(task, key, &timer);
-        if (owner != NULL) {
+        if (owner != NULL && !leat_parts_is_expiry(&timer)) {
             counts[owner->node] += 1;
         }
     }

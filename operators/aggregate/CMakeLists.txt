@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # What aggregate shares with its halves before a repartition: part_rows for a table, and part_combine for a stream.
 add_library(operators_aggregate STATIC arguments.c arrivals.c columns.c declarations.c deviation.c entries.c equality.c
-    fill.c functions.c groups.c lists.c numbers.c panes.c parameters.c percentile.c ranks.c results.c sessions.c
-    sliding.c sorted.c syntax.c tables.c top.c totals.c values.c windows.c)
+    fill.c functions.c groups.c lists.c numbers.c panes.c parameters.c percentile.c ranks.c reader.c results.c
+    sessions.c sliding.c sorted.c syntax.c tables.c top.c totals.c ttl.c values.c windows.c)
 set_target_properties(operators_aggregate PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_aggregate PUBLIC operators_sql PRIVATE leat_flags)
 

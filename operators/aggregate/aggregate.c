@@ -6,8 +6,10 @@
  */
 #include "base/stored.h"
 #include "declarations.h"
+#include "reader.h"
 #include "sliding.h"
 #include "tables.h"
+#include "ttl.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +22,7 @@ struct aggregate {
     struct numbers numbers; /* of the running sum */
     leat_store *state;      /* NULL = by windows */
     struct windows windows;
+    struct expiry expiry;
 };
 
 /* All of `text` as a decimal integer; false if it is none or does not fit. */
@@ -84,10 +87,21 @@ static leat_status warn_of_other_form(leat_context *ctx, bool running)
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
+static leat_status aggregate_read(void *self, leat_context *ctx, leat_bytes from, leat_bytes to)
+{
+    const struct aggregate *aggregate = self;
+    return aggregate->state != NULL
+               ? expiry_read(&aggregate->expiry, ctx, from, to)
+               : reader_forward(&aggregate->windows, &aggregate->expiry, ctx, from, to);
+}
+
 static leat_status aggregate_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
-    leat_declare_keys(ctx, 0);
+    int64_t ttl = leat_param_int(ctx, "ttl");
+    /* A key lives for up to an eighth longer, since its time is rounded up. */
+    leat_declare_keys(ctx, ttl > TIME_LIMIT_MS ? 0 : ttl + ttl / 8);
+    leat_declare_reader(ctx, aggregate_read);
     struct aggregate *aggregate = calloc(1, sizeof *aggregate);
     if (aggregate == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
@@ -103,6 +117,10 @@ static leat_status aggregate_init(leat_context *ctx, void **self)
     }
     if (status == LEAT_OK) {
         status = warn_of_other_form(ctx, running);
+    }
+    if (status == LEAT_OK) {
+        status = expiry_open(&aggregate->expiry, ctx,
+                             running ? aggregate->state : aggregate->windows.store);
     }
     if (status == LEAT_OK) {
         status = results_open(ctx, &aggregate->windows.results);
@@ -194,6 +212,9 @@ static leat_status aggregate_process(void *self, leat_context *ctx, const leat_r
     uint32_t hash = aggregate->sum ? 1 : aggregate->windows.hash;
     leat_status status = arrivals_open(&arrivals, ctx, record, aggregate->regrouped, hash,
                                        &aggregate->windows.columns);
+    if (status == LEAT_OK && aggregate->expiry.active) {
+        status = ttl_process(&aggregate->expiry, &aggregate->windows, ctx, record);
+    }
     if (status != LEAT_OK) {
         return status;
     }
@@ -215,6 +236,9 @@ static leat_status aggregate_process(void *self, leat_context *ctx, const leat_r
 static leat_status aggregate_timer(void *self, leat_context *ctx, const leat_timer *timer)
 {
     const struct aggregate *aggregate = self;
+    if (timer->id >= TTL_TIMER_TOMBSTONE) {
+        return ttl_timer(&aggregate->expiry, &aggregate->windows, ctx, timer);
+    }
     if (aggregate->state != NULL) {
         return LEAT_OK; /* one that is left from windows which the node had before */
     }
@@ -234,6 +258,7 @@ static const leat_store_spec stores[] = {
     {"windows", "the record key and a time -> what the columns have so far", 0},
     {"entries", "counted values, the last windows for `fill`, and the results that failed `having`",
      0},
+    EXPIRY_STORES,
     {0},
 };
 

@@ -11,8 +11,8 @@ static uint32_t input_flags(leat_context *ctx, const struct columns *columns)
     if (leat_param_bool(ctx, "table")) {
         return LEAT_PORT_TABLE;
     }
-    bool needs_order =
-        (columns->traits & NEEDS_ORDER) != 0 || parameters_window(ctx) == WINDOW_SLIDING;
+    bool needs_order = leat_param_int(ctx, "ttl") > 0 || (columns->traits & NEEDS_ORDER) != 0 ||
+                       parameters_window(ctx) == WINDOW_SLIDING;
     /* With "table": false, the file says that each update is meant to count. */
     bool adds_up = (columns->count == 0 || (columns->traits & ADDS_UP) != 0) &&
                    !leat_param_given(ctx, "table");
@@ -39,8 +39,9 @@ void declarations_make(leat_context *ctx, const struct columns *columns)
     bool extends_key = window_key || (kind == WINDOW_NONE && columns->ranking != NULL);
     int64_t grace = leat_param_int(ctx, "grace"), gap = leat_param_int(ctx, "gap");
     int64_t delay = gap > INT64_MAX - grace ? INT64_MAX : grace + gap;
+    bool timed = kind != WINDOW_NONE || leat_param_int(ctx, "ttl") > 0;
     leat_time_use timers = closes ? LEAT_TIME_RELEASES : LEAT_TIME_EXPIRES;
-    leat_declare_time(ctx, kind == WINDOW_NONE ? LEAT_TIME_UNUSED : timers, 0);
+    leat_declare_time(ctx, timed ? timers : LEAT_TIME_UNUSED, 0);
     /* The `grace` of a sliding window is that of its sorter. */
     int64_t takes = slides ? -1 : grace;
     leat_declare_input(ctx, 0, input_flags(ctx, columns), kind == WINDOW_NONE ? INT64_MAX : takes);

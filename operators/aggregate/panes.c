@@ -34,13 +34,19 @@ static int64_t plus(const struct windows *windows, int64_t bound, int64_t length
                : bound + length;
 }
 
-/* Where the pane begins that a time lies in; with an offset it may be before 1970. */
-static int64_t pane_start(const struct windows *windows, int64_t time)
+/* Where the pane begins that a local time lies in; with an offset it may be before 1970. */
+static inline int64_t local_start(const struct windows *windows, int64_t time)
 {
     int64_t advance = windows->advance, start = time - windows->offset;
     start = windows->months ? months_start(calendar_divide(months_of(start), advance) * advance)
                             : calendar_divide(start, advance) * advance;
-    start += windows->offset;
+    return start + windows->offset;
+}
+
+/* The same for a timestamp. */
+static int64_t pane_start(const struct windows *windows, int64_t time)
+{
+    int64_t advance = windows->advance, start = local_start(windows, time);
     if (windows->zone == NULL) {
         return start;
     }
@@ -411,4 +417,102 @@ leat_status pane_timer(const struct windows *windows, leat_context *ctx, const l
     return timer->id == TIMER_NEXT
                ? go_on(windows, ctx, key, end, now)
                : close_window(windows, ctx, key, end, windows->fill.length_ms > 0);
+}
+
+/* ---- Reading ---- */
+
+/* All panes of a key, and the window that moves over them: it has those from `first` to before `end`.
+ * Each pane before `split` holds the total from itself up to there, and `rest` has the others. So a
+ * pane is added twice, however many windows overlap. */
+struct reading {
+    size_t count, first, split, end;
+    int64_t *times;
+    struct total **panes, *rest;
+};
+
+static void *grown(leat_context *ctx, const void *items, size_t size)
+{
+    void *larger = leat_scratch(ctx, 2 * size + sizeof(int64_t));
+    return size == 0 ? larger : memcpy(larger, items, size);
+}
+
+static leat_status load_all(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                            struct reading *reading)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes found, value;
+    leat_status status = leat_scan(windows->store, windows_key(ctx, key, 0),
+                                   windows_key(ctx, key, INT64_MAX), 0, &cursor);
+    while (status == LEAT_OK && (status = leat_next(cursor, &found, &value)) == LEAT_OK) {
+        size_t i = reading->count++;
+        if ((i & (i - 1)) == 0) {
+            reading->times = grown(ctx, reading->times, i * sizeof *reading->times);
+            reading->panes = (struct total **)grown(ctx, (const void *)reading->panes,
+                                                    i * sizeof(struct total *));
+        }
+        reading->times[i] = windows_time(found);
+        reading->panes[i] = totals_none(ctx, &windows->columns);
+        status = windows_add(windows, ctx, value, reading->panes[i]);
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+/* Adds up the panes from `first` on that begin before `end`. There is at least one. */
+static leat_status add_window(const struct columns *columns, leat_context *ctx,
+                              struct reading *reading, int64_t end, struct total *totals)
+{
+    size_t added = reading->end;
+    leat_status status = LEAT_OK;
+    reading->end = added > reading->first ? added : reading->first + 1;
+    while (reading->end < reading->count && reading->times[reading->end] < end) {
+        reading->end++;
+    }
+    if (reading->first >= reading->split) {
+        added = reading->split = reading->end;
+        reading->rest = totals_none(ctx, columns);
+        status = add_up_to(columns, ctx, reading->panes + reading->first,
+                           reading->end - reading->first - 1);
+    }
+    for (; status == LEAT_OK && added < reading->end; added++) {
+        status = totals_add(ctx, columns, reading->rest, reading->panes[added]);
+    }
+    if (status == LEAT_OK) {
+        status = totals_add(ctx, columns, totals, reading->panes[reading->first]);
+    }
+    return status == LEAT_OK ? totals_add(ctx, columns, totals, reading->rest) : status;
+}
+
+static leat_status read_window(const struct windows *windows, leat_context *ctx, leat_record row,
+                               struct reading *reading, int64_t start)
+{
+    int64_t end = plus(windows, start, windows->size);
+    int64_t from = instant(windows, start), to = instant(windows, end);
+    if (to + windows->grace <= leat_stream_time(ctx) || from == to) {
+        return LEAT_OK;
+    }
+    struct total *totals = totals_none(ctx, &windows->columns);
+    leat_status status = add_window(&windows->columns, ctx, reading, end, totals);
+    if (status == LEAT_OK && windows->entries != NULL) {
+        const struct entries entries = windows_entries(windows, ctx, row.key);
+        status = entries_finish(&entries, totals, reading->times + reading->first,
+                                reading->end - reading->first);
+    }
+    return status == LEAT_OK ? windows_forward(windows, ctx, row, from, to, totals, true) : status;
+}
+
+leat_status pane_read(const struct windows *windows, leat_context *ctx, leat_record row)
+{
+    struct reading reading = {0};
+    leat_status status = load_all(windows, ctx, row.key, &reading);
+    int64_t start = INT64_MIN;
+    for (; status == LEAT_OK && reading.first < reading.count; reading.first++) {
+        int64_t pane = local_start(windows, reading.times[reading.first]);
+        int64_t earliest = plus(windows, pane, windows->advance - windows->size);
+        for (start = start > earliest ? start : earliest; status == LEAT_OK && start <= pane;
+             start = plus(windows, start, windows->advance)) {
+            status = read_window(windows, ctx, row, &reading, start);
+        }
+    }
+    return status;
 }

@@ -29,6 +29,9 @@ const leat_param aggregate_parameters[] = {
      "for how long after a window with records the empty ones give a result"},
     {"emit", LEAT_PARAM_ENUM, "close",
      "close|update: one result a window when it closes, or one a record with the result so far"},
+    {"ttl", LEAT_PARAM_DURATION, "0ms",
+     "without a window: how long a key is kept after its last record, in event time; 0ms = for "
+     "ever"},
     {"places", LEAT_PARAM_INT, "9",
      "digits behind the point to which numbers are rounded, 0 to 18"},
     {"list_limit", LEAT_PARAM_INT, "1000", "how many items a list or set keeps at most"},
@@ -114,6 +117,14 @@ static const char *mistake_of_mode(leat_context *ctx, enum window_kind kind)
     if (kind != WINDOW_NONE && leat_param_bool(ctx, "table")) {
         return "a window does not work with \"table\": true, since a row counts for as long as it "
                "exists; remove one of them";
+    }
+    if (leat_param_int(ctx, "ttl") > 0 && kind != WINDOW_NONE) {
+        return "`ttl` does not work with a window, whose state ends when it closes; remove one of "
+               "them";
+    }
+    if (leat_param_int(ctx, "ttl") > 0 && leat_param_bool(ctx, "table")) {
+        return "`ttl` does not work with \"table\": true, since a row counts for as long as it "
+               "exists; remove `ttl`, and delete rows with tombstones";
     }
     if ((kind != WINDOW_NONE || leat_param_count(ctx, "columns") > 0) &&
         strcmp(leat_param_string(ctx, "function"), "sum") == 0) {

@@ -55,6 +55,13 @@ leat_status ranks_forward(const struct columns *columns, const struct results *r
     return status;
 }
 
+static leat_bytes key_of_rank(leat_context *ctx, leat_bytes key, int64_t rank)
+{
+    struct total row = {.text = key};
+    append_rank(ctx, &row, "#", rank);
+    return row.text;
+}
+
 leat_status ranks_update(const struct columns *columns, leat_context *ctx, leat_record record,
                          struct total *totals, leat_bytes before)
 {
@@ -63,12 +70,30 @@ leat_status ranks_update(const struct columns *columns, leat_context *ctx, leat_
     for (int64_t rank = 1; status == LEAT_OK && items.size > 0; rank++) {
         struct top_item item = top_take(&items), old = top_take(&before);
         if (old.stored.data == NULL || equality_compare(old.json, item.json) != 0) {
-            struct total row = {.text = key};
-            append_rank(ctx, &row, "#", rank);
-            record.key = row.text;
+            record.key = key_of_rank(ctx, key, rank);
             record.value = result_of(columns, ctx, totals, (leat_bytes){"", 0}, item, rank);
             status = leat_forward(ctx, 0, &record);
         }
+    }
+    return status;
+}
+
+uint32_t ranks_count(const struct total *totals)
+{
+    uint32_t count = 0;
+    for (leat_bytes items = totals->text; items.size > 0; count++) {
+        (void)top_take(&items);
+    }
+    return count;
+}
+
+leat_status ranks_withdraw(leat_context *ctx, leat_record tombstone, uint32_t count)
+{
+    leat_status status = LEAT_OK;
+    leat_bytes key = tombstone.key;
+    for (uint32_t rank = 1; status == LEAT_OK && rank <= count; rank++) {
+        tombstone.key = key_of_rank(ctx, key, rank);
+        status = leat_forward(ctx, 0, &tombstone);
     }
     return status;
 }

@@ -13,5 +13,9 @@ leat_status ranks_forward(const struct columns *columns, const struct results *r
 /** Without a window: forwards the ranks that differ from the items `before`, as KEY#RANK. */
 leat_status ranks_update(const struct columns *columns, leat_context *ctx, leat_record record,
                          struct total *totals, leat_bytes before);
+/** Without a window: how many ranks a key has. */
+uint32_t ranks_count(const struct total *totals);
+/** Forwards the tombstone for each of them. */
+leat_status ranks_withdraw(leat_context *ctx, leat_record tombstone, uint32_t count);
 
 #endif

@@ -150,3 +150,14 @@ leat_status results_forget(const struct results *results, leat_context *ctx, lea
                ? LEAT_OK
                : leat_remove(results->entries, failed_key(ctx, key, start));
 }
+
+leat_status results_expire(const struct results *results, leat_context *ctx, leat_bytes key,
+                           bool *passed)
+{
+    bool failed = false;
+    leat_status status = results == NULL || results->entries == NULL
+                             ? LEAT_OK
+                             : remember(results->entries, failed_key(ctx, key, 0), false, &failed);
+    *passed = !failed;
+    return status;
+}

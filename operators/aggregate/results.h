@@ -36,5 +36,8 @@ leat_status results_withdraw(const struct results *results, leat_context *ctx,
 /** Removes what is kept of the results of a window that has closed. */
 leat_status results_forget(const struct results *results, leat_context *ctx, leat_bytes key,
                            int64_t start);
+/** The same for a key without a window. Sets `*passed` to whether its last result was forwarded. */
+leat_status results_expire(const struct results *results, leat_context *ctx, leat_bytes key,
+                           bool *passed);
 
 #endif

@@ -199,3 +199,35 @@ leat_status session_timer(const struct windows *windows, leat_context *ctx, cons
     return windows->update ? results_forget(windows->results, ctx, result.key, start)
                            : windows_forward(windows, ctx, result, start, last + 1, totals, true);
 }
+
+static leat_status read_session(const struct windows *windows, leat_context *ctx, leat_record row,
+                                int64_t start, leat_bytes value)
+{
+    leat_bytes head = value;
+    int64_t last = 0;
+    if (stored_take_time(&head, &last) &&
+        session_close_time(windows, last) <= leat_stream_time(ctx)) {
+        return LEAT_OK;
+    }
+    struct total *totals = totals_none(ctx, &windows->columns);
+    leat_status status = windows_add(windows, ctx, value, totals);
+    if (status == LEAT_OK && windows->entries != NULL) {
+        const struct entries entries = windows_entries(windows, ctx, row.key);
+        status = entries_finish(&entries, totals, NULL, 1);
+    }
+    return status == LEAT_OK ? windows_forward(windows, ctx, row, start, last + 1, totals, true)
+                             : status;
+}
+
+leat_status session_read(const struct windows *windows, leat_context *ctx, leat_record row)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes found, value;
+    leat_status status = leat_scan(windows->store, windows_key(ctx, row.key, 0),
+                                   windows_key(ctx, row.key, INT64_MAX), 0, &cursor);
+    while (status == LEAT_OK && (status = leat_next(cursor, &found, &value)) == LEAT_OK) {
+        status = read_session(windows, ctx, row, windows_time(found), value);
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}

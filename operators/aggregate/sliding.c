@@ -2,7 +2,6 @@
 #include "sliding.h"
 
 #include "base/stored.h"
-#include "groups.h"
 
 /* When this timer has fired, a record is late unless it is more than `size` after the last one. */
 static leat_status set_timer(const struct group *group)
@@ -117,4 +116,14 @@ leat_status sliding_timer(const struct windows *windows, leat_context *ctx, cons
     }
     status = evict(&group, group.last_time);
     return status == LEAT_OK ? group_store(&group, true) : status;
+}
+
+leat_status sliding_prepare_read(struct group *group, bool *open)
+{
+    const struct windows *windows = group->windows;
+    leat_bytes stored;
+    *open = leat_stream_time(group->ctx) <= group->last_time + windows->size;
+    leat_status status =
+        leat_get(windows->store, windows_key(group->ctx, group->key, group->oldest), &stored);
+    return status == LEAT_OK ? note_oldest(group, stored) : status;
 }

@@ -9,11 +9,14 @@
 #ifndef LEAT_AGGREGATE_SLIDING_H
 #define LEAT_AGGREGATE_SLIDING_H
 
-#include "windows.h"
+#include "groups.h"
 
 leat_status sliding_process(const struct windows *windows, leat_context *ctx,
                             struct arrivals *arrivals);
 leat_status sliding_timer(const struct windows *windows, leat_context *ctx,
                           const leat_timer *timer);
+/** Makes a group that was loaded ready for group_result, which then gives that of its last record.
+ *  Sets `*open` to whether the next record may still have that one in its window. */
+leat_status sliding_prepare_read(struct group *group, bool *open);
 
 #endif

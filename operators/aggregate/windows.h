@@ -108,5 +108,8 @@ leat_status session_process(const struct windows *windows, leat_context *ctx,
                             struct arrivals *arrivals);
 leat_status session_timer(const struct windows *windows, leat_context *ctx,
                           const leat_timer *timer);
+/** For the reader: each forwards `row` once for each open window of its key, earliest first. */
+leat_status pane_read(const struct windows *windows, leat_context *ctx, leat_record row);
+leat_status session_read(const struct windows *windows, leat_context *ctx, leat_record row);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* join_table: joins each record of a stream with a row of a table. See README.md. */
+#include "base/expiry.h"
 #include "base/joined.h"
 #include "versions.h"
 
@@ -15,6 +16,7 @@ struct join_table {
     const char *key;       /* field of the left value that names the row; "" = the record key */
     int64_t wait, history; /* Without `history` it is 0, and there are no versions. */
     struct versions versions;
+    struct expiry expiry;
     bool inner;
     bool versions_match; /* The node has found a version, or has warned that all are too late. */
     struct field_watch watch;
@@ -58,11 +60,11 @@ static void declare_ports(const struct join_table *join, leat_context *ctx)
     }
 }
 
-static leat_status table_init(leat_context *ctx, void **self)
+static void declare_time(leat_context *ctx)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     bool waits = leat_param_int(ctx, "wait") > 0;
-    if (leat_param_int(ctx, "history") > 0) {
+    if (leat_param_int(ctx, "history") > 0 || leat_param_int(ctx, "ttl") > 0) {
         leat_declare_time(ctx, LEAT_TIME_EXPIRES, 0);
     } else if (!waits) {
         leat_declare_time(ctx, LEAT_TIME_UNUSED, 0);
@@ -71,6 +73,24 @@ static leat_status table_init(leat_context *ctx, void **self)
         leat_declare_time(ctx, LEAT_TIME_RELEASES, 0);
     }
     leat_declare_time(ctx, LEAT_TIME_LOOKUP, JOINED_RIGHT);
+}
+
+static leat_status table_read(void *self, leat_context *ctx, leat_bytes from, leat_bytes to)
+{
+    const struct join_table *join = self;
+    return expiry_read(&join->expiry, ctx, from, to);
+}
+
+static leat_status table_init(leat_context *ctx, void **self)
+{
+    declare_time(ctx);
+    if (leat_param_int(ctx, "history") == 0) {
+        leat_declare_reader(ctx, table_read);
+    } else if (leat_param_int(ctx, "ttl") > 0) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "`ttl` does not work with `history`, which keeps the newest version of "
+                         "each row for ever; remove one of them");
+    }
     struct join_table *join = calloc(1, sizeof *join);
     if (join == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
@@ -86,6 +106,9 @@ static leat_status table_init(leat_context *ctx, void **self)
     leat_status status = leat_store_open(ctx, "table", &join->table);
     if (status == LEAT_OK) {
         status = leat_store_open(ctx, "waiting", &join->waiting);
+    }
+    if (status == LEAT_OK) {
+        status = expiry_open(&join->expiry, ctx, join->table);
     }
     if (status == LEAT_OK) {
         status = matching_restore(&join->matching, join->table);
@@ -110,6 +133,10 @@ static leat_status change_row(struct join_table *join, leat_context *ctx, const 
     }
     if (status == LEAT_OK && join->history > 0) {
         status = joined_check_time(ctx, record);
+    }
+    if (status == LEAT_OK && join->expiry.ttl_ms > 0) {
+        status = removes ? expiry_forget(&join->expiry, ctx, record->key)
+                         : expiry_touch(&join->expiry, ctx, record->key, &(int64_t){0});
     }
     if (status != LEAT_OK) {
         return status;
@@ -140,6 +167,26 @@ static void observe_version(struct join_table *join, leat_context *ctx, leat_byt
     join->versions_match = !leat_expect(ctx, "no_version", found);
 }
 
+static leat_status remove_expired(const struct join_table *join, leat_context *ctx, leat_bytes key)
+{
+    leat_report_key(ctx, key, LEAT_KEY_ROW_REMOVED);
+    return leat_remove(join->table, key);
+}
+
+/* Removes the row that a record has found if it has expired, and then sets `*row` to null. */
+static leat_status check_expiry(const struct join_table *join, leat_context *ctx, leat_bytes key,
+                                leat_bytes *row)
+{
+    int64_t expired_ms = EXPIRY_ALIVE;
+    leat_status status = expiry_check(&join->expiry, ctx, key, &expired_ms);
+    if (status != LEAT_OK || expired_ms == EXPIRY_ALIVE) {
+        return status;
+    }
+    *row = (leat_bytes){0};
+    status = expiry_forget(&join->expiry, ctx, key);
+    return status == LEAT_OK ? remove_expired(join, ctx, key) : status;
+}
+
 static leat_status join_row(struct join_table *join, leat_context *ctx, const leat_record *record,
                             leat_bytes key)
 {
@@ -148,6 +195,9 @@ static leat_status join_row(struct join_table *join, leat_context *ctx, const le
     leat_status status = join->history > 0 ? versions_get(&join->versions, ctx, key,
                                                           record->timestamp_ms, &row, &too_early)
                                            : joined_row(join->table, key, &row);
+    if (join->expiry.ttl_ms > 0 && status == LEAT_OK && row.data != NULL) {
+        status = check_expiry(join, ctx, key, &row);
+    }
     if (status != LEAT_OK) {
         return status;
     }
@@ -186,11 +236,16 @@ static leat_status wait_for_rows(const struct join_table *join, leat_context *ct
 static leat_status table_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct join_table *join = self;
+    leat_status status =
+        join->expiry.active ? expiry_take_record(&join->expiry, ctx, record) : LEAT_OK;
+    if (status != LEAT_OK) {
+        return status;
+    }
     if (record->input == JOINED_RIGHT) {
         return change_row(join, ctx, record);
     }
     leat_bytes key;
-    leat_status status = joined_partner(ctx, join->key, &join->watch, record, &key);
+    status = joined_partner(ctx, join->key, &join->watch, record, &key);
     if (status == LEAT_OK && join->key[0] == 0 && key.size > 0) {
         status = stored_check_key(ctx, key, "a join needs one");
     }
@@ -215,6 +270,11 @@ static leat_status table_timer(void *self, leat_context *ctx, const leat_timer *
     struct join_table *join = self;
     if (timer->id == VERSIONS_TIMER) {
         return versions_expire(&join->versions, ctx, timer);
+    }
+    if (expiry_owns(timer)) {
+        bool expires = false;
+        leat_status status = expiry_timer(&join->expiry, ctx, timer, &expires);
+        return status == LEAT_OK && expires ? remove_expired(join, ctx, timer->key) : status;
     }
     leat_bytes stored, key;
     leat_record record;
@@ -241,6 +301,8 @@ static const leat_param params[] = {
      "how long a left record is held for rows that come late, in event time"},
     {"history", LEAT_PARAM_DURATION, "0ms",
      "above 0, a left record joins the row of its time, and may be this far out of order"},
+    {"ttl", LEAT_PARAM_DURATION, "0ms",
+     "how long a row is kept after its last change, in event time; 0ms = for ever"},
     {0},
 };
 
@@ -260,6 +322,7 @@ static const leat_store_spec stores[] = {
     {"table", "the record key -> the newest row", 0},
     {"waiting", "key, time, number -> a left record that waits for late rows", 0},
     {"versions", "key, time -> with history, the row from that time on", 0},
+    EXPIRY_STORES,
     {0},
 };
 

@@ -60,6 +60,8 @@ static leat_status prepare_all(struct keyed *keyed, leat_context *ctx)
     return status;
 }
 
+static leat_status keyed_read(void *self, leat_context *ctx, leat_bytes from, leat_bytes to);
+
 static leat_status keyed_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
@@ -73,6 +75,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     leat_declare_keys(ctx, 0);
+    leat_declare_reader(ctx, keyed_read);
     leat_declare_state(ctx, 1, NULL, 0); /* Only the user knows what a state's text means. */
     leat_status status = database_open(&keyed->database, ctx, true);
     if (status == LEAT_OK) {
@@ -286,6 +289,29 @@ static leat_status keyed_timer(void *self, leat_context *ctx, const leat_timer *
     }
     return end_ms > timer->time_ms ? leat_timer_set(ctx, LEAT_STREAM_TIME, 0, end_ms, timer->key)
                                    : end_state(keyed, ctx, timer->key, state, end_ms);
+}
+
+/* Leaves out a state whose end has come, although its timer has not fired yet. */
+static leat_status keyed_read(void *self, leat_context *ctx, leat_bytes from, leat_bytes to)
+{
+    struct keyed *keyed = self;
+    leat_cursor *cursor = NULL;
+    leat_record row = {.timestamp_ms = -1};
+    leat_status status = leat_scan(keyed->store, from, to, 0, &cursor);
+    while (status == LEAT_OK && (status = leat_next(cursor, &row.key, &row.value)) == LEAT_OK) {
+        int64_t end_ms = NEVER;
+        const leat_record record = {.key = row.key, .timestamp_ms = -1};
+        if (keyed->until.compiled != NULL) {
+            database_show(&keyed->database, ctx, &record);
+            status =
+                find_end(keyed, ctx, scratch_copy(ctx, row.value.data, row.value.size), &end_ms);
+        }
+        if (status == LEAT_OK && (end_ms == NEVER || end_ms > leat_stream_time(ctx))) {
+            status = leat_forward(ctx, 0, &row);
+        }
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
 static const leat_param params[] = {

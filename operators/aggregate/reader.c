@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* K sorts as the record keys do, and all entries of a key begin with it. So the reader goes from key
+ * to key with one search each, however many panes or records lie between. */
+#include "reader.h"
+
+#include "base/stored.h"
+#include "groups.h"
+#include "sliding.h"
+
+static leat_bytes bound_of(leat_context *ctx, leat_bytes key)
+{
+    if (key.data == NULL) {
+        return key;
+    }
+    struct stored_key made = stored_key_begin(ctx, key, 0);
+    return stored_key_bytes(&made);
+}
+
+/* Sets `*key` to the first record key from `*place` on, and moves `*place` past its entries. */
+static leat_status next_key(const struct windows *windows, leat_context *ctx, leat_bytes *place,
+                            leat_bytes end, leat_bytes *key)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes found, value;
+    leat_status status = leat_scan(windows->store, *place, end, 0, &cursor);
+    if (status == LEAT_OK) {
+        status = leat_next(cursor, &found, &value);
+    }
+    if (status == LEAT_OK && !stored_key_take(ctx, &found, key)) {
+        status = leat_fail(ctx, LEAT_ERR_FATAL, "a stored key ends too early");
+    }
+    leat_cursor_close(cursor);
+    if (status == LEAT_OK) {
+        struct stored_key after = stored_key_begin(ctx, *key, 0);
+        after.data[after.size - 1] = 1;
+        *place = stored_key_bytes(&after);
+    }
+    return status;
+}
+
+static leat_status read_running(const struct windows *windows, const struct expiry *expiry,
+                                leat_context *ctx, leat_record row)
+{
+    leat_bytes stored_key = windows_key(ctx, row.key, 0), value;
+    int64_t expired_ms = EXPIRY_ALIVE;
+    leat_status status =
+        expiry->ttl_ms > 0 ? expiry_check(expiry, ctx, stored_key, &expired_ms) : LEAT_OK;
+    if (status != LEAT_OK || expired_ms != EXPIRY_ALIVE) {
+        return status;
+    }
+    struct total *totals = totals_none(ctx, &windows->columns);
+    status = leat_get(windows->store, stored_key, &value);
+    if (status == LEAT_OK) {
+        status = windows_add(windows, ctx, value, totals);
+    }
+    return status == LEAT_OK ? windows_forward(windows, ctx, row, 0, 0, totals, true) : status;
+}
+
+static leat_status read_group(const struct windows *windows, leat_context *ctx, leat_record row)
+{
+    struct group group;
+    bool open = true;
+    leat_status status = group_load(&group, windows, ctx, row.key, false);
+    if (status == LEAT_OK && windows->kind == WINDOW_SLIDING) {
+        status = sliding_prepare_read(&group, &open);
+    }
+    if (status != LEAT_OK || !open) {
+        return status;
+    }
+    status = group_result(&group, &row.value);
+    return status == LEAT_OK ? leat_forward(ctx, 0, &row) : status;
+}
+
+static leat_status read_key(const struct windows *windows, const struct expiry *expiry,
+                            leat_context *ctx, leat_record row)
+{
+    if (windows->columns.retracts) {
+        return read_group(windows, ctx, row);
+    }
+    if (windows->kind == WINDOW_NONE) {
+        return read_running(windows, expiry, ctx, row);
+    }
+    return windows->kind == WINDOW_SESSION ? session_read(windows, ctx, row)
+                                           : pane_read(windows, ctx, row);
+}
+
+leat_status reader_forward(const struct windows *windows, const struct expiry *expiry,
+                           leat_context *ctx, leat_bytes from, leat_bytes to)
+{
+    struct windows plain = *windows;
+    plain.results = NULL;
+    leat_bytes place = bound_of(ctx, from), end = bound_of(ctx, to);
+    leat_record row = {.timestamp_ms = -1};
+    leat_status status = LEAT_OK;
+    while (status == LEAT_OK &&
+           (status = next_key(&plain, ctx, &place, end, &row.key)) == LEAT_OK) {
+        status = read_key(&plain, expiry, ctx, row);
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}

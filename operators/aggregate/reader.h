@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reader: the results so far of a node with columns, for leat_declare_reader. */
+#ifndef LEAT_AGGREGATE_READER_H
+#define LEAT_AGGREGATE_READER_H
+
+#include "base/expiry.h"
+#include "windows.h"
+
+/** Forwards the rows of the record keys in [from, to), without `having` and `window_key`. */
+leat_status reader_forward(const struct windows *windows, const struct expiry *expiry,
+                           leat_context *ctx, leat_bytes from, leat_bytes to);
+
+#endif

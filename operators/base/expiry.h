@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Expiry: the parameter `ttl` of an operator that keeps one entry for each key in a store.
+ *
+ * The *start* is the stream time of the node's first record with a ttl. A key's *time* is the largest
+ * stream time at which it was touched, and at least the start. Both are rounded up to an eighth of
+ * the ttl, so a busy key costs eight writes in each ttl. A key *expires* at its time plus the ttl.
+ *
+ * Invariants
+ *  - Each entry of the store `touched` has one timer, whose time it holds. The timer may be early.
+ *  - While the store `settings` has a start, each key has an entry, or a timer will give it one.
+ *    Without a start nothing expires. So a node without ttl removes the start before it does anything.
+ *  - These timers forward nothing, so no failure downstream can drop one.
+ */
+#ifndef LEAT_OPERATORS_EXPIRY_H
+#define LEAT_OPERATORS_EXPIRY_H
+
+#include "record/parts.h"
+
+/** The rows of the operator's descriptor. */
+#define EXPIRY_STORES                                                                              \
+    {"touched", "with ttl: a key -> when it was last changed, and when its timer fires", 0},       \
+    {                                                                                              \
+        "settings", "with ttl: \"start\" -> the time from which keys expire", 0                    \
+    }
+
+enum { EXPIRY_ALIVE = -1 /* in place of the time at which a key has expired */ };
+
+/** Only expiry.c writes it. */
+struct expiry {
+    int64_t ttl_ms; /* 0 = for ever */
+    bool active;    /* Records must go through expiry_take_record. */
+    bool settled;   /* The start is stored if there is a ttl, and else it is not. */
+    int64_t settling_offset;
+    leat_store *keys, *touched, *settings;
+};
+
+/** In init. `keys` is the store whose keys expire; all keys below are keys of that store. */
+leat_status expiry_open(struct expiry *expiry, leat_context *ctx, leat_store *keys);
+/** Before a record changes anything, if `active`. LEAT_ERR_RECORD if it needs a timestamp. */
+leat_status expiry_take_record(struct expiry *expiry, leat_context *ctx, const leat_record *record);
+
+/* The next three need a ttl. `*expired_ms` is when the key has expired, or EXPIRY_ALIVE. */
+
+/** Before a record changes a key, which need not exist. If it has expired, the caller removes it. */
+leat_status expiry_touch(const struct expiry *expiry, leat_context *ctx, leat_bytes key,
+                         int64_t *expired_ms);
+/** Writes nothing, so a reader may call it. */
+leat_status expiry_check(const struct expiry *expiry, leat_context *ctx, leat_bytes key,
+                         int64_t *expired_ms);
+/** For a key that the caller removes. */
+leat_status expiry_forget(const struct expiry *expiry, leat_context *ctx, leat_bytes key);
+
+static inline bool expiry_owns(const leat_timer *timer)
+{
+    return leat_parts_is_expiry(timer);
+}
+/** With or without a ttl. If `*expires`, the caller removes the timer's key. */
+leat_status expiry_timer(const struct expiry *expiry, leat_context *ctx, const leat_timer *timer,
+                         bool *expires);
+
+/** A reader for a store whose keys and values are the rows. It leaves out what has expired. */
+leat_status expiry_read(const struct expiry *expiry, leat_context *ctx, leat_bytes from,
+                        leat_bytes to);
+
+#endif
