@@ -17,5 +17,6 @@ if(LEAT_TESTS)
     target_sources(test_columns PRIVATE test_jobs.c)
     add_dependencies(test_columns aggregate part_clause part_combine part_rows sql) # test_jobs.c loads them
     leat_add_script_test(aggregate_model LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_model.py")
+    leat_add_script_test(aggregate_changes LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_changes.py")
     leat_add_cases(aggregate_cases cases)
 endif()

@@ -416,6 +416,16 @@ Test(windows, refuse_a_store_of_other_parameters)
     leat_driver_destroy(first);
 }
 
+Test(windows, warn_of_state_that_a_count_as_text_has_left_without_a_signature)
+{
+    leat_driver *driver = open_driver(PARAMS("columns", "count(*) AS n"));
+    expect_warning(driver, "other_form", NULL);
+    leat_driver_put(driver, "state", (leat_bytes){"a", 1}, (leat_bytes){"2", 1});
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    expect_warning(driver, "other_form", "started empty");
+    leat_driver_destroy(driver);
+}
+
 /* ---- With another grace after a restart, and with results that are bad ---- */
 
 static int64_t new_grace;
@@ -433,7 +443,7 @@ static leat_status open_changed(leat_context *ctx, void **self)
 static leat_status process_changed(void *self, leat_context *ctx, const leat_record *record)
 {
     struct arrivals arrivals;
-    (void)arrivals_open(&arrivals, ctx, record, false, 0);
+    (void)arrivals_open(&arrivals, ctx, record, false, 0, NULL);
     return windows_process(self, ctx, &arrivals);
 }
 

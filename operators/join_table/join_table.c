@@ -62,7 +62,6 @@ static void declare_ports(const struct join_table *join, leat_context *ctx)
 
 static void declare_time(leat_context *ctx)
 {
-    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     bool waits = leat_param_int(ctx, "wait") > 0;
     if (leat_param_int(ctx, "history") > 0 || leat_param_int(ctx, "ttl") > 0) {
         leat_declare_time(ctx, LEAT_TIME_EXPIRES, 0);
@@ -83,6 +82,7 @@ static leat_status table_read(void *self, leat_context *ctx, leat_bytes from, le
 
 static leat_status table_init(leat_context *ctx, void **self)
 {
+    leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     declare_time(ctx);
     if (leat_param_int(ctx, "history") == 0) {
         leat_declare_reader(ctx, table_read);

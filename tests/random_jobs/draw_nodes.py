@@ -215,6 +215,17 @@ def running_totals(drawing):
     return node, replace(flow, fields=add_columns(drawing, node, flow, choices), is_table=True)
 
 
+def totals_with_ttl(drawing):
+    """The last tombstones depend on how far time gets in each partition. So a second node drops them all."""
+    params = {"ttl": ms(drawing.data.duration_ms(3, 8, 40))}
+    node, flow = keyed_node(drawing, "aggregate", drawing.streams(), params)
+    flow = ordered(drawing, node, flow, has_timers=True)
+    fields = add_columns(drawing, node, flow, SUMS + EXTREMES + LISTS + BY_ARRIVAL)
+    statement = "SELECT * FROM record WHERE record.value IS NOT NULL"
+    reader = {"use": "sql", "from": drawing.add("operators", node), "params": {"select": statement, "table": False}}
+    return reader, replace(flow, fields=fields, is_last=True)
+
+
 def totals_of_rows(drawing):
     flow = drawing.table()
     node = {"use": "aggregate", "from": flow.name, "by": draw_sql.grouping(drawing, flow), "params": {"table": True}}
@@ -279,6 +290,9 @@ def join_table(drawing):
         wait_ms = drawing.data.duration_ms(1, 10)
         params["wait"] = ms(wait_ms)
         flow = replace(flow, delay_ms=max(left.delay_ms, extra_ms + wait_ms), in_time_order=False)
+    # No row gets this old, not even through `--close-windows`.
+    if "history" not in params and drawing.chance(0.4):
+        params["ttl"] = "36500d"
     node, fields = join_node(drawing, "join_table", left, right, params, keys)
     return node, replace(flow, fields=fields)
 
@@ -295,5 +309,5 @@ def join_tables(drawing):
 
 
 WEIGHTS = {stateless: 2, filtered_table: 0.5, record_before: 3, silence: 3, distinct: 2,
-           window: 8, window_with_late_records: 0.5, sliding: 2, running_totals: 2, totals_of_rows: 2,
-           join_streams: 5, join_table: 2.5, join_tables: 1.5}
+           window: 8, window_with_late_records: 0.5, sliding: 2, running_totals: 2, totals_with_ttl: 1.5,
+           totals_of_rows: 2, join_streams: 5, join_table: 2.5, join_tables: 1.5}

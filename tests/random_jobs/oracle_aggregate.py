@@ -151,8 +151,20 @@ def values_of(columns, records, of_rows=False):
     return [plain]
 
 
+def updates_with_ttl(columns, records, ttl_ms):
+    """The result of each record of a key, without the tombstones between them."""
+    step_ms, alive = max(ttl_ms // 8, 1), []
+    for record in in_order(records):
+        if alive and record.timestamp >= -(-alive[-1].timestamp // step_ms) * step_ms + ttl_ms:
+            alive = []
+        alive.append(record)
+        yield record._replace(value=values_of(columns, alive)[0])
+
+
 def results_of(params, key, records):
     columns = [parse_column(text) for text in params["columns"]]
+    if "ttl" in params:
+        return updates_with_ttl(columns, records, milliseconds(params["ttl"]))
     if "window" not in params:
         return [Record(f"{key}#{value['rank']}" if "rank" in value else key, value, None)
                 for value in values_of(columns, records, params.get("table"))]
@@ -169,7 +181,7 @@ def aggregate(params, records):
     if any(record.key is None for record in records):
         raise Undetermined("a null key")
     results = [result for key, group in by_key(records).items() for result in results_of(params, key, group)]
-    if "window" in params:
+    if "window" in params or "ttl" in params:
         return Table(results) if params.get("emit") == "update" else results
     one_each = not params.get("table") and parse_column(params["columns"][0]).function not in RANKS
     return Table(results, len(records) if one_each else None)
