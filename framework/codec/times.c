@@ -168,6 +168,19 @@ static bool from_milliseconds(leat_bytes number, const struct type *type, __int1
     return fits || leat_number_round(number, type->scale - 3, stored) <= LEAT_NUMBER_COARSE;
 }
 
+/* Such a number most likely counts the type's own finer unit. A day's margin lets the end of the
+   year 9999 pass in every zone, as it stands for "never". */
+static bool check_years(struct walk *walk, const struct type *type, leat_bytes number,
+                        __int128 stored)
+{
+    __int128 day = CALENDAR_DAY_S * units_per_second(type);
+    return type->scale == 3 || (stored >= (FIRST_DAY - 1) * day && stored < (END_DAY + 1) * day) ||
+           walk_fail(walk,
+                     "the number %.*s counts as milliseconds, and so is out of the range of the "
+                     "years 1 to 9999; divide microseconds by 1000.0, or give the time as text",
+                     number.size < 40 ? (int)number.size : 40, (const char *)number.data);
+}
+
 bool parse_time(struct walk *walk, const struct type *type, const leat_json_field *value,
                 __int128 *stored)
 {
@@ -189,7 +202,9 @@ bool parse_time(struct walk *walk, const struct type *type, const leat_json_fiel
     if (type->logical == LOGICAL_TIME) {
         return walk_expected(walk, "a time of day such as \"12:00:00.250\"", value);
     }
-    return (!walk->strict && leat_json_is_number(text) && from_milliseconds(text, type, stored)) ||
-           walk_expected(walk, "a timestamp such as \"2024-05-01T12:00:00Z\", or milliseconds",
+    if (!walk->strict && leat_json_is_number(text) && from_milliseconds(text, type, stored)) {
+        return check_years(walk, type, text, *stored);
+    }
+    return walk_expected(walk, "a timestamp such as \"2024-05-01T12:00:00Z\", or milliseconds",
                          value);
 }
