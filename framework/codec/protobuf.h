@@ -83,6 +83,9 @@ struct protobuf_compiler {
     struct error *error;
     struct buffer imports; /* Each name is there once, as a const char *. */
     bool built_in;         /* A type that the user's files define is not replaced. */
+    /* These describe the file that was read last. */
+    size_t public_count;
+    const char *public_import;
 };
 
 /** Both fill `file`, whose name is the package and whose children are the messages. */
@@ -91,13 +94,23 @@ enum status protobuf_read_text(struct protobuf_compiler *compiler, leat_bytes te
 enum status protobuf_read_descriptor(struct protobuf_compiler *compiler, leat_bytes data,
                                      struct type *file);
 
-enum status protobuf_import(struct protobuf_compiler *compiler, leat_bytes name);
+enum status protobuf_import(struct protobuf_compiler *compiler, leat_bytes name, bool is_public);
 /** Declares a message or an enum. Returns NULL when it has set the error. */
 struct type *protobuf_declare(struct protobuf_compiler *compiler, struct type *parent,
                               enum type_kind kind, leat_bytes name);
 /** Both return NULL if it is no scalar. `code` is the type of a FieldDescriptorProto. */
 const struct type *protobuf_scalar_named(leat_bytes name);
 const struct type *protobuf_scalar(uint64_t code);
+
+/* ---- The forms of Protobuf's own JSON that decoding does not give (protobuf_json.c) ---- */
+
+/** Takes base64 with the digits for URLs too, and without padding. */
+bool protobuf_parse_bytes(struct walk *walk, const leat_json_field *value, leat_bytes *data);
+/** Both parts have the sign of the whole. */
+bool protobuf_parse_duration(struct walk *walk, const leat_json_field *value, int64_t *seconds,
+                             int64_t *nanos);
+/** Gives the paths of a FieldMask with the names of the .proto file, and commas between them. */
+bool protobuf_parse_paths(struct walk *walk, const leat_json_field *value, leat_bytes *paths);
 
 /** The types that need no file, by the folder that they are imported from. It ends with NULL. */
 extern const struct protobuf_package {

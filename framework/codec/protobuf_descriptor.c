@@ -6,6 +6,7 @@
 
 /* The numbers of the fields in descriptor.proto. */
 enum { FILE_PACKAGE = 2, FILE_IMPORT = 3, FILE_MESSAGE = 4, FILE_ENUM = 5, FILE_SYNTAX = 12 };
+enum { FILE_PUBLIC_IMPORT = 10, FIELD_JSON_NAME = 10 };
 enum { NAME = 1, MEMBER = 2, NESTED_MESSAGE = 3, NESTED_ENUM = 4, MESSAGE_OPTIONS = 7 };
 enum { SYMBOL_NUMBER = 2, FIELD_NUMBER = 3, FIELD_LABEL = 4, FIELD_TYPE = 5, FIELD_TYPE_NAME = 6 };
 enum { FIELD_OPTIONS = 8, FIELD_ONEOF = 9, OPTION_PACKED = 2, OPTION_MAP_ENTRY = 7 };
@@ -73,6 +74,8 @@ static enum status read_field(struct reader *reader, struct type *message, leat_
     field->presence = !reader->proto3 || oneof > 0;
     field->type = protobuf_scalar(code);
     field->type_name = field->type == NULL ? get_name(reader, data, FIELD_TYPE_NAME) : NULL;
+    const char *json_name = get_name(reader, data, FIELD_JSON_NAME);
+    field->json_name = *json_name == 0 ? (leat_bytes){0} : text_of(json_name);
     if (field->oneof > message->oneof_count) {
         message->oneof_count = field->oneof;
     }
@@ -132,6 +135,17 @@ static enum status read_types(struct reader *reader, struct type *parent, leat_b
     return STATUS_OK;
 }
 
+static bool is_public(struct reader *reader, leat_bytes file, uint64_t import_index)
+{
+    struct wire_value index;
+    for (struct wire wire = wire_of(file); next(reader, &wire, FILE_PUBLIC_IMPORT, &index);) {
+        if (index.number == import_index) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum status read_file(struct reader *reader, leat_bytes data, struct type *file)
 {
     leat_bytes syntax = get(reader, data, FILE_SYNTAX, 0).bytes;
@@ -142,8 +156,11 @@ static enum status read_file(struct reader *reader, leat_bytes data, struct type
     }
     file->name = get_name(reader, data, FILE_PACKAGE);
     struct wire_value import;
-    for (struct wire wire = wire_of(data); next(reader, &wire, FILE_IMPORT, &import);) {
-        if (protobuf_import(reader->compiler, import.bytes) != STATUS_OK) {
+    uint64_t index = 0;
+    for (struct wire wire = wire_of(data); next(reader, &wire, FILE_IMPORT, &import); index++) {
+        /* The limit keeps a file with countless repeated imports from taking quadratic time. */
+        bool exported = index < SCHEMA_REFERENCE_LIMIT && is_public(reader, data, index);
+        if (protobuf_import(reader->compiler, import.bytes, exported) != STATUS_OK) {
             return STATUS_BAD_CONFIG;
         }
     }

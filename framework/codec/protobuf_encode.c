@@ -2,6 +2,8 @@
 /* JSON to Protobuf's wire format, with the bytes that Java writes. See walk.h. */
 #include "codec/protobuf.h"
 
+#include "record/utf8.h"
+
 static bool encode_message(struct walk *walk, const struct type *message,
                            const leat_json_field *value);
 
@@ -53,8 +55,8 @@ static bool parse_scalar(struct walk *walk, const struct type *type, const leat_
         return good;
     case TYPE_STRING:
     case TYPE_BYTES:
-        good =
-            (type->kind == TYPE_STRING ? parse_string : parse_base64)(walk, value, &parsed->bytes);
+        good = (type->kind == TYPE_STRING ? parse_string : protobuf_parse_bytes)(walk, value,
+                                                                                 &parsed->bytes);
         parsed->number = parsed->bytes.size;
         return good;
     default:
@@ -70,6 +72,12 @@ static void put_value(struct walk *walk, enum wire_type type, struct wire_value 
         put_varint(walk, value.number);
         put_bytes(walk, value.bytes.data, value.bytes.size);
     }
+}
+
+static void put_counted(struct walk *walk, int32_t number, leat_bytes bytes)
+{
+    put_tag(walk, number, WIRE_COUNTED);
+    put_value(walk, WIRE_COUNTED, (struct wire_value){bytes.size, bytes});
 }
 
 static void put_unless_zero(struct walk *walk, int32_t number, int64_t value)
@@ -244,11 +252,92 @@ static bool encode_decimal(struct walk *walk, const struct type *message,
     if (!parse_decimal(walk, message, value, &decimal)) {
         return false;
     }
-    put_tag(walk, 1, WIRE_COUNTED);
-    put_value(walk, WIRE_COUNTED, (struct wire_value){decimal.unscaled.size, decimal.unscaled});
+    put_counted(walk, 1, decimal.unscaled);
     put_unless_zero(walk, 2, decimal.precision);
     put_unless_zero(walk, 3, decimal.scale);
     return true;
+}
+
+static bool encode_duration(struct walk *walk, const leat_json_field *value)
+{
+    int64_t seconds = 0;
+    int64_t nanos = 0;
+    if (!protobuf_parse_duration(walk, value, &seconds, &nanos)) {
+        return false;
+    }
+    put_unless_zero(walk, 1, seconds);
+    put_unless_zero(walk, 2, nanos);
+    return true;
+}
+
+static bool encode_field_mask(struct walk *walk, const leat_json_field *value)
+{
+    leat_bytes paths;
+    if (!protobuf_parse_paths(walk, value, &paths)) {
+        return false;
+    }
+    const char *text = paths.data;
+    for (size_t start = 0, at = 0; at <= paths.size; at++) {
+        if (at < paths.size && text[at] != ',') {
+            continue;
+        }
+        if (at > start) {
+            put_counted(walk, 1, (leat_bytes){text + start, at - start});
+        }
+        start = at + 1;
+    }
+    return true;
+}
+
+/* The URL in "@type" names the message whose fields stand beside it. A message with a JSON form of
+   its own stands in "value". Without a URL the object has the fields of Any itself. */
+static bool encode_any(struct walk *walk, const struct type *any, const leat_json_field *value)
+{
+    leat_json_field members[] = {{"@type"}, {"value"}};
+    json_members(value, members, 2);
+    leat_bytes url = text_of("");
+    if (members[0].kind == LEAT_JSON_STRING) {
+        (void)parse_string(walk, &members[0], &url);
+    }
+    const char *slash = memrchr(url.data, '/', url.size);
+    if (slash == NULL) {
+        return encode_fields(walk, any, value);
+    }
+    leat_bytes name = {slash + 1, url.size - (size_t)(slash + 1 - (const char *)url.data)};
+    const struct type *held = schema_find(any->schema, name);
+    if (held == NULL || held->schema == NULL) {
+        return walk_fail(walk,
+                         "\"@type\" names %s, which the schema lacks; import its file and all that "
+                         "it needs, or give \"type_url\" and \"value\"",
+                         leat_utf8_excerpt(name.data, name.size).text);
+    }
+    bool in_value = held->logical != LOGICAL_NONE || held->input != INPUT_NONE;
+    if (in_value && members[1].kind == LEAT_JSON_ABSENT) {
+        return walk_expected(walk, "\"value\" beside \"@type\"", value);
+    }
+    put_counted(walk, 1, url);
+    size_t start = walk->out.size;
+    if (!walk_enter_json(walk, value, LEAT_JSON_OBJECT) ||
+        !encode_tagged(walk, 2, held, in_value ? &members[1] : value, true)) {
+        return false;
+    }
+    walk->depth--;
+    if (walk->out.size == start + 2) { /* Empty bytes are not written. */
+        walk->out.size = start;
+    }
+    return true;
+}
+
+static bool encode_other_form(struct walk *walk, const struct type *message,
+                              const leat_json_field *value)
+{
+    if (message->input == INPUT_ANY) {
+        return encode_any(walk, message, value);
+    }
+    if (value->kind == LEAT_JSON_OBJECT) {
+        return encode_fields(walk, message, value);
+    }
+    return (message->input == INPUT_DURATION ? encode_duration : encode_field_mask)(walk, value);
 }
 
 static bool encode_message(struct walk *walk, const struct type *message,
@@ -273,7 +362,8 @@ static bool encode_message(struct walk *walk, const struct type *message,
         }
         return encode_field(walk, &message->fields[members[value->kind]], value);
     default:
-        return encode_fields(walk, message, value);
+        return (message->input == INPUT_NONE ? encode_fields : encode_other_form)(walk, message,
+                                                                                  value);
     }
 }
 

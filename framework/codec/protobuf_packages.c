@@ -82,10 +82,11 @@ static const char common[] =
     "message Quaternion { double x = 1; double y = 2; double z = 3; double w = 4; }"
     "message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }";
 
-static const char decimal[] =
+static const char confluent[] =
     "syntax = 'proto3'; package confluent.type;"
-    "message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }";
+    "message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }"
+    "message Variant { bytes metadata = 1; bytes value = 2; }";
 
 /* A package stands before those that it imports. */
 const struct protobuf_package protobuf_packages[] = {
-    {"confluent/type", decimal}, {"google/type/", common}, {"google/protobuf/", well_known}, {0}};
+    {"confluent/type", confluent}, {"google/type/", common}, {"google/protobuf/", well_known}, {0}};

@@ -31,6 +31,7 @@ static const struct {
     const char *name;
     enum type_logical logical;
     const char *fields[7];
+    enum type_input input;
 } specials[] = {{"google.protobuf.Timestamp", LOGICAL_TIMESTAMP, {"int64", "int32"}},
                 {"confluent.type.Decimal", LOGICAL_DECIMAL, {"bytes", "uint32", "int32"}},
                 {"google.protobuf.DoubleValue", LOGICAL_WRAPPER, {"double"}},
@@ -44,6 +45,9 @@ static const struct {
                 {"google.protobuf.BytesValue", LOGICAL_WRAPPER, {"bytes"}},
                 {"google.protobuf.Struct", LOGICAL_WRAPPER, {"<map>"}},
                 {"google.protobuf.ListValue", LOGICAL_WRAPPER, {"<list>"}},
+                {"google.protobuf.Duration", LOGICAL_NONE, {"int64", "int32"}, INPUT_DURATION},
+                {"google.protobuf.FieldMask", LOGICAL_NONE, {"<list>"}, INPUT_FIELD_MASK},
+                {"google.protobuf.Any", LOGICAL_NONE, {"string", "bytes"}, INPUT_ANY},
                 {"google.protobuf.Value",
                  LOGICAL_VALUE,
                  {"google.protobuf.NullValue", "double", "string", "bool", "google.protobuf.Struct",
@@ -77,8 +81,11 @@ static const char *import_at(const struct protobuf_compiler *compiler, size_t in
     return ((const char *const *)(const void *)compiler->imports.data)[index];
 }
 
-enum status protobuf_import(struct protobuf_compiler *compiler, leat_bytes name)
+enum status protobuf_import(struct protobuf_compiler *compiler, leat_bytes name, bool is_public)
 {
+    if (is_public && compiler->public_count++ == 0) {
+        compiler->public_import = schema_copy(compiler->schema, name);
+    }
     for (size_t i = 0; i < import_count(compiler); i++) {
         if (text_is(name, import_at(compiler, i))) {
             return STATUS_OK;
@@ -126,6 +133,8 @@ struct linker {
     const char *missing;   /* The first import that was not found. */
     struct buffer pending; /* The messages that are needed, as struct type *. */
     struct buffer name;
+    struct type *file;   /* Message indexes count its messages. */
+    const char *wrapped; /* The import that takes the place of `file`, or NULL. */
 };
 
 static void need(struct linker *linker, struct type *type)
@@ -246,6 +255,7 @@ static void mark_special(struct type *message)
         }
         if (same == message->count && types[same] == NULL) {
             message->logical = specials[i].logical;
+            message->input = specials[i].input;
             message->scale = 9;
         }
     }
@@ -265,9 +275,38 @@ static void index_tags(struct schema *schema, struct type *message)
     message->by_tag = arena_copy(&schema->arena, by_tag, sizeof by_tag);
 }
 
-static enum status link_needed(struct linker *linker, struct type *file)
+/* By default, Protobuf's JSON drops each underscore and raises the next letter. */
+static void name_for_json(struct schema *schema, struct type_field *field)
 {
-    need(linker, file);
+    if (field->json_name.data != NULL) {
+        return;
+    }
+    const char *name = field->name.data;
+    char *camel = arena_take(&schema->arena, field->name.size + 1);
+    size_t size = 0;
+    for (size_t i = 0; i < field->name.size; i++) {
+        bool raised = i > 0 && name[i - 1] == '_' && name[i] >= 'a' && name[i] <= 'z';
+        camel[size] = (char)(raised ? name[i] - 'a' + 'A' : name[i]);
+        size += name[i] != '_';
+    }
+    field->json_name = (leat_bytes){camel, size};
+}
+
+static void make_ready(struct schema *schema, struct type *message)
+{
+    mark_special(message);
+    index_tags(schema, message);
+    for (size_t i = 0; i < message->count; i++) {
+        name_for_json(schema, &message->fields[i]);
+    }
+    type_index_json_names(schema, message);
+    message->schema = schema;
+}
+
+/* Links the pending messages and all that they need. If that fails, none is ready. */
+static enum status link_pending(struct linker *linker)
+{
+    const struct type *file = linker->file;
     enum status status = STATUS_OK;
     for (size_t i = 0; status == STATUS_OK && i < linker->pending.size / sizeof file; i++) {
         struct type *message = ((struct type **)(void *)linker->pending.data)[i];
@@ -282,14 +321,30 @@ static enum status link_needed(struct linker *linker, struct type *file)
         status = resolve_fields(linker, message);
     }
     for (size_t i = 0; status == STATUS_OK && i < linker->pending.size / sizeof file; i++) {
-        struct type *message = ((struct type **)(void *)linker->pending.data)[i];
-        status = make_lists(linker, message);
-        mark_special(message);
-        if (status == STATUS_OK) {
-            index_tags(linker->compiler->schema, message);
+        status = make_lists(linker, ((struct type **)(void *)linker->pending.data)[i]);
+    }
+    for (size_t i = 0; status == STATUS_OK && i < linker->pending.size / sizeof file; i++) {
+        make_ready(linker->compiler->schema, ((struct type **)(void *)linker->pending.data)[i]);
+    }
+    linker->pending.size = 0;
+    return status;
+}
+
+/* An Any may hold each message of the imports. The file does not depend on them, so it is no
+   mistake if they cannot be linked. */
+static void link_for_any(struct linker *linker)
+{
+    const struct schema *schema = linker->compiler->schema;
+    const struct type *any = schema_find(schema, text_of("google.protobuf.Any"));
+    if (any == NULL || !any->linked) {
+        return;
+    }
+    for (size_t i = 0; i < schema->name_capacity; i++) {
+        if (schema->names[i] != NULL) {
+            need(linker, schema->names[i]);
         }
     }
-    return status;
+    (void)link_pending(linker);
 }
 
 /* ---- Files ---- */
@@ -299,6 +354,7 @@ static enum status read_file(struct protobuf_compiler *compiler, leat_bytes text
 {
     *file = type_create(compiler->schema, TYPE_RECORD);
     (*file)->name = "";
+    compiler->public_count = 0;
     /* A file in text is never base64, for it has semicolons or braces. */
     struct walk walk = {.trials = 1};
     leat_json_field string = {.kind = LEAT_JSON_STRING, .text = text};
@@ -308,6 +364,16 @@ static enum status read_file(struct protobuf_compiler *compiler, leat_bytes text
                              : protobuf_read_text(compiler, text, *file);
     walk_finish(&walk);
     return status;
+}
+
+/* Takes the file that was just read. One without messages stands for its only public import, as in
+   Confluent's serializers. */
+static void set_root(struct linker *linker, struct type *file)
+{
+    const struct protobuf_compiler *compiler = linker->compiler;
+    compiler->schema->root = linker->file = file;
+    bool wraps = file->first_child == NULL && compiler->public_count == 1;
+    linker->wrapped = wraps ? compiler->public_import : NULL;
 }
 
 static bool is_in(const char *name, const struct protobuf_package *package)
@@ -360,6 +426,9 @@ static enum status read_imports(struct linker *linker, const struct schema_sourc
         if (status != STATUS_OK || read_file(compiler, text, &file) != STATUS_OK) {
             return error_prefix(compiler->error, "import %.100s", name);
         }
+        if (linker->wrapped != NULL && strcmp(linker->wrapped, name) == 0) {
+            set_root(linker, file);
+        }
     }
     return STATUS_OK;
 }
@@ -389,13 +458,21 @@ static enum status compile(struct linker *linker, const struct schema_source *so
     if (status != STATUS_OK) {
         return status;
     }
-    linker->compiler->schema->root = file;
+    set_root(linker, file);
     status = read_imports(linker, source);
     if (status != STATUS_OK) {
         return status;
     }
     status = read_packages(linker->compiler);
-    return status == STATUS_OK ? link_needed(linker, file) : status;
+    if (status != STATUS_OK) {
+        return status;
+    }
+    need(linker, linker->file);
+    status = link_pending(linker);
+    if (status == STATUS_OK) {
+        link_for_any(linker);
+    }
+    return status;
 }
 
 enum status protobuf_compile(struct schema *schema, const struct schema_source *source,

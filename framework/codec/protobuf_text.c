@@ -226,6 +226,17 @@ static bool take_flag(struct parser *parser, const char *name, bool *flag)
 
 /* ---- Fields ---- */
 
+static bool take_json_name(struct parser *parser, struct type_field *field)
+{
+    leat_bytes name = {0};
+    if (!take(parser, "json_name") || !take(parser, "=") || parser->kind != TOKEN_STRING) {
+        return true;
+    }
+    bool good = take_string(parser, &name);
+    field->json_name = text_of(schema_copy(parser->compiler->schema, name));
+    return good;
+}
+
 /* Reads "name = number [options];". */
 static bool read_field_end(struct parser *parser, struct type_field *field)
 {
@@ -236,7 +247,8 @@ static bool read_field_end(struct parser *parser, struct type_field *field)
     }
     field->name = text_of(schema_copy(parser->compiler->schema, name));
     for (bool more = take(parser, "["); more;) {
-        if (!take_flag(parser, "packed", &field->packed) || !skip_to(parser, "],")) {
+        if (!take_flag(parser, "packed", &field->packed) || !take_json_name(parser, field) ||
+            !skip_to(parser, "],")) {
             return false;
         }
         more = text_is(parser->token, ",");
@@ -397,9 +409,10 @@ static bool read_syntax(struct parser *parser)
 static bool read_import(struct parser *parser)
 {
     leat_bytes path = {0};
-    (void)(take(parser, "public") || take(parser, "weak"));
+    bool is_public = take(parser, "public");
+    (void)(is_public || take(parser, "weak"));
     return take_string(parser, &path) &&
-           (protobuf_import(parser->compiler, path) == STATUS_OK || locate(parser)) &&
+           (protobuf_import(parser->compiler, path, is_public) == STATUS_OK || locate(parser)) &&
            expect(parser, ";");
 }
 

@@ -202,14 +202,24 @@ struct type *type_create(struct schema *schema, enum type_kind kind)
     return type;
 }
 
-static int compare_names(const void *a, const void *b)
+static int compare_texts(leat_bytes left, leat_bytes right)
 {
-    leat_bytes left = (*(const struct type_field *const *)a)->name;
-    leat_bytes right = (*(const struct type_field *const *)b)->name;
     if (left.size != right.size) {
         return left.size < right.size ? -1 : 1;
     }
     return memcmp(left.data, right.data, left.size);
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return compare_texts((*(const struct type_field *const *)a)->name,
+                         (*(const struct type_field *const *)b)->name);
+}
+
+static int compare_json_names(const void *a, const void *b)
+{
+    return compare_texts((*(const struct type_field *const *)a)->json_name,
+                         (*(const struct type_field *const *)b)->json_name);
 }
 
 static int compare_numbers(const void *a, const void *b)
@@ -282,6 +292,39 @@ const struct type_field *type_find_name(const struct type *type, leat_bytes name
     const struct type_field *const *found =
         bsearch(&key, type->by_name, type->count, sizeof key, compare_names);
     return found == NULL ? NULL : *found;
+}
+
+void type_index_json_names(struct schema *schema, struct type *type)
+{
+    const struct type_field **index = arena_take(&schema->arena, (type->count + 1) * sizeof *index);
+    size_t count = 0;
+    for (size_t i = 0; i < type->count; i++) {
+        if (compare_texts(type->fields[i].json_name, type->fields[i].name) != 0) {
+            index[count++] = &type->fields[i];
+        }
+    }
+    qsort(index, count, sizeof *index, compare_json_names);
+    type->by_json_name = index;
+    type->json_name_count = count;
+}
+
+const struct type_field *type_find_json_name(const struct type *type, leat_bytes name)
+{
+    size_t low = 0;
+    for (size_t high = type->json_name_count; low < high;) {
+        size_t middle = (low + high) / 2;
+        if (compare_texts(type->by_json_name[middle]->json_name, name) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    const struct type_field *const *found = type->by_json_name;
+    size_t left = type->json_name_count - low;
+    /* In proto2 two fields may have one such name, which then means neither. */
+    bool unique = left > 0 && compare_texts(found[low]->json_name, name) == 0 &&
+                  (left == 1 || compare_texts(found[low + 1]->json_name, name) != 0);
+    return unique ? found[low] : NULL;
 }
 
 const struct type_field *type_find_number(const struct type *type, int32_t number)

@@ -46,6 +46,9 @@ enum type_logical {
 /** How Protobuf writes an integer. */
 enum type_encoding { ENCODING_VARINT, ENCODING_ZIGZAG, ENCODING_FIXED };
 
+/** A second JSON form of a message, from Protobuf's own mapping, which only encoding takes. */
+enum type_input { INPUT_NONE, INPUT_DURATION, INPUT_FIELD_MASK, INPUT_ANY };
+
 /** A field of a record, a symbol of an enum, or a branch of a union. */
 struct type_field {
     leat_bytes name;
@@ -57,6 +60,7 @@ struct type_field {
     bool presence, required, repeated, packed;
     const char *type_name; /* Protobuf's linker makes `type` of it. */
     int line;
+    leat_bytes json_name; /* Protobuf's own JSON calls the field so. */
 };
 
 struct type {
@@ -82,6 +86,10 @@ struct type {
     const uint8_t *by_tag;
     /* The messages that a Protobuf schema spells out, which message indexes count. */
     struct type *parent, *first_child, *last_child, *sibling;
+    const struct type_field **by_json_name; /* The fields whose json_name is not their name. */
+    size_t json_name_count;
+    enum type_input input;
+    const struct schema *schema; /* It is set once a Protobuf message is ready for use. */
 };
 
 struct schema {
@@ -126,8 +134,11 @@ struct type *schema_find(const struct schema *schema, leat_bytes name);
 /** Copies an array of struct type_field into the type, and refuses a name that occurs twice. */
 enum status type_set_fields(struct schema *schema, struct type *type, const struct buffer *fields,
                             struct error *error);
-/** Both return NULL if there is none. Of symbols with one number, the first is found. */
+/** Lets type_find_json_name find the fields. */
+void type_index_json_names(struct schema *schema, struct type *type);
+/** These return NULL if there is none. Of symbols with one number, the first is found. */
 const struct type_field *type_find_name(const struct type *type, leat_bytes name);
+const struct type_field *type_find_json_name(const struct type *type, leat_bytes name);
 const struct type_field *type_find_number(const struct type *type, int32_t number);
 /** Whether every value but null is decoded to a JSON string. */
 bool type_reads_as_string(const struct type *type);

@@ -15,6 +15,7 @@ void walk_begin(struct walk *walk, size_t input_size)
        and something for the fields that it leaves out. */
     walk->budget = 256 * (int64_t)input_size + 4 * VALUE_SIZE_LIMIT;
     walk->strict = walk->exceeded = false;
+    walk->cells = CELLS_NONE;
 }
 
 void walk_finish(struct walk *walk)
@@ -126,6 +127,34 @@ bool walk_enter_json(struct walk *walk, const leat_json_field *value, leat_json_
     return walk_spend(walk, value->text.size + 16) && walk_enter(walk);
 }
 
+static void drop(struct walk *walk, const leat_json_field *name)
+{
+    if (walk->dropped.size < 1000 * sizeof *name) {
+        buffer_append(&walk->dropped, name, sizeof *name);
+    }
+}
+
+/* This is a second pass, so that a field's own name counts before its name in Protobuf's JSON. */
+static void take_json_names(struct walk *walk, const struct type *type, leat_bytes object,
+                            leat_json_field *members)
+{
+    leat_json_field name;
+    leat_json_field value;
+    for (size_t at = 0; leat_json_next(object, &at, &name, &value);) {
+        leat_bytes text;
+        (void)parse_string(walk, &name, &text);
+        const struct type_field *field = type_find_json_name(type, text);
+        if (field == NULL || type_find_name(type, text) != NULL) {
+            continue;
+        }
+        if (members[field - type->fields].kind == LEAT_JSON_ABSENT) {
+            members[field - type->fields] = value;
+        } else {
+            drop(walk, &name);
+        }
+    }
+}
+
 bool walk_enter_record(struct walk *walk, const struct type *type, const leat_json_field *object,
                        size_t *frame)
 {
@@ -139,6 +168,7 @@ bool walk_enter_record(struct walk *walk, const struct type *type, const leat_js
     }
     leat_json_field name;
     leat_json_field value;
+    bool has_json_name = false;
     size_t next = 0; /* Members usually come in the schema's order. */
     for (size_t at = 0; leat_json_next(object->text, &at, &name, &value);) {
         leat_bytes text;
@@ -157,9 +187,14 @@ bool walk_enter_record(struct walk *walk, const struct type *type, const leat_js
             continue;
         } else if (walk->strict) {
             return false;
-        } else if (walk->dropped.size < 1000 * sizeof name) {
-            buffer_append(&walk->dropped, &name, sizeof name);
+        } else if (type->json_name_count > 0 && type_find_json_name(type, text) != NULL) {
+            has_json_name = true;
+        } else {
+            drop(walk, &name);
         }
+    }
+    if (has_json_name) {
+        take_json_names(walk, type, object->text, members);
     }
     return true;
 }

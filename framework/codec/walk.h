@@ -15,6 +15,13 @@
 
 enum { VALUE_SIZE_LIMIT = 16 << 20, VALUE_DEPTH_LIMIT = 100, DECIMAL_DIGIT_LIMIT = 1000 };
 
+/** Whether the value that is encoded was made of cells (format_take_cells). */
+enum cells {
+    CELLS_NONE,
+    CELLS_UNCHANGED,
+    CELLS_REWRITTEN /* SQL may have made 1.1 of 1.10, so only an integer is known to be the cell. */
+};
+
 struct walk {
     struct buffer out;
     struct buffer stack;   /* It may move when it grows, so its users keep offsets. */
@@ -26,6 +33,7 @@ struct walk {
     int trials;     /* While a branch is tried, a failure needs no text. */
     bool strict;    /* Only what decoding gives is taken, without conversions. */
     bool exceeded;  /* A limit is the reason, so no other branch is tried. */
+    enum cells cells;
     char path[200], reason[280];
 };
 

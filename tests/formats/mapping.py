@@ -115,7 +115,12 @@ class Avro(Case):
             ('{"t":"2024-05-01T12:00:00"}', "a timestamp"),
             ('{"t":"2023-02-29T12:00:00Z"}', "a timestamp"),
             ('{"t":1e17}', "range"),
+            ('{"t":1714564800000000}', "field t: .*1714564800000000.*milliseconds.*divide"),
+            ('{"t":"-100000000000000"}', "milliseconds.*divide"),
         )
+        self.becomes(('{"t":253402329599000}', '{"t":"253402329599000000"}'))  # It is the end of 9999 in California.
+        self.probe.schema("avro", record(t=logical("timestamp-millis")))
+        self.becomes((f'{{"t":{2**63 - 1}}}', f'{{"t":"{2**63 - 1}"}}'))
 
     def test_decimals_are_never_rounded(self):
         self.probe.schema("avro", logical("decimal", "bytes", precision=6, scale=2))
@@ -209,6 +214,45 @@ class Protobuf(Case):
         )
         self.assertEqual(self.probe.encode('{"d":12.5}').hex(), "0a070a017d10031801")
         self.becomes(('{"d":-1e3,"m":{"units":"5"}}', '{"d":-1000,"m":{"currency_code":"","units":5,"nanos":0}}'))
+
+    def test_variant_is_built_in(self):
+        self.probe.schema("protobuf", proto("confluent.type.Variant v = 1;", 'import "confluent/type/variant.proto";'))
+        self.assertEqual(self.probe.decode(b"\x0a\x06\x0a\x01\x01\x12\x01\x04"), '{"v":{"metadata":"AQ==","value":"BA=="}}')
+
+    def test_names_of_protobufs_own_json(self):
+        self.probe.schema("protobuf", proto('int32 line_2_no = 1; int32 b = 2 [deprecated = true, json_name = "@b"];'
+                                            "repeated M sub_parts = 3;"))
+        self.assertEqual(self.probe.encode('{"line2No":1,"@b":2,"subParts":[{"@b":3}]}').hex(), "080110021a021003")
+        for both in '{"line2No":1,"line_2_no":2}', '{"line_2_no":2,"line2No":1}':
+            self.assertEqual(self.probe.encode(both).hex(), "0802")
+        self.probe.schema("protobuf", "message M { optional int32 a_b = 1; optional int32 a__b = 2; }")
+        self.assertEqual(self.probe.encode('{"aB":1}'), b"")
+
+    def test_strings_of_protobufs_own_json(self):
+        self.probe.schema("protobuf", proto("google.protobuf.Duration d = 1; google.protobuf.FieldMask m = 2; bytes b = 3;",
+                                            'import "google/protobuf/duration.proto"; import "google/protobuf/field_mask.proto";'))
+        for given, same in [
+            ('"d":"1.5s"', '"d":{"seconds":1,"nanos":500000000}'),
+            ('"d":"-0.000000001s"', '"d":{"nanos":-1}'),
+            ('"d":"-315576000000s"', '"d":{"seconds":-315576000000}'),
+            ('"m":"user.displayName,photo"', '"m":{"paths":["user.display_name","photo"]}'),
+            ('"m":""', '"m":{}'),
+            *((f'"b":"{text}"', '"b":"+/8="') for text in ("-_8=", "-_8", "+/8")),
+        ]:
+            self.assertEqual(self.probe.encode(f"{{{given}}}"), self.probe.encode(f"{{{same}}}"), given)
+        durations = '"1.5"', '"s"', '"1.0000000001s"', '"315576000001s"', '"1s "', "15"
+        self.refuses(self.probe.encode, *((f'{{"d":{text}}}', "field d: expected a duration") for text in durations),
+                     *((f'{{"b":"{text}"}}', "field b: .*base64") for text in ("abcde", "ab=", "a b")))
+
+    def test_an_any_with_its_fields(self):
+        self.probe.schema("protobuf", proto("google.protobuf.Any a = 1; int32 part_no = 2;",
+                                            'import "google/protobuf/any.proto"; import "google/type/date.proto";'))
+        for name, members, data in [("M", ',"partNo":1', "EAE="), ("M", "", ""), ("google.type.Date", ',"day":2', "GAI="),
+                                    ("google.protobuf.Duration", ',"value":"3s"', "CAM=")]:
+            self.assertEqual(self.probe.encode(f'{{"a":{{"@type":"x/{name}"{members}}}}}'),
+                             self.probe.encode(f'{{"a":{{"type_url":"x/{name}","value":"{data}"}}}}'))
+        self.refuses(self.probe.encode, ('{"a":{"@type":"x/N"}}', "field a: .*names N, which the schema lacks"),
+                     ('{"a":{"@type":"x/google.protobuf.Duration"}}', '"value" beside'))
 
     def test_a_struct_keeps_its_integers(self):
         self.probe.schema("protobuf", proto("google.protobuf.Struct s = 1;", 'import "google/protobuf/struct.proto";'))
