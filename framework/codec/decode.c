@@ -6,6 +6,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#define APICURIO_CURE                                                                              \
+    "give its serializer the settings as-confluent=true, use-id=contentId and "                    \
+    "headers.enabled=false of apicurio.registry"
+
 /* ---- Frames ---- */
 
 static bool is_framed(const struct format *format)
@@ -86,7 +90,9 @@ static bool take_frame(struct walk *walk, const struct format *format, const str
     }
     if (needs_schema(format)) {
         if (schema == NULL) {
-            return walk_fail(walk, "the registry has no schema %s", schema_id_text(&id).text);
+            bool wide = header == NULL && get_u32(id.bytes) == 0 && frame.end - frame.at >= 4;
+            return walk_fail(walk, "the registry has no schema %s%s", schema_id_text(&id).text,
+                             wide ? "; Apicurio's id of 8 bytes reads so: " APICURIO_CURE : "");
         }
         if (schema->language != format->kind->language) {
             return walk_fail(walk, "its schema %s is of the type %s", schema_id_text(&id).text,
@@ -145,9 +151,27 @@ bool decode_part(struct codec *codec, const struct format *format, const struct 
     return true;
 }
 
-static enum status refuse(const struct codec *codec, const struct format *format, bool key,
-                          leat_bytes data, struct error *error)
+/* By default Apicurio's serializers write no frame, and the id into a header of their own. */
+static bool has_apicurio_header(const leat_record *record, bool key)
 {
+    const char *prefix = key ? "apicurio.key." : "apicurio.value.";
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        if (strncmp(record->headers[i].name, prefix, strlen(prefix)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum status refuse(struct codec *codec, const struct format *format, bool key,
+                          const leat_record *record, struct error *error)
+{
+    leat_bytes data = key ? record->key : record->value;
+    struct schema_id id;
+    if (is_framed(format) && needs_schema(format) && has_apicurio_header(record, key) &&
+        !format_needs_schema(format, record, key, &id)) {
+        (void)walk_fail(&codec->walk, "it has no frame, but Apicurio's headers; " APICURIO_CURE);
+    }
     enum status status = codec_error(codec, format, key, "decoded", error);
     if (!format->options.bare || data.size < 5 || get_u16(data.data) != 0) {
         return status;
@@ -167,12 +191,12 @@ enum status codec_decode(struct codec *codec, struct formats formats, struct wri
     if (formats.key != NULL && key.data != NULL &&
         !decode_part(codec, formats.key, schemas.key, find_id_header(record, true), &codec->key,
                      &key)) {
-        return refuse(codec, formats.key, true, record->key, error);
+        return refuse(codec, formats.key, true, record, error);
     }
     if (formats.value != NULL && value.data != NULL &&
         !decode_part(codec, formats.value, schemas.value, find_id_header(record, false),
                      &codec->value, &value)) {
-        return refuse(codec, formats.value, false, record->value, error);
+        return refuse(codec, formats.value, false, record, error);
     }
     record->key = key;
     record->value = value;

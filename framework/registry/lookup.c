@@ -25,6 +25,8 @@ enum {
 /* The schema that was asked for, or one that it refers to. */
 struct document {
     const char *name, *path;
+    const char *query;  /* It follows the path, and changes if the registry finds nothing. */
+    leat_bytes context; /* Its references lie there, as in ":.test:". The default one is empty. */
     leat_bytes text;
     struct buffer needs; /* The indexes of its references, one byte each. */
     bool ordered;
@@ -40,6 +42,7 @@ struct lookup {
     const char *subject;
     const char *wanted; /* For messages, such as "schema 7". */
     const char *body;
+    const char *subject_query;
     struct document documents[1 + SCHEMA_REFERENCE_LIMIT];
     size_t count, fetched, size;
     struct lookup_result result;
@@ -84,7 +87,7 @@ static const char *subject_path(struct lookup *lookup, leat_bytes subject, const
 static const char *question_path(struct lookup *lookup, const struct question *question)
 {
     leat_bytes subject = {question->subject, strlen(question->subject)};
-    if (question->kind == LOOKUP_VERSION) {
+    if (question->kind == LOOKUP_VERSION || question->kind == LOOKUP_RULES) {
         return subject_path(lookup, subject, "/versions/",
                             (leat_bytes){question->version, strlen(question->version)});
     }
@@ -96,11 +99,29 @@ static const char *question_path(struct lookup *lookup, const struct question *q
     bool guid = question->id.size != 4;
     buffer_format(&path, "/schemas/%s/%s", guid ? "guids" : "ids",
                   schema_id_text(&question->id).text);
-    if (!guid) {
-        buffer_append_text(&path, "?subject=");
-        append_escaped(&path, subject);
-    }
     return keep(lookup, &path);
+}
+
+/* The subject tells the registry in which context to look for an id. A GUID is unique in all. */
+static const char *question_query(struct lookup *lookup, const struct question *question)
+{
+    if (question->kind != LOOKUP_ID || question->id.size != 4) {
+        return "";
+    }
+    struct buffer query = {0};
+    buffer_append_text(&query, "?subject=");
+    append_escaped(&query, (leat_bytes){question->subject, strlen(question->subject)});
+    return keep(lookup, &query);
+}
+
+/* Gives the ":.test:" of ":.test:orders", and nothing for a subject that names no context. */
+static leat_bytes context_of(leat_bytes subject)
+{
+    const char *text = subject.data;
+    const char *end = subject.size > 2 && memcmp(text, ":.", 2) == 0
+                          ? memchr(text + 2, ':', subject.size - 2)
+                          : NULL;
+    return (leat_bytes){text, end == NULL ? 0 : (size_t)(end + 1 - text)};
 }
 
 static const char *const type_names[] = {
@@ -116,12 +137,16 @@ struct lookup *lookup_start(struct transport *transport, struct clock *clock, co
     lookup->kind = question->kind;
     lookup->language = question->language;
     arena_init(&lookup->arena, 0);
-    lookup->documents[lookup->count++].path = question_path(lookup, question);
     lookup->subject = arena_copy(&lookup->arena, question->subject, strlen(question->subject) + 1);
+    lookup->subject_query = question_query(lookup, question);
+    lookup->documents[lookup->count++] = (struct document){
+        .path = question_path(lookup, question),
+        .query = lookup->subject_query,
+        .context = context_of((leat_bytes){lookup->subject, strlen(lookup->subject)})};
     struct buffer text = {0};
     if (question->kind == LOOKUP_ID) {
         buffer_format(&text, "schema %s", schema_id_text(&question->id).text);
-    } else if (question->kind == LOOKUP_VERSION) {
+    } else if (question->kind == LOOKUP_VERSION || question->kind == LOOKUP_RULES) {
         buffer_format(&text, "version %s of subject %s", question->version, question->subject);
     } else {
         buffer_append_text(&text, "{\"schema\":");
@@ -215,6 +240,19 @@ static struct quotation quote(leat_bytes answer)
     return result;
 }
 
+/* A subject that names no context lies in that of the document that refers to it. */
+static leat_bytes qualify(struct lookup *lookup, leat_bytes subject)
+{
+    leat_bytes context = lookup->documents[lookup->fetched].context;
+    if (context.size == 0 || context_of(subject).size > 0) {
+        return subject;
+    }
+    struct buffer text = {0};
+    buffer_append(&text, context.data, context.size);
+    buffer_append(&text, subject.data, subject.size);
+    return (leat_bytes){keep(lookup, &text), context.size + subject.size};
+}
+
 /* Returns STATUS_RETRY if the reference is malformed. */
 static enum status add_reference(struct lookup *lookup, const leat_json_field *reference,
                                  struct error *error)
@@ -228,8 +266,8 @@ static enum status add_reference(struct lookup *lookup, const leat_json_field *r
         return STATUS_RETRY;
     }
     const char *name = keep_string(lookup, &members[0]).data;
-    const char *path =
-        subject_path(lookup, keep_string(lookup, &members[1]), "/versions/", members[2].text);
+    leat_bytes subject = qualify(lookup, keep_string(lookup, &members[1]));
+    const char *path = subject_path(lookup, subject, "/versions/", members[2].text);
     uint8_t index = 1;
     while (index < lookup->count && (strcmp(lookup->documents[index].path, path) != 0 ||
                                      strcmp(lookup->documents[index].name, name) != 0)) {
@@ -240,7 +278,7 @@ static enum status add_reference(struct lookup *lookup, const leat_json_field *r
                          "it has more than the limit of 200 references");
     }
     if (index == lookup->count) {
-        lookup->documents[lookup->count++] = (struct document){name, path};
+        lookup->documents[lookup->count++] = (struct document){name, path, "", context_of(subject)};
     }
     buffer_append(&lookup->documents[lookup->fetched].needs, &index, 1);
     return STATUS_OK;
@@ -267,14 +305,16 @@ static bool read_id(const leat_json_field *member, int32_t *id)
 
 static bool is_compiled(const struct lookup *lookup)
 {
-    return lookup->result.language == lookup->language && lookup->language != SCHEMA_JSON;
+    return lookup->result.language == lookup->language && lookup->language != SCHEMA_JSON &&
+           lookup->kind != LOOKUP_RULES;
 }
 
 /* Returns STATUS_RETRY if the answer is nonsense. */
 static enum status take_document(struct lookup *lookup, struct bytes body, struct error *error)
 {
-    enum { ID, SCHEMA, TYPE, REFERENCES, MEMBERS };
-    leat_json_field members[MEMBERS] = {{"id"}, {"schema"}, {"schemaType"}, {"references"}};
+    enum { ID, SCHEMA, TYPE, REFERENCES, SUBJECT, RULES, MEMBERS };
+    leat_json_field members[MEMBERS] = {{"id"},         {"schema"},  {"schemaType"},
+                                        {"references"}, {"subject"}, {"ruleSet"}};
     size_t at = 0;
     bool first = lookup->fetched == 0;
     if (leat_json_scan((leat_bytes){body.data, body.size}, members, MEMBERS, &at) != NULL ||
@@ -284,6 +324,12 @@ static enum status take_document(struct lookup *lookup, struct bytes body, struc
     }
     if (first) {
         lookup->result.language = language_of(&members[TYPE]);
+        lookup->result.rules = rules_read(&members[RULES]);
+    }
+    /* The registry may have found the schema in another context than was asked for. */
+    if (members[SUBJECT].kind == LEAT_JSON_STRING && context_of(members[SUBJECT].text).size > 0) {
+        lookup->documents[lookup->fetched].context =
+            context_of(keep_string(lookup, &members[SUBJECT]));
     }
     if (lookup->body != NULL || !is_compiled(lookup)) {
         return STATUS_OK;
@@ -317,6 +363,32 @@ static const char *advice_for(const struct lookup *lookup, int status, int32_t c
     return (status == 404 && code / 100 != 404) || status / 100 == 3 ? "; check registry.url" : "";
 }
 
+/* The registry must say twice that it lacks an id. The second request leaves the subject out,
+   because some registries search only the subject that is named. Returns STATUS_FATAL for a refusal
+   that says nothing of the id. */
+static enum status take_missing_id(struct lookup *lookup, int status, int32_t code)
+{
+    struct document *document = &lookup->documents[0];
+    bool named = *document->query != 0;
+    if (status == 404 && code == CODE_NO_SUBJECT && named && !lookup->missed) {
+        document->query = "";
+        return STATUS_RETRY;
+    }
+    if (status == 404 && code == CODE_NO_SCHEMA) {
+        bool again = lookup->missed;
+        lookup->missed = true;
+        lookup->next_ms = clock_monotonic_ms(lookup->clock) + CONFIRM_MS;
+        document->query = "";
+        return again ? STATUS_NOT_FOUND : STATUS_RETRY;
+    }
+    /* Permissions may be granted by subject. */
+    if (lookup->missed && !named && *lookup->subject_query != 0) {
+        document->query = lookup->subject_query;
+        return STATUS_RETRY;
+    }
+    return STATUS_FATAL;
+}
+
 static enum status take_refusal(struct lookup *lookup, const struct transport_response *response,
                                 struct error *error)
 {
@@ -328,18 +400,25 @@ static enum status take_refusal(struct lookup *lookup, const struct transport_re
         (void)read_id(&members[0], &code);
         message = members[1].kind == LEAT_JSON_STRING ? keep_string(lookup, &members[1]) : message;
     }
-    bool absent = response->status == 404 && lookup->fetched == 0;
-    if (absent && lookup->kind == LOOKUP_TEXT && code / 100 == 404) {
+    struct document *document = &lookup->documents[lookup->fetched];
+    bool absent = response->status == 404;
+    if (lookup->kind == LOOKUP_RULES ||
+        (absent && lookup->kind == LOOKUP_TEXT && code / 100 == 404)) {
         return STATUS_NOT_FOUND;
     }
-    if (absent && lookup->kind == LOOKUP_ID && code == CODE_NO_SCHEMA) {
-        bool again = lookup->missed;
-        lookup->missed = true;
-        lookup->next_ms = clock_monotonic_ms(lookup->clock) + CONFIRM_MS;
-        return again ? STATUS_NOT_FOUND : STATUS_RETRY;
+    /* Old records still need a reference that was soft-deleted. */
+    if (absent && lookup->fetched > 0 && *document->query == 0) {
+        document->query = "?deleted=true";
+        return STATUS_RETRY;
     }
-    return error_set(error, STATUS_FATAL, ERROR_OTHER, "it answers %s %.100s with %d (%s)%s",
-                     lookup->body == NULL ? "GET" : "POST", lookup->documents[lookup->fetched].path,
+    if (lookup->kind == LOOKUP_ID && lookup->fetched == 0) {
+        enum status status = take_missing_id(lookup, response->status, code);
+        if (status != STATUS_FATAL) {
+            return status;
+        }
+    }
+    return error_set(error, STATUS_FATAL, ERROR_OTHER, "it answers %s %.100s%.100s with %d (%s)%s",
+                     lookup->body == NULL ? "GET" : "POST", document->path, document->query,
                      response->status, quote(message).text,
                      advice_for(lookup, response->status, code));
 }
@@ -393,7 +472,7 @@ static enum status finish(struct lookup *lookup, struct lookup_result *result, s
     if (lookup->remind_ms != 0) {
         log_info("registry", "the registry %s has answered for %s", lookup->url, lookup->wanted);
     }
-    if (lookup->body != NULL) {
+    if (lookup->body != NULL || lookup->kind == LOOKUP_RULES) {
         return STATUS_OK;
     }
     if (!is_compiled(lookup)) {
@@ -420,8 +499,10 @@ static enum status fetch(struct lookup *lookup, struct error *error)
             return STATUS_RETRY;
         }
         lookup->asked_ms = now_ms;
-        lookup->request =
-            transport->start(transport, lookup->documents[lookup->fetched].path, lookup->body);
+        const struct document *document = &lookup->documents[lookup->fetched];
+        char *path = memory_format("%s%s", document->path, document->query);
+        lookup->request = transport->start(transport, path, lookup->body);
+        free(path);
     }
     struct transport_response response = {0};
     enum transport_outcome outcome = transport->poll(transport, lookup->request, &response);

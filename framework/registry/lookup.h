@@ -8,11 +8,13 @@
 
 #include "base/clock.h"
 #include "codec/format.h"
+#include "registry/rules.h"
 #include "registry/transport.h"
 
 enum lookup_kind {
     LOOKUP_ID,
     LOOKUP_VERSION,
+    LOOKUP_RULES,   /* It gives only the rules of a version. */
     LOOKUP_TEXT,    /* It finds the id of a text among the versions of the subject. */
     LOOKUP_REGISTER /* It adds the text to them. */
 };
@@ -32,6 +34,7 @@ struct lookup_result {
        language than was asked for is not compiled. */
     struct schema *schema;
     enum schema_language language;
+    struct rules rules;
 };
 
 struct lookup;
@@ -44,7 +47,7 @@ void lookup_destroy(struct lookup *lookup);
 /**
  * Only after STATUS_RETRY may it be called again.
  *   STATUS_OK         the result is set
- *   STATUS_NOT_FOUND  the registry does not know the id or the text
+ *   STATUS_NOT_FOUND  the registry does not know the id or the text, or does not show the rules
  *   STATUS_RETRY      there is no answer yet, and the error says what is waited for
  *   STATUS_FATAL      the registry refuses, or the schema does not compile
  */

@@ -127,6 +127,10 @@ static enum status find_schema(struct registry *registry, const struct format *f
     lookup_destroy(entry->lookup);
     entry->lookup = NULL;
     *schema = entry->schema = result.schema;
+    if (*result.rules.encrypting != 0) {
+        log_warn("registry", "schema %s of topic %s has the rule %s, but Leat does not decrypt",
+                 schema_id_text(&id).text, topic, result.rules.encrypting);
+    }
     if (status != STATUS_NOT_FOUND) {
         return status;
     }
@@ -202,6 +206,70 @@ static enum status await(struct registry *registry, struct registry_patience pat
 
 /* ---- Schemas to write with ---- */
 
+static enum status refuse_encryption(const char *subject, const struct rules *rules,
+                                     struct error *error)
+{
+    if (*rules->encrypting == 0) {
+        return STATUS_OK;
+    }
+    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                     "subject %s has the rule %s, but Leat cannot encrypt and would write in the "
+                     "clear; write to a \"subject\" without such a rule, or through a client that "
+                     "applies it",
+                     subject, rules->encrypting);
+}
+
+/* A rule is added to a subject as a new version, often with the same text, and a version that is
+   registered inherits it. So the latest version counts too. A file that names an older version has
+   chosen that version's rules, and only gets a warning. */
+static enum status check_latest_rules(struct registry *registry, struct registry_patience patience,
+                                      const struct question *asked, struct error *error)
+{
+    const struct question question = {LOOKUP_RULES, asked->language, asked->subject,
+                                      .version = "latest"};
+    struct lookup_result latest = {0};
+    if (await(registry, patience, &question, &latest, error) == STATUS_FATAL) {
+        return STATUS_FATAL;
+    }
+    if (asked->kind != LOOKUP_VERSION) {
+        return refuse_encryption(asked->subject, &latest.rules, error);
+    }
+    if (*latest.rules.encrypting != 0) {
+        log_warn("registry",
+                 "the latest version of subject %s has the rule %s, but version %s is written in "
+                 "the clear",
+                 asked->subject, latest.rules.encrypting, asked->version);
+    }
+    return STATUS_OK;
+}
+
+static enum status check_version(const struct question *question,
+                                 const struct lookup_result *result, struct error *error)
+{
+    if (result->schema != NULL && result->language != question->language) {
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                         "version %s of subject %s is of the type %s, and not %s",
+                         question->version, question->subject,
+                         schema_language_name(result->language),
+                         schema_language_name(question->language));
+    }
+    if (*result->rules.other != 0) {
+        log_warn("registry", "subject %s has the rule %s, which Leat does not apply",
+                 question->subject, result->rules.other);
+    }
+    return refuse_encryption(question->subject, &result->rules, error);
+}
+
+static enum status find_version(struct registry *registry, struct registry_patience patience,
+                                const struct question *question, struct lookup_result *result,
+                                struct error *error)
+{
+    enum status status = await(registry, patience, question, result, error);
+    bool settled = status != STATUS_OK || *result->rules.encrypting != 0 ||
+                   strcmp(question->version, "latest") == 0;
+    return settled ? status : check_latest_rules(registry, patience, question, error);
+}
+
 static enum status find_text(struct registry *registry, struct registry_patience patience,
                              const struct config_format *format, struct question *question,
                              bool may_register, struct lookup_result *result, struct error *error)
@@ -209,6 +277,10 @@ static enum status find_text(struct registry *registry, struct registry_patience
     question->kind = LOOKUP_TEXT;
     question->text = bytes_of(format->schema_text);
     enum status status = await(registry, patience, question, result, error);
+    if (status == STATUS_FATAL ||
+        check_latest_rules(registry, patience, question, error) != STATUS_OK) {
+        return STATUS_FATAL;
+    }
     if (status != STATUS_NOT_FOUND || (format->may_register && !may_register)) {
         return status;
     }
@@ -224,6 +296,8 @@ static enum status find_text(struct registry *registry, struct registry_patience
     if (status == STATUS_OK) {
         log_info("registry", "registered %s in subject %s as schema %d", format->schema,
                  question->subject, (int)result->id);
+        /* The registry may have added its default rules, and need not say so in its answer. */
+        return check_latest_rules(registry, patience, question, error);
     }
     return status;
 }
@@ -243,17 +317,14 @@ enum status registry_bind(struct registry *registry, struct registry_patience pa
     struct lookup_result result = {0};
     enum status status =
         format->schema == NULL
-            ? await(registry, patience, &question, &result, error)
+            ? find_version(registry, patience, &question, &result, error)
             : find_text(registry, patience, format, &question, may_register, &result, error);
-    if (status != STATUS_OK) {
-        return status;
+    if (status == STATUS_OK) {
+        status = check_version(&question, &result, error);
     }
-    if (result.schema != NULL && result.language != question.language) {
+    if (status != STATUS_OK) {
         schema_destroy(result.schema);
-        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                         "version %s of subject %s is of the type %s, and not %s", question.version,
-                         question.subject, schema_language_name(result.language),
-                         schema_language_name(question.language));
+        return status;
     }
     if (format_bind(format->compiled, result.id, result.schema, error) != STATUS_OK) {
         error->status = STATUS_FATAL;

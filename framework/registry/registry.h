@@ -45,7 +45,7 @@ enum status registry_await_schemas(struct registry *registry, struct registry_pa
                                    struct error *error);
 /** Finds the schema that a format writes to `topic` with, and binds the format to it. No other
  *  thread may use the format yet. Returns STATUS_NOT_FOUND if the schema has to be registered, and
- *  the file allows that but `may_register` does not. */
+ *  the file allows that but `may_register` does not. A subject whose rule encrypts is refused. */
 enum status registry_bind(struct registry *registry, struct registry_patience patience,
                           const struct config_format *format, const char *topic, bool may_register,
                           struct error *error);

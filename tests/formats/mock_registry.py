@@ -11,6 +11,7 @@ class Registry:
     def __init__(self, context=None):
         self.schemas, self.subjects, self.guids, self.requests = {}, {}, {}, []
         self.trouble = None  # It is a status and a body for every request, or "drop".
+        self.answers = {}  # A path with its query, unescaped and without /base, has this status and body.
         self.authorization = None
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.server.registry = self
@@ -33,6 +34,8 @@ class Registry:
         return b"\0" + number.to_bytes(4, "big")
 
     def answer(self, path, posted):
+        if given := self.answers.get(urllib.parse.unquote(path).removeprefix("/base")):
+            return given
         if match := re.fullmatch(r"/base/schemas/(ids|guids)/([-\w]+)(\?.*)?", path):
             number = int(match[2]) if match[1] == "ids" else self.guids.get(match[2])
             return (200, self.schemas[number]) if number in self.schemas else (404, {"error_code": 40403, "message": "no schema"})
