@@ -54,6 +54,7 @@ static const struct option_spec options[] = {
 struct input {
     const char *path; /* NULL = stdin, which the command line does not name */
     struct produce_input *passes;
+    bool csv;
 };
 
 struct produce {
@@ -149,7 +150,8 @@ static int parse_options(const struct command_line *line, struct produce *produc
         reading.tabs_expected = kind.tabs;
         reading.stream.gzip = kind.gzip || !raw;
         reading.stream.text_only = path != NULL;
-        produce->inputs[i] = (struct input){path, produce_input_create(path, &reading)};
+        produce->inputs[i] = (struct input){path, produce_input_create(path, &reading),
+                                            reading.format == RECORD_CSV};
         any_csv = any_csv || reading.format == RECORD_CSV;
     }
     if (shared.separator != 0 && !any_csv) {
@@ -354,7 +356,12 @@ static enum status read_input(struct produce *produce, enum pass pass, const str
                               struct error *error)
 {
     struct reader *reader = NULL;
-    enum status status = produce_input_begin(input->passes, pass, &reader, error);
+    const struct format *target = NULL;
+    if (input->csv && produce->format != NULL &&
+        topic_format_take_cells(produce->format, &target, error) != STATUS_OK) {
+        return error->status;
+    }
+    enum status status = produce_input_begin(input->passes, pass, target, &reader, error);
     if (status == STATUS_OK) {
         status = take_records(produce, pass, input, reader, error);
     }

@@ -129,7 +129,8 @@ static enum status open_pass(struct produce_input *input, enum pass pass, int *f
     return pass == PASS_CHECK && !repeatable ? open_copy(input, error) : STATUS_OK;
 }
 
-enum status produce_input_begin(struct produce_input *input, enum pass pass, struct reader **reader,
+enum status produce_input_begin(struct produce_input *input, enum pass pass,
+                                const struct format *target, struct reader **reader,
                                 struct error *error)
 {
     ensure(input->reader == NULL && (pass == PASS_WRITE || !input->checked));
@@ -139,6 +140,7 @@ enum status produce_input_begin(struct produce_input *input, enum pass pass, str
         return status;
     }
     struct reader_options options = input->options;
+    options.target = target;
     options.name = input->checked ? NULL : options.name;
     options.stream.size = input->checked ? input->checked_size : UINT64_MAX;
     options.stream.copy = pass == PASS_CHECK ? input->copy : -1;

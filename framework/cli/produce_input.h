@@ -25,8 +25,10 @@ struct file_kind file_kind_of(const char *path);
  * each pass. Nothing is opened yet. */
 struct produce_input *produce_input_create(const char *path, const struct reader_options *options);
 void produce_input_destroy(struct produce_input *input);
-/** Begins a pass; PASS_CHECK may be left out. The reader lives until produce_input_end. */
-enum status produce_input_begin(struct produce_input *input, enum pass pass, struct reader **reader,
+/** Begins a pass; PASS_CHECK may be left out. `target` is as in struct reader_options.
+ *  The reader lives until produce_input_end. */
+enum status produce_input_begin(struct produce_input *input, enum pass pass,
+                                const struct format *target, struct reader **reader,
                                 struct error *error);
 void produce_input_end(struct produce_input *input);
 

@@ -164,6 +164,22 @@ static enum status prepare(struct topic_format *format, const struct config_form
     return registry_bind(format->registry, format->patience, given, format->topic, true, error);
 }
 
+enum status topic_format_take_cells(struct topic_format *format, const struct format **value,
+                                    struct error *error)
+{
+    const struct config_formats *given = format->sink != NULL ? format->sink : format->source;
+    struct format *compiled = NULL;
+    if (given != NULL &&
+        prepare(format, &given->value, bytes_of("{}"), &compiled, error) != STATUS_OK) {
+        return error->status;
+    }
+    if (compiled != NULL) {
+        format_take_cells(compiled, NULL);
+    }
+    *value = compiled;
+    return STATUS_OK;
+}
+
 static bool is_text(struct bytes data)
 {
     return data.size == 0 || leat_utf8_is_text(data.data, data.size);

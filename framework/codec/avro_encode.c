@@ -215,8 +215,13 @@ static bool encode_union(struct walk *walk, const struct type *type, const leat_
     if (only != NULL) {
         return encode_branch(walk, only, value, notation);
     }
-    if ((notation == AS_RECORD && try_branches(walk, type, value, notation, true)) ||
-        (!walk->strict && try_branches(walk, type, value, notation, false))) {
+    /* A cell is converted only if no branch takes it as it is. */
+    const enum cells cells = walk->cells;
+    walk->cells = CELLS_NONE;
+    bool taken = (notation == AS_RECORD && try_branches(walk, type, value, notation, true)) ||
+                 (!walk->strict && try_branches(walk, type, value, notation, false));
+    walk->cells = cells;
+    if (taken || (cells != CELLS_NONE && try_branches(walk, type, value, notation, false))) {
         return true;
     }
     return !walk->exceeded && walk_expected(walk, "a value that fits a branch of the union", value);

@@ -42,6 +42,8 @@ struct format {
     struct schema *schema;
     const struct type *type; /* What is written, or read bare. NULL while no schema is known. */
     struct buffer frame;     /* What is written before the data. */
+    enum cells cells;
+    struct buffer writers; /* The formats that get its cells unchanged, as struct format *. */
     atomic_ullong dropped[DROPPED_NAME_LIMIT]; /* The hashes of the names that were warned of. */
 };
 

@@ -5,9 +5,13 @@
 
 #include "codec/codec.h"
 
-/** Makes the format's type: a record whose fields are the columns, numbered from 1. */
+/** Makes the format's type: a record whose fields are the columns, numbered from 1. Only
+ *  those that stay text have a type. */
 enum status columns_bind(struct format *format, struct error *error);
 /** An empty cell is null, one that is a JSON number is that number, and all else is text. */
-bool print_cell(struct walk *walk, leat_bytes text, bool decimal_comma);
+bool print_cell(struct walk *walk, const struct type_field *column, leat_bytes text,
+                bool decimal_comma);
+/** Whether a format that gets the cells of `source` unchanged needs this column as text. */
+bool columns_written_as_text(const struct format *source, leat_bytes name);
 
 #endif

@@ -39,5 +39,7 @@ enum status csv_rows_next(struct csv_rows *rows, struct window *window, struct c
 struct bytes csv_cell_trimmed(const struct csv_row *row, size_t index);
 /** The text of a cell with its doubled quotes undone. It may lie in `room`. */
 struct bytes csv_cell_unquoted(const struct csv_cell *cell, struct bytes text, struct buffer *room);
+/** How many points the text has if it is a number like 1.300 or -12.345.678,9, and else 0. */
+size_t csv_thousands_points(struct bytes text);
 
 #endif

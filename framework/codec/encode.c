@@ -113,6 +113,7 @@ static enum status encode_part(struct codec *codec, struct format *format, const
     }
     struct walk *walk = &codec->walk;
     bool begun = codec_begin(codec, *data);
+    walk->cells = format->cells;
     put_bytes(walk, format->frame.data, format->frame.size);
     if (!begun || !format->kind->encode(walk, format, *data) || !walk_fits(walk)) {
         return codec_error(codec, format, key, "encoded", error);

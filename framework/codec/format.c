@@ -65,6 +65,7 @@ void format_destroy(struct format *format)
     if (format != NULL) {
         schema_destroy(format->schema);
         buffer_finish(&format->frame);
+        buffer_finish(&format->writers);
         free(format);
     }
 }

@@ -48,6 +48,9 @@ enum format_trait {
 bool format_has(enum format_type type, enum format_trait trait);
 const char *format_name(enum format_type type);
 
+/** DECIMAL_BY_SEPARATOR is the point, and with the separator ; the comma too. */
+enum decimal_sign { DECIMAL_BY_SEPARATOR, DECIMAL_POINT, DECIMAL_COMMA };
+
 /** The strings must outlive the format. */
 struct format_options {
     enum format_type type;
@@ -58,6 +61,9 @@ struct format_options {
     size_t column_count;
     char separator;
     const char *pattern;
+    const char **text_columns; /* Their cells never become numbers. */
+    size_t text_column_count;
+    enum decimal_sign decimal;
 };
 
 static inline bool format_is_framed(const struct format_options *options)
@@ -80,6 +86,23 @@ enum format_type format_type(const struct format *format);
  *  by it. STATUS_BAD_CONFIG: the schema lacks the message. */
 enum status format_bind(struct format *format, int32_t id, struct schema *schema,
                         struct error *error);
+
+/* A cell of csv or regex has no type, so the schema that it is written with gives it one. */
+
+/** Lets a format that writes convert what were cells: a number to a string, "true" to a boolean,
+ *  and "007" to a number. `source` is the format whose records arrive unchanged, and is NULL if
+ *  anything may have rewritten them. No other thread may use either format yet. */
+void format_take_cells(struct format *format, struct format *source);
+
+enum cell_type {
+    CELL_ANY,          /* The format takes a number as well as text, or lacks the field. */
+    CELL_TEXT,         /* The cell must stay as it is written. */
+    CELL_CONVERTED,    /* Encoding makes a boolean, a number or a time of it, or fails. */
+    CELL_DECIMAL_COMMA /* It becomes a cell again, of a row whose numbers are like 1.300,5. */
+};
+
+/** What a bound format makes of the cell in the column `name`. */
+enum cell_type format_cell_type(const struct format *format, leat_bytes name);
 
 /** NULL stands for raw bytes. */
 struct formats {

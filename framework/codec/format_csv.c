@@ -1,7 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The format csv: one row with named columns. */
+#include "base/log.h"
 #include "codec/columns.h"
 #include "codec/csv_rows.h"
+#include "record/utf8.h"
+
+#include <stdlib.h>
+
+/* How the numbers of a column are written. */
+enum notation {
+    NOTATION_POINT,
+    NOTATION_EITHER, /* A point or a comma is the decimal sign, and 1.300 has been warned of. */
+    NOTATION_UNWARNED,
+    NOTATION_COMMA /* Points group thousands. */
+};
+
+struct reader {
+    struct csv_rows *rows;
+    enum notation *notations;
+};
 
 static leat_bytes cell_text(struct walk *walk, const struct csv_row *row, size_t index)
 {
@@ -11,20 +28,100 @@ static leat_bytes cell_text(struct walk *walk, const struct csv_row *row, size_t
     return (leat_bytes){text.data, text.size};
 }
 
-static void finish_rows(void *state)
+static void finish_reader(void *state)
 {
-    csv_rows_destroy(*(struct csv_rows **)state);
+    struct reader *reader = state;
+    csv_rows_destroy(reader->rows);
+    free(reader->notations);
+}
+
+static enum notation notation_of(const struct format *format, const struct type_field *column)
+{
+    const struct format_options *options = &format->options;
+    /* With the point, a number has the text of its cell. */
+    if (column->type != NULL || options->decimal == DECIMAL_POINT ||
+        columns_written_as_text(format, column->name)) {
+        return NOTATION_POINT;
+    }
+    if (options->decimal == DECIMAL_COMMA) {
+        return NOTATION_COMMA;
+    }
+    return options->separator == ';' ? NOTATION_UNWARNED : NOTATION_POINT;
+}
+
+static struct reader *open_reader(struct codec *codec, const struct format *format)
+{
+    struct reader *reader = codec_state(codec, format, sizeof *reader, finish_reader);
+    if (reader->rows == NULL) {
+        reader->rows = csv_rows_create(format->options.separator);
+    }
+    if (reader->notations == NULL) {
+        reader->notations = memory_allocate((format->type->count + 1) * sizeof *reader->notations);
+        for (size_t i = 0; i < format->type->count; i++) {
+            reader->notations[i] = notation_of(format, &format->type->fields[i]);
+        }
+    }
+    return reader;
+}
+
+static bool print_with_comma(struct walk *walk, const struct type_field *column, leat_bytes cell)
+{
+    const char *text = cell.data;
+    if (csv_thousands_points((struct bytes){text, cell.size}) == 0) {
+        return cell.size > 0 && memchr(text, '.', cell.size) != NULL
+                   ? print_string(walk, cell)
+                   : print_cell(walk, column, cell, true);
+    }
+    for (size_t i = 0; i < cell.size; i++) {
+        if (text[i] != '.') {
+            put_byte(walk, text[i] == ',' ? '.' : text[i]);
+        }
+    }
+    return true;
+}
+
+/* Three points are more likely an IP address. */
+static bool warn_of_thousands(const struct type_field *column, leat_bytes cell)
+{
+    size_t points = csv_thousands_points((struct bytes){cell.data, cell.size});
+    if (points == 0 || points > 2) {
+        return false;
+    }
+    log_warn("format",
+             "column \"%.100s\" has %s, whose point may group thousands, but is read as %s; set "
+             "\"decimal\" in the source's format to \"comma\" if it does, and else to \"point\"",
+             (const char *)column->name.data, leat_utf8_excerpt(cell.data, cell.size).text,
+             leat_json_is_number(cell) ? "the decimal sign" : "text");
+    return true;
+}
+
+/* This spares most cells the call. */
+static bool may_have_thousands(leat_bytes cell)
+{
+    return cell.size > 4 && *(const uint8_t *)cell.data <= '9';
+}
+
+static bool print_column(struct walk *walk, const struct type_field *column, leat_bytes cell,
+                         enum notation *notation)
+{
+    if (*notation == NOTATION_POINT) {
+        return print_cell(walk, column, cell, false);
+    }
+    if (*notation == NOTATION_COMMA) {
+        return print_with_comma(walk, column, cell);
+    }
+    if (*notation == NOTATION_UNWARNED && may_have_thousands(cell) &&
+        warn_of_thousands(column, cell)) {
+        *notation = NOTATION_EITHER;
+    }
+    return print_cell(walk, column, cell, true);
 }
 
 static bool decode(struct codec *codec, const struct format *format, const struct type *columns,
                    leat_bytes line)
 {
     struct walk *walk = &codec->walk;
-    char separator = format->options.separator;
-    struct csv_rows **rows = codec_state(codec, format, sizeof(struct csv_rows *), finish_rows);
-    if (*rows == NULL) {
-        *rows = csv_rows_create(separator);
-    }
+    struct reader *reader = open_reader(codec, format);
     const char *text = line.data;
     line.size -= line.size > 0 && text[line.size - 1] == '\n';
     line.size -= line.size > 0 && text[line.size - 1] == '\r';
@@ -32,10 +129,10 @@ static bool decode(struct codec *codec, const struct format *format, const struc
     struct window window = {text + mark, line.size - mark, .line = 1, .ended = true};
     struct csv_row row = {text, .cells = &(struct csv_cell){0}, .count = 1};
     struct error error;
-    enum status status = csv_rows_next(*rows, &window, &row, &error);
+    enum status status = csv_rows_next(reader->rows, &window, &row, &error);
     if (status == STATUS_BAD_RECORD || mark + row.size < line.size) {
-        csv_rows_destroy(*rows);
-        *rows = NULL;
+        csv_rows_destroy(reader->rows);
+        reader->rows = NULL;
         return walk_fail(walk, "%s",
                          status == STATUS_BAD_RECORD ? error.text : "it has more than one row");
     }
@@ -46,7 +143,8 @@ static bool decode(struct codec *codec, const struct format *format, const struc
     put_byte(walk, '{');
     for (size_t i = 0; i < row.count; i++) {
         put_label(walk, &columns->fields[i], i == 0);
-        if (!print_cell(walk, cell_text(walk, &row, i), separator == ';')) {
+        if (!print_column(walk, &columns->fields[i], cell_text(walk, &row, i),
+                          &reader->notations[i])) {
             return walk_in_field(walk, columns->fields[i].name);
         }
     }
@@ -69,6 +167,17 @@ static void put_cell(struct walk *walk, leat_bytes cell, char separator)
     put_text(walk, quoted ? "\"" : "");
 }
 
+static leat_bytes with_comma(struct walk *walk, leat_bytes number)
+{
+    walk->text.size = 0;
+    char *copy = memcpy(extend(&walk->text, number.size), number.data, number.size);
+    char *point = memchr(copy, '.', number.size);
+    if (point != NULL) {
+        *point = ',';
+    }
+    return (leat_bytes){copy, number.size};
+}
+
 static bool encode_value(struct walk *walk, const struct format *format,
                          const leat_json_field *value)
 {
@@ -89,6 +198,9 @@ static bool encode_value(struct walk *walk, const struct format *format,
         leat_bytes text = member.text;
         if (member.kind == LEAT_JSON_STRING) {
             (void)parse_string(walk, &member, &text);
+        } else if (format->options.decimal == DECIMAL_COMMA && member.kind == LEAT_JSON_NUMBER &&
+                   columns->fields[i].type == NULL) {
+            text = with_comma(walk, text);
         }
         put_cell(walk, text, separator);
     }

@@ -130,7 +130,7 @@ static bool decode(struct codec *codec, const struct format *format, const struc
         leat_bytes cell = {text + (group.rm_so < 0 ? 0 : group.rm_so),
                            (size_t)(group.rm_eo - group.rm_so)};
         put_label(walk, &columns->fields[i], i == 0);
-        if (!print_cell(walk, cell, false) || !walk_fits(walk)) {
+        if (!print_cell(walk, &columns->fields[i], cell, false) || !walk_fits(walk)) {
             return walk_in_field(walk, columns->fields[i].name);
         }
     }

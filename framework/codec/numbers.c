@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 /* Each of these is exact as a double. */
 static const double powers[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
@@ -66,10 +67,24 @@ static void read_digits(leat_bytes number, struct digits *digits)
     }
 }
 
+/* A cell such as 007 is no JSON number, so it has stayed text. */
+static bool is_padded_number(leat_bytes cell)
+{
+    const char *text = cell.data;
+    size_t at = cell.size > 0 && *text == '-';
+    while (at + 1 < cell.size && text[at] == '0' && text[at + 1] >= '0' && text[at + 1] <= '9') {
+        at++;
+    }
+    return at < cell.size && text[at] != '-' &&
+           leat_json_is_number((leat_bytes){text + at, cell.size - at});
+}
+
 bool parse_digits(struct walk *walk, const leat_json_field *value, struct digits *digits)
 {
     bool quoted = value->kind == LEAT_JSON_STRING && !walk->strict;
-    if (value->kind != LEAT_JSON_NUMBER && !(quoted && leat_json_is_number(value->text))) {
+    if (value->kind != LEAT_JSON_NUMBER &&
+        !(quoted &&
+          (walk->cells == CELLS_NONE ? leat_json_is_number : is_padded_number)(value->text))) {
         (void)walk_expected(walk, "a number", value);
         return false;
     }
@@ -192,12 +207,22 @@ bool parse_integer(struct walk *walk, const struct type *type, const leat_json_f
     return walk_expected(walk, time ? "a time in the range of its type" : range, value);
 }
 
+/* Spreadsheets write TRUE, and Python True. */
+static bool parse_boolean_cell(struct walk *walk, const leat_json_field *value, bool *truth)
+{
+    leat_bytes text = value->text;
+    bool cell = walk->cells != CELLS_NONE && value->kind == LEAT_JSON_STRING;
+    *truth = cell && text.size == 4 && strncasecmp(text.data, "true", 4) == 0;
+    return *truth || (cell && text.size == 5 && strncasecmp(text.data, "false", 5) == 0) ||
+           walk_expected(walk, "true or false", value);
+}
+
 bool parse_boolean(struct walk *walk, const leat_json_field *value, bool *truth)
 {
     bool digit = value->kind == LEAT_JSON_NUMBER && !walk->strict;
     *truth = value->kind == LEAT_JSON_TRUE || (digit && text_is(value->text, "1"));
     return *truth || value->kind == LEAT_JSON_FALSE || (digit && text_is(value->text, "0")) ||
-           walk_expected(walk, "true or false", value);
+           parse_boolean_cell(walk, value, truth);
 }
 
 /* ---- Floats ---- */

@@ -64,11 +64,30 @@ bool print_string(struct walk *walk, leat_bytes text)
     return walk_fits(walk);
 }
 
+/* Takes a number that was a cell as the text of that cell. */
+static __attribute__((noinline)) bool take_as_text(struct walk *walk, const leat_json_field *value)
+{
+    if (value->kind != LEAT_JSON_NUMBER || walk->cells == CELLS_NONE) {
+        return walk_expected(walk, "a string", value);
+    }
+    const char *text = value->text.data;
+    for (size_t i = 1; walk->cells == CELLS_REWRITTEN && i < value->text.size; i++) {
+        if (text[i] < '0' || text[i] > '9') {
+            return walk_fail(walk,
+                             "expected a string, found %s, which its cell may have spelled "
+                             "otherwise; name the column in \"text\" of the source's format, or "
+                             "use CAST(... AS TEXT)",
+                             leat_utf8_excerpt(text, value->text.size).text);
+        }
+    }
+    return true;
+}
+
 bool parse_string(struct walk *walk, const leat_json_field *value, leat_bytes *text)
 {
     *text = value->text;
     if (value->kind != LEAT_JSON_STRING) {
-        return walk_expected(walk, "a string", value);
+        return take_as_text(walk, value);
     }
     if (value->escaped) {
         walk->text.size = 0;

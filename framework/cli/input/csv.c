@@ -17,8 +17,10 @@
 struct column {
     char *name;       /* as a JSON string, with its quotes */
     size_t name_size; /* 0 = the header's cell is blank */
+    enum cell_type type;
     /* The first lines with numbers like 12,5 and like 1.234; 0 = none so far. */
     uint64_t comma_line, point_line;
+    bool has_fraction;     /* One of those points cannot group thousands. */
     uint64_t grouped_line; /* the first with text like 1,234.50 */
     bool has_number, warned_grouped;
     const char *missing; /* the first cell like NA; NULL = none */
@@ -114,6 +116,7 @@ static bool append_number(struct csv *csv, struct column *column, struct bytes t
     if (is_number(text)) {
         if (semicolons && memchr(text.data, '.', text.size) != NULL) {
             note_decimal_sign(csv, column, &column->point_line, line);
+            column->has_fraction = column->has_fraction || csv_thousands_points(text) == 0;
         }
         buffer_append(&csv->object, text.data, text.size);
         return true;
@@ -277,6 +280,12 @@ static void warn_at_end(const struct csv *csv)
                  "load the data as JSON",
                  column->name);
         }
+        if (column->point_line != 0 && column->comma_line == 0 && !column->has_fraction) {
+            warn(csv, column->point_line,
+                 "column %.80s has three digits after each point, as in 1.300; the point is read "
+                 "as the decimal sign, so remove points that group thousands",
+                 column->name);
+        }
         if (column->truth_line != 0 && !column->has_other) {
             warn(csv, column->truth_line,
                  "column %.80s has only true and false, which stay text; as a condition write "
@@ -299,12 +308,16 @@ static void append_value(struct csv *csv, const struct csv_row *row, size_t inde
         buffer_append_text(&csv->object, "null");
         return;
     }
-    bool number = append_number(csv, &csv->columns[index], bare, row->line);
-    note_grouping(csv, &csv->columns[index], bare, number, row->line);
-    note_code(csv, &csv->columns[index], bare, number, row->line);
-    note_width(csv, &csv->columns[index], bare, number, row->line);
-    note_truth(&csv->columns[index], bare, row->line);
-    note_missing(csv, &csv->columns[index], number ? (struct bytes){0} : bare, row->line);
+    struct column *column = &csv->columns[index];
+    bool number = column->type != CELL_TEXT && append_number(csv, column, bare, row->line);
+    if (column->type == CELL_ANY) {
+        note_grouping(csv, column, bare, number, row->line);
+        note_code(csv, column, bare, number, row->line);
+        note_width(csv, column, bare, number, row->line);
+        note_truth(column, bare, row->line);
+        note_missing(csv, column, number ? (struct bytes){0} : bare, row->line);
+    }
+    text = column->type == CELL_CONVERTED ? bare : text;
     if (number) {
         return;
     }
@@ -354,6 +367,21 @@ static bool looks_like_data(const struct csv_row *row)
     return false;
 }
 
+static enum cell_type type_of_column(struct csv *csv, const struct csv_cell *cell,
+                                     struct bytes name)
+{
+    if (csv->options.target == NULL) {
+        return CELL_ANY;
+    }
+    name = csv_cell_unquoted(cell, name, &csv->scratch);
+    enum cell_type type = format_cell_type(csv->options.target, (leat_bytes){name.data, name.size});
+    if (type ==
+        CELL_DECIMAL_COMMA) { /* With semicolons the file writes numbers as the topic does. */
+        return csv->layout.separator == ';' ? CELL_TEXT : CELL_ANY;
+    }
+    return type;
+}
+
 static enum status read_header(struct csv *csv, const struct csv_row *row, struct error *error)
 {
     csv->columns = memory_allocate(row->count * sizeof *csv->columns);
@@ -364,6 +392,7 @@ static enum status read_header(struct csv *csv, const struct csv_row *row, struc
         append_string(csv, &row->cells[i], name, &csv->object);
         csv->columns[i].name = memory_text(buffer_text(&csv->object));
         csv->columns[i].name_size = name.size;
+        csv->columns[i].type = type_of_column(csv, &row->cells[i], name);
         csv->unnamed_count += name.size == 0 ? 1 : 0;
         size_t begin = i == 0 ? 0 : row->cells[i].begin - (row->cells[i].quoted ? 2 : 0);
         csv->padded = csv->padded || (i > 0 && name.size > 0 && row->text[begin] == ' ');

@@ -3,12 +3,14 @@
 #ifndef LEAT_CLI_INPUT_CSV_H
 #define LEAT_CLI_INPUT_CSV_H
 
+#include "codec/format.h"
 #include "codec/window.h"
 
 struct csv_options {
-    const char *name;   /* of the input, for warnings; NULL = they were given before */
-    char separator;     /* 0 = find it */
-    bool tabs_expected; /* the file's name ends in .tsv */
+    const char *name;            /* of the input, for warnings; NULL = they were given before */
+    char separator;              /* 0 = find it */
+    bool tabs_expected;          /* the file's name ends in .tsv */
+    const struct format *target; /* Its schema types the cells. It may be NULL. */
 };
 
 struct csv;

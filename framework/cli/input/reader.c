@@ -46,8 +46,8 @@ struct reader *reader_open(int file, const struct reader_options *options)
     reader->stream = stream_open(file, &options->stream, &reader->window);
     arena_init(&reader->arena, ARENA_KEEP);
     if (options->format == RECORD_CSV) {
-        reader->csv = csv_create(
-            &(struct csv_options){options->name, options->separator, options->tabs_expected});
+        reader->csv = csv_create(&(struct csv_options){options->name, options->separator,
+                                                       options->tabs_expected, options->target});
     } else if (options->format == RECORD_OBJECTS) {
         reader->objects = objects_create();
     } else {

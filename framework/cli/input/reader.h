@@ -6,6 +6,8 @@
 #include "cli/input/stream.h"
 #include "cli/record_format.h"
 
+struct format;
+
 struct reader_options {
     const char *name; /* of the input, for warnings; NULL = they were given before */
     enum record_format format;
@@ -14,6 +16,7 @@ struct reader_options {
     bool tabs_expected;        /* the file's name ends in .tsv */
     const char *key_field;     /* of the value; NULL = the key is what the format gives */
     struct stream_options stream;
+    const struct format *target; /* Its schema types the cells of RECORD_CSV. It may be NULL. */
 };
 
 struct reader;

@@ -14,6 +14,8 @@
 static const struct config_choice types[] = {FORMAT_ROWS(FORMAT_CHOICE){0}};
 static const struct config_choice framings[] = {{"registry", false}, {"none", true}, {0}};
 static const struct config_choice envelopes[] = {{"none", false}, {"debezium", true}, {0}};
+static const struct config_choice decimal_signs[] = {
+    {"auto", DECIMAL_BY_SEPARATOR}, {"point", DECIMAL_POINT}, {"comma", DECIMAL_COMMA}, {0}};
 
 const struct config_key config_format_keys[] = {
     {.name = "type",
@@ -72,6 +74,18 @@ const struct config_key config_format_keys[] = {
      .type = KEY_STRING,
      IN_FORMAT(separator),
      .summary = "of csv: one character, or `tab`; a comma when absent"},
+    {.name = "decimal",
+     .type = KEY_CHOICE,
+     .choices = decimal_signs,
+     .default_text = "auto",
+     IN_FORMAT(options.decimal),
+     .summary = "of csv: the decimal sign; auto is the point, and on a source with the separator "
+                "`;` also the comma"},
+    {.name = "text",
+     .type = KEY_STRINGS,
+     IN_FORMAT(options.text_columns),
+     .count_offset = offsetof(struct config_format, options.text_column_count),
+     .summary = "on a source with `columns`: those whose cells never become numbers"},
     {.name = "pattern",
      .type = KEY_STRING,
      IN_FORMAT(options.pattern),

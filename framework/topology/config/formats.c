@@ -46,6 +46,9 @@ static const char *misplaced_on_source(const struct site *site, const char *key)
     if (strcmp(key, "named") == 0) {
         return only_with(site, TAKES_NAMED);
     }
+    if (strcmp(key, "text") == 0) {
+        return only_with(site, TAKES_COLUMNS);
+    }
     if (strcmp(key, "unwrap") == 0) {
         return format->is_key ? "only in \"format\""
                : format_has(format->options.type, TAKES_UNWRAP)
@@ -58,7 +61,7 @@ static const char *misplaced_on_source(const struct site *site, const char *key)
 static const char *misplaced_on_sink(const struct site *site, const char *key)
 {
     const struct config_format *format = site->format;
-    if (strcmp(key, "named") == 0 || strcmp(key, "unwrap") == 0) {
+    if (strcmp(key, "named") == 0 || strcmp(key, "unwrap") == 0 || strcmp(key, "text") == 0) {
         return "only on a source";
     }
     if (strcmp(key, "schema") == 0 || strcmp(key, "message") == 0) {
@@ -81,6 +84,7 @@ static const char *misplaced(const struct site *site, const char *key)
     } of_both[] = {{"framing", TAKES_FRAMING},
                    {"columns", TAKES_COLUMNS},
                    {"separator", TAKES_SEPARATOR},
+                   {"decimal", TAKES_SEPARATOR},
                    {"pattern", TAKES_PATTERN}};
     for (size_t i = 0; i < sizeof of_both / sizeof *of_both; i++) {
         if (strcmp(key, of_both[i].key) == 0) {
@@ -307,6 +311,7 @@ enum status config_open_formats(const struct config_reader *reader, struct confi
             status = open_node(reader, config, node, sinks == 1, error);
         }
     }
+    config_link_cells(config);
     return status;
 }
 

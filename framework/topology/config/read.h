@@ -74,6 +74,10 @@ enum status config_open_formats(const struct config_reader *reader, struct confi
                                 struct error *error);
 void config_close_formats(struct config *config);
 
+/* config/cells.c */
+/** Tells the compiled format of each sink whether cells of csv or regex reach it. */
+void config_link_cells(const struct config *config);
+
 /* config/registry.c */
 enum status config_check_registry(const struct config_reader *reader, struct config *config,
                                   struct error *error);

@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The types of cells: from the schema that they are written with, and by the keys `text` and `decimal`."""
+
+import json
+import unittest
+
+import harness
+from mapping import proto, record
+from mock_registry import Registry
+
+COLUMNS = ["code", "note", "open", "count"]
+SCHEMAS = {
+    "avro": json.dumps(record(code="string", note=["null", {"type": "enum", "name": "E", "symbols": ["A"]}, "string"],
+                              open=["null", "boolean"], count="int")),
+    "protobuf": proto("string code = 1; google.protobuf.StringValue note = 2; bool open = 3; int32 count = 4;",
+                      'import "google/protobuf/wrappers.proto";'),
+    "connect_json": json.dumps({"type": "struct", "fields": [
+        {"field": name, "type": kind, "optional": True}
+        for name, kind in zip(COLUMNS, ("string", "string", "boolean", "int32"), strict=True)]}),
+}
+ROWS = '17;12,5;true;007\n"00501";0E8;FALSE;-08\n1.300;;1;3\n'
+TYPED = [["17", "12,5", True, 7], ["00501", "0E8", False, -8], ["1.300", None, True, 3]]
+
+
+class Case(harness.TestCase):
+    def create(self, source=(), kind=None, feed="in", **more):
+        sink = {"topic": "out", "from": feed}
+        if kind is not None:
+            sink["format"] = {"type": kind, "schema": self.job.write_file("schema", SCHEMAS[kind]),
+                              **({} if kind == "connect_json" else {"framing": "none"})}
+        rows = None if source is None else {"type": "csv", "separator": ";", "columns": COLUMNS, **dict(source)}
+        self.job.write({"application": "t", "sources": {"in": {"topic": "in", "format": rows or "raw"}},
+                        "sinks": {"out": sink}, **more})
+        self.job.create_topics("in", "out")
+
+    def load(self, rows):
+        self.job.call("produce", "in", given=rows)
+
+    def cells(self, topic="out"):
+        return [list(json.loads(found["value"]).values()) for found in self.job.consume(topic)]
+
+
+class Schemas(Case):
+    def test_a_job_and_produce_type_cells_by_the_schema(self):
+        for kind in SCHEMAS:
+            with self.subTest(kind), harness.Job() as self.job:
+                self.create(kind=kind)
+                self.load(ROWS)
+                self.assertNotIn("level=warn", self.job.run())
+                self.assertEqual(self.job.call("produce", "out", self.job.write_file("a.csv", f"{';'.join(COLUMNS)}\n{ROWS}")).stderr, "")
+                self.assertEqual(self.cells(), TYPED * 2)
+
+    def test_the_schema_may_come_from_the_registry(self):
+        registry = Registry()
+        self.addCleanup(registry.close)
+        registry.add("out-value", SCHEMAS["avro"])
+        self.create(registry={"url": registry.url}, sinks={"out": {"topic": "out", "from": "in", "format": "avro"}})
+        self.load(ROWS)
+        self.job.run()
+        self.job.call("produce", "out", "--format", "csv", given=f"{';'.join(COLUMNS)}\n{ROWS}")
+        self.assertEqual(self.cells(), TYPED * 2)
+
+    def test_after_an_operator_only_an_integer_is_known_to_be_the_cell(self):
+        self.create(kind="avro", feed="pick", operators={"pick": {"use": "aggregate", "from": "in", "params": {
+            "columns": [f"max({name}) AS {name}" for name in COLUMNS[3:]] + [f"latest({name}) AS {name}" for name in COLUMNS[:3]]}}})
+        self.job.produce("in", [{"key": "a", "value": "17;x;True;1"}, {"key": "b", "value": "1.10;x;false;2"}])
+        self.assertRegex(self.job.run(code=1), r'field code: expected a string, found 1\.1.*"text"')
+        self.job.run("--set", 'sources.in.format.text=["code"]')
+        self.assertEqual(self.cells(), [["17", "x", True, 1], ["1.10", "x", False, 2]])
+
+    def test_json_keeps_its_types(self):
+        self.create(None, "avro")
+        for value, reason in [({"code": 17, "count": 1}, "expected a string"), ({"code": "", "count": "007"}, "expected a number"),
+                              ({"code": "", "open": "true"}, "expected true or false")]:
+            self.assertIn(reason, self.job.call("produce", "out", given=json.dumps(value), code=1).stderr)
+
+
+class Numbers(Case):
+    def test_a_point_that_may_group_thousands_is_warned_of_once(self):
+        self.create()
+        self.load("1.300;12,5;0.125;10.200.100.100\n2.400;1.234,5;1.5;1234.567\n")
+        warnings = [line for line in self.job.run().splitlines() if "level=warn" in line]
+        self.assertEqual(len(warnings), 2, warnings)
+        self.assertRegex(warnings[0], r"code.* has 1\.300.*the decimal sign.*decimal.*comma")
+        self.assertRegex(warnings[1], r"note.* has 1\.234,5.*as text")
+        self.assertEqual(self.cells(), [[1.3, 12.5, 0.125, "10.200.100.100"], [2.4, "1.234,5", 1.5, 1234.567]])
+
+    def test_the_key_decimal_settles_it(self):
+        self.create({"decimal": "comma", "text": ["count"]})
+        self.load('1.300;-1.234.567,5;1.5;1.300\n{"code":1.300,"count":1.5}\n')
+        self.job.call("produce", "in", "--format", "csv", given="code;note\n2.000;0,5\n")
+        self.assertNotIn("level=warn", self.job.run())
+        self.assertEqual(self.cells(), [[1300, -1234567.5, "1.5", "1.300"], [1.3, None, None, "1.5"], [2000, 0.5, None, None]])
+        done = self.job.call("consume", "in", "--until-end", "--set", "sources.in.format.decimal=point")
+        self.assertEqual((done.stderr, harness.objects(done.stdout)[2]["code"], harness.objects(done.stdout)[2]["note"]), ("", 2, "0,5"))
+        self.assertIn('"text" names of "columns", found "x"', self.job.check("--set", 'sources.in.format.text=["x"]', code=2))
+
+    def test_produce_warns_of_points_that_all_may_group_thousands(self):
+        self.create(None)
+        said = self.job.call("produce", "in", "--format", "csv", given="a;b\n1.000;1.125\n950;1.5\n").stderr
+        self.assertEqual((said.count("three digits after each point"), said.count("level=warn")), (1, 1), said)
+
+
+if __name__ == "__main__":
+    unittest.main()
