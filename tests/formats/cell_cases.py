@@ -48,7 +48,8 @@ class Schemas(Case):
                 self.create(kind=kind)
                 self.load(ROWS)
                 self.assertNotIn("level=warn", self.job.run())
-                self.assertEqual(self.job.call("produce", "out", self.job.write_file("a.csv", f"{';'.join(COLUMNS)}\n{ROWS}")).stderr, "")
+                file = self.job.write_file("a.csv", f"{';'.join(COLUMNS)}\n{ROWS}")
+                self.assertEqual(self.job.call("produce", "out", file).stderr, "")
                 self.assertEqual(self.cells(), TYPED * 2)
 
     def test_the_schema_may_come_from_the_registry(self):
@@ -62,8 +63,8 @@ class Schemas(Case):
         self.assertEqual(self.cells(), TYPED * 2)
 
     def test_after_an_operator_only_an_integer_is_known_to_be_the_cell(self):
-        self.create(kind="avro", feed="pick", operators={"pick": {"use": "aggregate", "from": "in", "params": {
-            "columns": [f"max({name}) AS {name}" for name in COLUMNS[3:]] + [f"latest({name}) AS {name}" for name in COLUMNS[:3]]}}})
+        pick = {"use": "aggregate", "from": "in", "params": {"columns": [f"latest({name}) AS {name}" for name in COLUMNS]}}
+        self.create(kind="avro", feed="pick", operators={"pick": pick})
         self.job.produce("in", [{"key": "a", "value": "17;x;True;1"}, {"key": "b", "value": "1.10;x;false;2"}])
         self.assertRegex(self.job.run(code=1), r'field code: expected a string, found 1\.1.*"text"')
         self.job.run("--set", 'sources.in.format.text=["code"]')
@@ -71,7 +72,8 @@ class Schemas(Case):
 
     def test_json_keeps_its_types(self):
         self.create(None, "avro")
-        for value, reason in [({"code": 17, "count": 1}, "expected a string"), ({"code": "", "count": "007"}, "expected a number"),
+        for value, reason in [({"code": 17, "count": 1}, "expected a string"),
+                              ({"code": "", "count": "007"}, "expected a number"),
                               ({"code": "", "open": "true"}, "expected true or false")]:
             self.assertIn(reason, self.job.call("produce", "out", given=json.dumps(value), code=1).stderr)
 
@@ -93,7 +95,8 @@ class Numbers(Case):
         self.assertNotIn("level=warn", self.job.run())
         self.assertEqual(self.cells(), [[1300, -1234567.5, "1.5", "1.300"], [1.3, None, None, "1.5"], [2000, 0.5, None, None]])
         done = self.job.call("consume", "in", "--until-end", "--set", "sources.in.format.decimal=point")
-        self.assertEqual((done.stderr, harness.objects(done.stdout)[2]["code"], harness.objects(done.stdout)[2]["note"]), ("", 2, "0,5"))
+        last = harness.objects(done.stdout)[2]
+        self.assertEqual((done.stderr, last["code"], last["note"]), ("", 2, "0,5"))
         self.assertIn('"text" names of "columns", found "x"', self.job.check("--set", 'sources.in.format.text=["x"]', code=2))
 
     def test_produce_warns_of_points_that_all_may_group_thousands(self):

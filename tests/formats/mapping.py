@@ -230,7 +230,8 @@ class Protobuf(Case):
 
     def test_strings_of_protobufs_own_json(self):
         self.probe.schema("protobuf", proto("google.protobuf.Duration d = 1; google.protobuf.FieldMask m = 2; bytes b = 3;",
-                                            'import "google/protobuf/duration.proto"; import "google/protobuf/field_mask.proto";'))
+                                            'import "google/protobuf/duration.proto";'
+                                            'import "google/protobuf/field_mask.proto";'))
         for given, same in [
             ('"d":"1.5s"', '"d":{"seconds":1,"nanos":500000000}'),
             ('"d":"-0.000000001s"', '"d":{"nanos":-1}'),
