@@ -5,6 +5,7 @@
 #include "cli/cli.h"
 #include "cli/outlets.h"
 #include "cli/stop.h"
+#include "engine/open_stores.h"
 #include "registry/registry.h"
 #include "serve/serve.h"
 #include "task/program.h"
@@ -60,6 +61,9 @@ static int serve_and_run(const struct command_line *line, const struct program *
     struct metrics *metrics = metrics_create(program->graph);
     shown->program = program;
     options->metrics = shown->metrics = metrics;
+    if (program->config->state.standby) {
+        options->stores = open_stores_create(program, clock_system());
+    }
     metrics_set_phase(metrics, PROCESS_CONNECTING);
     enum status status = serve_open(shown, &serve, &error);
     if (status == STATUS_OK) {
@@ -85,6 +89,7 @@ static int serve_and_run(const struct command_line *line, const struct program *
     int code = status == STATUS_OK ? EXIT_DONE : run_failed(line, &error);
     broker_close(broker);
     serve_close(serve);
+    open_stores_destroy(options->stores);
     metrics_destroy(metrics);
     return code;
 }

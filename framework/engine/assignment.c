@@ -76,6 +76,23 @@ enum status assignment_join(struct assignment *assignment, struct error *error)
     return consumer_open(env->broker, &options, &assignment->consumer, error);
 }
 
+enum status assignment_read(struct assignment *assignment, struct error *error)
+{
+    consumer_close(assignment->consumer);
+    assignment->consumer = NULL;
+    assignment_set_membership(assignment, MEMBERSHIP_NONE);
+    assignment_set_membership(assignment, MEMBERSHIP_OFFERED);
+    return consumer_open(assignment->env->broker, &(struct consumer_options){0},
+                         &assignment->consumer, error);
+}
+
+void assignment_leave(struct assignment *assignment)
+{
+    consumer_leave(assignment->consumer);
+    assignment->consumer = NULL;
+    assignment_set_membership(assignment, MEMBERSHIP_NONE);
+}
+
 struct consumer *assignment_consumer(const struct assignment *assignment)
 {
     return assignment->consumer;

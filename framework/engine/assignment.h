@@ -60,7 +60,8 @@ struct assigned_task {
     size_t changes_counted; /* bytes of its changes that the transaction's size includes */
     /* recovery/reconcile.c */
     struct override override;
-    /* recovery/recovery.c creates these parts. Each is private to its module. */
+    /* recovery/recovery.c creates these parts, and recovery/follower.c the first for a copy. Each is
+       private to its module. */
     struct checkpoint *checkpoint;
     struct watermark *watermark;
     struct key_watch *keys; /* may be NULL */
@@ -77,6 +78,10 @@ void assignment_destroy(struct assignment *assignment);
 
 /** Opens a consumer, in place of the present one, and subscribes to all input topics. */
 enum status assignment_join(struct assignment *assignment, struct error *error);
+/** The same with a plain reader, which has no group: for a follower. */
+enum status assignment_read(struct assignment *assignment, struct error *error);
+/** Closes the consumer so that even a static member leaves. No task may hold a record. */
+void assignment_leave(struct assignment *assignment);
 struct consumer *assignment_consumer(const struct assignment *assignment);
 
 enum membership assignment_membership(const struct assignment *assignment);

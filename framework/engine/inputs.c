@@ -263,6 +263,14 @@ void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t e
     }
 }
 
+static bool goes_before(const struct changelog_reader *one, const struct changelog_reader *other)
+{
+    if (one->urgent != other->urgent && one->is_short == other->is_short) {
+        return one->urgent;
+    }
+    return one->target - one->next < other->target - other->next;
+}
+
 /* If there is room for another restore, the shortest one gets it, because its task runs soonest.
    After a restart nearly all are short, and those are read together. */
 static bool admit_restore(struct inputs *inputs)
@@ -273,8 +281,7 @@ static bool admit_restore(struct inputs *inputs)
         struct changelog_reader *reader = (struct changelog_reader *)assigned->changelog;
         if (reader != NULL && reader->slot != NO_SLOT) {
             active += !reader->is_short;
-        } else if (reader != NULL && (shortest == NULL || reader->target - reader->next <
-                                                              shortest->target - shortest->next)) {
+        } else if (reader != NULL && (shortest == NULL || goes_before(reader, shortest))) {
             shortest = reader;
         }
     }
@@ -636,9 +643,16 @@ size_t inputs_purge(struct inputs *inputs, size_t first)
 void inputs_open_changelog(struct assigned_task *assigned, int64_t from, int64_t target)
 {
     ensure(assigned->changelog == NULL);
-    const struct changelog_reader reader = {NO_SLOT, from, target, 0,
-                                            target - from <= SHORT_RESTORE};
+    const struct changelog_reader reader = {
+        NO_SLOT, from, target, 0, target - from <= SHORT_RESTORE, false};
     assigned->changelog = memory_copy(&reader, sizeof reader);
+}
+
+void inputs_rank_changelog(struct assigned_task *assigned, bool is_short, bool urgent)
+{
+    struct changelog_reader *reader = (struct changelog_reader *)assigned->changelog;
+    reader->is_short = is_short;
+    reader->urgent = urgent;
 }
 
 void inputs_close_changelog(struct inputs *inputs, struct assigned_task *assigned)

@@ -2,6 +2,7 @@
 #include "engine/open_stores.h"
 
 #include "base/log.h"
+#include "task/task.h"
 
 #include <pthread.h>
 #include <stdio.h>

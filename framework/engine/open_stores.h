@@ -21,7 +21,6 @@
 
 #include "engine/environment.h"
 #include "engine/offset_metadata.h"
-#include "task/task.h"
 
 enum { OPEN_STORES_NO_AGE = -1 };
 
@@ -35,6 +34,7 @@ struct open_store {
 };
 
 struct open_stores;
+struct task;
 
 struct open_stores *open_stores_create(const struct program *program, struct clock *clock);
 /** All listed stores must be closed. Takes NULL. */

@@ -4,6 +4,8 @@
 #include "base/log.h"
 #include "engine/open_stores.h"
 #include "engine/prepare.h"
+#include "engine/recovery/follower.h"
+#include "engine/recovery/standby.h"
 #include "state/directory.h"
 #include "task/crash.h"
 
@@ -20,8 +22,9 @@ enum { RUNTIME_WAIT_MS = 100, RUNTIME_LOCK_WAIT_MS = 1000 };
 
 /* A thread. */
 struct thread {
+    enum status (*run)(const struct worker_options *, struct error *); /* a worker or follower */
     struct worker_options worker;
-    const struct companion *companion; /* NULL: a worker */
+    const struct companion *companion; /* in place of `run` */
     const atomic_bool *fed;
     pthread_t id;
     atomic_bool ended;
@@ -38,7 +41,7 @@ static void *thread_main(void *argument)
     struct thread *thread = argument;
     crash_watch(thread->crash_stack);
     thread->status = thread->companion == NULL
-                         ? worker_run(&thread->worker, &thread->error)
+                         ? thread->run(&thread->worker, &thread->error)
                          : thread->companion->run(thread->companion->self, thread->stop,
                                                   thread->fed, &thread->error);
     if (thread->status != STATUS_OK) {
@@ -207,14 +210,29 @@ static void supervise(struct thread *threads, size_t count, size_t workers,
     }
 }
 
+/* The threads from `first` on become workers, or followers. */
+static void plan_threads(struct thread *first, size_t count, struct worker_options worker,
+                         struct metrics *metrics, bool follow)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        worker.seed = random_system_seed();
+        worker.index = i;
+        worker.recorder = follow ? metrics_follower(metrics, i) : metrics_recorder(metrics, i);
+        first[i].run = follow ? follower_run : worker_run;
+        first[i].worker = worker;
+    }
+}
+
 static enum status run_threads(const struct program *program, struct broker *broker,
                                const struct runtime_options *options, const sigset_t *signals,
                                const struct prepared_topics *topics, struct error *error)
 {
     size_t workers = metrics_worker_count(options->metrics);
     const struct companion sampler = {open_stores_run, options->stores};
-    size_t count = workers + options->companion_count + (options->stores != NULL);
-    ensure(count > 0);
+    size_t followers = program->config->state.standby && !options->until_end ? workers : 0;
+    size_t engines = workers + followers;
+    size_t count = engines + options->companion_count + (options->stores != NULL);
+    ensure(count > 0 && (followers == 0 || options->stores != NULL));
     AUTO_FREE struct thread *threads = memory_allocate(count * sizeof *threads);
     atomic_int stop = 0;
     atomic_bool fed = false;
@@ -224,6 +242,7 @@ static enum status run_threads(const struct program *program, struct broker *bro
         .broker = broker,
         .key_guard = key_guard_create(program),
         .stores = options->stores,
+        .standby = followers > 0 ? standby_create(program->graph, options->stores) : NULL,
         .clock = clock_system(),
         .until_end = options->until_end,
         .close_windows = options->close_windows,
@@ -235,18 +254,15 @@ static enum status run_threads(const struct program *program, struct broker *bro
         .offsets_lost = topics->offsets_lost,
         .store_open = store_lmdb_open,
     };
+    plan_threads(threads, workers, worker, options->metrics, false);
+    plan_threads(threads + workers, followers, worker, options->metrics, true);
     for (size_t i = 0; i < count; i++) {
         threads[i].stop = &stop;
         threads[i].fed = &fed;
         threads[i].metrics = options->metrics;
-        if (i < workers) {
-            worker.seed = random_system_seed();
-            worker.index = (uint32_t)i;
-            worker.recorder = metrics_recorder(options->metrics, (uint32_t)i);
-            threads[i].worker = worker;
-        } else {
-            threads[i].companion = i - workers < options->companion_count
-                                       ? &options->companions[i - workers]
+        if (i >= engines) {
+            threads[i].companion = i - engines < options->companion_count
+                                       ? &options->companions[i - engines]
                                        : &sampler;
         }
         ensure(pthread_create(&threads[i].id, NULL, thread_main, &threads[i]) == 0);
@@ -271,6 +287,7 @@ static enum status run_threads(const struct program *program, struct broker *bro
     }
     print_statistics(options->metrics, -1);
     key_guard_destroy(worker.key_guard);
+    standby_destroy(worker.standby);
     return status;
 }
 

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "engine/process.h"
 #include "engine/recovery/recovery.h"
+#include "engine/recovery/warm_up.h"
 #include "engine/until_end.h"
 
 #include <string.h>
@@ -392,6 +393,10 @@ static enum status recover(struct worker *worker, struct error *error)
 static enum status run(struct worker *worker, struct error *error)
 {
     TRY(open_client(worker, false, error));
+    warm_up_await(worker->env);
+    if (worker->env->options.standby != NULL && env_stop(worker->env)) {
+        return STATUS_OK; /* a join would disturb the others for nothing */
+    }
     TRY(open_client(worker, true, error));
     enum membership pending = MEMBERSHIP_NONE; /* a failure may leave a rebalance unanswered */
     while (!env_stop(worker->env) && !worker->done) {
@@ -443,6 +448,13 @@ enum status worker_run(const struct worker_options *options, struct error *error
     (void)transaction_abort(worker.transaction);
     (void)meters_turn_to(env->meters, BUSY_IDLE);
 
+    if (status == STATUS_OK && worker.consumer != NULL && env_stop(env) < 2 &&
+        warm_up_has_successor(env)) {
+        recovery_suspend(
+            worker.recovery); /* the others need not wait until the stores are closed */
+        assignment_leave(worker.assignment);
+        log_info("group", "left, since other instances go on");
+    }
     recovery_destroy(worker.recovery);
     assignment_destroy(worker.assignment);
     process_destroy(worker.process);

@@ -55,6 +55,8 @@ struct metrics {
     const struct graph *graph;
     struct recorder **recorders;
     uint32_t worker_count, thread_count;
+    struct recorder **followers;
+    uint32_t follower_count;
     pthread_mutex_t lock; /* guards `process` */
     struct process_status process;
 };
@@ -256,7 +258,8 @@ struct task_metrics *recorder_task(struct recorder *recorder, uint32_t sub_topol
             .shown = {.sub_topology = sub_topology,
                       .partition = partition,
                       .worker = recorder->thread,
-                      .watermarks_ms = memory_allocate(nodes * sizeof(atomic_llong))},
+                      .watermarks_ms = memory_allocate(nodes * sizeof(atomic_llong)),
+                      .current_us = COPY_NEVER_CURRENT},
             .recorder = recorder,
             .next = recorder->tasks,
             .open_timers = memory_allocate(nodes * sizeof(int64_t)),
@@ -331,15 +334,21 @@ int64_t partition_lag(const struct partition_metrics *row)
     return committed < 0 || end < committed ? 0 : end - committed;
 }
 
-/* Also gives the rows of tasks that have moved away. */
-static struct task_row *next_task_row(const struct metrics *metrics, const struct task_row *row)
+static struct task_row *next_row(struct recorder *const *recorders, uint32_t count,
+                                 const struct task_row *row)
 {
     uint32_t thread = row == NULL ? 0 : row->recorder->thread + 1;
     struct task_row *next = row == NULL ? NULL : row->next;
-    while (next == NULL && thread < metrics->worker_count) {
-        next = metrics->recorders[thread++]->tasks;
+    while (next == NULL && thread < count) {
+        next = recorders[thread++]->tasks;
     }
     return next;
+}
+
+/* Also gives the rows of tasks that have moved away. */
+static struct task_row *next_task_row(const struct metrics *metrics, const struct task_row *row)
+{
+    return next_row(metrics->recorders, metrics->worker_count, row);
 }
 
 struct task_metrics *metrics_next_task(const struct metrics *metrics,
@@ -349,6 +358,16 @@ struct task_metrics *metrics_next_task(const struct metrics *metrics,
     while (row != NULL && row->shown.phase == PHASE_UNASSIGNED) {
         row = next_task_row(metrics, row);
     }
+    return (struct task_metrics *)row;
+}
+
+struct task_metrics *metrics_next_copy(const struct metrics *metrics,
+                                       const struct task_metrics *previous)
+{
+    struct task_row *row = (struct task_row *)previous;
+    do {
+        row = next_row(metrics->followers, metrics->follower_count, row);
+    } while (row != NULL && row->shown.phase == PHASE_UNASSIGNED);
     return (struct task_metrics *)row;
 }
 
@@ -389,6 +408,12 @@ struct metrics *metrics_create(const struct graph *graph)
         uint32_t sink = graph->outlets[i].node;
         add_threads(metrics, graph->config->sinks[graph->nodes[sink].config_index].workers, sink);
     }
+    metrics->follower_count = graph->config->state.standby ? metrics->worker_count : 0;
+    metrics->followers = memory_allocate((metrics->follower_count + 1) * sizeof(struct recorder *));
+    for (uint32_t i = 0; i < metrics->follower_count; i++) {
+        metrics->followers[i] = recorder_create(graph, GRAPH_NONE);
+        metrics->followers[i]->thread = i;
+    }
     ensure(pthread_mutex_init(&metrics->lock, NULL) == 0);
     return metrics;
 }
@@ -401,7 +426,11 @@ void metrics_destroy(struct metrics *metrics)
     for (uint32_t i = 0; i < metrics->thread_count; i++) {
         recorder_destroy(metrics->recorders[i]);
     }
+    for (uint32_t i = 0; i < metrics->follower_count; i++) {
+        recorder_destroy(metrics->followers[i]);
+    }
     (void)pthread_mutex_destroy(&metrics->lock);
+    free((void *)metrics->followers);
     free((void *)metrics->recorders);
     free(metrics);
 }
@@ -420,6 +449,12 @@ struct recorder *metrics_recorder(const struct metrics *metrics, uint32_t thread
 {
     ensure(thread < metrics->thread_count);
     return metrics->recorders[thread];
+}
+
+struct recorder *metrics_follower(const struct metrics *metrics, uint32_t worker)
+{
+    ensure(worker < metrics->follower_count);
+    return metrics->followers[worker];
 }
 
 static void enter_phase(struct metrics *metrics, enum process_phase phase, const char *failure)

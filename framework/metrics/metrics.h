@@ -44,7 +44,12 @@ struct task_metrics {
     atomic_llong time_lag_ms;             /* from its watermark to its newest record */
     atomic_llong *watermarks_ms;          /* by node; < 0: none */
     atomic_llong store_size;              /* measured by serve/watch.c */
+    /* Of a follower's copy, by the monotonic clock: since when it is kept, and when it last had all
+       committed changes. */
+    atomic_llong followed_us, current_us;
 };
+
+#define COPY_NEVER_CURRENT INT64_MIN
 
 /** An input partition of a task or of a sink writer. */
 struct partition_metrics {
@@ -86,6 +91,7 @@ enum counter {
 
 enum thread_state {
     THREAD_WAITING, /* for an assignment */
+    THREAD_WARMING, /* a worker waits for the copies of its instance before it joins */
     THREAD_RUNNING,
     THREAD_STALLED, /* the database of a sink accepts nothing */
     THREAD_ENDED
@@ -176,6 +182,8 @@ void metrics_destroy(struct metrics *metrics);
 uint32_t metrics_worker_count(const struct metrics *metrics);
 uint32_t metrics_thread_count(const struct metrics *metrics);
 struct recorder *metrics_recorder(const struct metrics *metrics, uint32_t thread);
+/** With state.standby, the recorder of the follower beside a worker. Only its rows are shown. */
+struct recorder *metrics_follower(const struct metrics *metrics, uint32_t worker);
 
 void metrics_set_phase(struct metrics *metrics, enum process_phase phase);
 /** Sets PROCESS_FAILED. The text of the first failure stays. */
@@ -225,6 +233,9 @@ void metrics_each_count(const struct metrics *metrics, bool sinks,
 
 /** The next row that is assigned at present. NULL gives the first, and follows the last. */
 struct task_metrics *metrics_next_task(const struct metrics *metrics,
+                                       const struct task_metrics *previous);
+/** The same for the copies that followers keep. */
+struct task_metrics *metrics_next_copy(const struct metrics *metrics,
                                        const struct task_metrics *previous);
 struct partition_metrics *metrics_next_partition(const struct metrics *metrics,
                                                  const struct partition_metrics *previous);

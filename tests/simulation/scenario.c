@@ -283,7 +283,7 @@ static void describe(struct scenario *scenario, struct verdict *verdict)
     const struct sim_faults *faults = &options->faults;
     snprintf(
         verdict->setup, sizeof verdict->setup,
-        "%s%s%s%s%s%s%s, %u instances (%s%s), %d partitions, %d records, transactions %" PRId64
+        "%s%s%s%s%s%s%s, %u instances (%s%s%s), %d partitions, %d records, transactions %" PRId64
         " s%s%s; slow %u broken %u late %" PRId64 " refused %u init %u markers %" PRId64
         " fence %" PRId64 " rebalance %" PRId64 " compact %" PRId64 " points %" PRIu64
         " crash %u pause %u",
@@ -295,8 +295,9 @@ static void describe(struct scenario *scenario, struct verdict *verdict)
         scenario->backlog ? " of a backlog" : "", fronts[scenario->front],
         scenario->combines ? ", combined" : "", scenario->closes ? ", closed" : "",
         options->instance_count, scenario->static_membership ? "static" : "dynamic",
-        scenario->lonely ? ", one left" : "", (int)scenario->partitions, (int)scenario->records,
-        scenario->transaction_ms / 1000, scenario->bad_records ? ", bad records" : "",
+        standby_in(scenario->seed, 0) ? ", standby" : "", scenario->lonely ? ", one left" : "",
+        (int)scenario->partitions, (int)scenario->records, scenario->transaction_ms / 1000,
+        scenario->bad_records ? ", bad records" : "",
         scenario->slow_records ? ", slow callbacks" : "", faults->slow, faults->broken,
         faults->late_ms, faults->refused, faults->late_init, faults->marker_ms, faults->fence_ms,
         faults->rebalance_ms, faults->compact_ms, options->instance_faults.points,
@@ -308,6 +309,7 @@ static void take_log(void *opaque, const char *line)
     struct scenario *scenario = opaque;
     const char *text = strchr(line, ' ');
     marks_note(&scenario->marks, line);
+    scenario_watch_standby(scenario, line);
     sim_note(scenario->world->sim, "  log: %s", text == NULL ? line : text + 1);
 }
 

@@ -190,6 +190,18 @@ void scenario_free_writer(struct scenario_writer *writer);
  * and say so. */
 void epilogue_outlets(struct scenario *scenario);
 
+/* ---- scenario_standby.c ---- */
+
+/** Whether it keeps copies. In some seeds only the second does not, as during a rollout. */
+bool standby_in(uint64_t seed, uint32_t instance);
+/** Gives the workers' `options` a standby, and starts the thread that samples the ages. Does
+ * nothing for a process that has no followers. */
+void scenario_start_standby(struct instance *instance, struct worker_options *options);
+/** After all threads of the process have ended. */
+void scenario_end_standby(const struct worker_options *options);
+/** Is given each line of the log, in the fiber that writes it. */
+void scenario_watch_standby(struct scenario *scenario, const char *line);
+
 /* ---- scenario_life.c ---- */
 
 /** Notes why the seed fails; the first reason counts. */

@@ -6,6 +6,7 @@
 #include "scenario.h"
 #include "sim_registry.h"
 
+#include "engine/recovery/follower.h"
 #include "error_name.h"
 #include "sim_lmdb.h"
 
@@ -33,6 +34,7 @@ void scenario_fail(struct scenario *scenario, const char *format, ...)
 struct life {
     struct instance *instance;
     struct worker_options worker;
+    bool follows;                  /* it is the follower beside that worker */
     struct scenario_writer writer; /* or this */
     bool ended;
     enum status status;
@@ -49,7 +51,7 @@ static void run_life(void *argument)
         life->status = writer_run(life->writer.writer, &process->stop, &process->fed, &life->error);
         scenario_free_writer(&life->writer);
     } else {
-        life->status = worker_run(&life->worker, &life->error);
+        life->status = (life->follows ? follower_run : worker_run)(&life->worker, &life->error);
         recorder_destroy(life->worker.recorder);
     }
     if (life->status != STATUS_OK) {
@@ -127,37 +129,47 @@ static bool has_begun(const struct scenario *scenario)
     return false;
 }
 
-static void make_workers(struct instance *instance, struct life *lives, atomic_bool *ended)
+static struct worker_options make_options(struct instance *instance, atomic_bool *ended)
 {
-    struct world *world = instance->world;
-    struct scenario *scenario = world->options.context;
+    struct scenario *scenario = instance->world->options.context;
     struct process *process = &scenario->processes[instance->index];
-    for (uint32_t i = scenario->workers; i-- > 0;) {
-        struct worker_options options = {
-            .program = &process->program,
-            .broker = instance->broker,
-            .recorder = recorder_create(process->program.graph, GRAPH_NONE),
-            .clock = &instance->clock.clock,
-            .seed = scenario->seed * 1000 + instance->index * 100 + instance->starts + i * 7919,
-            .index = i,
-            .until_end = process->until_end,
-            .close_windows = process->until_end && scenario->closes,
-            .continue_from = process->continue_from,
-            .stop = &process->stop,
-            .ended = ended,
-            .topics = scenario->facts,
-            .begun = has_begun(scenario),
-            .restore_batch = scenario->restore_batch,
-            .registry_transport = sim_registry_transport(),
-            .sort_lead_size = scenario->seed / 10 % 2 == 0 ? 4096 : 0,
-            .summarize_watermarks = scenario->seed % 3 == 0,
-            .store_open = scenario->lmdb ? sim_lmdb_open : sim_store_open};
-        lives[i].instance = instance;
-        lives[i].worker = options;
+    return (struct worker_options){.program = &process->program,
+                                   .broker = instance->broker,
+                                   .clock = &instance->clock.clock,
+                                   .seed = scenario->seed * 1000 + instance->index * 100 +
+                                           instance->starts,
+                                   .until_end = process->until_end,
+                                   .close_windows = process->until_end && scenario->closes,
+                                   .continue_from = process->continue_from,
+                                   .stop = &process->stop,
+                                   .ended = ended,
+                                   .topics = scenario->facts,
+                                   .begun = has_begun(scenario),
+                                   .restore_batch = scenario->restore_batch,
+                                   .registry_transport = sim_registry_transport(),
+                                   .sort_lead_size = scenario->seed / 10 % 2 == 0 ? 4096 : 0,
+                                   .summarize_watermarks = scenario->seed % 3 == 0,
+                                   .store_open = scenario->lmdb ? sim_lmdb_open : sim_store_open};
+}
+
+/* The workers come first, and then their followers. The caller runs the first. Returns how many
+   there are. */
+static uint32_t make_workers(struct instance *instance, struct life *lives, atomic_bool *ended)
+{
+    const struct scenario *scenario = instance->world->options.context;
+    struct worker_options options = make_options(instance, ended);
+    scenario_start_standby(instance, &options);
+    uint32_t count = options.standby == NULL ? scenario->workers : 2 * scenario->workers;
+    for (uint32_t i = count; i-- > 0;) {
+        lives[i] = (struct life){instance, options, .follows = i >= scenario->workers};
+        lives[i].worker.recorder = recorder_create(options.program->graph, GRAPH_NONE);
+        lives[i].worker.seed += i * 7919;
+        lives[i].worker.index = i % scenario->workers;
         if (i > 0) {
             world_spawn(instance, run_life, &lives[i]);
         }
     }
+    return count;
 }
 
 /* As the runtime tells the writers that nobody feeds them any more. */
@@ -182,8 +194,7 @@ bool scenario_body(struct instance *instance)
     atomic_store(&process->fed, false);
     process->interrupted = false;
     atomic_bool ended = false;
-    make_workers(instance, lives, &ended);
-    uint32_t count = scenario->workers;
+    uint32_t count = make_workers(instance, lives, &ended);
     uint32_t writer_count = scenario_make_writers(instance, writers, WORLD_FIBER_LIMIT - count);
     for (uint32_t i = 0; i < writer_count; i++, count++) {
         lives[count].instance = instance;
@@ -195,6 +206,7 @@ bool scenario_body(struct instance *instance)
         atomic_store(&process->fed, process->until_end && all_ended(lives, scenario->workers));
         sim_wait_us(world->sim, 1000);
     }
+    scenario_end_standby(&lives[0].worker);
     uint32_t first = 0; /* that failed, as in the runtime */
     while (first + 1 < count && lives[first].status == STATUS_OK) {
         first++;

@@ -524,6 +524,7 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
     }
     for (uint32_t i = 0; i < options.instance_count; i++) {
         make_program(scenario, &scenario->processes[i], scenario->world->instances[i].name);
+        scenario->processes[i].config->state.standby = standby_in(scenario->seed, i);
     }
     struct sim_cluster *cluster = scenario->world->cluster;
     attach_registry(scenario);

@@ -342,10 +342,10 @@ static enum status get_range(struct broker *broker, const char *topic, int32_t p
     return STATUS_OK;
 }
 
-static enum status get_ends(struct broker *broker, const struct broker_partition *partitions,
-                            size_t count, int64_t *ends, struct error *error)
+static enum status find_ends(struct broker *broker, const struct broker_partition *partitions,
+                             size_t count, bool stable, int64_t *ends, struct error *error)
 {
-    enum status status = sim_request(handle_of(broker), "log_ends", error);
+    enum status status = sim_request(handle_of(broker), stable ? "stable_ends" : "log_ends", error);
     if (status != STATUS_OK) {
         return status;
     }
@@ -353,11 +353,23 @@ static enum status get_ends(struct broker *broker, const struct broker_partition
         const struct sim_partition *log =
             sim_partition_find(cluster_of(broker), partitions[i].topic, partitions[i].partition);
         ensure(log != NULL);
-        ends[i] = log->end;
+        ends[i] = stable ? sim_partition_stable(log) : log->end;
     }
     sim_wait_us(cluster_of(broker)->sim, sim_latency_us(cluster_of(broker)));
     sim_point(cluster_of(broker)->sim);
     return STATUS_OK;
+}
+
+static enum status get_ends(struct broker *broker, const struct broker_partition *partitions,
+                            size_t count, int64_t *ends, struct error *error)
+{
+    return find_ends(broker, partitions, count, false, ends, error);
+}
+
+static enum status get_stable_ends(struct broker *broker, const struct broker_partition *partitions,
+                                   size_t count, int64_t *ends, struct error *error)
+{
+    return find_ends(broker, partitions, count, true, ends, error);
 }
 
 static enum status remove_records(struct broker *broker, const char *topic, int32_t partition,
@@ -388,6 +400,26 @@ static enum status get_unstable(struct broker *broker, const char *group,
         offsets[i].offset = place->offset;
         memcpy(offsets[i].metadata, place->metadata, sizeof offsets[i].metadata);
     }
+    return STATUS_OK;
+}
+
+/* DescribeGroups, without the assignments. */
+static enum status get_members(struct broker *broker, const char *group, struct arena *arena,
+                               const struct broker_member **members, size_t *count,
+                               struct error *error)
+{
+    struct sim_cluster *cluster = cluster_of(broker);
+    TRY(sim_request(handle_of(broker), "group", error));
+    const struct sim_group *found = sim_group_get(cluster, group);
+    struct broker_member *all = arena_take(arena, found->member_count * sizeof *all);
+    for (size_t i = 0; i < found->member_count; i++) {
+        const char *instance = found->members[i].instance;
+        all[i] =
+            (struct broker_member){.instance = arena_copy(arena, instance, strlen(instance) + 1)};
+    }
+    *members = all;
+    *count = found->member_count;
+    sim_wait_us(cluster->sim, sim_latency_us(cluster));
     return STATUS_OK;
 }
 
@@ -491,8 +523,10 @@ static const struct broker_ops operations = {
     .topic_delete = delete_topic,
     .log_range = get_range,
     .log_ends = get_ends,
+    .stable_ends = get_stable_ends,
     .delete_records = remove_records,
     .committed_unstable = get_unstable,
+    .group = get_members,
     .set_offsets = set_offsets,
     .blocking_header = get_blocking_header,
     .take_over = fence_other,

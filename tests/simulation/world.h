@@ -13,7 +13,7 @@
 
 #include "sim_broker.h"
 
-enum { WORLD_INSTANCE_LIMIT = 4, WORLD_FIBER_LIMIT = 8 };
+enum { WORLD_INSTANCE_LIMIT = 4, WORLD_FIBER_LIMIT = 12 };
 
 struct world;
 

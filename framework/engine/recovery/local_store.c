@@ -2,6 +2,7 @@
 #include "engine/recovery/local_store.h"
 
 #include "base/log.h"
+#include "engine/recovery/standby.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -54,8 +55,8 @@ void local_store_destroy(struct local_store *local)
     free(local);
 }
 
-/* Another worker of this process gives the lock back when it learns of the rebalance. Another
-   process that holds it for longer than a session timeout never will. */
+/* Another worker of this process gives the lock back when it learns of the rebalance, and a
+   follower when it has finished its build. Another process that holds it for longer than a session timeout never will. */
 static enum status lock_directory(struct local_store *local, struct error *error)
 {
     const struct environment *env = local->env;
@@ -80,6 +81,43 @@ static enum status lock_directory(struct local_store *local, struct error *error
                      "the state of task %s is in use by process %ld: two processes share instance "
                      "\"%s\" and its state directory",
                      local->task->name, (long)holder, config->instance);
+}
+
+/* ---- Between a worker and a follower ---- */
+
+static struct standby_task *find_standby(const struct local_store *local)
+{
+    return standby_find(local->env->options.standby, local->task->sub_index,
+                        local->task->partition);
+}
+
+void local_store_hand_over(struct local_store *local)
+{
+    struct task *task = local->task;
+    ensure(!task->writing);
+    bool sound = task->store != NULL && !task->corrupt && !task->grow && !local->diverged;
+    if (sound && standby_leave_store(local->env->options.standby, find_standby(local),
+                                     (struct handed_store){local->directory, task->store})) {
+        local->directory = NULL;
+        task->store = NULL;
+    }
+}
+
+/* After an error R2 opens the store anew, or moves it aside. */
+void local_store_receive(struct local_store *local)
+{
+    struct handed_store handed =
+        standby_take_store(local->env->options.standby, find_standby(local));
+    if (handed.directory == NULL) {
+        return;
+    }
+    struct error error;
+    local->directory = handed.directory;
+    if (task_attach_store(local->task, handed.store, &error) != STATUS_OK ||
+        checkpoint_load(local->checkpoint, &error) != STATUS_OK) {
+        task_detach_store(local->task);
+        task_note_store_error(local->task, error.code);
+    }
 }
 
 /* ---- Making way for an empty store ---- */
@@ -267,6 +305,7 @@ enum status local_store_open(struct local_store *local, bool *locked, struct err
     if (!local->task->stateful) {
         return STATUS_OK;
     }
+    local_store_receive(local);
     enum status status = local->directory == NULL ? lock_directory(local, error) : STATUS_OK;
     *locked = status == STATUS_RETRY;
     if (status != STATUS_OK) {

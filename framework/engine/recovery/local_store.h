@@ -25,8 +25,13 @@ struct local_store *local_store_create(struct environment *env, struct task *tas
 void local_store_destroy(struct local_store *local);
 
 /** Gives the task a usable store and loads its checkpoint; a task without state needs none.
- * `locked` is set while another worker holds the directory: call again later. */
+ * `locked` is set while another thread holds the directory: call again later. */
 enum status local_store_open(struct local_store *local, bool *locked, struct error *error);
+/** Takes the store that another thread has handed over (standby.h), if there is one.
+ * local_store_open does this first. */
+void local_store_receive(struct local_store *local);
+/** Before local_store_destroy: leaves a sound store, open and locked, for the next thread. */
+void local_store_hand_over(struct local_store *local);
 /** The store has diverged, and the next local_store_open replaces it. */
 void local_store_set_aside(struct local_store *local);
 /** NULL until it is locked. */

@@ -7,6 +7,7 @@
 #include "engine/open_stores.h"
 #include "engine/recovery/reconcile.h"
 #include "engine/recovery/restore.h"
+#include "engine/recovery/standby.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -40,6 +41,7 @@ struct recovery {
     struct transaction *transaction;
     struct fence *fence;
 
+    bool ending;         /* the worker ends, so no follower may touch its stores any more */
     bool started;        /* see reconcile.h */
     int64_t began_us;    /* of the present recovery; 0: there is none */
     int64_t finished_us; /* of the last one; 0 after a failure */
@@ -73,6 +75,7 @@ struct recovery *recovery_create(struct environment *env, struct assignment *ass
 
 void recovery_destroy(struct recovery *recovery)
 {
+    recovery->ending = true;
     recovery_close_tasks(recovery);
     free(recovery->fence);
     free(recovery);
@@ -100,6 +103,12 @@ static void set_state_and_reassign(struct recovery *recovery, struct assigned_ta
 
 /* ---- Tasks come and go ---- */
 
+static void want_store(const struct recovery *recovery, const struct task *task, bool wanted)
+{
+    struct standby *standby = recovery->env->options.standby;
+    standby_want(standby, standby_find(standby, task->sub_index, task->partition), wanted);
+}
+
 static struct assigned_task *create_task(struct recovery *recovery, uint32_t topic,
                                          int32_t partition)
 {
@@ -115,6 +124,7 @@ static struct assigned_task *create_task(struct recovery *recovery, uint32_t top
     assigned->recovery->store = local_store_create(env, assigned->task, assigned->checkpoint);
     assigned->recovery->reconciler =
         reconciler_create(env, recovery->fence, assigned, assigned->recovery->store);
+    want_store(recovery, assigned->task, true);
     return assigned;
 }
 
@@ -142,7 +152,13 @@ static void close_task(struct recovery *recovery, struct assigned_task *assigned
     key_watch_destroy(assigned->keys);
     task_close_instances(assigned->task);
     reconciler_destroy(assigned->recovery->reconciler);
+    if (!recovery->ending) {
+        local_store_hand_over(assigned->recovery->store);
+    }
     local_store_destroy(assigned->recovery->store);
+    if (!recovery->ending) {
+        want_store(recovery, assigned->task, false);
+    }
     free(assigned->recovery);
     watermark_destroy(assigned->watermark);
     checkpoint_destroy(assigned->checkpoint);
@@ -301,6 +317,7 @@ static enum status after_restore(struct recovery *recovery, struct assigned_task
     struct task_recovery *own = assigned->recovery;
     switch (restore_outcome(own->restore)) {
     case RESTORE_REPLAYING:
+    case RESTORE_LEFT_OUT: /* only for a follower */
         break;
     case RESTORE_HALF_BUILT:
         end_restore(assigned);

@@ -11,7 +11,8 @@
  *                          | +--------- it came back, and nothing has changed ---------+   |
  *                          +---- its partitions come back ---- SUSPENDED <---- revoked ----+
  *
- *   OPENING    Lock the task's directory and open its store (local_store.h).
+ *   OPENING    Lock the task's directory and open its store (local_store.h), or get both from a
+ *              follower (follower.h).
  *   FETCHING   Wait until this worker's producer has fenced its predecessor, which had the same
  *              transactional id. Then fetch the stable committed offsets.
  *   RESTORING  Replay the changelog (restore.h), and compare the state with the offsets
@@ -22,7 +23,8 @@
  *   SUSPENDED  Revoked, but store, lock and memory are kept, because most tasks come back at once.
  *              If the committed offsets are still its own, it needs neither restore nor claim.
  *
- * recovery.c alone changes a task's state. The rest of the engine includes only this header.
+ * recovery.c alone changes the state of a worker's task. The rest of the engine includes only this
+ * header, and those that start a standby: standby.h, follower.h and warm_up.h.
  */
 #ifndef LEAT_ENGINE_RECOVERY_RECOVERY_H
 #define LEAT_ENGINE_RECOVERY_RECOVERY_H

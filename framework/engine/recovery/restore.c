@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "engine/audit.h"
 #include "engine/checkpoint.h"
+#include "engine/open_stores.h"
 #include "state/sorted_load.h"
 
 #include <inttypes.h>
@@ -17,7 +18,8 @@ enum {
     RECORD_SIZE = 100,    /* converts restore_batch to bytes */
     TICK_RECORDS = 16,    /* between two readings of the clock */
     SLICE_ENTRIES = 256,  /* likewise, while a store is built */
-    LOG_US = 3000000
+    LOG_US = 3000000,
+    FOLLOWER_COMMIT_US = 1000000
 };
 
 struct restore {
@@ -26,6 +28,7 @@ struct restore {
     struct fence *fence;
     struct assigned_task *assigned;
     struct blockage *blockage;
+    const struct directory *directory;
     enum restore_outcome outcome;
 
     struct audit audit;
@@ -41,6 +44,13 @@ struct restore {
     struct sorted_load *sorted; /* NULL in a replay */
     bool building;              /* all is read, and the store gets what `sorted` holds */
     uint64_t built;
+
+    /* Of a follower. */
+    bool follows, caught_up;
+    bool exact;        /* the task had the state that was read up to the last marker */
+    uint64_t unmarked; /* changes that were read after the last marker */
+    int64_t listed;    /* the offset that the list of open stores has */
+    int64_t committed_us, saved_head_ms;
 };
 
 struct restore *restore_create(struct environment *env, struct inputs *inputs, struct fence *fence,
@@ -54,7 +64,9 @@ struct restore *restore_create(struct environment *env, struct inputs *inputs, s
                                 blockage,
                                 .end = -1,
                                 .began_us = env->now_us,
-                                .logged_us = env->now_us};
+                                .logged_us = env->now_us,
+                                .follows = fence == NULL,
+                                .listed = -1};
     audit_init(&restore->audit, assigned->task->sub->changelog, assigned->task->partition);
     return restore;
 }
@@ -109,8 +121,18 @@ static void report_progress(struct restore *restore)
     }
 }
 
+/* A kept store may be the only copy of a state. Only the self-check of a worker can tell. */
 static enum status diverge(struct restore *restore, const char *why)
 {
+    AUTO_FREE char *kept = restore->follows ? directory_kept(restore->directory) : NULL;
+    if (kept != NULL) {
+        log_warn("standby",
+                 "no copy is kept of this task until it has run here: its store cannot go on (%s), "
+                 "and an older one is in %s. If the job is sound, delete that and restart task=%s",
+                 why, kept, restore->assigned->task->name);
+        restore->outcome = RESTORE_LEFT_OUT;
+        return STATUS_OK;
+    }
     log_info("recovery",
              "the store is kept aside and replayed from the changelog's start: %s task=%s", why,
              restore->assigned->task->name);
@@ -127,6 +149,7 @@ enum status restore_begin(struct restore *restore, int64_t start, int64_t end,
     const struct environment *env = restore->env;
     struct assigned_task *assigned = restore->assigned;
     struct task *task = assigned->task;
+    restore->directory = directory;
     if (checkpoint_load(assigned->checkpoint, error) != STATUS_OK) {
         task_note_store_error(task, error->code);
         return error->status;
@@ -151,7 +174,8 @@ enum status restore_begin(struct restore *restore, int64_t start, int64_t end,
     inputs_open_changelog(assigned, restore->first, end);
     report_progress(restore);
     if (start == end) {
-        restore->outcome = RESTORE_DONE;
+        restore->unverified = false;
+        restore->outcome = restore->follows ? RESTORE_REPLAYING : RESTORE_DONE;
     } else if (offset == 0) {
         log_info("recovery", "building the store from its changelog offsets=%" PRId64 " task=%s",
                  end - start, task->name);
@@ -179,10 +203,39 @@ static enum status commit_batch(struct restore *restore, bool last, struct error
     return task_commit_store(task, error);
 }
 
+/* The store has committed all that was read. */
+static void list_copy(struct restore *restore)
+{
+    const struct assigned_task *assigned = restore->assigned;
+    if (!restore->exact || restore->listed == assigned->changelog->next) {
+        return;
+    }
+    restore->listed = assigned->changelog->next;
+    if (!marker_is_partial(checkpoint_marker(assigned->checkpoint))) {
+        open_stores_note(restore->env->options.stores, assigned->task,
+                         checkpoint_sequence(assigned->checkpoint), restore->listed);
+    }
+    task_end_unit(assigned->task);
+}
+
 static enum status finish(struct restore *restore, struct error *error)
 {
     TRY(commit_batch(restore, true, error));
-    restore->outcome = RESTORE_DONE;
+    if (!restore->follows) {
+        restore->outcome = RESTORE_DONE;
+        return STATUS_OK;
+    }
+    log_info("standby", "caught up records=%" PRIu64 " ms=%" PRId64 " task=%s", restore->changes,
+             (restore->env->now_us - restore->began_us) / 1000, restore->assigned->task->name);
+    sorted_load_destroy(restore->sorted);
+    restore->sorted = NULL;
+    restore->building = false;
+    restore->caught_up = restore->exact = true;
+    restore->batch_limit = smaller(restore->batch_limit, BATCH_RECORDS);
+    restore->committed_us = restore->env->now_us;
+    restore->saved_head_ms = checkpoint_head_ms(restore->assigned->checkpoint);
+    report_progress(restore);
+    list_copy(restore);
     return STATUS_OK;
 }
 
@@ -242,6 +295,53 @@ static enum status build(struct restore *restore, struct error *error)
     return task_grow_store(restore->assigned->task, error);
 }
 
+/* ---- The commits of a follower ---- */
+
+static int64_t tombstone_life_ms(const struct restore *restore)
+{
+    uint32_t changelog = restore->assigned->task->sub->changelog_topic;
+    return restore->env->options.topics[changelog].retention_delete_ms;
+}
+
+/* A gap among the markers is compaction's work if enough others follow it. Until they have, it may
+   be a lost transaction. */
+static bool is_in_doubt(const struct restore *restore)
+{
+    struct audit so_far = restore->audit;
+    audit_end(&so_far);
+    return so_far.torn || restore->unverified;
+}
+
+enum status restore_commit(struct restore *restore, struct error *error)
+{
+    struct task *task = restore->assigned->task;
+    if (restore->sorted != NULL || restore->unmarked > 0 || is_in_doubt(restore)) {
+        return STATUS_OK;
+    }
+    /* Without this, the copy of an idle task would look as if it had been away (R6). */
+    int64_t life_ms = tombstone_life_ms(restore);
+    if (restore->exact && checkpoint_sequence(restore->assigned->checkpoint) > 0 && life_ms >= 0 &&
+        restore->head_ms - restore->saved_head_ms > life_ms / 8) {
+        TRY(task_begin_writing(task, error));
+    }
+    if (task->writing) {
+        restore->saved_head_ms = restore->head_ms;
+        restore->committed_us = restore->env->now_us;
+    }
+    TRY(commit_batch(restore, restore->exact, error));
+    list_copy(restore);
+    return STATUS_OK;
+}
+
+/* A state that is not exact cannot be read, so the store leaves an exact one only when it must. */
+static enum status commit_if_due(struct restore *restore, struct error *error)
+{
+    bool due = !restore->assigned->task->writing ||
+               restore->env->now_us - restore->committed_us >= FOLLOWER_COMMIT_US;
+    return batch_is_full(restore) || (due && restore->exact) ? restore_commit(restore, error)
+                                                             : STATUS_OK;
+}
+
 /* ---- Reading the changelog ---- */
 
 /* R6. The first marker that is read must be the store's own. Compaction may have removed that, so a
@@ -268,7 +368,9 @@ static enum status replay_marker(struct restore *restore, const struct broker_re
         audit_unreadable(&restore->audit, record->offset, error->text); /* the user decides (R8) */
         return STATUS_OK;
     }
-    if (restore->unverified && !continues_store(checkpoint, record->offset, &marker)) {
+    bool compares =
+        restore->unverified || (restore->caught_up && checkpoint_offset(checkpoint) > 0);
+    if (compares && !continues_store(checkpoint, record->offset, &marker)) {
         return diverge(restore, "its last commit marker is not the one the changelog holds");
     }
     restore->unverified = false;
@@ -276,11 +378,18 @@ static enum status replay_marker(struct restore *restore, const struct broker_re
     if (record->offset < checkpoint_offset(checkpoint)) {
         return STATUS_OK; /* the store's own */
     }
+    /* Compaction may have removed a change whose newer value lies further on. */
+    restore->exact = restore->exact && marker.sequence == checkpoint_sequence(checkpoint) + 1 &&
+                     marker.record_count == restore->unmarked;
+    restore->unmarked = 0;
     checkpoint_replay(checkpoint, record, &marker);
     if (restore->sorted != NULL) {
         return STATUS_OK;
     }
     TRY(task_begin_writing(task, error));
+    if (restore->follows) {
+        return commit_if_due(restore, error);
+    }
     return batch_is_full(restore) ? commit_batch(restore, false, error) : STATUS_OK;
 }
 
@@ -292,6 +401,7 @@ static enum status replay_change(struct restore *restore, const struct broker_re
     struct bytes key;
     TRY(audit_change(&restore->audit, record, &table, &key, error));
     restore->changes += 1;
+    restore->unmarked += 1;
     for (uint32_t i = 0; i < task->table_count; i++) {
         if (strcmp(task->tables[i].name, table) == 0) {
             return restore->sorted == NULL
@@ -309,10 +419,8 @@ static enum status replay_change(struct restore *restore, const struct broker_re
    could keep deleted keys. Half of the time leaves room for clocks that differ. */
 static bool tombstones_may_be_gone(const struct restore *restore)
 {
-    const struct environment *env = restore->env;
-    int64_t kept_ms =
-        env->options.topics[restore->assigned->task->sub->changelog_topic].retention_delete_ms;
-    return kept_ms >= 0 && env_wall_ms(env) - restore->head_ms > kept_ms / 2;
+    int64_t kept_ms = tombstone_life_ms(restore);
+    return kept_ms >= 0 && env_wall_ms(restore->env) - restore->head_ms > kept_ms / 2;
 }
 
 static enum status replay(struct restore *restore, const struct broker_record *record,
@@ -320,7 +428,8 @@ static enum status replay(struct restore *restore, const struct broker_record *r
 {
     bool is_marker = marker_is_key(record->key);
     restore->end = -1;
-    if (restore->sorted == NULL && restore->changes == 0) {
+    bool begins = restore->caught_up ? restore->unmarked == 0 : restore->changes == 0;
+    if (restore->sorted == NULL && begins) {
         bool is_new = record->offset >= checkpoint_offset(restore->assigned->checkpoint);
         if (restore->unverified && !is_new && !is_marker) {
             return diverge(restore, "the changelog has another record where its commit marker was");
@@ -338,11 +447,41 @@ static enum status replay(struct restore *restore, const struct broker_record *r
     return status;
 }
 
+static enum status at_target(struct restore *restore, struct error *error)
+{
+    if (restore->unverified) {
+        return diverge(restore, "the changelog no longer holds its commit marker");
+    }
+    restore->head_ms = env_wall_ms(restore->env);
+    restore->building = restore->sorted != NULL;
+    return restore->building ? STATUS_OK : finish(restore, error);
+}
+
+/* A follower waits for no open transaction. But one may begin amid the records of a committed one,
+   and then the stable end is no state. */
+static enum status follow_at_end(struct restore *restore, struct error *error)
+{
+    if (restore_contradiction(restore) != NULL) {
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH, "%s", restore->audit.why);
+    }
+    if (restore->unmarked > 0 && !restore->unverified) {
+        return STATUS_OK;
+    }
+    if (!restore->caught_up) {
+        return at_target(restore, error);
+    }
+    restore->exact = true;
+    return commit_if_due(restore, error);
+}
+
 /* The consumer stands at the last stable offset. Below the target, an open transaction is ahead. */
 static enum status at_end(struct restore *restore, struct error *error)
 {
     const struct environment *env = restore->env;
     const struct changelog_reader *reader = restore->assigned->changelog;
+    if (restore->follows) {
+        return follow_at_end(restore, error);
+    }
     if (restore->end < reader->target) {
         if (env->now_us - larger(reader->progress_us, restore->takeover_us) <= BLOCKED_US) {
             return STATUS_OK;
@@ -350,12 +489,7 @@ static enum status at_end(struct restore *restore, struct error *error)
         restore->takeover_us = env->now_us;
         return fence_take_over(restore->fence, restore->assigned, restore->blockage, error);
     }
-    if (restore->unverified) {
-        return diverge(restore, "the changelog no longer holds its commit marker");
-    }
-    restore->head_ms = env_wall_ms(env);
-    restore->building = restore->sorted != NULL;
-    return restore->building ? STATUS_OK : finish(restore, error);
+    return at_target(restore, error);
 }
 
 static enum status handle_event(struct restore *restore, struct consumer *consumer,
@@ -388,6 +522,7 @@ enum status restore_step(struct restore *restore, struct consumer *consumer, int
     struct environment *env = restore->env;
     uint32_t slot = restore->assigned->changelog->slot;
     int64_t until_us = env->now_us + budget_ms * 1000;
+    int64_t most_wait_ms = restore->follows ? 0 : beside ? 2 : budget_ms;
     for (int i = 0;
          restore->outcome == RESTORE_REPLAYING && slot != NO_SLOT && env->now_us < until_us; i++) {
         struct consumer_event event = {.kind = CONSUMER_END};
@@ -395,7 +530,7 @@ enum status restore_step(struct restore *restore, struct consumer *consumer, int
             report_progress(restore);
         }
         if (!restore->building) {
-            int64_t wait_ms = smaller((until_us - env->now_us) / 1000, beside ? 2 : budget_ms);
+            int64_t wait_ms = smaller((until_us - env->now_us) / 1000, most_wait_ms);
             enum status status = consumer_poll_restore(consumer, slot, wait_ms, &event, error);
             if (status != STATUS_OK || event.kind != CONSUMER_RECORD || i % TICK_RECORDS == 0) {
                 env_tick(env);
@@ -414,4 +549,29 @@ enum status restore_step(struct restore *restore, struct consumer *consumer, int
         }
     }
     return STATUS_OK;
+}
+
+/* ---- For a follower ---- */
+
+bool restore_has_caught_up(const struct restore *restore)
+{
+    return restore->caught_up;
+}
+
+bool restore_is_building(const struct restore *restore)
+{
+    return restore->sorted != NULL && (restore->end < 0 || restore->unmarked == 0);
+}
+
+bool restore_is_between_markers(const struct restore *restore)
+{
+    return restore->unmarked > 0;
+}
+
+/* After a long absence the time may be wrong: a machine that sleeps stops the monotonic clock. */
+void restore_note_head(struct restore *restore, int64_t wall_ms)
+{
+    if (restore->caught_up && !tombstones_may_be_gone(restore)) {
+        restore->head_ms = wall_ms;
+    }
 }

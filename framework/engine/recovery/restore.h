@@ -13,6 +13,10 @@
  *
  * Offsets have gaps from compaction and control records. So the target is reached when the consumer
  * reports an end at or beyond it, and never by counting records.
+ *
+ * The restore of a follower (follower.h) has no fence and is never done. It has *caught up* at the
+ * first stable end, and goes on as a replay that commits once a second. It commits nothing after a
+ * contradiction in the changelog, so the worker that gets the store meets that too (R8).
  */
 #ifndef LEAT_ENGINE_RECOVERY_RESTORE_H
 #define LEAT_ENGINE_RECOVERY_RESTORE_H
@@ -23,12 +27,14 @@
 enum restore_outcome {
     RESTORE_REPLAYING, /* call restore_step again */
     RESTORE_DONE,
-    RESTORE_DIVERGED,  /* the changelog does not continue the store (R6) */
-    RESTORE_HALF_BUILT /* an earlier build was interrupted */
+    RESTORE_DIVERGED,   /* the changelog does not continue the store (R6) */
+    RESTORE_HALF_BUILT, /* an earlier build was interrupted */
+    RESTORE_LEFT_OUT    /* a follower's store has diverged, and another is kept aside already */
 };
 
 struct restore;
 
+/** `fence` and `blockage` are NULL for a follower. */
 struct restore *restore_create(struct environment *env, struct inputs *inputs, struct fence *fence,
                                struct assigned_task *assigned, struct blockage *blockage);
 /** Takes NULL. */
@@ -46,5 +52,18 @@ enum restore_outcome restore_outcome(const struct restore *restore);
 const char *restore_contradiction(struct restore *restore);
 /** Logs and counts a restore that has passed the self-check. */
 void restore_report(const struct restore *restore);
+
+/* ---- For a follower ---- */
+
+bool restore_has_caught_up(const struct restore *restore);
+/** Whether a build is under way that can finish without a takeover. */
+bool restore_is_building(const struct restore *restore);
+/** Whether changes were read whose commit marker is yet to come. */
+bool restore_is_between_markers(const struct restore *restore);
+/** Says that the store had all committed changes at that wall time (R6). */
+void restore_note_head(struct restore *restore, int64_t wall_ms);
+/** Commits what was read, if that ends with a commit marker. A whole state is then noted in the
+ * list of open stores. */
+enum status restore_commit(struct restore *restore, struct error *error);
 
 #endif
