@@ -10,6 +10,7 @@ tests:
       - {series: 'process_start_time_seconds{job="leat", instance="a"}', values: '100x4 200x4 300x4 400x4 500x40'}
       - {series: 'leat_ready{application="orders", instance="a"}', values: '0x60'}
       - {series: 'leat_lag_seconds{application="orders", instance="a", node="paid"}', values: '301x60'}
+      - {series: 'leat_standby_age_seconds{application="orders", instance="a"}', values: '61x60'}
       - {series: 'leat_stopped_seconds{application="orders", instance="a", node="rows"}', values: '0+60x60'}
       - {series: 'leat_skipped_records_total{application="orders", instance="a", node="parse"}', values: '0x19 1x40'}
       - {series: 'leat_late_dropped_records_total{application="orders", instance="a", node="hour"}', values: '0x19 1x40'}
@@ -23,6 +24,7 @@ tests:
           - {labels: '{alertname="LeatRestarts"}', value: 1}
           - {labels: '{alertname="LeatNotReady"}', value: 1}
           - {labels: '{alertname="LeatLate"}', value: 1}
+          - {labels: '{alertname="LeatStandbyBehind"}', value: 1}
           - {labels: '{alertname="LeatStopped"}', value: 1}
           - {labels: '{alertname="LeatSkipsRecords"}', value: 1}
           - {labels: '{alertname="LeatLateRecords"}', value: 1}
@@ -34,6 +36,7 @@ tests:
       - {series: 'process_start_time_seconds{job="leat", instance="a"}', values: '100x9 200x50'}
       - {series: 'leat_ready{application="orders", instance="a"}', values: '0x8 1x50'}
       - {series: 'leat_lag_seconds{application="orders", instance="a", node="paid"}', values: '0x9 400x3 0x50'}
+      - {series: 'leat_standby_age_seconds{application="orders", instance="a"}', values: '1x9 50 1x50'}
       - {series: 'leat_stopped_seconds{application="orders", instance="a", node="rows"}', values: '0x9 50 0x50'}
       - {series: 'leat_skipped_records_total{application="orders", instance="a", node="parse"}', values: '7x60'}
       - {series: 'leat_late_dropped_records_total{application="orders", instance="a", node="hour"}', values: '7x60'}

@@ -46,6 +46,17 @@ groups:
             The page of the instance shows what each node costs. If the workers are busy all the time, give it more of them
             (workers) or start another instance, up to one worker for each partition. If they are idle, look at
             the broker and at the errors in the log.
+      - alert: LeatStandbyBehind
+        expr: leat_standby_age_seconds > 60
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.application }} at {{ $labels.instance }}: a standby copy is {{ $value | humanizeDuration }} old.'
+          description: >-
+            Results stay right, but a task that moves here would pause for a restore. The page of the instance shows the
+            copies. If its log has a warning of the component standby, repair what that says. Otherwise give it more
+            CPU, a faster disk or more workers: each instance applies the changes of all tasks.
       - alert: LeatStopped
         expr: leat_stopped_seconds > 60
         for: 1m

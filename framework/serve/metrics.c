@@ -287,9 +287,14 @@ static void print_tasks(struct page *page)
     for (int s = PHASE_WAITING; s <= PHASE_RUNNING; s++) {
         integer(page, "state", states[s], counts[s]);
     }
+    integer(page, "state", "standby", (int64_t)page->view->copy_count);
+    family(page, "leat_standby_age_seconds", "gauge",
+           "Time since the oldest standby copy here last had all committed changes.");
+    seconds(page, NULL, NULL, page->view->copy_age_ms * 1000);
     family(page, "leat_restore_remaining_records", "gauge", "Changelog records to be replayed.");
     integer(page, NULL, NULL, left);
-    family(page, "leat_restored_records_total", "counter", "Changelog records replayed.");
+    family(page, "leat_restored_records_total", "counter",
+           "Changelog records that workers replayed.");
     integer(page, NULL, NULL, counters[COUNTER_RESTORED_RECORDS]);
     family(page, "leat_aborts_total", "counter", "Aborted transactions.");
     integer(page, NULL, NULL, counters[COUNTER_ABORTS]);

@@ -200,6 +200,35 @@ static void put_tasks(struct buffer *out, const struct view *view)
     buffer_append_text(out, "]");
 }
 
+static int copies_by_place(const void *a, const void *b)
+{
+    const struct view_copy *left = a;
+    const struct view_copy *right = b;
+    return left->sub_topology != right->sub_topology
+               ? (left->sub_topology < right->sub_topology ? -1 : 1)
+               : (left->partition > right->partition) - (left->partition < right->partition);
+}
+
+static void put_standbys(struct buffer *out, const struct view *view)
+{
+    qsort(view->copies, view->copy_count, sizeof *view->copies, copies_by_place);
+    buffer_append_text(out, ",\"standbys\":[");
+    for (size_t i = 0; i < view->copy_count; i++) {
+        const struct view_copy *copy = &view->copies[i];
+        comma(out, i == 0);
+        buffer_append_text(out, "{");
+        put_text(out, "sub_topology",
+                 view->program->graph->sub_topologies[copy->sub_topology].name);
+        buffer_format(out, ",\"partition\":%" PRId32, copy->partition);
+        if (copy->age_ms < 0) {
+            buffer_append_text(out, ",\"age_ms\":null}");
+        } else {
+            buffer_format(out, ",\"age_ms\":%" PRId64 "}", copy->age_ms);
+        }
+    }
+    buffer_append_text(out, "]");
+}
+
 /* ---- Errors ---- */
 
 static void put_errors(struct buffer *out, const struct view *view)
@@ -297,6 +326,7 @@ void answer_status(const struct view *view, struct buffer *out)
     buffer_format(out, ",\"registry_waiting\":%" PRId64, view->registry_waiting);
     put_nodes(out, view);
     put_tasks(out, view);
+    put_standbys(out, view);
     put_errors(out, view);
     put_warnings(out, view);
     put_history(out, view);

@@ -69,7 +69,15 @@ static void say_restoring(struct view *view, size_t tasks)
         done += view->tasks[i].restored;
         total += view->tasks[i].restore_total;
     }
-    say(view, "Restoring state of %zu %s", tasks, tasks == 1 ? "task" : "tasks");
+    for (size_t i = 0; view->warming && i < view->copy_count; i++) {
+        done += view->copies[i].restored;
+        total += view->copies[i].restore_total;
+    }
+    if (view->warming) {
+        say(view, "Warming up");
+    } else {
+        say(view, "Restoring state of %zu %s", tasks, tasks == 1 ? "task" : "tasks");
+    }
     if (total > 0) {
         say(view, ": %d %%", (int)(100 * (double)done / (double)total));
     }
@@ -140,6 +148,9 @@ static enum view_state find_state(const struct view *view, size_t waiting, size_
         return VIEW_STARTING;
     case PROCESS_RUNNING:
         break;
+    }
+    if (view->warming && view->away_ms < AWAY_MS) {
+        return VIEW_RESTORING;
     }
     return view->away_ms >= AWAY_MS || !view->member || (waiting > 0 && restoring == 0)
                ? VIEW_WAITING

@@ -42,6 +42,41 @@ static void take_tasks(struct view *view)
     }
 }
 
+static struct view_task *find_task(const struct view *view, const struct task_metrics *row)
+{
+    for (struct view_task *task = view->tasks; task < view->tasks + view->task_count; task++) {
+        if (task->sub_topology == row->sub_topology && task->partition == row->partition) {
+            return task;
+        }
+    }
+    return NULL;
+}
+
+/* A task whose store a follower is still building is shown as restoring, and not as a copy. */
+static void take_copies(struct view *view, int64_t now_us)
+{
+    for (const struct task_metrics *row = NULL; (row = metrics_next_copy(view->metrics, row));) {
+        bool reads = gauge_get(&row->phase) == PHASE_RESTORING;
+        int64_t current_us = gauge_get(&row->current_us);
+        bool aged = current_us != COPY_NEVER_CURRENT;
+        int64_t age_ms =
+            larger(now_us - (aged ? current_us : gauge_get(&row->followed_us)), 0) / 1000;
+        const struct view_copy copy = {row->sub_topology, row->partition, aged ? age_ms : -1,
+                                       reads ? gauge_get(&row->restored) : 0,
+                                       reads ? gauge_get(&row->restore_total) : 0};
+        struct view_task *task = find_task(view, row);
+        if (task == NULL) {
+            view->copies = memory_resize(view->copies, (view->copy_count + 1) * sizeof copy);
+            view->copies[view->copy_count++] = copy;
+            view->copy_age_ms = larger(view->copy_age_ms, age_ms);
+        } else if (task->state == PHASE_WAITING && reads && !aged) {
+            task->state = PHASE_RESTORING;
+            task->restored = copy.restored;
+            task->restore_total = copy.restore_total;
+        }
+    }
+}
+
 /* The oldest unread record came after the last one that is done, and after the partition was last
    seen without lag. */
 static void take_lag(struct view *view, const struct partition_metrics *row)
@@ -66,7 +101,9 @@ static void take_lag(struct view *view, const struct partition_metrics *row)
 
 static void take_thread(struct view *view, const struct thread_status *thread)
 {
-    view->member = view->member && thread->state != THREAD_WAITING;
+    view->member =
+        view->member && thread->state != THREAD_WAITING && thread->state != THREAD_WARMING;
+    view->warming = view->warming || thread->state == THREAD_WARMING;
     if (thread->sink == GRAPH_NONE) {
         return;
     }
@@ -208,12 +245,14 @@ void view_take(struct view *view, struct watch *watch)
     view->nodes = memory_allocate(view->program->graph->node_count * sizeof *view->nodes);
     view->workers = memory_allocate(view->worker_count * sizeof *view->workers);
     view->tasks = memory_allocate(sizeof *view->tasks);
+    view->copies = memory_allocate(sizeof *view->copies);
     for (uint32_t t = 0; t < metrics_thread_count(metrics); t++) {
         const struct thread_status thread = recorder_status(metrics_recorder(metrics, t));
         take_thread(view, &thread);
     }
     take_nodes(view);
     take_tasks(view);
+    take_copies(view, now_us);
     for (const struct partition_metrics *row = NULL;
          (row = metrics_next_partition(metrics, row));) {
         take_lag(view, row);
@@ -232,6 +271,7 @@ void view_finish(struct view *view)
 {
     free(view->nodes);
     free(view->tasks);
+    free(view->copies);
     free(view->workers);
     free(view->points);
 }

@@ -39,6 +39,14 @@ struct view_task {
     int64_t restored, restore_total;
 };
 
+/** The copy of a task that is not here. */
+struct view_copy {
+    uint32_t sub_topology;
+    int32_t partition;
+    int64_t age_ms; /* -1: it has not caught up yet */
+    int64_t restored, restore_total;
+};
+
 /** Shares of a worker's time in the last seconds. */
 struct view_worker {
     double parts[ACTIVITIES];
@@ -58,7 +66,11 @@ struct view {
     struct view_node *nodes;
     struct view_task *tasks;
     size_t task_count;
-    size_t place_count; /* partitions that sinks read by themselves, for their outlets */
+    struct view_copy *copies;
+    size_t copy_count;
+    int64_t copy_age_ms; /* of the oldest; one without an age counts from when it was begun */
+    bool warming;        /* the workers wait for the copies before they join */
+    size_t place_count;  /* partitions that sinks read by themselves, for their outlets */
     struct view_worker *workers;
     int64_t spent_us[ACTIVITIES]; /* of all workers */
     struct metrics_totals totals;

@@ -231,6 +231,10 @@ static void add_moment(struct watch *watch, int64_t now_us)
          (task = metrics_next_task(watch->metrics, task));) {
         moment->restored += gauge_get(&task->restored);
     }
+    for (const struct task_metrics *copy = NULL;
+         (copy = metrics_next_copy(watch->metrics, copy));) {
+        moment->restored += gauge_get(&copy->restored);
+    }
     memcpy(moment->spent_us, watch->spent_us, watch->spent_count * sizeof *watch->spent_us);
 }
 

@@ -34,7 +34,7 @@ struct watch_point {
 
 struct watch_moment {
     int64_t us;        /* monotonic */
-    int64_t restored;  /* of the changelogs, by the tasks that are being restored */
+    int64_t restored;  /* of the changelogs, by the tasks and copies that are being restored */
     int64_t *spent_us; /* as in struct watch */
 };
 

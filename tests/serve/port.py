@@ -24,7 +24,7 @@ def keys_of(page):
 KEYS = """format time_ms started_ms application instance version broker state summary tasks_total skipped dead_letters commit_p99_ms
     workers operators commit restore nodes name kind use from sub_topology records_in records_out busy lag lag_ms tasks
     partition worker state_size restored restore_total errors node what count text history interval_ms latency_p50_ms
-    latency_p99_ms commits aborts""".split()
+    latency_p99_ms commits aborts standbys""".split()
 
 
 def check_paths(run):

@@ -77,6 +77,22 @@ Test(summary, of_a_restore)
     EXPECT(view, VIEW_RESTORING, "Restoring state of 3 tasks: 62 %, about 14 s left.");
 }
 
+Test(summary, of_a_warm_up)
+{
+    struct view_copy copies[] = {{.restored = 500, .restore_total = 500},
+                                 {.restored = 120, .restore_total = 500}};
+    struct view view = running(0);
+    view.member = false;
+    view.warming = true;
+    EXPECT(view, VIEW_RESTORING, "Warming up.");
+    view.copies = copies;
+    view.copy_count = 2;
+    view.restore_pace = 27;
+    EXPECT(view, VIEW_RESTORING, "Warming up: 62 %, about 14 s left.");
+    view.away_ms = 12000;
+    EXPECT(view, VIEW_WAITING, "Waiting for the broker for 12 s.");
+}
+
 Test(summary, of_running)
 {
     struct view view = running(1);
