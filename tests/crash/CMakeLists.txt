@@ -29,6 +29,10 @@ leat_add_script_test(crash_local LABEL crash prove TIMEOUT 1200
     COMMAND ${crash} --kills 500 --zombies 26 --parallel 4)
 leat_add_script_test(crash_kafka LABEL crash prove TIMEOUT 1200
     COMMAND ${crash} --broker kafka --kills 46 --zombies 7 --cuts 8 --broker-kills 2 --parallel 2)
+leat_add_script_test(crash_standby_local LABEL crash prove TIMEOUT 1200
+    COMMAND ${crash} --standby --kills 150 --zombies 12 --parallel 4)
+leat_add_script_test(crash_standby_kafka LABEL crash prove TIMEOUT 1200
+    COMMAND ${crash} --standby --broker kafka --kills 24 --zombies 4 --cuts 4 --broker-kills 1 --parallel 2)
 leat_add_script_test(crash_cluster LABEL crash prove TIMEOUT 600
     COMMAND ${crash} --broker cluster --topology count --kills 5 --broker-kills 2)
 leat_add_script_test(crash_distant_cluster LABEL crash prove TIMEOUT 1500

@@ -4,7 +4,7 @@
 
     tests/crash/crash.py [--broker local|kafka|cluster|kafka:HOST:PORT] [--topology all|copy|count|regroup|...]
                          [--kills N] [--zombies N] [--cuts N] [--broker-kills N] [--instances K] [--delay MS]
-                         [--minutes M] [--parallel N] [--seed S] [--trial I] [--keep]
+                         [--minutes M] [--parallel N] [--seed S] [--trial I] [--standby] [--keep]
 
 A campaign is a row of trials, N at a time. In each, instances are killed with SIGKILL (anywhere; in a state of
 their transaction; while they start, recover, rebalance; several at once; again in the recovery), stopped for
@@ -167,6 +167,7 @@ def main(campaign=Campaign, text=__doc__):
     parser.add_argument("--session", type=float, default=0, metavar="SECONDS", help="the shortest session timeout")
     parser.add_argument("--seed", type=int, default=None)
     parser.add_argument("--trial", type=int, default=None, help="only this one of the campaign")
+    parser.add_argument("--standby", action="store_true", help="each instance keeps copies of the others' tasks")
     parser.add_argument("--keep", action="store_true", help="keep the directories")
     campaign.add_options(parser)
     options = parser.parse_args()

@@ -60,6 +60,10 @@ leat_add_script_test(kafka_joins LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/crash/joins.py" --records 8000 --kills 5 --broker "kafka:127.0.0.1:${kafka_port}")
 set_tests_properties(kills_kafka kafka_drain_windows kafka_joins PROPERTIES FIXTURES_REQUIRED kafka)
 
+leat_add_script_test(kafka_standby LABEL kafka prove
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/engine/standby.py")
+leat_needs_fixture(kafka_standby kafka)
+
 leat_add_script_test(kafka_example_jumps LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/examples/jumps.py" --kafka "127.0.0.1:${kafka_port}")
 leat_needs_fixture(kafka_example_jumps kafka)

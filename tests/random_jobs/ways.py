@@ -41,6 +41,8 @@ def draw_way(job, seed, in_one_run):
     arrivals = [record["arrival"] for records in job["records"].values() for record in records if record["arrival"] >= START_MS]
     cuts = [] if in_one_run else sorted(chance.choices(arrivals, k=chance.choice((0, 1, 1, 2, 3))))
     settings = {name: value for name, values in SETTINGS.items() if (value := chance.choice(values)) is not None}
+    if random.Random(f"standby {seed}").random() < 0.3:
+        settings["state.standby"] = "all"
     way = {"name": "disturbed runs", "partitions": chance.randint(1, 4), "settings": settings, "rounds": []}
     commits = way["partitions"] + len(arrivals) // (len(cuts) + 1) // settings.get("commit.records", 1000)
     workers = chance.randint(1, 3)
