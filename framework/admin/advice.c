@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/try.h"
+#include "engine/prepare.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -12,7 +13,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { DAY_SIZE = 32, RULES = 6 };
+enum { DAY_SIZE = 32, RULES = 7, SEGMENT_LIMIT = 256 << 20 };
 
 struct advice {
     const struct program *program;
@@ -137,6 +138,13 @@ static void apply_rules(const struct advice *advice, uint32_t topic, char *texts
         texts[5] =
             memory_text("message.timestamp.after.max.ms is limited, so a record that is dated far "
                         "ahead fails; set it to 9223372036854775807");
+    }
+    if (role == TOPIC_CHANGELOG && facts->segment_size > SEGMENT_LIMIT) {
+        texts[6] = memory_format(
+            "segment.bytes=%" PRId64 ": Kafka never compacts the open segment, so a restore may "
+            "read that much of each partition; lower it with: kafka-configs.sh --bootstrap-server "
+            "HOST:PORT --alter --topic %s --add-config segment.bytes=" PREPARE_SEGMENT_SIZE,
+            facts->segment_size, advice->program->graph->topics[topic].name);
     }
 }
 

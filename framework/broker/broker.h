@@ -139,6 +139,7 @@ struct broker_topic {
     bool refuses_past;     /* message.timestamp.before.max.ms is set */
     bool refuses_future;   /* message.timestamp.after.max.ms is set */
     bool retention_capped; /* retention.bytes is set */
+    int64_t segment_size;  /* segment.bytes */
 };
 
 /** What a broker_open needs; everything is copied. */

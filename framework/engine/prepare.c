@@ -171,7 +171,7 @@ static const char *own_setting(const struct config *config, const char *name)
 /* Managed services allow 8 MiB a message or less, and not every setting. Kafka before 3.6 has no
    limits for timestamps. No error code says which setting was refused, so the attempts go through
    all combinations of those that Leat can do without, the best first. */
-enum { SIZE_CHOICES = 3, CREATE_ATTEMPTS = SIZE_CHOICES * 2 * 2 };
+enum { SIZE_CHOICES = 3, CREATE_ATTEMPTS = SIZE_CHOICES * 2 * 2 * 2 };
 
 /* `changed` gets how this attempt differs from the first. */
 static enum status try_create(const struct survey *survey, const struct graph_topic *topic,
@@ -183,7 +183,8 @@ static enum status try_create(const struct survey *survey, const struct graph_to
     const struct config_properties *own = &config->internal_topics.properties;
     bool changelog = topic->role == TOPIC_CHANGELOG;
     const char *timestamps = attempt / SIZE_CHOICES % 2 == 0 ? UNLIMITED_MS : NULL;
-    const char *tombstones = attempt / SIZE_CHOICES / 2 == 0 ? "604800000" : NULL;
+    const char *tombstones = attempt / SIZE_CHOICES / 2 % 2 == 0 ? "604800000" : NULL;
+    const char *segments = attempt / SIZE_CHOICES / 4 == 0 ? PREPARE_SEGMENT_SIZE : NULL;
     const struct broker_property fixed[] = {
         {"max.message.bytes", sizes[attempt % SIZE_CHOICES], false},
         {"cleanup.policy", roles[topic->role].cleanup, false},
@@ -192,8 +193,9 @@ static enum status try_create(const struct survey *survey, const struct graph_to
         {"message.timestamp.before.max.ms", timestamps, false},
         {"message.timestamp.after.max.ms", timestamps, false},
         {"retention.bytes", "-1", false},
+        {"segment.bytes", segments, false}, /* This last one is for changelogs alone. */
     };
-    size_t fixed_count = sizeof fixed / sizeof *fixed;
+    size_t fixed_count = sizeof fixed / sizeof *fixed - (changelog ? 0 : 1);
     AUTO_FREE struct broker_property *all =
         memory_allocate((fixed_count + own->count) * sizeof *all);
     size_t count = 0;
@@ -226,7 +228,8 @@ static enum status create(const struct survey *survey, const struct graph_topic 
     AUTO(buffer_finish) struct buffer changed = {0};
     enum status status = STATUS_OK;
     bool refused = true;
-    for (int attempt = 0; refused && attempt < CREATE_ATTEMPTS; attempt++) {
+    int attempts = topic->role == TOPIC_CHANGELOG ? CREATE_ATTEMPTS : CREATE_ATTEMPTS / 2;
+    for (int attempt = 0; refused && attempt < attempts; attempt++) {
         status = try_create(survey, topic, partitions, attempt, &changed, error);
         refused = kafka && status != STATUS_OK &&
                   (status == STATUS_BAD_CONFIG || error->code == ERROR_LIMIT);

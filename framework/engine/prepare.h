@@ -9,6 +9,9 @@
 
 #include "engine/worker.h"
 
+/** segment.bytes of a changelog. Kafka never compacts the open segment, so a restore reads it all. */
+#define PREPARE_SEGMENT_SIZE "67108864"
+
 struct prepared_topics {
     struct topic_facts *items; /* by index of graph->topics */
     size_t count;

@@ -63,14 +63,16 @@ def advice(kafka):
 
         application.run_command("topics", "delete", changelog)
         application.delete_state("a")
-        application.config["internal_topics"] = {"replication_factor": 1, "properties": {"min.insync.replicas": "1"}}
+        application.config["internal_topics"] = {"replication_factor": 1, "properties": {"min.insync.replicas": "1",
+                                                                                        "segment.bytes": "300000000"}}
         application.write()
         application.drain(("a",), 90, "--continue-from", "empty")
         application.run_command("topics", "delete", "out")
         application.create_topic("out", 2, "unclean.leader.election.enable=true", "min.insync.replicas=1")
         expect_warnings(application, (f"topic {changelog}: ", "one replica", "give it 3"),
                         ("topic out: ", "unclean.leader.election.enable=true", "set it to false"),
-                        ("topic out: ", "min.insync.replicas=1 with 3 replicas", "set it to 2"))
+                        ("topic out: ", "min.insync.replicas=1 with 3 replicas", "set it to 2"),
+                        (f"topic {changelog}: ", f"--alter --topic {changelog} --add-config segment.bytes=67108864"))
     except Failure:
         application.close(True)
         raise

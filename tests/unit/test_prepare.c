@@ -12,7 +12,7 @@ static struct error error;
 /* A cluster with the topics "in" and "out" that records how the others are created. */
 static struct {
     int64_t size_limit;
-    const char *refused[2]; /* beginnings of the names of settings */
+    const char *refused[3]; /* beginnings of the names of settings */
     bool made[2];           /* the repartition, the changelog */
     struct broker_topic facts[2];
     struct buffer settings;
@@ -40,7 +40,7 @@ static enum status create_topic(struct broker *broker, const char *name, int32_t
             strtoll(properties[i].value, NULL, 10) > cluster.size_limit) {
             return error_set(refusal, STATUS_FATAL, ERROR_LIMIT, "policy: max.message.bytes");
         }
-        for (size_t r = 0; r < 2 && cluster.refused[r] != NULL; r++) {
+        for (size_t r = 0; r < 3 && cluster.refused[r] != NULL; r++) {
             if (strncmp(properties[i].name, cluster.refused[r], strlen(cluster.refused[r])) == 0) {
                 return error_set(refusal, STATUS_BAD_CONFIG, ERROR_CONFIG, "%s",
                                  properties[i].name);
@@ -118,7 +118,8 @@ Test(prepare, a_cluster_with_a_limit_of_8_mib_gets_that_and_all_other_settings)
                      "max.message.bytes=8388608 cleanup.policy=compact "
                      "delete.retention.ms=604800000 message.timestamp.type=CreateTime "
                      "message.timestamp.before.max.ms=9223372036854775807 "
-                     "message.timestamp.after.max.ms=9223372036854775807 retention.bytes=-1 ");
+                     "message.timestamp.after.max.ms=9223372036854775807 retention.bytes=-1 "
+                     "segment.bytes=67108864 ");
 }
 
 Test(prepare, settings_that_a_cluster_does_not_allow_are_left_out)
@@ -126,6 +127,7 @@ Test(prepare, settings_that_a_cluster_does_not_allow_are_left_out)
     cluster.size_limit = 1 << 20;
     cluster.refused[0] = "delete.retention.ms";
     cluster.refused[1] = "message.timestamp.before";
+    cluster.refused[2] = "segment.bytes";
     cr_assert_eq(prepare("", ""), STATUS_OK, "%s", error.text);
     cr_assert_str_eq(
         buffer_text(&cluster.settings),

@@ -101,6 +101,8 @@ static void read_entry(void *opaque, const char *name, const char *value)
     } else if (strcmp(name, "message.timestamp.type") == 0) {
         topic->create_time = strcmp(value, "CreateTime") == 0;
         topic->append_time = !topic->create_time;
+    } else if (strcmp(name, "segment.bytes") == 0) {
+        topic->segment_size = entry_integer(value, 0);
     } else if (strcmp(name, "retention.bytes") == 0) {
         topic->retention_capped = entry_integer(value, -1) >= 0;
     } else if (strcmp(name, "message.timestamp.before.max.ms") == 0) {
