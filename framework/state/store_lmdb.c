@@ -619,5 +619,6 @@ const struct store_ops lmdb_store_ops = {
     .sync = lmdb_sync,
     .append = lmdb_append,
     .copy = lmdb_copy,
+    .read_ahead = lmdb_read_ahead,
     .end_views = lmdb_end_views,
 };

@@ -117,6 +117,11 @@ struct lmdb_table *lmdb_table_add(struct lmdb_store *store, const char *name, MD
 /** Closes the environment and frees the store; no transaction is open but the reader. */
 void lmdb_finish(struct lmdb_store *store);
 
+/* store_lmdb_ahead.c */
+
+/** See store_read_ahead. */
+int64_t lmdb_read_ahead(struct store *store, int64_t writes, int64_t from);
+
 /* store_lmdb_long.c */
 
 int lmdb_long_get(struct lmdb_table *table, MDB_txn *txn, struct bytes key, MDB_val *value);

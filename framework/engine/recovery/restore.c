@@ -39,6 +39,7 @@ struct restore {
     int64_t head_ms; /* when the store was last at the changelog's end, or when a build began */
     int64_t began_us, logged_us, takeover_us;
     uint64_t changes; /* that were read */
+    int64_t ahead;    /* how far the store is read ahead */
     int64_t batch_records, batch_size, batch_limit;
 
     struct sorted_load *sorted; /* NULL in a replay */
@@ -515,6 +516,20 @@ static enum status handle_event(struct restore *restore, struct consumer *consum
     }
 }
 
+/* A replay writes at random places, and so would read a cold store page by page. */
+static void read_ahead(struct restore *restore, int64_t until_us)
+{
+    const struct assigned_task *assigned = restore->assigned;
+    while (restore->ahead != STORE_READ_AHEAD_DONE && restore->sorted == NULL &&
+           restore->outcome == RESTORE_REPLAYING && restore->env->now_us < until_us) {
+        restore->ahead = store_read_ahead(
+            assigned->task->store, assigned->changelog->target - restore->first, restore->ahead);
+        if (restore->ahead != STORE_READ_AHEAD_DONE) {
+            env_tick(restore->env);
+        }
+    }
+}
+
 /* An error of the consumer says nothing about the store, so only the others are noted there. */
 enum status restore_step(struct restore *restore, struct consumer *consumer, int64_t budget_ms,
                          bool beside, struct error *error)
@@ -523,6 +538,7 @@ enum status restore_step(struct restore *restore, struct consumer *consumer, int
     uint32_t slot = restore->assigned->changelog->slot;
     int64_t until_us = env->now_us + budget_ms * 1000;
     int64_t most_wait_ms = restore->follows ? 0 : beside ? 2 : budget_ms;
+    read_ahead(restore, until_us);
     for (int i = 0;
          restore->outcome == RESTORE_REPLAYING && slot != NO_SLOT && env->now_us < until_us; i++) {
         struct consumer_event event = {.kind = CONSUMER_END};
