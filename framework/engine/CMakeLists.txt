@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 leat_room(engine
-    SOURCES assignment.c audit.c changelog.c checkpoint.c environment.c failures.c groupings.c inputs.c
+    SOURCES assignment.c audit.c batches.c changelog.c checkpoint.c environment.c failures.c groupings.c inputs.c
         key_guard.c key_watch.c offset_metadata.c open_stores.c partitioners.c prepare.c process.c progress.c runtime.c
         settings.c sort_limits.c transaction.c until_end.c watermark.c worker.c
         recovery/fence.c recovery/follower.c recovery/local_store.c recovery/reconcile.c recovery/recovery.c

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "policy/start.h"
+#include "task/answers.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -20,7 +21,7 @@ struct input_private {
     size_t first, capacity;
     int64_t size; /* of the buffered keys and values */
     struct broker_record held;
-    bool paused;
+    bool paused, throttled;
     uint32_t processed, failed; /* records in the open transaction */
     int64_t time_ms;            /* timestamp of the record before `next`; < 0: unknown */
     struct partition_metrics *metrics;
@@ -39,6 +40,7 @@ struct inputs {
     struct assignment *assignment;
     struct slot *slots;
     uint32_t slot_count;
+    uint64_t pushed;
 };
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared here */
@@ -107,7 +109,8 @@ static void drop_buffer(struct inputs *inputs, struct input *input)
     }
     input->buffered = 0;
     input->private->size = 0;
-    input->private->paused = false;
+    input->private->paused = input->private->throttled = false;
+    answers_drop(input->assigned->task, input->position);
     input->private->covered_end = input->private->log_end = 0;
     input->table_wait = TABLE_NOT_WAITED_FOR;
     input->end = -1;
@@ -492,7 +495,9 @@ enum status inputs_push(struct inputs *inputs, const struct input *input,
         buffer->capacity = capacity;
         buffer->first = 0;
     }
-    *buffered(input, writable(input)->buffered++) = *record;
+    struct buffered_record *kept = buffered(input, writable(input)->buffered++);
+    *kept = *record;
+    kept->number = inputs->pushed++;
     if (inputs->env->graph->topics[input->index].awaited) {
         hurry_rows_before(input);
     }
@@ -556,26 +561,41 @@ static struct input *await_tables(struct input *input)
     return input;
 }
 
-const struct input *inputs_pop(struct inputs *inputs, const struct assigned_task *assigned,
-                               struct buffered_record *record)
+const struct input *inputs_next(const struct inputs *inputs, const struct assigned_task *assigned)
 {
     struct input *input = earliest(assigned, inputs->env->now_us);
     if (input != NULL && assigned->task->sub->awaits && !inputs_read_first(assigned)) {
         input = await_tables(input);
     }
-    if (input != NULL) {
-        struct input_private *buffer = input->private;
-        *record = buffer->ring[buffer->first];
-        buffer->first = (buffer->first + 1) % buffer->capacity;
-        buffer->size -= (int64_t)(record->record.key.size + record->record.value.size);
-        input->buffered -= 1;
-    }
     return input;
+}
+
+const struct buffered_record *inputs_peek(const struct input *input, size_t index)
+{
+    ensure(index < input->buffered);
+    return buffered(input, index);
+}
+
+struct buffered_record inputs_pop(const struct input *input)
+{
+    struct input_private *buffer = input->private;
+    const struct buffered_record *record = &buffer->ring[buffer->first];
+    buffer->first = (buffer->first + 1) % buffer->capacity;
+    buffer->size -= (int64_t)(record->record.key.size + record->record.value.size);
+    writable(input)->buffered -= 1;
+    return *record;
+}
+
+bool inputs_are_pressing(const struct inputs *inputs, const struct input *input)
+{
+    return !has_room(input) ||
+           (input->buffered > 0 && inputs->pushed - buffered(input, 0)->number > BUFFER_RECORDS);
 }
 
 enum status inputs_refill(struct inputs *inputs, const struct input *input, struct error *error)
 {
-    if (input->private->paused && input->held == NULL && has_room(input)) {
+    const struct input_private *buffer = input->private;
+    if (buffer->paused && !buffer->throttled && input->held == NULL && has_room(input)) {
         TRY(set_paused(inputs, input, false, error));
     }
     skip_to_end(writable(input));
@@ -585,7 +605,9 @@ enum status inputs_refill(struct inputs *inputs, const struct input *input, stru
 enum status inputs_throttle(struct inputs *inputs, const struct input *input, bool paused,
                             struct error *error)
 {
-    bool changes = input->held == NULL && input->private->paused != paused;
+    input->private->throttled = paused;
+    bool changes =
+        input->held == NULL && input->private->paused != paused && (paused || has_room(input));
     return changes ? set_paused(inputs, input, paused, error) : STATUS_OK;
 }
 

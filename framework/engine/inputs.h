@@ -28,6 +28,7 @@
 #include "engine/offset_metadata.h"
 
 #define NO_SLOT UINT32_MAX
+#define NOT_EXTRACTED INT64_MIN /* in place of a record's timestamp */
 enum { SLOT_LIMIT = 0xffff };
 
 /** What the next record of an input needs of an awaited table. */
@@ -72,6 +73,7 @@ struct buffered_record {
     struct broker_record record;
     int64_t time_ms;
     struct writer_schemas schemas;
+    uint64_t number; /* inputs_push counts the records of all inputs. */
 };
 
 struct changelog_reader {
@@ -145,16 +147,25 @@ void inputs_show_wait(const struct input *input, const char *awaited);
 enum status inputs_unhold(struct inputs *inputs, const struct input *input,
                           struct broker_record *record, struct error *error);
 
-/** Buffers a record of a task with several inputs. A full buffer pauses the partition. */
+/** Whether the task buffers its records: to merge its inputs, or to look ahead (batches.h). */
+static inline bool inputs_buffer(const struct assigned_task *assigned)
+{
+    return assigned->input_count > 1 || assigned->task->prepares;
+}
+/** Buffers a record of such a task. A full buffer pauses the partition. */
 enum status inputs_push(struct inputs *inputs, const struct input *input,
                         const struct buffered_record *record, struct error *error);
-/** Takes the task's next record from its buffer. NULL while an earlier one may still come. */
-const struct input *inputs_pop(struct inputs *inputs, const struct assigned_task *assigned,
-                               struct buffered_record *record);
+/** The input whose first buffered record is the task's next. NULL while an earlier one may come. */
+const struct input *inputs_next(const struct inputs *inputs, const struct assigned_task *assigned);
+const struct buffered_record *inputs_peek(const struct input *input, size_t index);
+/** Takes the first record from the buffer. */
+struct buffered_record inputs_pop(const struct input *input);
+/** Whether the buffer is half full, or a full one of other records has come since its first. */
+bool inputs_are_pressing(const struct inputs *inputs, const struct input *input);
 /** After a record from inputs_pop was processed: resumes the partition if there is room. */
 enum status inputs_refill(struct inputs *inputs, const struct input *input, struct error *error);
 
-/** Pauses or resumes the only input of a task, unless it has a held record. */
+/** Pauses the only input of a task, or resumes it unless it has a held record or no room. */
 enum status inputs_throttle(struct inputs *inputs, const struct input *input, bool paused,
                             struct error *error);
 

@@ -2,6 +2,7 @@
 #include "engine/process.h"
 
 #include "base/log.h"
+#include "engine/batches.h"
 #include "engine/watermark.h"
 #include "registry/registry.h"
 #include "task/letter.h"
@@ -13,8 +14,6 @@
 
 enum { PLACE_SIZE = 512, CLOSE_SLICE_US = 100000 };
 
-#define NOT_EXTRACTED INT64_MIN /* in place of a record's timestamp */
-
 struct process {
     struct environment *env;
     struct inputs *inputs;
@@ -24,6 +23,9 @@ struct process {
     int retries; /* of the record or timer being processed */
     struct registry *registry;
     struct codec *codec; /* holds the decoded record while it is processed */
+    struct batches *batches;
+    bool may_call; /* The task that advances may prepare one more batch. */
+    enum process_urge urge;
 };
 
 struct process *process_create(struct environment *env, struct inputs *inputs,
@@ -35,6 +37,7 @@ struct process *process_create(struct environment *env, struct inputs *inputs,
     process->registry = registry_create(&env->config->registry, env->options.clock,
                                         env->options.registry_transport);
     process->codec = codec_create(NULL);
+    process->batches = batches_create(env, transaction);
     return process;
 }
 
@@ -42,6 +45,7 @@ void process_destroy(struct process *process)
 {
     registry_destroy(process->registry);
     codec_destroy(process->codec);
+    batches_destroy(process->batches);
     free(process->policy);
     free(process);
 }
@@ -210,6 +214,31 @@ static enum status commit_if_due(struct process *process, const struct task *tas
     return due ? transaction_commit(process->transaction, error) : STATUS_OK;
 }
 
+/* ---- Batches ---- */
+
+static void raise_urge(struct process *process, enum process_urge urge)
+{
+    process->urge = urge > process->urge ? urge : process->urge;
+}
+
+/* Between two batches of a task the worker polls. So it sees a rebalance, and the next batch has
+   the records that came meanwhile. */
+static bool must_poll_first(struct process *process, bool needs_call)
+{
+    if (needs_call && !process->may_call) {
+        raise_urge(process, URGE_WHEN_DRAINED);
+        return true;
+    }
+    process->may_call = process->may_call && !needs_call;
+    return false;
+}
+
+static bool release_needs_call(const struct process *process, struct task *task)
+{
+    return task->prepares && task_timer_due(task, env_wall_ms(process->env)) &&
+           batches_need_call_for_release(process->batches, task);
+}
+
 /* ---- Timers ---- */
 
 /* Runs the earliest timer that is due; STATUS_NOT_FOUND if there is none. A timer that is to be
@@ -219,6 +248,7 @@ static enum status run_timer(struct process *process, struct assigned_task *assi
 {
     struct environment *env = process->env;
     struct task *task = assigned->task;
+    TRY(task->prepares ? batches_before_timer(process->batches, task, error) : STATUS_OK);
     TRY(commit_if_old(process, error));
     TRY(transaction_join(process->transaction, assigned, error));
     bool has_work = transaction_has_work(process->transaction);
@@ -259,11 +289,13 @@ static bool timer_is_due(const struct process *process, const struct assigned_ta
     return task_timer_due(assigned->task, env_wall_ms(process->env));
 }
 
-/* Runs all timers that are due, unless a stop is requested. */
-static enum status run_timers(struct process *process, struct assigned_task *assigned,
+/* Runs the timers that are due, unless a stop is requested. Without `all`, it leaves those behind
+   a batch for which the worker must poll first. */
+static enum status run_timers(struct process *process, struct assigned_task *assigned, bool all,
                               struct error *error)
 {
-    while (timer_is_due(process, assigned)) {
+    while (timer_is_due(process, assigned) &&
+           (all || !must_poll_first(process, release_needs_call(process, assigned->task)))) {
         enum status status = run_timer(process, assigned, error);
         if (status != STATUS_OK) {
             return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -320,7 +352,7 @@ static enum status run_timers_before(struct process *process, struct assigned_ta
     if (!timer_is_due(process, assigned)) {
         return STATUS_OK;
     }
-    TRY(run_timers(process, assigned, error));
+    TRY(run_timers(process, assigned, true, error));
     if (env_stop(process->env) && timer_is_due(process, assigned)) {
         return error_set(error, STATUS_RETRY, ERROR_STOPPED,
                          "stopped before the timers ahead of a record had run");
@@ -407,16 +439,24 @@ static enum status run_record(struct process *process, const struct input *input
     /* The commit comes first: a record that needs a transaction of its own must not share it with
        the timers that it has set. */
     TRY(commit_if_due(process, assigned->task, error));
-    return timer_is_due(process, assigned) ? run_timers(process, assigned, error) : STATUS_OK;
+    return timer_is_due(process, assigned) ? run_timers(process, assigned, false, error)
+                                           : STATUS_OK;
 }
 
-/* Runs the buffered records of a task with several inputs, as far as their order is certain. */
+/* Runs the buffered records of a task, as far as their order is certain. */
 static enum status run_buffered(struct process *process, struct consumer *consumer,
                                 struct assigned_task *assigned, struct error *error)
 {
-    struct buffered_record next;
     const struct input *input = NULL;
-    while (assigned->input_count > 1 && (input = inputs_pop(process->inputs, assigned, &next))) {
+    while (inputs_buffer(assigned) && (input = inputs_next(process->inputs, assigned))) {
+        if (assigned->task->prepares) {
+            if (env_stop(process->env) || release_needs_call(process, assigned->task) ||
+                must_poll_first(process, batches_need_call(process->batches, input))) {
+                break;
+            }
+            TRY(batches_before_record(process->batches, input, error));
+        }
+        struct buffered_record next = inputs_pop(input);
         enum status status = run_record(process, input, &next.record, next.time_ms,
                                         formats_used(input->formats) ? &next.schemas : NULL, error);
         consumer_release(consumer, &next.record);
@@ -446,14 +486,19 @@ static inline enum status take_record(struct process *process, struct consumer *
                                       const struct input *input, struct broker_record *record,
                                       const struct writer_schemas *schemas, struct error *error)
 {
-    if (input->assigned->input_count > 1) {
+    if (inputs_buffer(input->assigned)) {
         const struct buffered_record buffered = {
             *record,
             input->extracts_time ? time_for_order(process, input, record, schemas)
                                  : record->timestamp_ms,
             schemas == NULL ? (struct writer_schemas){0} : *schemas};
         TRY(inputs_push(process->inputs, input, &buffered, error));
-        return run_buffered(process, consumer, input->assigned, error);
+        if (!input->assigned->task->prepares) {
+            return run_buffered(process, consumer, input->assigned, error);
+        }
+        raise_urge(process,
+                   inputs_are_pressing(process->inputs, input) ? URGE_NOW : URGE_WHEN_DRAINED);
+        return STATUS_OK;
     }
     enum status status = run_record(process, input, record, NOT_EXTRACTED, schemas, error);
     consumer_release(consumer, record);
@@ -527,28 +572,57 @@ enum status process_position(struct process *process, struct consumer *consumer,
     return moved ? transaction_join(process->transaction, input->assigned, error) : STATUS_OK;
 }
 
-enum status process_advance(struct process *process, struct consumer *consumer,
-                            struct assigned_task *assigned, struct error *error)
+/* Windows are closed in slices, so that the worker polls within max.poll.interval.ms. */
+static enum status close_windows(struct process *process, struct assigned_task *assigned,
+                                 struct error *error)
 {
     const struct environment *env = process->env;
+    int64_t until_us = env->now_us + CLOSE_SLICE_US;
+    while (env->now_us < until_us && !env_stop(env) &&
+           !release_needs_call(process, assigned->task) && task_close_next(assigned->task)) {
+        TRY(run_timers(process, assigned, true, error));
+    }
+    return STATUS_OK;
+}
+
+static enum status advance(struct process *process, struct consumer *consumer,
+                           struct assigned_task *assigned, bool drained, struct error *error)
+{
     TRY(watermark_advance(assigned)
             ? transaction_join(process->transaction, assigned, error)
             : transaction_add_position(process->transaction, assigned, error));
-    TRY(run_timers(process, assigned, error));
-    /* Windows are closed in slices, so that the worker polls within max.poll.interval.ms. */
-    int64_t until_us = env->now_us + CLOSE_SLICE_US;
-    while (env->options.close_windows && env->now_us < until_us && !env_stop(env) &&
-           task_close_next(assigned->task)) {
-        TRY(run_timers(process, assigned, error));
-    }
+    TRY(run_timers(process, assigned, false, error));
+    TRY(process->env->options.close_windows ? close_windows(process, assigned, error) : STATUS_OK);
+    bool pressing = drained;
     FOR_EACH_INPUT (input, assigned) {
         if (input->held != NULL) {
             TRY(take_held(process, consumer, input, error));
         }
+        pressing = pressing || inputs_are_pressing(process->inputs, input);
     }
     if (assigned->input_count == 1) {
-        return inputs_throttle(process->inputs, assigned->inputs, watermark_is_ahead(assigned),
-                               error);
+        TRY(inputs_throttle(process->inputs, assigned->inputs, watermark_is_ahead(assigned),
+                            error));
     }
+    process->may_call = process->may_call && pressing;
     return run_buffered(process, consumer, assigned, error);
+}
+
+enum status process_advance(struct process *process, struct consumer *consumer,
+                            struct assigned_task *assigned, bool drained, struct error *error)
+{
+    process->may_call = true;
+    enum status status = advance(process, consumer, assigned, drained, error);
+    process->may_call = false;
+    return status;
+}
+
+const enum process_urge *process_urge(const struct process *process)
+{
+    return &process->urge;
+}
+
+void process_calm(struct process *process)
+{
+    process->urge = URGE_NONE;
 }

@@ -13,6 +13,13 @@
 
 #include "engine/transaction.h"
 
+/** When process_advance is needed for the next batch of some task (batches.h). */
+enum process_urge {
+    URGE_NONE,
+    URGE_WHEN_DRAINED, /* as soon as a poll finds nothing, so the poll must not wait */
+    URGE_NOW
+};
+
 struct process;
 
 struct process *process_create(struct environment *env, struct inputs *inputs,
@@ -26,8 +33,13 @@ enum status process_record(struct process *process, struct consumer *consumer,
 enum status process_position(struct process *process, struct consumer *consumer,
                              const struct consumer_event *event, struct error *error);
 /** Does what is due in a running task without a new record: it advances the watermarks, fires
- * timers, and takes buffered and held records that need not wait any longer. */
+ * timers, and takes buffered and held records that need not wait any longer. It prepares at most
+ * one batch. `drained` says that the last poll has found nothing. */
 enum status process_advance(struct process *process, struct consumer *consumer,
-                            struct assigned_task *assigned, struct error *error);
+                            struct assigned_task *assigned, bool drained, struct error *error);
+/** It is read after each poll, so the caller keeps the pointer. */
+const enum process_urge *process_urge(const struct process *process);
+/** Resets the urge, before all tasks advance. */
+void process_calm(struct process *process);
 
 #endif

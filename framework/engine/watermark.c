@@ -221,6 +221,14 @@ static struct bytes take_sort_key(leat_record *record)
     return (struct bytes){value.data, value.size};
 }
 
+void watermark_strip_headers(const struct input *input, leat_record *record)
+{
+    if (watch_of(input)->repartition) {
+        (void)take_header(record);
+        (void)take_sort_key(record);
+    }
+}
+
 void watermark_take_record(const struct input *input, leat_record *record)
 {
     struct assigned_task *assigned = input->assigned;

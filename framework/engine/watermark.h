@@ -58,6 +58,8 @@ void watermark_destroy(struct watermark *watermark);
 
 /** Takes the time of the record that runs next. Operators do not see these headers. */
 void watermark_take_record(const struct input *input, leat_record *record);
+/** Only takes those headers off a record that is not processed yet. */
+void watermark_strip_headers(const struct input *input, leat_record *record);
 /** Adds SORT_HEADER and TIME_HEADER to an output for a timed repartition, if they are needed. */
 void watermark_add_header(const struct assigned_task *assigned, struct task_output *output);
 /** Takes what was fetched, as far as the task has read, and `idle_advance`. True: others wait for

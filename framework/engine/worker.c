@@ -42,11 +42,13 @@ struct worker {
     struct failures *failures;
     struct transaction *transaction;
     struct process *process;
+    const enum process_urge *urge;
     struct recovery *recovery;
     struct consumer *consumer; /* the assignment's */
 
     bool joined;     /* the group has sent an assignment at least once */
     bool poll_first; /* recovery has failed, perhaps by a rebalance that only a poll reveals */
+    bool drained;    /* the last poll has found nothing */
     bool done;       /* with until_end: the group has reached the end */
     int64_t advanced_us, purged_us, end_checked_us, warned_us;
     size_t purge_next; /* see inputs_purge */
@@ -107,7 +109,7 @@ static int64_t poll_timeout_ms(const struct worker *worker)
     const struct environment *env = worker->env;
     int64_t wait_us =
         smaller(POLL_US, transaction_idle_deadline(worker->transaction) - env->now_us);
-    if (wait_us <= 0) {
+    if (wait_us <= 0 || *worker->urge != URGE_NONE) {
         return 0;
     }
     FOR_EACH_TASK (assigned, worker->assignment) {
@@ -167,6 +169,7 @@ static enum status poll(struct worker *worker, bool *idle, struct error *error)
             env_tick(env);
         }
     }
+    worker->drained = status != STATUS_OK || event.kind == CONSUMER_NOTHING;
     if (status == STATUS_RETRY) {
         if (env->now_us - worker->warned_us >= 1000000) {
             worker->warned_us = env->now_us;
@@ -190,12 +193,14 @@ static enum status advance_tasks(struct worker *worker, struct error *error)
     worker->advanced_us = worker->env->now_us;
     recorder_heartbeat(worker->env->recorder, worker->env->now_us);
     watermarks_fetch(worker->watermarks);
+    process_calm(worker->process);
     if (assignment_membership(worker->assignment) == MEMBERSHIP_OFFERED) {
         return STATUS_OK; /* nothing can be committed before the assignment is accepted */
     }
     FOR_EACH_TASK (assigned, worker->assignment) {
         if (assigned->state == TASK_RUNNING) {
-            TRY(process_advance(worker->process, worker->consumer, assigned, error));
+            TRY(process_advance(worker->process, worker->consumer, assigned, worker->drained,
+                                error));
         }
     }
     return STATUS_OK;
@@ -241,7 +246,8 @@ static enum status turn(struct worker *worker, struct error *error)
     worker->poll_first = false;
     bool idle = false;
     enum status status = poll(worker, &idle, error);
-    if (status == STATUS_OK && (idle || env->now_us - worker->advanced_us > ADVANCE_US)) {
+    if (status == STATUS_OK &&
+        (idle || *worker->urge == URGE_NOW || env->now_us - worker->advanced_us > ADVANCE_US)) {
         status = advance_tasks(worker, error);
     }
     int64_t purge_us = worker->purge_next == 0 ? PURGE_US : PURGE_STEP_US;
@@ -433,6 +439,7 @@ enum status worker_run(const struct worker_options *options, struct error *error
     worker.failures = failures_create(env);
     worker.transaction = transaction_create(env, worker.assignment, worker.inputs, worker.failures);
     worker.process = process_create(env, worker.inputs, worker.transaction, worker.failures);
+    worker.urge = process_urge(worker.process);
     worker.recovery = recovery_create(env, worker.assignment, worker.inputs, worker.watermarks,
                                       worker.transaction);
 

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "record/sightings.h"
 #include "task/declare.h"
-#include "task/task.h"
+#include "task/look_ahead.h"
 #include "task/timer.h"
 
 #include <stdio.h>
@@ -147,6 +147,9 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
 {
     struct instance *instance = instance_of(context);
     struct task *task = instance->task;
+    if (instance->phase == INSTANCE_LOOKING) {
+        return look_ahead_forward(instance, output, record);
+    }
     if (!allowed(instance, false, true, "leat_forward")) {
         return LEAT_ERR_FATAL;
     }
@@ -395,10 +398,10 @@ static void host_count(leat_context *context, const char *name, int64_t delta)
     const struct instance *instance = instance_of(context);
     struct meters *meters = instance->task->meters;
     uint32_t slot = meters_name(meters, instance->graph_node->owner, name);
-    if (instance->phase == INSTANCE_CALLBACK) {
+    if (instance->phase == INSTANCE_CALLBACK || instance->phase == INSTANCE_LOOKING) {
         meters_add(meters, slot, delta);
     } else {
-        meters_count(meters, slot, delta); /* init and close are no units */
+        meters_count(meters, slot, delta); /* init, prepare and close are no units */
     }
 }
 
@@ -561,4 +564,6 @@ const leat_host context_host = {
     .declare_flags = declare_flags,
     .declare_reader = declare_reader,
     .declare_state = declare_state,
+    .prepare = answers_declare,
+    .prepared = answers_prepared,
 };

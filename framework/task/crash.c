@@ -22,10 +22,10 @@ static const struct {
 enum { SIGNAL_COUNT = sizeof signals / sizeof *signals };
 
 /* The phases in which an operator is being called. */
-static const char *const callbacks[] = {[INSTANCE_INIT] = "init",
-                                        [INSTANCE_IDLE] = NULL,
-                                        [INSTANCE_CALLBACK] = "process",
-                                        [INSTANCE_CLOSING] = "close"};
+static const char *const callbacks[] = {
+    [INSTANCE_INIT] = "init",        [INSTANCE_IDLE] = NULL,
+    [INSTANCE_CALLBACK] = "process", [INSTANCE_PREPARING] = "prepare",
+    [INSTANCE_LOOKING] = "process",  [INSTANCE_CLOSING] = "close"};
 
 struct line {
     char text[1024];

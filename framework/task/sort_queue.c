@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/sort_queue.h"
 
+#include "base/bounds.h"
 #include "base/try.h"
 
 #include <stdlib.h>
@@ -348,6 +349,12 @@ int64_t sort_queue_first_record_time(const struct sort_queue *queue)
     return (int64_t)get_u64(next_item(queue->heap.runs[0]) + AT_RECORD_TIME);
 }
 
+uint64_t sort_queue_first_arrival(const struct sort_queue *queue)
+{
+    ensure(queue->heap.count > 0);
+    return get_u64(next_item(queue->heap.runs[0]) + AT_ARRIVAL);
+}
+
 int64_t sort_queue_newest_time(const struct sort_queue *queue)
 {
     return queue->newest_ms;
@@ -367,24 +374,60 @@ static enum status report_damage(const struct sort_queue *queue, struct error *e
                      "a block of the records that wait for node \"%s\" is damaged", queue->name);
 }
 
+static enum status load_block(const struct sort_queue *queue, struct store_table *table,
+                              struct run *run, struct error *error)
+{
+    struct bytes value = {0};
+    enum status status =
+        store_get(table, (struct bytes){run->key.data, run->key.size}, &value, error);
+    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    if (status == STATUS_NOT_FOUND || !is_block(value)) {
+        return report_damage(queue, error);
+    }
+    run->items.size = 0;
+    buffer_append(&run->items, value.data, value.size);
+    run->loaded = true;
+    return STATUS_OK;
+}
+
 enum status sort_queue_peek(struct sort_queue *queue, struct store_table *table,
                             struct arena *arena, struct sort_item *item, struct error *error)
 {
     ensure(queue->heap.count > 0);
     struct run *run = queue->heap.runs[0];
-    if (!run->loaded) {
-        struct bytes value = {0};
-        enum status status =
-            store_get(table, (struct bytes){run->key.data, run->key.size}, &value, error);
-        TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
-        if (status == STATUS_NOT_FOUND || !is_block(value)) {
+    TRY(run->loaded ? STATUS_OK : load_block(queue, table, run, error));
+    return decode_item(next_item(run), arena, item) ? STATUS_OK : report_damage(queue, error);
+}
+
+/* It merges copies of the runs, which share their items with the originals. */
+enum status sort_queue_peek_many(struct sort_queue *queue, struct store_table *table,
+                                 struct arena *arena, struct sort_peek *peek, struct error *error)
+{
+    struct heap heap = {arena_take(arena, queue->heap.count * sizeof(struct run *)),
+                        queue->heap.count};
+    struct run *copies = arena_take(arena, heap.count * sizeof *copies);
+    for (size_t i = 0; i < heap.count; i++) {
+        copies[i] = *queue->heap.runs[i];
+        heap.runs[i] = &copies[i];
+    }
+    peek->items =
+        arena_take(arena, (size_t)smaller((int64_t)peek->most, queue->count) * sizeof *peek->items);
+    for (peek->count = 0;
+         peek->count < peek->most && heap.count > 0 && heap.runs[0]->time_ms <= peek->until_ms;
+         peek->count++) {
+        struct run *run = heap.runs[0];
+        if (!run->loaded) {
+            struct run *original = queue->heap.runs[run - copies];
+            TRY(load_block(queue, table, original, error));
+            *run = *original;
+        }
+        if ((int64_t)peek->count == queue->count ||
+            !decode_item(next_item(run), arena, &peek->items[peek->count])) {
             return report_damage(queue, error);
         }
-        run->items.size = 0;
-        buffer_append(&run->items, value.data, value.size);
-        run->loaded = true;
+        (void)heap_advance(&heap);
     }
-    return decode_item(next_item(run), arena, item) ? STATUS_OK : report_damage(queue, error);
+    return STATUS_OK;
 }
 
 void sort_queue_pop(struct sort_queue *queue)

@@ -53,8 +53,9 @@ void sort_queue_add(struct sort_queue *queue, struct bytes encoded);
 int64_t sort_queue_count(const struct sort_queue *queue);
 /** The sort time of the first item, or INT64_MAX. */
 int64_t sort_queue_first_time(const struct sort_queue *queue);
-/** The record time of the first item. The queue is not empty. */
+/** The record time and the number of the first item. The queue is not empty. */
 int64_t sort_queue_first_record_time(const struct sort_queue *queue);
+uint64_t sort_queue_first_arrival(const struct sort_queue *queue);
 /** The largest sort time that was ever added, or -1. */
 int64_t sort_queue_newest_time(const struct sort_queue *queue);
 /** The key of the last released item; it is no sort key if there was none. */
@@ -63,6 +64,15 @@ void sort_queue_last_key(const struct sort_queue *queue, struct sort_key *key);
 /** Reads the first item. Its views last until the queue changes, and its headers are in `arena`. */
 enum status sort_queue_peek(struct sort_queue *queue, struct store_table *table,
                             struct arena *arena, struct sort_item *item, struct error *error);
+struct sort_peek {
+    size_t most;
+    int64_t until_ms;        /* No item has a later sort time. */
+    struct sort_item *items; /* The result, in the arena. */
+    size_t count;
+};
+/** Reads the first items likewise. */
+enum status sort_queue_peek_many(struct sort_queue *queue, struct store_table *table,
+                                 struct arena *arena, struct sort_peek *peek, struct error *error);
 /** Releases the item that sort_queue_peek has read. */
 void sort_queue_pop(struct sort_queue *queue);
 

@@ -292,6 +292,12 @@ static bool passes(struct instance *instance)
     return sorter->passes;
 }
 
+bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge)
+{
+    return instance->sorter != NULL && !instance->sorter->passes && !edge->lookup &&
+           !instance->plugin->inputs[edge->input].first;
+}
+
 bool task_sort_record(struct instance *instance, const struct graph_edge *edge,
                       const leat_record *record)
 {
@@ -395,17 +401,22 @@ static struct bytes identify(struct instance *instance, const struct sort_item *
     return (struct bytes){identity, size};
 }
 
+static void complete_item(const struct task *task, struct sort_item *item)
+{
+    item->input = (uint16_t)find_input(task, item);
+    item->record.partition = task->partition;
+    if (item->input != SORT_NO_INPUT) {
+        item->record.topic = task->program->graph->topics[task->sub->inputs[item->input]].name;
+    }
+}
+
 enum status task_begin_release(struct instance *instance, struct error *error)
 {
     struct task *task = instance->task;
     struct sorter *sorter = instance->sorter;
     struct sort_item *item = task->released = arena_take(&task->arena, sizeof *item);
     TRY(sort_queue_peek(sorter->queue, task->tables[ORDER_TABLE].table, &task->arena, item, error));
-    item->input = (uint16_t)find_input(task, item);
-    item->record.partition = task->partition;
-    if (item->input != SORT_NO_INPUT) {
-        item->record.topic = task->program->graph->topics[task->sub->inputs[item->input]].name;
-    }
+    complete_item(task, item);
     task->releasing = instance;
     task->timer = identify(instance, item);
     task->given = item->record;
@@ -450,6 +461,44 @@ enum status task_release(struct task *task, uint32_t flags)
     task->shared.value = (leat_bytes){0};
     node_times_set_input(task->times, taken);
     return status;
+}
+
+/* ---- For looking ahead ---- */
+
+/* The records up to this sort time will be released before any other comes. Unlike
+   task_release_is_due, this moves no time. */
+static int64_t due_until(const struct instance *instance)
+{
+    const struct sorter *sorter = instance->sorter;
+    const struct task *task = instance->task;
+    bool all =
+        sorter->passes || sorter->draining ||
+        ((sorter->order_ms == 0 || task->closing) && node_times_idle(task->times, instance->node));
+    return all ? INT64_MAX - 1
+               : node_times_watermark(task->times, instance->node) - sorter->order_ms - 1;
+}
+
+bool task_first_due_release(const struct instance *instance, uint64_t *arrival)
+{
+    bool due = instance->sorter != NULL &&
+               sort_queue_first_time(instance->sorter->queue) <= due_until(instance);
+    *arrival = due ? sort_queue_first_arrival(instance->sorter->queue) : 0;
+    return due;
+}
+
+enum status task_peek_releases(struct instance *instance, struct sort_peek *peek,
+                               struct error *error)
+{
+    struct task *task = instance->task;
+    peek->until_ms = due_until(instance);
+    if (sort_queue_peek_many(instance->sorter->queue, task->tables[ORDER_TABLE].table, &task->arena,
+                             peek, error) != STATUS_OK) {
+        return task_store_failed(task, error);
+    }
+    for (size_t i = 0; i < peek->count; i++) {
+        complete_item(task, &peek->items[i]);
+    }
+    return STATUS_OK;
 }
 
 /* ---- For the engine ---- */

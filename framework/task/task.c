@@ -167,6 +167,7 @@ static enum status instance_open(struct instance *instance, struct error *error)
     leat_status returned = LEAT_OK;
     instance->phase = INSTANCE_INIT;
     instance->self = NULL;
+    instance->process = instance->plugin->descriptor.process;
     instance->keys = (struct instance_keys){0};
     instance->time_ms = NO_TIME;
     instance->fail_text[0] = 0;
@@ -225,6 +226,7 @@ void task_close_instances(struct task *task)
     crash_task = task;
     for (size_t i = task->instance_count; i > 0; i--) {
         struct instance *instance = &task->instances[i - 1];
+        task_close_answers(instance);
         if (instance->phase == INSTANCE_CLOSED) {
             continue;
         }
@@ -399,8 +401,7 @@ static leat_status process_row(struct instance *instance, const leat_record *row
     int64_t sort_time_ms = task->sort_key.time_ms;
     task->record_time = (struct record_time){NO_TIME, false};
     task->sort_key.time_ms = NO_TIME;
-    leat_status returned =
-        instance->plugin->descriptor.process(instance->self, &instance->context, row);
+    leat_status returned = instance->process(instance->self, &instance->context, row);
     task->record_time = before;
     task->sort_key.time_ms = sort_time_ms;
     return returned;
@@ -411,8 +412,7 @@ static leat_status process_null(struct instance *instance, const leat_record *re
 {
     const struct graph_node *node = instance->graph_node;
     instance->forwarded_tombstone = false;
-    leat_status returned =
-        instance->plugin->descriptor.process(instance->self, &instance->context, record);
+    leat_status returned = instance->process(instance->self, &instance->context, record);
     if (returned == LEAT_OK && node->passes_rows_to != NULL && record->key.data != NULL &&
         !instance->forwarded_tombstone && !instance->lost_tombstone) {
         instance->lost_tombstone = true;
@@ -432,11 +432,10 @@ static inline enum status call_process(struct instance *instance, const leat_rec
     struct task *task = instance->task;
     instance->input = record->input;
     task_enter(instance, record->timestamp_ms);
-    leat_status returned =
-        lookup ? process_row(instance, record)
-        : record->value.data == NULL
-            ? process_null(instance, record)
-            : instance->plugin->descriptor.process(instance->self, &instance->context, record);
+    leat_status returned = lookup ? process_row(instance, record)
+                           : record->value.data == NULL
+                               ? process_null(instance, record)
+                               : instance->process(instance->self, &instance->context, record);
     enum status status = task_leave(instance, returned);
     if (status != STATUS_OK && task->origin == NULL &&
         task->failed_node == instance->graph_node->owner) {

@@ -63,6 +63,8 @@ enum instance_phase {
     INSTANCE_INIT,
     INSTANCE_IDLE,
     INSTANCE_CALLBACK,
+    INSTANCE_PREPARING, /* in the function of leat_prepare */
+    INSTANCE_LOOKING,   /* in `process`, for a node below that looks ahead */
     INSTANCE_CLOSING
 };
 
@@ -102,8 +104,9 @@ struct instance {
     uint32_t flags; /* LEAT_NODE_ flags, as init has declared them */
     struct loans loans;
     enum instance_phase phase;
-    uint32_t input;        /* of the record that it handles, or handled last */
-    struct sorter *sorter; /* NULL: it has none, or is closed. sorting.c writes it. */
+    uint32_t input;          /* of the record that it handles, or handled last */
+    struct sorter *sorter;   /* NULL: it has none, or is closed. sorting.c writes it. */
+    struct answers *answers; /* NULL: it does not prepare. answers.c writes it. */
     struct instance_keys keys;
     int busy_before;           /* what the worker did before the running callback */
     int64_t time_ms;           /* of what the running callback handles; < 0 = it has none */
@@ -172,6 +175,9 @@ struct task {
     int64_t quiet_until_ms; /* no timer is due before this wall time; INT64_MIN: not known */
 
     bool closing; /* The input is complete, and windows are being closed. */
+
+    bool prepares;     /* An instance has called leat_prepare. */
+    struct look *look; /* look_ahead.c has it while it runs pure nodes. */
 
     /* Order. Only `sorts` counts in a task that has no sorter and feeds none. */
     bool sorts;
@@ -378,6 +384,9 @@ void task_enter(struct instance *instance, int64_t time_ms);
 enum status task_leave(struct instance *instance, leat_status returned);
 void task_close_cursors(struct instance *instance);
 
+/* answers.c. They outlast an instance that is only initialised again. */
+void task_close_answers(struct instance *instance);
+
 /* sorting.c. Sorters are closed with the instances. */
 void task_close_sorters(struct task *task);
 enum status task_save_sorters(struct task *task, struct error *error);
@@ -385,6 +394,14 @@ enum status task_save_sorters(struct task *task, struct error *error);
  * moves. */
 void task_key_record(struct task *task, const leat_record *record);
 void task_key_timer(struct instance *instance, const leat_timer *timer, int64_t due_ms);
+/** Whether the records of this edge usually wait in a sorter. */
+bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge);
+/** Whether the first record in the sorter is due or about to be, and its number. */
+bool task_first_due_release(const struct instance *instance, uint64_t *arrival);
+struct sort_peek;
+/** Reads such records into the running unit's arena. A failure is that of the store. */
+enum status task_peek_releases(struct instance *instance, struct sort_peek *peek,
+                               struct error *error);
 /** True: the sorter takes the record. Else it is to be processed now, with task->sort_key. */
 bool task_sort_record(struct instance *instance, const struct graph_edge *edge,
                       const leat_record *record);

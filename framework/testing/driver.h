@@ -63,6 +63,8 @@ leat_driver *driver_adopt(struct config *config, struct warnings *log);
 /** Does what `run --until-end --close-windows` does at the end of its input. The driver cannot
  * repeat the call, so leat_driver_prove may not follow. */
 leat_status driver_close_windows(leat_driver *driver);
+/** Gives a coming record of an input the timestamp that it will have. NULL: it will have none. */
+leat_record *driver_date_ahead(const leat_driver *driver, uint32_t topic, leat_record *record);
 /** A new driver of the same operators, with empty stores. It may not outlive `driver`. */
 leat_driver *driver_twin(const leat_driver *driver);
 /** Commits what a twin has done since the last time, in all its tasks. */

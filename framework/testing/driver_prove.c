@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "task/look_ahead.h"
 #include "task/timer.h"
 #include "testing/driver.h"
 
@@ -236,6 +237,40 @@ static bool repeat(leat_driver *twin, const struct driver_call *call)
     return answer == call->answer;
 }
 
+/* Prepares the records of the next calls together, as far as they go to one topic. */
+static bool look_ahead(leat_driver *twin, const struct driver_call *calls, size_t count)
+{
+    const struct graph *graph = twin->program->graph;
+    const char *name = calls[0].record.topic;
+    uint32_t topic = name == NULL ? GRAPH_NONE : graph_find_input(graph, name);
+    if (topic == GRAPH_NONE) {
+        return true;
+    }
+    struct task *task = twin->tasks[graph->topics[topic].sub_topology];
+    const struct turn first = {graph->topics[topic].position, twin->offsets[topic]};
+    for (struct instance *instance = task->instances;
+         instance < task->instances + task->instance_count; instance++) {
+        size_t most = answers_most(instance);
+        bool goes_on = most > 1 && !answers_reach(instance, first);
+        if (goes_on) {
+            look_ahead_begin(instance, first.lane);
+        }
+        for (size_t i = 0; goes_on && i < count && calls[i].record.topic == name; i++) {
+            leat_record record = calls[i].record;
+            record.offset = first.id + (int64_t)i;
+            goes_on = look_ahead_add(instance, (struct turn){first.lane, record.offset},
+                                     driver_date_ahead(twin, topic, &record), most);
+        }
+        while (most > 1 && answers_are_missing(instance, first.lane)) {
+            if (answers_fetch(instance, first.lane, most, twin->wall_ms, &twin->error) !=
+                STATUS_OK) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 /* One transaction: it is committed, begun by a restart and committed, or undone. */
 static bool run_transaction(const leat_driver *driver, struct trial *trial, struct random *random)
 {
@@ -246,7 +281,8 @@ static bool run_transaction(const leat_driver *driver, struct trial *trial, stru
     trial->first = trial->done + 1;
     trial->last = end;
     for (size_t i = trial->done; good && i < end; i++) {
-        good = repeat(trial->twin, &driver->calls[i]);
+        good = look_ahead(trial->twin, &driver->calls[i], end - i) &&
+               repeat(trial->twin, &driver->calls[i]);
     }
     if (good && fate == 0) {
         return go_back(trial);

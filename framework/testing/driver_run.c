@@ -206,6 +206,15 @@ static bool date_record(const leat_driver *driver, uint32_t index, leat_record *
     return true;
 }
 
+leat_record *driver_date_ahead(const leat_driver *driver, uint32_t topic, leat_record *record)
+{
+    struct error ignored;
+    int64_t timed_from = driver->timed_from[topic];
+    bool dated = date_record(driver, topic, record, &ignored);
+    driver->timed_from[topic] = timed_from;
+    return dated ? record : NULL;
+}
+
 /* `time_ms` and `sort_key` are what a timed repartition has carried. */
 static enum status run_record(leat_driver *driver, uint32_t index, const leat_record *given,
                               int64_t time_ms, struct bytes sort_key)

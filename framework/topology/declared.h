@@ -25,6 +25,7 @@ struct declared {
     struct declared_input *inputs;
     struct declared_output *outputs;
     bool has_input; /* It has called leat_declare_input. */
+    bool prepares;  /* It has called leat_prepare, for more than one record at a time. */
     bool readable;  /* It has called leat_declare_reader. */
     uint32_t flags; /* LEAT_NODE_ flags. */
     struct graph_time_use time_use;

@@ -215,6 +215,11 @@ static inline bool graph_has_event_timers(const struct graph_node *node)
 {
     return node->kind == GRAPH_OPERATOR && node->has_timers && !node->time_use.unused;
 }
+/** Whether the host may call `process` of an operator twice for a record. */
+static inline bool graph_is_pure(const struct graph_node *node)
+{
+    return (node->flags & LEAT_NODE_PURE) != 0 && !node->has_store && !node->waiting.sorter;
+}
 /** Whether the node keeps results back until time passes, or until --close-windows. */
 static inline bool graph_releases(const struct graph_node *node)
 {

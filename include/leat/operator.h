@@ -164,6 +164,14 @@ enum {
     LEAT_KEY_MISSED = 3       /**< a record looked for that row and found none */
 };
 
+/** What leat_prepare_fn says of one record. It is preset to LEAT_OK and null bytes. */
+typedef struct leat_answer {
+    leat_status status;
+    leat_bytes bytes; /**< for leat_prepared; with an error, its text */
+} leat_answer;
+typedef leat_status leat_prepare_fn(void *self, leat_context *, const leat_record *records,
+                                    leat_answer *answers, size_t count);
+
 /**
  * The host's table. Operators use the inline functions below; the table itself takes finished text
  * and no variable arguments, so that it can be called from other languages. Grows at the tail only:
@@ -226,6 +234,8 @@ typedef struct leat_host {
     void (*save)(leat_store *, leat_bytes key, const void *from, size_t size);
     const char *(*param_path)(leat_context *, const char *name);
     void *(*shared)(leat_context *, void *(*make)(leat_context *), void (*end)(void *));
+    leat_status (*prepare)(leat_context *, leat_prepare_fn *prepare, size_t most);
+    leat_bytes (*prepared)(leat_context *);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -689,6 +699,29 @@ static inline void leat_declare_state(leat_context *ctx, uint32_t signature, con
     LEAT_HOST(ctx)->declare_state(ctx, signature, older, older_count);
 }
 
+/* ---- Looking ahead: slow calls and batches --------------------------------------------------- */
+
+/** In init, and by the parameters alone. `prepare` then sees each record before `process` does, in
+ *  batches of 1 to `most` (at most 10,000), in the order of their turns. The host never waits to
+ *  fill a batch. `prepare` gives one answer for each record, which the host copies on its return.
+ *
+ *  It may use leat_scratch, leat_fail, logs and counters, and threads that do not touch the
+ *  context. A call on a store, a timer or leat_forward stops the run. Its side effects may repeat,
+ *  and a record may be prepared and never processed.
+ *
+ *  An answer with an error acts in its record's turn, as if `process` had returned it. If `prepare`
+ *  itself returns LEAT_ERR_RECORD, each of its records is prepared again alone. LEAT_ERR_RETRY or
+ *  LEAT_ERR_FATAL becomes the answer of the first record. */
+static inline leat_status leat_prepare(leat_context *ctx, leat_prepare_fn *prepare, size_t most)
+{
+    return LEAT_HOST(ctx)->prepare(ctx, prepare, most);
+}
+/** In process: the bytes of this record's answer. They live until the callback returns. */
+static inline leat_bytes leat_prepared(leat_context *ctx)
+{
+    return LEAT_HOST(ctx)->prepared(ctx);
+}
+
 /* ---- Reading state from outside ------------------------------------------------------------- */
 
 /** In init, and by the parameters alone. `queries` and `topology state` then read the node through
@@ -737,7 +770,7 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *   0.3  leat_warn_once, leat_expect, leat_expect_text, leat_declare_keys, leat_report_key,
  *        leat_param_given, leat_declare_time, leat_report_late. LEAT_TABLE.
  *   0.4  leat_declare_input, leat_declare_output, leat_declare_note, leat_declare_state.
- *        LEAT_PARAM_PERIOD.
+ *        LEAT_PARAM_PERIOD. leat_prepare, leat_prepared.
  *        leat_declare_reader, leat_declare_flags, leat_shared, leat_param_path, leat_reject,
  *        leat_load, leat_save, leat_timer_move, LEAT_OPERATOR_HEAD. LEAT_PARAM_SECRET for operators.
  *        An instance is closed and initialised after a failed record or timer for which it wrote

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The engine through the `topology` program, on the embedded broker, with an operator that runs the
-# statements it is given (script.c), one that crashes, and two for the plan.
+# statements it is given (script.c), one that crashes, two for the plan, and one that looks ahead.
 
-foreach(operator script pure newer faulty declaring older)
+foreach(operator script pure newer faulty declaring older preparing preparing_keyed)
     add_library(engine_${operator} MODULE)
     target_link_libraries(engine_${operator} PRIVATE leat::operator leat_flags)
     set_target_properties(engine_${operator} PROPERTIES PREFIX "" OUTPUT_NAME ${operator} SUFFIX ".so"
@@ -14,6 +14,9 @@ target_sources(engine_newer PRIVATE script.c)
 target_sources(engine_faulty PRIVATE faulty.c)
 target_sources(engine_declaring PRIVATE declaring.c)
 target_sources(engine_older PRIVATE older.c)
+target_sources(engine_preparing PRIVATE preparing.c)
+target_sources(engine_preparing_keyed PRIVATE preparing.c)
+target_compile_definitions(engine_preparing_keyed PRIVATE KEYED)
 target_compile_definitions(engine_pure PRIVATE PURE)
 target_compile_definitions(engine_newer PRIVATE FORMAT=1)
 
@@ -24,7 +27,7 @@ foreach(part stores timers units slow graph restart lost formats letters inputs)
     add_dependencies(test_engine_${part} topology engine_script engine_pure engine_newer
         aggregate distinct extract filter split)
 endforeach()
-foreach(part clauses key_guard late_joins local_days long_keys order partials plan reset_times seconds standby)
+foreach(part clauses key_guard late_joins local_days long_keys look_ahead order partials plan reset_times seconds standby)
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
 leat_add_script_test(engine_partials_more LABEL engine prove TIMEOUT 900

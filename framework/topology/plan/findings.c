@@ -134,6 +134,51 @@ static void check_lookup(struct planning *planning, uint32_t index, uint32_t inp
     }
 }
 
+/* The nearest node in front through which the host cannot look ahead, or GRAPH_NONE. */
+static uint32_t find_impure_above(const struct graph *graph, uint32_t index)
+{
+    for (uint32_t i = graph->node_count; i > 0; i--) {
+        uint32_t above = graph->order[i - 1];
+        const struct graph_node *node = &graph->nodes[above];
+        if (above != index && node->kind == GRAPH_OPERATOR && !graph_is_pure(node) &&
+            graph_reaches(graph, above, index, GRAPH_IN_TASK)) {
+            return above;
+        }
+    }
+    return GRAPH_NONE;
+}
+
+static bool reads_repartition(const struct graph *graph, uint32_t index)
+{
+    bool reads = false;
+    for (uint32_t i = 0; i < graph->node_count && !reads; i++) {
+        reads = graph->nodes[i].kind == GRAPH_REPARTITION &&
+                graph_reaches(graph, i, index, GRAPH_IN_TASK);
+    }
+    return reads;
+}
+
+static void warn_of_small_batches(struct planning *planning, uint32_t index)
+{
+    const struct graph *graph = planning->graph;
+    if (!planning_declared(planning, index)->prepares) {
+        return;
+    }
+    uint32_t above = find_impure_above(graph, index);
+    const char *name = findings_name(planning, index);
+    if (graph->nodes[index].waiting.sorter && !reads_repartition(graph, index)) {
+        findings_add(planning, PLAN_WARNING, index, "small_batches",
+                     "its sorter releases records one by one, so each is prepared alone; write "
+                     "\"by\": \"key\" on \"%s\" to get batches",
+                     name);
+    } else if (!graph->nodes[index].waiting.sorter && above != GRAPH_NONE) {
+        findings_add(planning, PLAN_WARNING, index, "small_batches",
+                     "it cannot look ahead through \"%s\", so each record from there is prepared "
+                     "alone; write \"by\": \"key\" on \"%s\" to get batches",
+                     findings_name(planning, above), name);
+    }
+}
+
 static void warn_of_looped_tables(struct planning *planning)
 {
     const struct graph *graph = planning->graph;
@@ -165,6 +210,7 @@ void findings_on_nodes(struct planning *planning)
         if (!planning_is_operator(planning, i)) {
             continue;
         }
+        warn_of_small_batches(planning, i);
         for (uint32_t input = 0; input < planning->nodes[i].input_count; input++) {
             if (flow_is_sorted(planning, i, input)) {
                 warn_of_delay(planning, i, input);

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Answers: calls the function that an operator has given to leat_prepare, and keeps what it says of
+ * each record until `process` gets that record. look_ahead.h finds the records.
+ *
+ *   lane   where records come from: an input of the task, by its position, or the node's sorter
+ *   turn   one record of a lane, named by its offset or by its number in the sorter. On its way it
+ *          may become no record for the node, or several.
+ *   batch  the turns of a lane that were looked at together, with those records and their answers
+ *
+ * Invariants
+ *  - Answers are only a cache. A record without one is prepared alone, in its own callback.
+ *  - An answer is used once, and only for a record that equals the prepared one.
+ */
+#ifndef LEAT_TASK_ANSWERS_H
+#define LEAT_TASK_ANSWERS_H
+
+#include "task/task.h"
+
+enum { ANSWERS_MOST = 10000 };
+
+struct turn {
+    uint32_t lane;
+    int64_t id;
+};
+
+static inline uint32_t answers_sorter_lane(const struct task *task)
+{
+    return task->sub->input_count;
+}
+
+/** The host's side of leat_prepare and leat_prepared. */
+leat_status answers_declare(leat_context *context, leat_prepare_fn *prepare, size_t most);
+leat_bytes answers_prepared(leat_context *context);
+/** Forgets the batches of one lane in all nodes of the task. */
+void answers_drop(struct task *task, uint32_t lane);
+/** As the operator has declared it; 0 if it does not prepare. */
+size_t answers_most(const struct instance *instance);
+
+/* ---- Making a batch, between two units ---- */
+
+/** Whether the batch of the lane has this turn. It forgets the turns before it. */
+bool answers_reach(struct instance *instance, struct turn turn);
+/** Whether the turn that answers_reach has found will abort its transaction. */
+bool answers_will_abort(const struct instance *instance, uint32_t lane);
+
+/** Begins an empty batch in place of that of the lane. */
+void answers_begin(struct instance *instance, uint32_t lane);
+/** Adds a copy of a record to the turn that is being looked at. */
+void answers_add(struct instance *instance, uint32_t lane, const leat_record *record);
+/** Forgets the records that were added since the last turn has ended. */
+void answers_take_back(struct instance *instance, uint32_t lane);
+/** Ends that turn, and returns how many records the batch has. */
+size_t answers_end_turn(struct instance *instance, struct turn turn);
+/** Whether some records of the batch have not been given to the operator yet. */
+bool answers_are_missing(const struct instance *instance, uint32_t lane);
+/** Gives it the next of them, at most `most`. A failure dooms the transaction. */
+enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most, int64_t wall_ms,
+                          struct error *error);
+
+/** Calls `process` for a node below that looks ahead, and leaves the answer in the batch. False:
+ *  the record has no answer yet. */
+bool answers_preview(struct instance *instance, struct turn turn, const leat_record *record,
+                     leat_status *returned);
+/** The next preview may be of an earlier turn. */
+void answers_rewind_preview(struct instance *instance, uint32_t lane);
+
+#endif

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/look_ahead.h"
+
+#include "base/try.h"
+#include "task/sort_queue.h"
+
+/* The turn that is being looked at. */
+struct look {
+    struct instance *target;
+    struct turn turn;
+    bool blocked; /* A node on the way has no answer to it yet. */
+};
+
+/* ---- Through pure nodes ---- */
+
+static bool is_on_the_way(const struct instance *instance, const struct instance *target)
+{
+    const struct graph *graph = target->task->program->graph;
+    return instance != NULL && graph_is_pure(instance->graph_node) &&
+           graph_reaches(graph, instance->node, target->node, GRAPH_IN_TASK);
+}
+
+static bool is_entry(struct instance *target, const struct graph_edge *edge)
+{
+    return edge->node == target->node && !task_sorter_takes(target, edge);
+}
+
+static bool leads_to(struct instance *target, const struct graph_node *from)
+{
+    for (uint32_t o = 0; o < from->output_count; o++) {
+        for (uint32_t e = 0; e < from->outputs[o].edge_count; e++) {
+            const struct graph_edge *edge = &from->outputs[o].edges[e];
+            const struct instance *next = target->task->by_node[edge->node];
+            if (next == target
+                    ? is_entry(target, edge)
+                    : is_on_the_way(next, target) && leads_to(target, next->graph_node)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static const struct graph_node *reader_of(const struct task *task, uint32_t input)
+{
+    const struct graph *graph = task->program->graph;
+    return &graph->nodes[graph->topics[task->sub->inputs[input]].node];
+}
+
+bool look_ahead_leads_to(struct instance *target, uint32_t input)
+{
+    return leads_to(target, reader_of(target->task, input));
+}
+
+static void run_pure(struct instance *instance, const leat_record *record)
+{
+    struct look *look = instance->task->look;
+    leat_status returned = LEAT_OK;
+    instance->input = record->input;
+    task_enter(instance, record->timestamp_ms);
+    instance->phase = INSTANCE_LOOKING;
+    if (instance->answers == NULL) {
+        returned = instance->process(instance->self, &instance->context, record);
+    } else if (!answers_preview(instance, look->turn, record, &returned)) {
+        look->blocked = true;
+    }
+    instance->phase = INSTANCE_CALLBACK;
+    (void)task_leave(instance, returned);
+}
+
+static void deliver(struct task *task, const struct graph_output *output, const leat_record *record)
+{
+    struct instance *target = task->look->target;
+    for (uint32_t e = 0; e < output->edge_count && !task->failed && !task->look->blocked; e++) {
+        const struct graph_edge *edge = &output->edges[e];
+        struct instance *next = task->by_node[edge->node];
+        leat_record given = *record;
+        given.input = edge->input;
+        if (is_entry(target, edge)) {
+            answers_add(target, task->look->turn.lane, &given);
+        } else if (next != target && is_on_the_way(next, target)) {
+            run_pure(next, &given);
+        }
+    }
+}
+
+leat_status look_ahead_forward(struct instance *instance, uint32_t output,
+                               const leat_record *record)
+{
+    struct task *task = instance->task;
+    if (output >= instance->graph_node->output_count) {
+        return LEAT_ERR_FATAL; /* It is told why in the record's turn. */
+    }
+    leat_record passed = *record;
+    passed.timestamp_ms = record->timestamp_ms == 0 ? instance->time_ms : record->timestamp_ms;
+    passed.flags = 0;
+    passed.topic = task->origin->topic;
+    passed.partition = task->partition;
+    passed.offset = task->origin->offset;
+    deliver(task, &instance->graph_node->outputs[output], &passed);
+    return task->failed ? LEAT_ERR_RECORD : LEAT_OK;
+}
+
+void look_ahead_begin(struct instance *target, uint32_t input)
+{
+    for (struct instance *above = target->task->instances; above < target; above++) {
+        if (above->answers != NULL) {
+            answers_rewind_preview(above, input);
+        }
+    }
+    answers_begin(target, input);
+}
+
+/* A failure is forgotten, even one that dooms: it has changed nothing, and comes again in turn. */
+static void run_record(struct task *task, struct look *look, const leat_record *record)
+{
+    ensure(task->doom == STATUS_OK);
+    task_begin_unit(task, task->wall_ms);
+    task->look = look;
+    task->origin = record;
+    task->shared.value = record->value;
+    task->shared.picks.scanned = NULL;
+    deliver(task, &reader_of(task, look->turn.lane)->outputs[0], record);
+    task->shared.value = (leat_bytes){0};
+    task->look = NULL;
+    meters_end_unit(task->meters, false);
+    if (task->failed || look->blocked) {
+        answers_take_back(look->target, look->turn.lane);
+    }
+    task->doom = STATUS_OK;
+    task_end_unit(task);
+}
+
+bool look_ahead_add(struct instance *target, struct turn turn, const leat_record *record,
+                    size_t most)
+{
+    struct look look = {target, turn, false};
+    if (record != NULL) {
+        run_record(target->task, &look, record);
+    }
+    return !look.blocked && answers_end_turn(target, turn) < most;
+}
+
+/* ---- In a sorter ---- */
+
+bool look_ahead_next_release(struct instance *target, struct turn *turn)
+{
+    uint64_t arrival = 0;
+    if (!task_first_due_release(target, &arrival)) {
+        return false;
+    }
+    *turn = (struct turn){answers_sorter_lane(target->task), (int64_t)arrival};
+    return true;
+}
+
+enum status look_ahead_in_sorter(struct instance *target, size_t most, struct error *error)
+{
+    struct task *task = target->task;
+    uint32_t lane = answers_sorter_lane(task);
+    struct sort_peek peek = {.most = most};
+    answers_begin(target, lane);
+    task_begin_unit(task, task->wall_ms);
+    TRY(task_peek_releases(target, &peek, error));
+    for (size_t i = 0; i < peek.count; i++) {
+        answers_add(target, lane, &peek.items[i].record);
+        (void)answers_end_turn(target, (struct turn){lane, (int64_t)peek.items[i].arrival});
+    }
+    task_end_unit(task);
+    return STATUS_OK;
+}
