@@ -319,15 +319,16 @@ static enum status prove(const struct input *input, const struct broker_record *
         position_hash(record) == input->position.hash) {
         return STATUS_OK;
     }
-    const char *sink = input->sink->config->name;
+    const leat_position first = {.topic = input->position.topic,
+                                 .partition = input->position.partition};
+    char command[sizeof error->text];
+    positions_spell_move(input->sink, &first, true, command, sizeof command);
     return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                      "topic \"%s\" was made anew: its partition %" PRId32
                      " does not continue what \"%s\" holds. To write all of it again, "
-                     "empty the tables and say in the same transaction: UPDATE "
-                     "leat_position SET next_offset = 0, last_hash = 0 WHERE application = '%s' "
-                     "AND sink = '%s'",
-                     input->position.topic, input->position.partition, sink,
-                     input->sink->options.graph->config->application, sink);
+                     "%s and say in the same transaction: %s",
+                     first.topic, first.partition, input->sink->config->name,
+                     sink_is_redis(input->sink) ? "delete your keys" : "empty the tables", command);
 }
 
 enum status input_take(struct input *input, struct consumer_event *event, int64_t now_us,

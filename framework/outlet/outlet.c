@@ -26,7 +26,7 @@ struct outlet {
 
 /* ---- What the plugin may call ---- */
 
-static bool declares(const struct plugin *plugin, const char *name)
+bool outlet_declares(const struct plugin *plugin, const char *name)
 {
     for (uint32_t i = 0; i < plugin->param_count; i++) {
         if (strcmp(plugin->params[i].name, name) == 0) {
@@ -42,7 +42,7 @@ static const char *host_param_string(leat_context *context, const char *name)
                                              [CONFIG_AT_LEAST_ONCE] = "at_least_once",
                                              [CONFIG_AT_MOST_ONCE] = "at_most_once"};
     /* A plugin that is older than this parameter may have its own of that name. */
-    if (strcmp(name, "delivery") == 0 && !declares(context->options->plugin, name)) {
+    if (strcmp(name, "delivery") == 0 && !outlet_declares(context->options->plugin, name)) {
         return deliveries[context->options->delivery];
     }
     if (strcmp(name, "application") == 0) {

@@ -29,6 +29,8 @@ struct outlet_options {
 
 struct outlet;
 
+/** Whether the plugin has a parameter of this name. */
+bool outlet_declares(const struct plugin *plugin, const char *name);
 /** Has the plugin check its parameters, if it can. Nothing is connected. */
 enum status outlet_check(const struct outlet_options *options, struct error *error);
 /** Connects. STATUS_RETRY: not now. STATUS_FATAL: for a reason that stays. */

@@ -246,17 +246,43 @@ static enum status pass_markers(struct positions *positions, leat_position *posi
     return seen ? move(positions, position, start, error) : STATUS_OK;
 }
 
+void positions_spell_move(const struct sink *sink, const leat_position *position, bool all,
+                          char *text, size_t size)
+{
+    const char *application = sink->options.graph->config->application;
+    const struct plugin *plugin = sink->options.plugin;
+    if (sink_is_redis(sink)) {
+        (void)snprintf(text, size,
+                       "HSET leat:%s:%s:%s:%" PRId32 " next_offset %" PRId64 " last_hash 0%s",
+                       application, sink->config->name, position->topic, position->partition,
+                       position->offset, all ? ", and the same for each other partition" : "");
+        return;
+    }
+    const char *table = outlet_declares(plugin, "upsert") && outlet_declares(plugin, "table")
+                            ? parameters_string(sink->options.parameters, "table")
+                            : "leat_position";
+    char partition[320] = "";
+    if (!all) {
+        (void)snprintf(partition, sizeof partition,
+                       "topic = '%s' AND topic_partition = %" PRId32 " AND ", position->topic,
+                       position->partition);
+    }
+    (void)snprintf(text, size,
+                   "UPDATE %s SET next_offset = %" PRId64
+                   ", last_hash = 0 WHERE %sapplication = '%s' AND sink = '%s'",
+                   table, position->offset, partition, application, sink->config->name);
+}
+
 static enum status pass_lost(struct positions *positions, leat_position *position, int64_t start,
                              int64_t end, struct error *error)
 {
     const struct partition_reader reader = {position->topic, position->partition,
                                             positions->sink->source, positions->sink->config->name};
-    char remedy[440];
-    (void)snprintf(
-        remedy, sizeof remedy,
-        "To go on without them say in the database: UPDATE leat_position SET next_offset "
-        "= %" PRId64 ", last_hash = 0 WHERE topic = '%s' AND topic_partition = %" PRId32,
-        start, position->topic, position->partition);
+    char remedy[440] = "To go on without them say in the database: ";
+    const leat_position wanted = {
+        .topic = position->topic, .partition = position->partition, .offset = start};
+    positions_spell_move(positions->sink, &wanted, false, remedy + strlen(remedy),
+                         sizeof remedy - strlen(remedy));
     int64_t offset = position->offset;
     TRY(start_after_loss(&reader, start, end, remedy, &offset, error));
     return move(positions, position, offset, error);

@@ -35,6 +35,11 @@ enum status positions_get(struct positions *positions, leat_position *position,
 enum status positions_resume(struct positions *positions, leat_position *position, bool leads,
                              int64_t *start, struct error *error);
 
+/** Writes the command by which a user sets this position in the destination. With `all` the command
+ * is for all partitions of the sink, where one command can do that. */
+void positions_spell_move(const struct sink *sink, const leat_position *position, bool all,
+                          char *text, size_t size);
+
 /** Sends one OffsetCommit. */
 enum status positions_commit(struct positions *positions, const struct progress *items,
                              size_t count, int64_t timeout_ms, struct error *error);

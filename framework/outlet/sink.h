@@ -8,6 +8,8 @@
 #include "outlet/outlet.h"
 #include "topology/graph.h"
 
+#include <string.h>
+
 /** What --continue-from says to a sink whose row is gone though its group has offsets. */
 enum writer_go_on {
     WRITER_STOP,
@@ -50,6 +52,12 @@ static inline bool sink_is_exact(const struct sink *sink)
 static inline void sink_count(const struct sink *sink, enum meter meter, int64_t records)
 {
     recorder_count(sink->options.recorder, sink->options.outlet->node, meter, records);
+}
+
+/** Advice on positions is SQL for all other plugins. */
+static inline bool sink_is_redis(const struct sink *sink)
+{
+    return strcmp(sink->options.plugin->descriptor.name, "redis") == 0;
 }
 
 #endif

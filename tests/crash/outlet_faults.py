@@ -326,6 +326,19 @@ def troubles_of_redis_are_told(test):
 
 
 @fault("local")
+def redis_is_told_its_own_command_for_a_topic_made_anew(test):
+    with served(test, Redis) as shop:
+        shop.feed(20)
+        shop.application.drain()
+        shop.application.run_command("topics", "delete", shop.source)
+        shop.application.create_topic(shop.source, shop.partitions)
+        shop.feed(100)
+        told = shop.application.run_to_failure(1)
+        expect_text(told, "delete your keys", "HSET leat:", f":{shop.source}:0 next_offset 0 last_hash 0")
+        expect("UPDATE" not in told, told)
+
+
+@fault("local")
 def a_backup_waits_for_a_server_that_is_away(test):
     """Of the tests themselves: an empty backup that is put back looks like a fault of Leat."""
     with served(test, Redis) as shop:

@@ -31,6 +31,9 @@ foreach(document readme getting-started testing-topologies windows-and-joins fro
 endforeach()
 leat_add_script_test(document_anchors LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/anchors.py")
 leat_add_script_test(document_operators LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operator_examples.py")
+leat_add_script_test(document_sinks LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/sink_examples.py")
+leat_add_script_test(document_sinks_served LABEL database prove
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/sink_examples.py" --servers)
 leat_add_script_test(document_recipes LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/recipes.py")
 leat_add_script_test(nexmark LABEL engine TIMEOUT 300 COMMAND "${PROJECT_SOURCE_DIR}/bench/nexmark.py")
 leat_add_script_test(nexmark_long LABEL engine prove TIMEOUT 300 COMMAND "${PROJECT_SOURCE_DIR}/bench/nexmark.py" --long)
