@@ -55,6 +55,7 @@ static void aggregate_close(void *self)
 {
     struct aggregate *aggregate = self;
     windows_close(&aggregate->windows);
+    expiry_close(&aggregate->expiry);
     free(aggregate);
 }
 

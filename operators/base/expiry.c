@@ -3,6 +3,8 @@
 
 #include "stored.h"
 
+#include <stdlib.h>
+
 enum { STEPS_PER_TTL = 8, ADOPTED_AT_ONCE = 1000, TIME_SIZE = 8, NO_TIME = -1 };
 enum { TIMER_CHECK = LEAT_PARTS_TIMER_EXPIRE, TIMER_ADOPT = LEAT_PARTS_TIMER_ADOPT };
 
@@ -31,6 +33,54 @@ static int64_t round_up(const struct expiry *expiry, int64_t time_ms)
 {
     int64_t step = larger(expiry->ttl_ms / STEPS_PER_TTL, 1);
     return (time_ms + step - 1) / step * step;
+}
+
+/* ---- Memory. Reading `touched` for each record would cost a count 45 % more. ---- */
+
+enum { SLOT_BITS = 14, SLOT_KEY_LIMIT = 55 };
+
+/* The key has an entry with this time or a later one, and a timer that is early enough. */
+struct expiry_slot {
+    int64_t time_ms;
+    unsigned char size, key[SLOT_KEY_LIMIT]; /* The size 0 means none. */
+};
+
+static inline struct expiry_slot *slot_of(const struct expiry *expiry, leat_bytes key)
+{
+    const uint64_t golden = UINT64_C(0x9e3779b97f4a7c15);
+    const unsigned char *bytes = key.data;
+    size_t size = key.size > SLOT_KEY_LIMIT ? 0 : key.size, i = 0;
+    uint64_t hash = size, word = 0;
+    for (; i + sizeof word <= size; i += sizeof word) {
+        memcpy(&word, bytes + i, sizeof word);
+        hash = (hash ^ word) * golden;
+        hash ^= hash >> 32;
+    }
+    for (word = 0; i < size; i++) {
+        word = word << 8 | bytes[i];
+    }
+    return &expiry->slots[(hash ^ word) * golden >> (64 - SLOT_BITS)];
+}
+
+static inline bool holds(const struct expiry_slot *slot, leat_bytes key)
+{
+    return slot->size == key.size && memcmp(slot->key, key.data, key.size) == 0;
+}
+
+static bool has_timer_in_time(const struct expiry *expiry, struct entry entry)
+{
+    return entry.timer_ms != NO_TIME && entry.timer_ms <= entry.time_ms + expiry->ttl_ms;
+}
+
+static void remember(const struct expiry *expiry, struct expiry_slot *slot, leat_bytes key,
+                     struct entry entry)
+{
+    if (key.size <= SLOT_KEY_LIMIT && expiry->offset != expiry->written_offset &&
+        has_timer_in_time(expiry, entry)) {
+        slot->time_ms = entry.time_ms;
+        slot->size = (unsigned char)key.size;
+        memcpy(slot->key, key.data, key.size);
+    }
 }
 
 /* ---- The stores ---- */
@@ -77,6 +127,15 @@ static leat_status put_with_timer(const struct expiry *expiry, leat_context *ctx
                : status;
 }
 
+static leat_status remove_entry(const struct expiry *expiry, leat_bytes key)
+{
+    if (expiry->slots != NULL) {
+        struct expiry_slot *slot = slot_of(expiry, key);
+        slot->size = holds(slot, key) ? 0 : slot->size;
+    }
+    return leat_remove(expiry->touched, key);
+}
+
 static leat_status cancel_timer(leat_context *ctx, leat_bytes key, struct entry entry)
 {
     return entry.timer_ms == NO_TIME
@@ -89,9 +148,12 @@ static leat_status cancel_timer(leat_context *ctx, leat_bytes key, struct entry 
 leat_status expiry_open(struct expiry *expiry, leat_context *ctx, leat_store *keys)
 {
     int64_t ttl_ms = leat_param_int(ctx, "ttl"), start_ms = NO_TIME;
-    *expiry = (struct expiry){.ttl_ms = ttl_ms > LIMIT_MS ? LIMIT_MS : ttl_ms,
-                              .settling_offset = INT64_MIN,
-                              .keys = keys};
+    *expiry = (struct expiry){
+        .ttl_ms = ttl_ms > LIMIT_MS ? LIMIT_MS : ttl_ms, .written_offset = INT64_MIN, .keys = keys};
+    expiry->slots = ttl_ms > 0 ? calloc((size_t)1 << SLOT_BITS, sizeof *expiry->slots) : NULL;
+    if (ttl_ms > 0 && expiry->slots == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
     leat_status status = leat_store_open(ctx, "touched", &expiry->touched);
     if (status == LEAT_OK) {
         status = leat_store_open(ctx, "settings", &expiry->settings);
@@ -101,6 +163,11 @@ leat_status expiry_open(struct expiry *expiry, leat_context *ctx, leat_store *ke
     }
     expiry->active = ttl_ms > 0 || start_ms != NO_TIME;
     return status;
+}
+
+void expiry_close(struct expiry *expiry)
+{
+    free(expiry->slots);
 }
 
 static leat_status put_start(const struct expiry *expiry, leat_context *ctx)
@@ -118,9 +185,7 @@ static leat_status put_start(const struct expiry *expiry, leat_context *ctx)
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
-/* The write is undone if its record fails, even after this callback. So the matter is settled only
- * when a record of another origin sees it. */
-static leat_status settle(struct expiry *expiry, leat_context *ctx, const leat_record *record)
+static leat_status settle(struct expiry *expiry, leat_context *ctx)
 {
     int64_t start_ms = NO_TIME;
     leat_status status = load_start(expiry, &start_ms);
@@ -128,11 +193,11 @@ static leat_status settle(struct expiry *expiry, leat_context *ctx, const leat_r
         return status;
     }
     if ((start_ms != NO_TIME) == (expiry->ttl_ms > 0)) {
-        expiry->settled = record->offset != expiry->settling_offset;
+        expiry->settled = expiry->offset != expiry->written_offset;
         expiry->active = expiry->ttl_ms > 0 || !expiry->settled;
         return LEAT_OK;
     }
-    expiry->settling_offset = record->offset;
+    expiry->written_offset = expiry->offset;
     return expiry->ttl_ms > 0 ? put_start(expiry, ctx) : leat_remove(expiry->settings, start_key);
 }
 
@@ -141,7 +206,8 @@ leat_status expiry_take_record(struct expiry *expiry, leat_context *ctx, const l
     if (record->timestamp_ms < 0 && expiry->ttl_ms > 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; a ttl needs one");
     }
-    return expiry->settled ? LEAT_OK : settle(expiry, ctx, record);
+    expiry->offset = record->offset;
+    return expiry->settled ? LEAT_OK : settle(expiry, ctx);
 }
 
 /* ---- Keys ---- */
@@ -157,37 +223,70 @@ static leat_status renew(const struct expiry *expiry, leat_context *ctx, leat_by
     int64_t before = larger(entry.time_ms, start_ms);
     *expired_ms = before + expiry->ttl_ms <= now ? before + expiry->ttl_ms : EXPIRY_ALIVE;
     entry.time_ms = larger(before, round_up(expiry, now));
-    if (entry.timer_ms != NO_TIME && entry.timer_ms <= entry.time_ms + expiry->ttl_ms) {
+    if (has_timer_in_time(expiry, entry)) {
         return put_entry(expiry, key, entry);
     }
     status = cancel_timer(ctx, key, entry); /* It is from a longer ttl. */
     return status == LEAT_OK ? put_with_timer(expiry, ctx, key, entry.time_ms) : status;
 }
 
-leat_status expiry_touch(const struct expiry *expiry, leat_context *ctx, leat_bytes key,
+leat_status expiry_touch(struct expiry *expiry, leat_context *ctx, leat_bytes key,
                          int64_t *expired_ms)
 {
+    struct expiry_slot *slot = slot_of(expiry, key);
+    int64_t now = now_of(ctx);
+    *expired_ms = EXPIRY_ALIVE;
+    if (slot->time_ms >= now && holds(slot, key)) {
+        return LEAT_OK;
+    }
     struct entry entry;
     leat_status status = load_entry(expiry, key, &entry);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    if (entry.time_ms >= now && has_timer_in_time(expiry, entry)) {
+        remember(expiry, slot, key, entry);
+        return LEAT_OK;
+    }
+    expiry->written_offset = expiry->offset;
+    return renew(expiry, ctx, key, entry, expired_ms);
+}
+
+static leat_status judge(const struct expiry *expiry, leat_context *ctx, struct entry entry,
+                         int64_t *expired_ms)
+{
+    int64_t now = now_of(ctx), start_ms = NO_TIME;
+    leat_status status =
+        entry.time_ms + expiry->ttl_ms > now ? LEAT_OK : load_start(expiry, &start_ms);
+    int64_t end_ms = larger(entry.time_ms, start_ms) + expiry->ttl_ms;
+    *expired_ms = start_ms != NO_TIME && end_ms <= now ? end_ms : EXPIRY_ALIVE;
+    return status;
+}
+
+leat_status expiry_look_up(struct expiry *expiry, leat_context *ctx, leat_bytes key,
+                           int64_t *expired_ms)
+{
+    struct expiry_slot *slot = slot_of(expiry, key);
     *expired_ms = EXPIRY_ALIVE;
-    bool stays = entry.time_ms >= now_of(ctx) && entry.timer_ms <= entry.time_ms + expiry->ttl_ms;
-    return status != LEAT_OK || stays ? status : renew(expiry, ctx, key, entry, expired_ms);
+    if (slot->time_ms + expiry->ttl_ms > now_of(ctx) && holds(slot, key)) {
+        return LEAT_OK;
+    }
+    struct entry entry;
+    leat_status status = load_entry(expiry, key, &entry);
+    if (status == LEAT_OK) {
+        remember(expiry, slot, key, entry);
+        status = judge(expiry, ctx, entry, expired_ms);
+    }
+    return status == LEAT_OK && *expired_ms != EXPIRY_ALIVE ? expiry_forget(expiry, ctx, key)
+                                                            : status;
 }
 
 leat_status expiry_check(const struct expiry *expiry, leat_context *ctx, leat_bytes key,
                          int64_t *expired_ms)
 {
     struct entry entry;
-    int64_t now = now_of(ctx), start_ms = NO_TIME;
     leat_status status = load_entry(expiry, key, &entry);
-    *expired_ms = EXPIRY_ALIVE;
-    if (status != LEAT_OK || entry.time_ms + expiry->ttl_ms > now) {
-        return status;
-    }
-    status = load_start(expiry, &start_ms);
-    int64_t end_ms = larger(entry.time_ms, start_ms) + expiry->ttl_ms;
-    *expired_ms = start_ms != NO_TIME && end_ms <= now ? end_ms : EXPIRY_ALIVE;
-    return status;
+    return status == LEAT_OK ? judge(expiry, ctx, entry, expired_ms) : status;
 }
 
 leat_status expiry_forget(const struct expiry *expiry, leat_context *ctx, leat_bytes key)
@@ -197,7 +296,7 @@ leat_status expiry_forget(const struct expiry *expiry, leat_context *ctx, leat_b
     if (status == LEAT_OK) {
         status = cancel_timer(ctx, key, entry);
     }
-    return status == LEAT_OK ? leat_remove(expiry->touched, key) : status;
+    return status == LEAT_OK ? remove_entry(expiry, key) : status;
 }
 
 /* ---- Timers ---- */
@@ -235,7 +334,7 @@ static leat_status check(const struct expiry *expiry, leat_context *ctx, const l
     }
     int64_t time_ms = larger(entry.time_ms, start_ms);
     *expires = time_ms + expiry->ttl_ms <= timer->time_ms;
-    return *expires ? leat_remove(expiry->touched, timer->key)
+    return *expires ? remove_entry(expiry, timer->key)
                     : put_with_timer(expiry, ctx, timer->key, time_ms);
 }
 
@@ -250,7 +349,7 @@ leat_status expiry_timer(const struct expiry *expiry, leat_context *ctx, const l
         return status;
     }
     if (start_ms == NO_TIME) {
-        return timer->id == TIMER_CHECK ? leat_remove(expiry->touched, timer->key) : LEAT_OK;
+        return timer->id == TIMER_CHECK ? remove_entry(expiry, timer->key) : LEAT_OK;
     }
     return timer->id == TIMER_CHECK ? check(expiry, ctx, timer, start_ms, expires)
                                     : adopt(expiry, ctx, timer, start_ms);

@@ -11,6 +11,9 @@
  *  - While the store `settings` has a start, each key has an entry, or a timer will give it one.
  *    Without a start nothing expires. So a node without ttl removes the start before it does anything.
  *  - These timers forward nothing, so no failure downstream can drop one.
+ *  - Memory holds only what no undo can take back, so the node may declare LEAT_NODE_NO_CACHE. A write
+ *    is undone if its record fails, even after the callback. It is safe once a record with another
+ *    offset has come, since all that one input record causes has that record's offset.
  */
 #ifndef LEAT_OPERATORS_EXPIRY_H
 #define LEAT_OPERATORS_EXPIRY_H
@@ -28,24 +31,30 @@ enum { EXPIRY_ALIVE = -1 /* in place of the time at which a key has expired */ }
 
 /** Only expiry.c writes it. */
 struct expiry {
-    int64_t ttl_ms; /* 0 = for ever */
-    bool active;    /* Records must go through expiry_take_record. */
-    bool settled;   /* The start is stored if there is a ttl, and else it is not. */
-    int64_t settling_offset;
+    int64_t ttl_ms;                 /* 0 = for ever */
+    bool active;                    /* Records must go through expiry_take_record. */
+    bool settled;                   /* The start is stored if there is a ttl, and else it is not. */
+    int64_t offset, written_offset; /* of the last record, and of the last one that wrote */
+    struct expiry_slot *slots;      /* With a ttl, the times of some keys. */
     leat_store *keys, *touched, *settings;
 };
 
-/** In init. `keys` is the store whose keys expire; all keys below are keys of that store. */
+/** In init. `keys` is the store whose keys expire; all keys below are keys of that store. Close it
+ *  also after a failure. */
 leat_status expiry_open(struct expiry *expiry, leat_context *ctx, leat_store *keys);
+void expiry_close(struct expiry *expiry);
 /** Before a record changes anything, if `active`. LEAT_ERR_RECORD if it needs a timestamp. */
 leat_status expiry_take_record(struct expiry *expiry, leat_context *ctx, const leat_record *record);
 
-/* The next three need a ttl. `*expired_ms` is when the key has expired, or EXPIRY_ALIVE. */
+/* The next four need a ttl. `*expired_ms` is when the key has expired, or EXPIRY_ALIVE. */
 
 /** Before a record changes a key, which need not exist. If it has expired, the caller removes it. */
-leat_status expiry_touch(const struct expiry *expiry, leat_context *ctx, leat_bytes key,
+leat_status expiry_touch(struct expiry *expiry, leat_context *ctx, leat_bytes key,
                          int64_t *expired_ms);
-/** Writes nothing, so a reader may call it. */
+/** For a key that a record reads. If it has expired, the caller removes it. */
+leat_status expiry_look_up(struct expiry *expiry, leat_context *ctx, leat_bytes key,
+                           int64_t *expired_ms);
+/** For a reader: it writes nothing and remembers nothing. */
 leat_status expiry_check(const struct expiry *expiry, leat_context *ctx, leat_bytes key,
                          int64_t *expired_ms);
 /** For a key that the caller removes. */

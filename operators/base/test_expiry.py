@@ -98,6 +98,16 @@ class Results(Case):
         self.feed([("a", 10), ("b", 100), ("a", 110)])
         self.assertEqual(self.results()["a"], [(10, 1), (110, 1)])
 
+    def test_a_record_that_is_undone_does_not_extend_its_key(self):
+        """Its three parts each touch the key, and the last one fails."""
+        self.write(n=aggregate(keys={"from": "parts", "on_error": "skip"}, function="sum"),
+                   parts={"use": "sql", "from": "in", "params": {"select": "SELECT item.value AS value FROM record, json_each(record.value) AS item"}})
+        self.job.create_topics()
+        self.job.produce("in", [{"key": key, "value": value, "timestamp_ms": time} for key, value, time in (
+            ("a", [1], 10), ("a", [1, 1, "x"], 51), ("a", [1], 52), ("b", [1], 200))])
+        self.job.run()
+        self.assertEqual(self.results()["a"], [(10, 1), (52, 2), (140, None)])
+
     def test_a_lookup_changes_no_row_and_closing_expires_none(self):
         self.write(join=join(wait="5ms"))
         self.job.create_topics()

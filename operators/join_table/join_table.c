@@ -80,6 +80,13 @@ static leat_status table_read(void *self, leat_context *ctx, leat_bytes from, le
     return expiry_read(&join->expiry, ctx, from, to);
 }
 
+static void table_close(void *self)
+{
+    struct join_table *join = self;
+    expiry_close(&join->expiry);
+    free(join);
+}
+
 static leat_status table_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
@@ -117,7 +124,7 @@ static leat_status table_init(leat_context *ctx, void **self)
         status = open_versions(join, ctx);
     }
     if (status != LEAT_OK) {
-        free(join);
+        table_close(join);
         return status;
     }
     *self = join;
@@ -174,17 +181,16 @@ static leat_status remove_expired(const struct join_table *join, leat_context *c
 }
 
 /* Removes the row that a record has found if it has expired, and then sets `*row` to null. */
-static leat_status check_expiry(const struct join_table *join, leat_context *ctx, leat_bytes key,
+static leat_status check_expiry(struct join_table *join, leat_context *ctx, leat_bytes key,
                                 leat_bytes *row)
 {
     int64_t expired_ms = EXPIRY_ALIVE;
-    leat_status status = expiry_check(&join->expiry, ctx, key, &expired_ms);
+    leat_status status = expiry_look_up(&join->expiry, ctx, key, &expired_ms);
     if (status != LEAT_OK || expired_ms == EXPIRY_ALIVE) {
         return status;
     }
     *row = (leat_bytes){0};
-    status = expiry_forget(&join->expiry, ctx, key);
-    return status == LEAT_OK ? remove_expired(join, ctx, key) : status;
+    return remove_expired(join, ctx, key);
 }
 
 static leat_status join_row(struct join_table *join, leat_context *ctx, const leat_record *record,
@@ -332,7 +338,7 @@ static const leat_operator join_table_operator = {
     .params = params,     .inputs = inputs,
     .outputs = outputs,   .stores = stores,
     .init = table_init,   .process = table_process,
-    .timer = table_timer, .close = free,
+    .timer = table_timer, .close = table_close,
 };
 
 const leat_operator *leat_operator_entry(void)
