@@ -98,9 +98,6 @@ static void apply_logical(struct type *type, const leat_json_field *attributes)
         type->precision = precision;
         type->scale = scale;
     }
-    if (type->logical == LOGICAL_NONE) {
-        connect_apply_name(type, &attributes[CONNECT_NAME], &attributes[CONNECT_PARAMETERS]);
-    }
 }
 
 static const struct type *find_named(struct compiler *compiler, const leat_json_field *value,
@@ -290,10 +287,13 @@ static const struct type *compile_object(struct compiler *compiler, const leat_j
         }
         type = arena_copy(&compiler->schema->arena, inner, sizeof *inner);
     }
-    if (type != NULL) {
-        apply_logical(type, attributes);
+    if (type == NULL) {
+        return NULL;
     }
-    return type;
+    apply_logical(type, attributes);
+    enum status status = connect_apply_name(type, &attributes[CONNECT_NAME],
+                                            &attributes[CONNECT_PARAMETERS], compiler->error);
+    return status == STATUS_OK ? type : NULL;
 }
 
 static const struct type *compile(struct compiler *compiler, const leat_json_field *value,

@@ -53,7 +53,8 @@ struct codec {
     struct buffer previous;            /* It holds the result of a first step. */
     struct warnings *warnings;
     struct codec_state *states;
-    char operation; /* It is the `op` of the last change event, or 0. */
+    struct change change; /* Its operation is 0 unless the last record was a change event. */
+    bool warned_of_keyless;
 };
 
 static inline const char *schema_id_header(bool key)
@@ -65,7 +66,7 @@ static inline const char *schema_id_header(bool key)
 bool codec_begin(struct codec *codec, leat_bytes input);
 /** Moves the walk's output into `kept`. */
 leat_bytes codec_keep(struct codec *codec, struct buffer *kept);
-/** Removes the headers that hold schema ids, and sets leat.op if there is an operation. */
+/** Removes the headers that hold schema ids, and sets those of a change event. */
 void codec_edit_headers(struct codec *codec, struct formats formats, leat_record *record);
 /** Says that the key or the value failed for the walk's reason. */
 enum status codec_error(const struct codec *codec, const struct format *format, bool key,

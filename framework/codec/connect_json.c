@@ -238,7 +238,9 @@ static bool convert(struct walk *walk, const struct type *type, const leat_json_
     case TYPE_STRING:
         return parse_string(walk, value, &bytes) && print_string(walk, bytes);
     case TYPE_BYTES:
-        return parse_base64(walk, value, &bytes) && print_base64(walk, bytes);
+        return direction == DECODE
+                   ? parse_base64(walk, value, &bytes) && print_binary(walk, type, bytes)
+                   : parse_binary(walk, type, value, &bytes) && print_base64(walk, bytes);
     case TYPE_RECORD:
         return convert_struct(walk, type, value, direction, false);
     default:

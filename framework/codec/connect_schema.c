@@ -15,58 +15,6 @@ static const struct {
              {"double", TYPE_DOUBLE},     {"string", TYPE_STRING},     {"bytes", TYPE_BYTES},
              {"array", TYPE_ARRAY},       {"map", TYPE_MAP},           {"struct", TYPE_RECORD}};
 
-static const struct {
-    const char *name;
-    int bits;
-    enum type_logical logical;
-    int scale;
-} times[] = {{"org.apache.kafka.connect.data.Date", 32, LOGICAL_DATE},
-             {"org.apache.kafka.connect.data.Time", 32, LOGICAL_TIME, 3},
-             {"org.apache.kafka.connect.data.Timestamp", 64, LOGICAL_TIMESTAMP, 3},
-             {"io.debezium.time.Date", 32, LOGICAL_DATE},
-             {"io.debezium.time.Time", 32, LOGICAL_TIME, 3},
-             {"io.debezium.time.MicroTime", 64, LOGICAL_TIME, 6},
-             {"io.debezium.time.Timestamp", 64, LOGICAL_TIMESTAMP, 3},
-             {"io.debezium.time.MicroTimestamp", 64, LOGICAL_TIMESTAMP, 6},
-             {"io.debezium.time.NanoTimestamp", 64, LOGICAL_TIMESTAMP, 9}};
-
-static bool is_variable_decimal(const struct type *type)
-{
-    return type->kind == TYPE_RECORD && type->count == 2 &&
-           text_is(type->fields[0].name, "scale") && type->fields[0].type->bits == 32 &&
-           text_is(type->fields[1].name, "value") && type->fields[1].type->kind == TYPE_BYTES;
-}
-
-/* Connect writes the numbers among its parameters as strings. */
-static bool read_parameter(const leat_json_field *value, int *number)
-{
-    int64_t wide = 0;
-    bool good = value->kind != LEAT_JSON_ABSENT && leat_json_integer(value->text, 0, &wide, NULL) &&
-                wide >= -INT16_MAX && wide <= INT16_MAX;
-    *number = good ? (int)wide : 0;
-    return good;
-}
-
-void connect_apply_name(struct type *type, const leat_json_field *name,
-                        const leat_json_field *parameters)
-{
-    for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
-        if (type->bits == times[i].bits && json_is(name, times[i].name)) {
-            type->logical = times[i].logical;
-            type->scale = times[i].scale;
-        }
-    }
-    if (json_is(name, "io.debezium.data.VariableScaleDecimal") && is_variable_decimal(type)) {
-        type->logical = LOGICAL_DECIMAL;
-    }
-    if (type->kind == TYPE_BYTES && json_is(name, "org.apache.kafka.connect.data.Decimal")) {
-        leat_json_field members[] = {{"scale"}, {"connect.decimal.precision"}};
-        json_members(parameters, members, 2);
-        type->logical = read_parameter(&members[0], &type->scale) ? LOGICAL_DECIMAL : LOGICAL_NONE;
-        (void)read_parameter(&members[1], &type->precision);
-    }
-}
-
 static enum status compile(struct schema *schema, const leat_json_field *object,
                            const struct type **compiled, struct error *error);
 
@@ -135,10 +83,9 @@ static enum status compile(struct schema *schema, const leat_json_field *object,
             status = compile(schema, &members[VALUES], &type->item, error);
         }
     }
-    if (status == STATUS_OK) {
-        connect_apply_name(type, &members[NAME], &members[PARAMETERS]);
-    }
-    return status;
+    return status == STATUS_OK
+               ? connect_apply_name(type, &members[NAME], &members[PARAMETERS], error)
+               : status;
 }
 
 enum status connect_compile(struct schema *schema, leat_bytes text, struct error *error)

@@ -2,24 +2,35 @@
 /* Makes a change event of Debezium its row. See walk.h. */
 #include "codec/walk.h"
 
-#define PLACEHOLDER "__debezium_unavailable_value"
+#include "record/json.h"
+
+#define PLACEHOLDER DEBEZIUM_PLACEHOLDER
 #define PLACEHOLDER_BASE64 "X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ=="
 
-/* What Debezium writes for an unchanged large value, by the column's type: text, bytes, arrays of
-   text, bytes, UUIDs and integers, and hstore as a map and as JSON text. */
+/* What Debezium writes for an unchanged large value, by the column's type: text, bytes in base64
+   and in hex, arrays of text, bytes, UUIDs, integers and dates, and hstore as a map and as JSON. */
 static const char *const placeholders[] = {
     "\"" PLACEHOLDER "\"",
     "\"" PLACEHOLDER_BASE64 "\"",
+    "\"5f5f646562657a69756d5f756e617661696c61626c655f76616c7565\"",
     "[\"" PLACEHOLDER "\"]",
     "[\"" PLACEHOLDER_BASE64 "\"]",
     "[\"b68a35a7-17ad-35b3-af2a-ae46edb4545a\"]",
     ("[95,95,100,101,98,101,122,105,117,109,95,117,110,97,118,97,105,108,97,98,108,101,95,118,97,"
      "108,117,101]"),
+    ("[\"1970-04-06\",\"1970-04-06\",\"1970-04-11\",\"1970-04-12\",\"1970-04-09\",\"1970-04-12\","
+     "\"1970-05-03\",\"1970-04-16\",\"1970-04-28\",\"1970-04-20\",\"1970-04-06\",\"1970-04-28\","
+     "\"1970-04-21\",\"1970-04-08\",\"1970-04-29\",\"1970-04-08\",\"1970-04-16\",\"1970-04-19\","
+     "\"1970-04-08\",\"1970-04-09\",\"1970-04-19\",\"1970-04-12\",\"1970-04-06\",\"1970-04-29\","
+     "\"1970-04-08\",\"1970-04-19\",\"1970-04-28\",\"1970-04-12\"]"),
     "{\"" PLACEHOLDER "\":\"" PLACEHOLDER "\"}",
     "\"{\\\"" PLACEHOLDER "\\\":\\\"" PLACEHOLDER "\\\"}\""};
 
 static bool is_placeholder(leat_bytes text)
 {
+    if (text.size < strlen(PLACEHOLDER)) {
+        return false;
+    }
     for (size_t i = 0; i < sizeof placeholders / sizeof *placeholders; i++) {
         if (text_is(text, placeholders[i])) {
             return true;
@@ -28,7 +39,32 @@ static bool is_placeholder(leat_bytes text)
     return false;
 }
 
-static void put_row(struct walk *walk, const leat_json_field *row, const leat_json_field *type)
+static leat_bytes written_from(const struct walk *walk, size_t start)
+{
+    return (leat_bytes){walk->out.data + start, walk->out.size - start};
+}
+
+/* Writes what the old row has for this column, and returns whether that can be a large value.
+   Without REPLICA IDENTITY FULL, the old row has null or an empty value outside the key. */
+static bool put_old_value(struct walk *walk, const leat_json_field *before,
+                          const leat_json_field *column)
+{
+    leat_json_field name;
+    leat_json_field value;
+    size_t start = walk->out.size;
+    for (size_t at = 0;
+         before->kind == LEAT_JSON_OBJECT && leat_json_next(before->text, &at, &name, &value);) {
+        if (leat_json_same(name.text, name.escaped, column->text, column->escaped)) {
+            json_compact(&walk->out, &value);
+            break;
+        }
+    }
+    leat_bytes old = written_from(walk, start);
+    return old.size > strlen("null") && !is_placeholder(old);
+}
+
+static void put_row(struct walk *walk, const leat_json_field *row, const leat_json_field *type,
+                    const leat_json_field *before, struct buffer *unchanged)
 {
     put_byte(walk, '{');
     size_t empty = walk->out.size;
@@ -45,28 +81,40 @@ static void put_row(struct walk *walk, const leat_json_field *row, const leat_js
         put_byte(walk, ':');
         size_t start = walk->out.size;
         json_compact(&walk->out, &value);
-        if (is_placeholder((leat_bytes){walk->out.data + start, walk->out.size - start})) {
+        if (!is_placeholder(written_from(walk, start))) {
+            continue;
+        }
+        walk->out.size = start;
+        if (!put_old_value(walk, before, &name)) {
             walk->out.size = member;
+            buffer_append(unchanged, unchanged->size == 0 ? "{" : ",", 1);
+            json_compact(unchanged, &name);
+            buffer_append(unchanged, ":true", strlen(":true"));
         }
     }
     put_byte(walk, '}');
+    if (unchanged->size > 0) {
+        buffer_append(unchanged, "}", 1);
+    }
 }
 
-bool debezium_unwrap(struct walk *walk, leat_bytes event, char *operation)
+/* The connector for MongoDB sends the document as JSON text in a string. */
+static bool open_document(struct walk *walk, leat_json_field *after)
 {
-    enum { OP, AFTER, TYPE, PAYLOAD, MEMBERS };
-    leat_json_field members[MEMBERS] = {{"op"}, {"after"}, {"@type"}, {"payload"}};
+    leat_bytes text;
     size_t at = 0;
-    const char *wrong = leat_json_scan(event, members, MEMBERS, &at);
-    if (wrong != NULL) {
-        return walk_fail(walk, "the change event is not JSON: %s at byte %zu", wrong, at);
-    }
-    const leat_json_field *op = &members[OP];
+    return parse_string(walk, after, &text) &&
+           ((leat_json_check(text, after, &at) == NULL && after->kind == LEAT_JSON_OBJECT) ||
+            walk_fail(walk, "\"after\" is a string, as for MongoDB, but it holds no JSON object"));
+}
+
+static bool read_operation(struct walk *walk, const leat_json_field *op, bool has_payload,
+                           char *operation)
+{
     if (op->kind != LEAT_JSON_STRING) {
         return walk_fail(walk, "the record has no \"op\", so it is no change event of Debezium%s",
-                         members[PAYLOAD].kind == LEAT_JSON_ABSENT
-                             ? ""
-                             : "; it has a \"payload\", which the type connect_json reads");
+                         has_payload ? "; it has a \"payload\", which the type connect_json reads"
+                                     : "");
     }
     if (json_is(op, "t")) {
         return walk_fail(walk, "the change event is a truncate, which no row can stand for");
@@ -75,13 +123,39 @@ bool debezium_unwrap(struct walk *walk, leat_bytes event, char *operation)
         return walk_expected(walk, "the \"op\" c, r, u or d", op);
     }
     *operation = *(const char *)op->text.data;
-    if (*operation == 'd') {
+    return true;
+}
+
+bool debezium_unwrap(struct walk *walk, leat_bytes event, struct change *change)
+{
+    enum { OP, BEFORE, AFTER, TYPE, PAYLOAD, MEMBERS };
+    leat_json_field members[MEMBERS] = {{"op"}, {"before"}, {"after"}, {"@type"}, {"payload"}};
+    size_t at = 0;
+    change->unchanged.size = change->before.size = 0;
+    const char *wrong = leat_json_scan(event, members, MEMBERS, &at);
+    if (wrong != NULL) {
+        return walk_fail(walk, "the change event is not JSON: %s at byte %zu", wrong, at);
+    }
+    if (!read_operation(walk, &members[OP], members[PAYLOAD].kind != LEAT_JSON_ABSENT,
+                        &change->operation)) {
+        return false;
+    }
+    if (change->keyless && members[BEFORE].kind == LEAT_JSON_OBJECT) {
+        json_compact(&change->before, &members[BEFORE]);
+    }
+    if (change->operation == 'd') {
         put_text(walk, "null");
         return true;
     }
-    if (members[AFTER].kind != LEAT_JSON_OBJECT) {
-        return walk_fail(walk, "the change event has no row in \"after\"");
+    if (members[AFTER].kind == LEAT_JSON_STRING && !open_document(walk, &members[AFTER])) {
+        return false;
     }
-    put_row(walk, &members[AFTER], &members[TYPE]);
+    if (members[AFTER].kind != LEAT_JSON_OBJECT) {
+        return walk_fail(walk, "the change event has no row in \"after\"%s",
+                         change->operation == 'u'
+                             ? "; for MongoDB, set capture.mode=change_streams_update_full"
+                             : "");
+    }
+    put_row(walk, &members[AFTER], &members[TYPE], &members[BEFORE], &change->unchanged);
     return true;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decodes the key and the value of a record: the frame, the format, and Debezium's envelope. */
+#include "base/log.h"
 #include "codec/codec.h"
 #include "record/utf8.h"
 
@@ -144,7 +145,7 @@ bool decode_part(struct codec *codec, const struct format *format, const struct 
         return true;
     }
     walk_begin(walk, data->size);
-    if (!debezium_unwrap(walk, *data, &codec->operation)) {
+    if (!debezium_unwrap(walk, *data, &codec->change)) {
         return false;
     }
     *data = keep_whole(codec, kept);
@@ -182,17 +183,32 @@ static enum status refuse(struct codec *codec, const struct format *format, bool
                      cause.text);
 }
 
+static void warn_of_keyless(struct codec *codec, const char *topic)
+{
+    char operation = codec->change.operation;
+    if (codec->warned_of_keyless || (operation != 'u' && operation != 'd')) {
+        return;
+    }
+    codec->warned_of_keyless = true;
+    log_warn("format",
+             "topic %s: an update or a delete has no key, so only the header leat.before can tell "
+             "which row it replaces; give the table a primary key, or set message.key.columns on "
+             "the connector",
+             topic == NULL ? "" : topic);
+}
+
 enum status codec_decode(struct codec *codec, struct formats formats, struct writer_schemas schemas,
                          leat_record *record, struct error *error)
 {
     leat_bytes key = record->key;
     leat_bytes value = record->value;
-    codec->operation = 0;
+    codec->change.operation = 0;
     if (formats.key != NULL && key.data != NULL &&
         !decode_part(codec, formats.key, schemas.key, find_id_header(record, true), &codec->key,
                      &key)) {
         return refuse(codec, formats.key, true, record, error);
     }
+    codec->change.keyless = key.size == 0;
     if (formats.value != NULL && value.data != NULL &&
         !decode_part(codec, formats.value, schemas.value, find_id_header(record, false),
                      &codec->value, &value)) {
@@ -200,6 +216,9 @@ enum status codec_decode(struct codec *codec, struct formats formats, struct wri
     }
     record->key = key;
     record->value = value;
+    if (codec->change.keyless) {
+        warn_of_keyless(codec, record->topic);
+    }
     codec_edit_headers(codec, formats, record);
     return STATUS_OK;
 }

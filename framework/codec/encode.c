@@ -134,7 +134,7 @@ enum status codec_encode(struct codec *codec, struct formats formats, const char
     }
     record->key = key;
     record->value = value;
-    codec->operation = 0;
+    codec->change.operation = 0;
     codec_edit_headers(codec, formats, record);
     return STATUS_OK;
 }

@@ -122,6 +122,8 @@ void codec_destroy(struct codec *codec)
     buffer_finish(&codec->value);
     buffer_finish(&codec->headers);
     buffer_finish(&codec->previous);
+    buffer_finish(&codec->change.unchanged);
+    buffer_finish(&codec->change.before);
     free(codec);
 }
 
@@ -143,25 +145,41 @@ leat_bytes codec_keep(struct codec *codec, struct buffer *kept)
     return result.size == 0 ? text_of("") : (leat_bytes){result.data, result.size};
 }
 
+static bool is_header_of_change(const char *name)
+{
+    return strcmp(name, "leat.op") == 0 || strcmp(name, "leat.unchanged") == 0 ||
+           strcmp(name, "leat.before") == 0;
+}
+
+/* Returns whether the header has a value. */
+static bool put_header(leat_header *header, const char *name, const struct buffer *value)
+{
+    *header = (leat_header){name, {value->data, value->size}};
+    return value->size > 0;
+}
+
 void codec_edit_headers(struct codec *codec, struct formats formats, leat_record *record)
 {
-    if (record->header_count == 0 && codec->operation == 0) {
+    const struct change *change = &codec->change;
+    if (record->header_count == 0 && change->operation == 0) {
         return;
     }
     codec->headers.size = 0;
     leat_header *headers =
-        (void *)extend(&codec->headers, (record->header_count + 1) * sizeof *headers);
+        (void *)extend(&codec->headers, (record->header_count + 3) * sizeof *headers);
     uint32_t count = 0;
     for (uint32_t i = 0; i < record->header_count; i++) {
         const char *name = record->headers[i].name;
         if (!(formats.key != NULL && strcmp(name, schema_id_header(true)) == 0) &&
             !(formats.value != NULL && strcmp(name, schema_id_header(false)) == 0) &&
-            !(codec->operation != 0 && strcmp(name, "leat.op") == 0)) {
+            !(change->operation != 0 && is_header_of_change(name))) {
             headers[count++] = record->headers[i];
         }
     }
-    if (codec->operation != 0) {
-        headers[count++] = (leat_header){"leat.op", {&codec->operation, 1}};
+    if (change->operation != 0) {
+        headers[count++] = (leat_header){"leat.op", {&change->operation, 1}};
+        count += put_header(&headers[count], "leat.unchanged", &change->unchanged);
+        count += put_header(&headers[count], "leat.before", &change->before);
     }
     record->headers = headers;
     record->header_count = count;

@@ -149,7 +149,8 @@ bool print_binary(struct walk *walk, const struct type *type, leat_bytes data)
         return print_decimal(walk, data, type->scale);
     }
     if (type->logical != LOGICAL_UUID) {
-        return print_base64(walk, data);
+        return type->logical == LOGICAL_BITS ? print_bits(walk, type, data)
+                                             : print_base64(walk, data);
     }
     const uint8_t *bytes = data.data;
     put_byte(walk, '"');
@@ -205,6 +206,7 @@ bool parse_binary(struct walk *walk, const struct type *type, const leat_json_fi
 {
     bool parsed = type->logical == LOGICAL_DECIMAL ? parse_unscaled(walk, type, value, data)
                   : type->logical == LOGICAL_UUID  ? parse_uuid(walk, value, data)
+                  : type->logical == LOGICAL_BITS  ? parse_bits(walk, type, value, data)
                                                    : parse_base64(walk, value, data);
     if (parsed && type->kind == TYPE_FIXED && data->size != type->size) {
         return walk_fail(walk, "expected %zu bytes, found %zu", type->size, data->size);

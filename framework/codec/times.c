@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Dates, times of day and timestamps as JSON, down to nanoseconds. See walk.h. */
+/* Dates, times of day, durations and timestamps as JSON, down to nanoseconds. See walk.h. */
 #include "codec/walk.h"
 
 #include "record/number.h"
 #include "record/time_calendar.h"
 #include "record/time_text.h"
+
+#include <inttypes.h>
 
 enum { FIRST_DAY = -719162, END_DAY = 2932897 }; /* 0001-01-01 and 10000-01-01 */
 
@@ -13,17 +15,75 @@ static int64_t units_per_second(const struct type *type)
     return type->scale == 3 ? 1000 : type->scale == 6 ? 1000000 : 1000000000;
 }
 
+static bool is_clock(const struct type *type)
+{
+    return type->logical == LOGICAL_TIME || type->logical == LOGICAL_DURATION;
+}
+
 static bool has_text(const struct type *type, __int128 stored)
 {
     if (type->logical == LOGICAL_DATE) {
         return stored >= FIRST_DAY && stored < END_DAY;
     }
     __int128 day = CALENDAR_DAY_S * units_per_second(type);
-    if (type->logical == LOGICAL_TIME) {
+    if (is_clock(type)) {
         return stored >= 0 && stored < day;
     }
     return stored >= FIRST_DAY * day && stored < END_DAY * day;
 }
+
+/* ---- Infinity ---- */
+
+/* The numbers by which versions of Debezium send infinity. Of each sign the first is written. */
+static const struct {
+    enum type_logical logical;
+    int scale; /* 0 is any. */
+    int64_t stored;
+    bool negative;
+} infinities[] = {{LOGICAL_DATE, 0, 2146033979},
+                  {LOGICAL_DATE, 0, -2147472692},
+                  {LOGICAL_DATE, 0, -2147472691, true},
+                  {LOGICAL_TIMESTAMP, 0, 9223372036825200000},
+                  {LOGICAL_TIMESTAMP, 0, -9223372036832400000, true},
+                  {LOGICAL_TIMESTAMP, 0, INT64_MAX},
+                  {LOGICAL_TIMESTAMP, 0, INT64_MIN, true},
+                  {LOGICAL_TIMESTAMP, 3, 9223372036825200},
+                  {LOGICAL_TIMESTAMP, 3, -9223372036832400, true},
+                  {LOGICAL_DURATION, 0, INT64_MAX},
+                  {LOGICAL_DURATION, 0, INT64_MIN, true}};
+
+enum { INFINITY_COUNT = sizeof infinities / sizeof *infinities };
+
+static const char *infinity_text(const struct type *type, size_t index)
+{
+    bool fits = type->of_database && type->logical == infinities[index].logical &&
+                (infinities[index].scale == 0 || infinities[index].scale == type->scale);
+    return !fits ? NULL : infinities[index].negative ? "-infinity" : "infinity";
+}
+
+static bool print_infinity(struct walk *walk, const struct type *type, __int128 stored)
+{
+    for (size_t i = 0; i < INFINITY_COUNT; i++) {
+        if (stored == infinities[i].stored && infinity_text(type, i) != NULL) {
+            buffer_format(&walk->out, "\"%s\"", infinity_text(type, i));
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool parse_infinity(leat_bytes text, const struct type *type, __int128 *stored)
+{
+    for (size_t i = 0; i < INFINITY_COUNT; i++) {
+        if (infinity_text(type, i) != NULL && text_is(text, infinity_text(type, i))) {
+            *stored = infinities[i].stored;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- Printing ---- */
 
 static inline char *write_pair(char *at, uint32_t number, char behind)
 {
@@ -57,7 +117,7 @@ static void print_seconds(struct walk *walk, const struct type *type, int64_t se
     *at++ = '"';
     int64_t day = calendar_divide(seconds, CALENDAR_DAY_S);
     uint32_t of_day = (uint32_t)(seconds - day * CALENDAR_DAY_S);
-    at = type->logical == LOGICAL_TIME ? at : write_date(at, day);
+    at = is_clock(type) ? at : write_date(at, day);
     if (type->logical != LOGICAL_DATE) {
         at = write_pair(at, of_day / CALENDAR_HOUR_S, ':');
         at = write_pair(at, of_day / 60 % 60, ':');
@@ -73,9 +133,27 @@ static void print_seconds(struct walk *walk, const struct type *type, int64_t se
     walk->out.size -= (size_t)(start + ROOM - at);
 }
 
+/* PostgreSQL's interval and MySQL's TIME both read a sign and any number of hours. */
+static void print_hours(struct walk *walk, const struct type *type, int64_t stored)
+{
+    uint64_t units = stored < 0 ? -(uint64_t)stored : (uint64_t)stored;
+    uint64_t unit = (uint64_t)units_per_second(type);
+    uint64_t seconds = units / unit;
+    buffer_format(&walk->out, "\"%s%02" PRIu64 ":%02d:%02d.%0*" PRIu64 "\"", stored < 0 ? "-" : "",
+                  seconds / CALENDAR_HOUR_S, (int)(seconds / 60 % 60), (int)(seconds % 60),
+                  type->scale, units % unit);
+}
+
 void print_time(struct walk *walk, const struct type *type, __int128 stored)
 {
-    if (!has_text(type, stored)) {
+    bool usual = has_text(type, stored);
+    /* In nanoseconds, the numbers for infinity lie within the years that have a text. */
+    if ((!usual || type->scale == 9) && print_infinity(walk, type, stored)) {
+        return;
+    }
+    if (!usual && type->of_database && is_clock(type)) {
+        print_hours(walk, type, (int64_t)stored);
+    } else if (!usual) {
         put_byte(walk, '"');
         print_whole(walk, stored);
         put_byte(walk, '"');
@@ -89,6 +167,8 @@ void print_time(struct walk *walk, const struct type *type, __int128 stored)
         print_seconds(walk, type, seconds - (rest < 0), (uint32_t)(rest < 0 ? rest + unit : rest));
     }
 }
+
+/* ---- Parsing ---- */
 
 static bool take_date(struct time_text *text, int64_t *days)
 {
@@ -104,19 +184,18 @@ static bool take_date(struct time_text *text, int64_t *days)
     return *days < calendar_day(year, month + 1, 1);
 }
 
-/* Takes a time of day in the type's units. Finer parts are cut off. */
-static bool take_clock(struct time_text *text, const struct type *type, bool strict, int64_t *units)
+/* Takes what follows the hours, in the type's units. Finer parts are cut off. */
+static bool take_minutes(struct time_text *text, const struct type *type, bool strict,
+                         int64_t *units)
 {
-    int hour = 0;
     int minute = 0;
     int second = 0;
-    if (!text_take_digits(text, 2, 2, &hour) || !text_take(text, ':') ||
-        !text_take_digits(text, 2, 2, &minute) || !text_take(text, ':') ||
-        !text_take_digits(text, 2, 2, &second) || hour > 23 || minute > 59 || second > 60) {
+    if (!text_take(text, ':') || !text_take_digits(text, 2, 2, &minute) || !text_take(text, ':') ||
+        !text_take_digits(text, 2, 2, &second) || minute > 59 || second > 60) {
         return false;
     }
     /* A leap second counts as the second before it, as in Java. */
-    *units = hour * CALENDAR_HOUR_S + minute * 60 + (second == 60 ? 59 : second);
+    *units = minute * 60 + (second == 60 ? 59 : second);
     bool point = text_take(text, '.');
     int places = 0;
     for (; point && text_is_digit(text_peek(text, 0)); text->at++) {
@@ -126,6 +205,36 @@ static bool take_clock(struct time_text *text, const struct type *type, bool str
         *units *= 10;
     }
     return strict ? places == type->scale : point == (places > 0);
+}
+
+static bool take_clock(struct time_text *text, const struct type *type, bool strict, int64_t *units)
+{
+    int hour = 0;
+    if (!text_take_digits(text, 2, 2, &hour) || hour > 23 ||
+        !take_minutes(text, type, strict, units)) {
+        return false;
+    }
+    *units += (int64_t)hour * CALENDAR_HOUR_S * units_per_second(type);
+    return true;
+}
+
+/* Takes what print_hours writes. */
+static bool take_hours(struct time_text *text, const struct type *type, bool strict,
+                       __int128 *stored)
+{
+    bool negative = text_take(text, '-');
+    int64_t hours = 0;
+    int count = 0;
+    for (; count < 12 && text_is_digit(text_peek(text, 0)); count++) {
+        hours = hours * 10 + (*text->at++ - '0');
+    }
+    int64_t units = 0;
+    if (count < 2 || !take_minutes(text, type, strict, &units)) {
+        return false;
+    }
+    *stored = (__int128)hours * CALENDAR_HOUR_S * units_per_second(type) + units;
+    *stored = negative ? -*stored : *stored;
+    return true;
 }
 
 static bool take_timestamp(struct time_text *text, const struct type *type, bool strict,
@@ -148,8 +257,11 @@ static bool take_timestamp(struct time_text *text, const struct type *type, bool
 static bool take_time(struct time_text *text, const struct type *type, bool strict,
                       __int128 *stored)
 {
-    if (type->logical != LOGICAL_DATE && type->logical != LOGICAL_TIME) {
+    if (type->logical != LOGICAL_DATE && !is_clock(type)) {
         return take_timestamp(text, type, strict, stored);
+    }
+    if (type->of_database && is_clock(type)) {
+        return take_hours(text, type, strict, stored);
     }
     int64_t number = 0;
     bool taken = type->logical == LOGICAL_DATE ? take_date(text, &number)
@@ -195,11 +307,20 @@ bool parse_time(struct walk *walk, const struct type *type, const leat_json_fiel
             !has_text(type, *stored)) {
             return true;
         }
+        if (parse_infinity(text, type, stored)) {
+            return true;
+        }
+    }
+    /* Release 0.2.0 showed these types as numbers of their own unit, so jobs give them so. */
+    bool counted = type->logical == LOGICAL_DURATION || (is_clock(type) && type->scale == 9);
+    if (counted && !walk->strict && leat_json_is_number(text) &&
+        leat_number_round(text, 0, stored) == LEAT_NUMBER_EXACT) {
+        return true;
     }
     if (type->logical == LOGICAL_DATE) {
         return walk_expected(walk, "a date such as \"2024-05-01\"", value);
     }
-    if (type->logical == LOGICAL_TIME) {
+    if (is_clock(type)) {
         return walk_expected(walk, "a time of day such as \"12:00:00.250\"", value);
     }
     if (!walk->strict && leat_json_is_number(text) && from_milliseconds(text, type, stored)) {

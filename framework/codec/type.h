@@ -38,6 +38,8 @@ enum type_logical {
     LOGICAL_TIMESTAMP, /* an integer, or Protobuf's message */
     LOGICAL_LOCAL_TIMESTAMP,
     LOGICAL_DECIMAL, /* bytes, fixed, or a record that carries its own scale */
+    LOGICAL_DURATION,
+    LOGICAL_BITS, /* bytes; `precision` is their count of bits, or 0 */
     LOGICAL_UUID,
     LOGICAL_WRAPPER, /* a message that stands for its only field */
     LOGICAL_VALUE    /* google.protobuf.Value */
@@ -74,6 +76,7 @@ struct type {
     int precision;           /* of a decimal; 0 is any */
     size_t size;             /* of a fixed */
     bool optional;           /* Connect allows null. */
+    bool of_database;        /* A time may be infinite, or lie outside the day. */
     const struct type *key;  /* of a Connect map */
     const struct type *item; /* In a Protobuf map, this is the message of one pair. */
     struct type_field *fields;
@@ -149,8 +152,9 @@ enum status avro_compile(struct schema *schema, const struct schema_source *sour
 enum status protobuf_compile(struct schema *schema, const struct schema_source *source,
                              struct error *error);
 enum status connect_compile(struct schema *schema, leat_bytes text, struct error *error);
-/** Gives the type the meaning of a logical name of Connect or Debezium, if the name fits it. */
-void connect_apply_name(struct type *type, const leat_json_field *name,
-                        const leat_json_field *parameters);
+/** Gives the type the meaning of a logical name of Connect or Debezium, if the name fits it and
+ *  it has none yet. Refuses a time whose unit is not known. */
+enum status connect_apply_name(struct type *type, const leat_json_field *name,
+                               const leat_json_field *parameters, struct error *error);
 
 #endif

@@ -199,6 +199,13 @@ void print_time(struct walk *walk, const struct type *type, __int128 stored);
 bool parse_time(struct walk *walk, const struct type *type, const leat_json_field *value,
                 __int128 *stored);
 
+/* connect_types.c */
+
+/** A string of the digits 0 and 1. Parsing also takes base64. */
+bool print_bits(struct walk *walk, const struct type *type, leat_bytes data);
+bool parse_bits(struct walk *walk, const struct type *type, const leat_json_field *value,
+                leat_bytes *data);
+
 /* strings.c */
 
 bool print_string(struct walk *walk, leat_bytes text);
@@ -221,7 +228,18 @@ bool protobuf_encode(struct walk *walk, const struct type *type, const leat_json
 bool connect_decode(struct walk *walk, const struct type *type, const leat_json_field *payload,
                     bool named);
 bool connect_encode(struct walk *walk, const struct type *type, const leat_json_field *value);
+
+#define DEBEZIUM_PLACEHOLDER "__debezium_unavailable_value"
+
+/** What a change event says beside its row. Each part becomes a header, unless it is empty. */
+struct change {
+    bool keyless; /* The caller sets this. */
+    char operation;
+    struct buffer unchanged; /* An object with true for each column that the row lacks. */
+    struct buffer before;    /* The old row of an event without a key. */
+};
+
 /** Writes the row of a change event, or null for a delete. */
-bool debezium_unwrap(struct walk *walk, leat_bytes event, char *operation);
+bool debezium_unwrap(struct walk *walk, leat_bytes event, struct change *change);
 
 #endif

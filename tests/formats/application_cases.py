@@ -236,7 +236,7 @@ class Lines(Case):
         self.drain()
         self.assertEqual(
             [(each["value"], [header["value"] for header in each["headers"]]) for each in self.read()],
-            [('{"id":1}', ["u"]), (None, ["d"]), (None, [])],
+            [('{"id":1}', ["u", '{"big":true,"tags":true}']), (None, ["d"]), (None, [])],
         )
         self.assertEqual(["truncate" in letter["leat.error.text"] for letter in self.errors()], [True, False])
 
