@@ -288,6 +288,9 @@ static leat_status write_row(struct records *records, struct session *session, l
         mysql_stmt_affected_rows(session->statements[SESSION_UPSERT + UPSERT_UPDATE]) > 0) {
         return status;
     }
+    if (records->rows[index].lacking != NULL) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "%s", records->rows[index].lacking);
+    }
     /* With a statement of the user's this error meets every record; here only those without the
        field. */
     status = run_form(records, session, ctx, index, UPSERT_INSERT);

@@ -3,6 +3,7 @@
  * cast. */
 #include "values.h"
 
+#include "record/base64.h"
 #include "record/utf8.h"
 
 #include <stdio.h>
@@ -35,9 +36,15 @@ static enum column_kind kind_of(const MYSQL_FIELD *column)
     case MYSQL_TYPE_FLOAT:
     case MYSQL_TYPE_DOUBLE:
         return COLUMN_FRACTIONAL;
+    case MYSQL_TYPE_DATE:
+    case MYSQL_TYPE_TIME:
     case MYSQL_TYPE_DATETIME:
     case MYSQL_TYPE_TIMESTAMP:
         return COLUMN_DATETIME;
+    case MYSQL_TYPE_BIT:
+        return COLUMN_BITS;
+    case MYSQL_TYPE_GEOMETRY:
+        return COLUMN_GEOMETRY;
     case MYSQL_TYPE_STRING: /* also ENUM and SET */
     case MYSQL_TYPE_VAR_STRING:
     case MYSQL_TYPE_BLOB:
@@ -221,6 +228,43 @@ static leat_status check_fraction(leat_context *ctx, struct place place, const c
     return LEAT_OK;
 }
 
+/* The server would store the characters of "0101" as its bytes. */
+static bool pack_bits(leat_context *ctx, leat_bytes digits, struct cell *cell)
+{
+    if (digits.size == 0 || skip_among(digits, 0, "01", SIZE_MAX) < digits.size) {
+        return false;
+    }
+    size_t size = (digits.size + 7) / 8;
+    unsigned char *bytes = memset(leat_scratch(ctx, size), 0, size);
+    for (size_t i = 0; i < digits.size; i++) {
+        bytes[size - 1 - i / 8] |=
+            (unsigned char)((((const char *)digits.data)[digits.size - 1 - i] - '0') << i % 8);
+    }
+    *cell = (struct cell){MYSQL_TYPE_BLOB, {bytes, size}};
+    return true;
+}
+
+/* Debezium sends "srid" and "wkb". The server takes the first in four bytes, and then the second. */
+static bool pack_geometry(leat_context *ctx, leat_bytes object, struct cell *cell)
+{
+    leat_json_field fields[] = {{.name = "srid"}, {.name = "wkb"}};
+    size_t at = 0;
+    int64_t srid = 0;
+    if (leat_json_scan(object, fields, 2, &at) != NULL || fields[1].kind != LEAT_JSON_STRING ||
+        (fields[0].kind == LEAT_JSON_NUMBER &&
+         !leat_json_integer(fields[0].text, 0, &srid, NULL))) {
+        return false;
+    }
+    leat_bytes text = leat_json_bytes(ctx, &fields[1]);
+    unsigned char *bytes = leat_scratch(ctx, text.size + 5);
+    for (int i = 0; i < 4; i++) {
+        bytes[i] = (unsigned char)((uint64_t)srid >> 8 * i);
+    }
+    leat_bytes shape = leat_base64_decode(text, LEAT_BASE64_PADDED, bytes + 4);
+    *cell = (struct cell){MYSQL_TYPE_BLOB, {bytes, shape.size + 4}};
+    return shape.data != NULL;
+}
+
 leat_status values_convert(leat_context *ctx, struct place place, const char *name,
                            const struct query_value *value, struct cell *cell)
 {
@@ -231,6 +275,11 @@ leat_status values_convert(leat_context *ctx, struct place place, const char *na
     }
     if (place.role == USAGE_COMPARED && values_check_compared(ctx, place, name, value) != LEAT_OK) {
         return LEAT_ERR_RECORD;
+    }
+    if (value->kind == QUERY_TEXT && stored &&
+        ((place.column == COLUMN_BITS && pack_bits(ctx, bytes, cell)) ||
+         (place.column == COLUMN_GEOMETRY && pack_geometry(ctx, bytes, cell)))) {
+        return LEAT_OK;
     }
     if (value->kind == QUERY_NULL) {
         *cell = (struct cell){.type = MYSQL_TYPE_NULL};

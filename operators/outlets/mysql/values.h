@@ -19,6 +19,8 @@ enum column_kind {
     COLUMN_INTEGER,
     COLUMN_FRACTIONAL,
     COLUMN_DATETIME,
+    COLUMN_BITS,
+    COLUMN_GEOMETRY,
     COLUMN_OTHER
 };
 

@@ -139,6 +139,7 @@ static leat_status make_upsert(struct commands *commands, leat_context *ctx,
     }
     command->text = commands->last_text;
     command->columns = row.columns;
+    command->lacking = row.lacking;
     struct arrays arrays = make_arrays(ctx, row.count, &command->values);
     for (size_t i = 0; i < row.count && status == LEAT_OK; i++) {
         struct encoded encoded;
@@ -191,6 +192,10 @@ void commands_observe(struct commands *commands, leat_context *ctx, const leat_b
 leat_status commands_blame(const struct commands *commands, const struct session *session,
                            leat_context *ctx, const struct command *command, leat_status answer)
 {
+    if (command->lacking != NULL && session_failed_with(session, "22P02") &&
+        strstr(PQresultErrorMessage(session->failure), UPSERT_NO_ROW) != NULL) {
+        return leat_fail(ctx, answer, "%s", command->lacking);
+    }
     /* The server says which parameter it could not read. */
     const char *context = PQresultErrorField(session->failure, PG_DIAG_CONTEXT);
     const char *found = context == NULL ? NULL : strstr(context, "portal parameter $");

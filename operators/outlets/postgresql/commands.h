@@ -11,6 +11,7 @@ struct command {
     struct session_values values;
     const struct query *query; /* NULL for a statement that the sink has made */
     const size_t *columns;     /* of the parameters of such a statement */
+    const char *lacking;       /* as in upsert_row */
     size_t record;             /* its index in the batch */
 };
 

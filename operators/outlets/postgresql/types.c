@@ -20,7 +20,8 @@ leat_status types_resolve(struct session *session, leat_context *ctx, struct typ
         "SELECT *, false FROM unnest($1::oid[]) WITH ORDINALITY UNION ALL "
         "SELECT CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, n, item OR typtype <> 'd' "
         "FROM step JOIN pg_catalog.pg_type t ON t.oid = type WHERE typtype = 'd' OR typcategory = "
-        "'A') SELECT n, type, item, typdelim FROM step JOIN pg_catalog.pg_type t ON t.oid = type "
+        "'A') SELECT n, type, item, typdelim, typname = 'hstore' FROM step JOIN pg_catalog.pg_type "
+        "t ON t.oid = type "
         "WHERE typtype <> 'd' AND typcategory <> 'A'";
     if (count == 0) {
         return LEAT_OK;
@@ -39,6 +40,7 @@ leat_status types_resolve(struct session *session, leat_context *ctx, struct typ
         type->base = (Oid)strtoul(PQgetvalue(session->last, row, 1), NULL, 10);
         type->array = *PQgetvalue(session->last, row, 2) == 't';
         type->delimiter = *PQgetvalue(session->last, row, 3);
+        type->hstore = *PQgetvalue(session->last, row, 4) == 't';
     }
     return status;
 }
@@ -101,6 +103,7 @@ leat_status types_read_table(struct session *session, leat_context *ctx, struct 
         const struct type *type = &(*types)[i];
         table->columns[i].binary = !type->array && type->base == TYPE_BYTEA;
         table->columns[i].json = !type->array && is_json(type->base);
+        table->columns[i].varbit = !type->array && type->base == TYPE_VARBIT;
     }
     return upsert_check(table, ctx);
 }
@@ -126,9 +129,10 @@ static leat_bytes without_nul_escapes(leat_context *ctx, leat_bytes json)
 }
 
 /* The text of a value that is not null, for a type that is no array. */
-static leat_bytes scalar(Oid base, struct encoding encoding, leat_context *ctx,
+static leat_bytes scalar(const struct type *type, struct encoding encoding, leat_context *ctx,
                          const struct query_value *value)
 {
+    Oid base = type->base;
     int64_t whole = 0;
     bool exact = false;
     if (is_json(base)) {
@@ -140,7 +144,10 @@ static leat_bytes scalar(Oid base, struct encoding encoding, leat_context *ctx,
         char *text = leat_scratch(ctx, NUMBER_SIZE);
         return (leat_bytes){text, (size_t)snprintf(text, NUMBER_SIZE, "%" PRId64, whole)};
     }
-    return value->bytes;
+    if (value->kind == QUERY_BOOLEAN && (base == TYPE_BIT || base == TYPE_VARBIT)) {
+        return (leat_bytes){query_is_json(value, 't') ? "1" : "0", 1};
+    }
+    return objects_encode(type, ctx, value->bytes);
 }
 
 /* The literal of an array while it is written. */
@@ -163,7 +170,7 @@ static bool put_item(struct literal *literal, const leat_json_field *item)
     if (binary && !upsert_decode(literal->ctx, &value)) {
         return false;
     }
-    leat_bytes text = scalar(literal->type->base, literal->encoding, literal->ctx, &value);
+    leat_bytes text = scalar(literal->type, literal->encoding, literal->ctx, &value);
     char *end = stpcpy(literal->end, binary ? "\"\\\\x" : "\"");
     for (size_t i = 0; i < text.size; i++) {
         unsigned char c = ((const unsigned char *)text.data)[i];
@@ -234,8 +241,16 @@ leat_status type_encode(const struct type *type, struct encoding encoding, leat_
         encoded->format = 1;
         return LEAT_OK;
     }
+    /* The server skips the punctuation, and would take {"hours":5} for five seconds. */
+    if (type->base == TYPE_INTERVAL && query_is_json(value, '{')) {
+        return leat_fail(
+            ctx, LEAT_ERR_RECORD,
+            "%s: an object is no interval; if it is Debezium's StructuredDuration, set "
+            "another time.precision.mode on the connector",
+            name);
+    }
     if (!type->array) {
-        text = scalar(type->base, encoding, ctx, value);
+        text = scalar(type, encoding, ctx, value);
     } else if (is_list(text)) {
         /* The item that grows most is 1e18, whose digits are written out. */
         char *begin = leat_scratch(ctx, 8 * text.size);

@@ -14,6 +14,12 @@ enum {
     TYPE_INTEGER = 23,
     TYPE_TEXT = 25,
     TYPE_JSON = 114,
+    TYPE_POINT = 600,
+    TYPE_LINE = 628,
+    TYPE_CIRCLE = 718,
+    TYPE_INTERVAL = 1186,
+    TYPE_BIT = 1560,
+    TYPE_VARBIT = 1562,
     TYPE_NUMERIC = 1700,
     TYPE_JSONB = 3802
 };
@@ -22,6 +28,7 @@ struct type {
     Oid oid;
     Oid base; /* behind all domains; of an array, that of its items */
     bool array;
+    bool hstore;    /* An extension's type has no fixed number. */
     char delimiter; /* between the items of an array */
 };
 
@@ -48,5 +55,7 @@ bool type_is_digits(leat_bytes number);
 /** The value for a place of this type, in scratch memory. LEAT_ERR_RECORD begins with `name`. */
 leat_status type_encode(const struct type *type, struct encoding encoding, leat_context *ctx,
                         const char *name, const struct query_value *value, struct encoded *encoded);
+/** The text of a JSON object for this type, in scratch memory, or `text` if it has none. */
+leat_bytes objects_encode(const struct type *type, leat_context *ctx, leat_bytes text);
 
 #endif

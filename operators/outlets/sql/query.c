@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/query.h"
 
+#include "base/unchanged.h"
 #include "record/json.h"
 #include "record/similar.h"
 
@@ -364,6 +365,27 @@ static struct query_value header_value(const leat_record *record, const char *na
     return (struct query_value){0};
 }
 
+static leat_status check_unchanged(const struct query *query, leat_context *ctx,
+                                   const leat_record *record, leat_bytes note)
+{
+    for (size_t i = 0; i < query->count; i++) {
+        const struct query_parameter *parameter = &query->parameters[i];
+        if (parameter->part != QUERY_VALUE || parameter->keeps_stored) {
+            continue;
+        }
+        if (parameter->path == NULL ||
+            unchanged_find(record, parameter->path).kind == LEAT_JSON_OBJECT) {
+            leat_warn_once(ctx, "unchanged",
+                           "%s lacks the unchanged large values (TOAST) %.*s, which Debezium left "
+                           "out; for whole rows, set REPLICA IDENTITY FULL on the source table",
+                           parameter->name, (int)note.size, (const char *)note.data);
+        } else if (unchanged_check(ctx, record, parameter->path) != LEAT_OK) {
+            return LEAT_ERR_RECORD;
+        }
+    }
+    return LEAT_OK;
+}
+
 leat_status query_bind(const struct query *query, leat_context *ctx, const leat_record *record,
                        struct query_value *values)
 {
@@ -383,6 +405,10 @@ leat_status query_bind(const struct query *query, leat_context *ctx, const leat_
         } else if (parameter->path == NULL) {
             values[i] = whole(parameter->part == QUERY_KEY ? record->key : record->value);
         }
+    }
+    leat_bytes note = unchanged_note(record);
+    if (note.data != NULL && check_unchanged(query, ctx, record, note) != LEAT_OK) {
+        return LEAT_ERR_RECORD;
     }
     leat_status status = bind_fields(query, ctx, QUERY_KEY, record->key, values);
     return status == LEAT_OK ? bind_fields(query, ctx, QUERY_VALUE, record->value, values) : status;

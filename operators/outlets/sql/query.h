@@ -34,6 +34,7 @@ struct query_parameter {
     const char *path; /* of a field "a.b", or the name of a header; NULL: the whole */
     size_t offset;    /* of its mark in the query's text */
     struct field_watch watch;
+    bool keeps_stored; /* The statement takes the stored column where this is NULL. */
 };
 
 struct query {
@@ -73,8 +74,8 @@ struct query_value {
     leat_bytes json;  /* A field as the record spells it, with the quotes of a string; else null. */
 };
 
-/** Fills query->count values. LEAT_ERR_RECORD: a field is asked of what is no JSON object. Valid
- * until the callback of the outlet returns. */
+/** Fills query->count values. LEAT_ERR_RECORD: a field is asked of what is no JSON object, or it is
+ * unavailable (base/unchanged.h). Valid until the callback of the outlet returns. */
 leat_status query_bind(const struct query *query, leat_context *ctx, const leat_record *record,
                        struct query_value *values);
 /** The value of a scanned field. */

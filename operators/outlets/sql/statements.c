@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/statements.h"
 
+#include "outlets/sql/changes.h"
 #include "record/utf8.h"
 
 #include <stdio.h>
@@ -65,6 +66,9 @@ leat_status statements_read(struct statements *statements, enum sql_dialect dial
         }
         if (query->text != NULL && !usage_read(&statement->usage, query, dialect)) {
             return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+        }
+        if (query->text != NULL) {
+            changes_read_query(&statement->query, dialect);
         }
         statements->most = query->count > statements->most ? query->count : statements->most;
     }
@@ -180,10 +184,29 @@ static leat_status align_kinds(const struct statement *statement, leat_context *
     return status;
 }
 
+/* Without a key, the fields of the deleted row are all that can find it. */
+static leat_status bind_deleted_row(const struct query *query, leat_context *ctx, leat_bytes row,
+                                    struct query_value *values)
+{
+    leat_status status = LEAT_OK;
+    for (size_t i = 0; i < query->count && status == LEAT_OK; i++) {
+        leat_json_field field = {.name = query->parameters[i].path, .path = true};
+        if (query_is_field(&query->parameters[i])) {
+            status = leat_json_read(ctx, row, &field, 1);
+            values[i] = query_field_value(ctx, &field);
+        }
+    }
+    return status;
+}
+
 leat_status statement_bind(const struct statement *statement, leat_context *ctx,
                            const leat_record *record, struct query_value *values)
 {
     leat_status status = query_bind(&statement->query, ctx, record, values);
+    leat_bytes row = changes_deleted_row(record);
+    if (status == LEAT_OK && row.data != NULL && strcmp(statement->name, "delete") == 0) {
+        status = bind_deleted_row(&statement->query, ctx, row, values);
+    }
     for (size_t i = 0; i < statement->query.count && status == LEAT_OK; i++) {
         if (statement->usage.parameters[i].subject) {
             status = align_kinds(statement, ctx, i, values);

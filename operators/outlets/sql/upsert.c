@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/upsert.h"
 
+#include "base/unchanged.h"
+#include "outlets/sql/changes.h"
 #include "record/base64.h"
 #include "record/json.h"
 #include "record/utf8.h"
@@ -38,15 +40,19 @@ bool upsert_decode(leat_context *ctx, struct query_value *value)
     return bytes.data != NULL;
 }
 
-/* Debezium sends each value of a JSON column as a string, also a number or a quoted text. */
-static bool is_change_event(const leat_record *record)
+/* Debezium sends bits as a number, and the codec pads them to the longest value of their column. */
+static void trim_bits(leat_context *ctx, const char *column, leat_bytes *bits)
 {
-    for (uint32_t i = 0; i < record->header_count; i++) {
-        if (strcmp(record->headers[i].name, "leat.op") == 0) {
-            return true;
-        }
+    char id[96];
+    (void)snprintf(id, sizeof id, "varbit:%s", column);
+    leat_warn_once(
+        ctx, id,
+        "column %s: Debezium does not send the length of a varbit, so zeros at its start "
+        "are lost; give the source's column the type bit(n) if they count",
+        column);
+    while (bits->size > 1 && *(const char *)bits->data == '0') {
+        *bits = (leat_bytes){(const char *)bits->data + 1, bits->size - 1};
     }
-    return false;
 }
 
 static leat_status convert(const struct upsert_column *column, leat_context *ctx,
@@ -60,8 +66,12 @@ static leat_status convert(const struct upsert_column *column, leat_context *ctx
                          column->name,
                          leat_utf8_excerpt(value->bytes.data, value->bytes.size).text);
     }
+    if (column->varbit && value->kind == QUERY_TEXT && changes_is_event(record)) {
+        trim_bits(ctx, column->name, &value->bytes);
+    }
     if (column->json) {
-        leat_bytes json = is_change_event(record) ? value->bytes : query_as_json(value);
+        /* Debezium sends each value of a JSON column as a string, also a number or a text. */
+        leat_bytes json = changes_is_event(record) ? value->bytes : query_as_json(value);
         *value = (struct query_value){.kind = QUERY_BYTES, .bytes = json};
     }
     return LEAT_OK;
@@ -187,13 +197,15 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
                              const leat_record *record, const leat_json_field *fields,
                              struct upsert_row *row)
 {
+    leat_bytes deleted = changes_deleted_row(record);
+    leat_bytes key = deleted.data != NULL ? deleted : record->key;
     for (size_t i = 0; i < table->count; i++) {
         if (!table->columns[i].key) {
             continue;
         }
         struct query_value value = fields[i].kind != LEAT_JSON_ABSENT
                                        ? query_field_value(ctx, &fields[i])
-                                       : from_key(table, ctx, record->key, i, row->keys == 1);
+                                       : from_key(table, ctx, key, i, row->keys == 1);
         if (value.kind == QUERY_NULL) {
             return leat_fail(ctx, LEAT_ERR_RECORD,
                              "the primary key of %s needs the field \"%s\" in the %s, and not null",
@@ -205,6 +217,37 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
         }
         row->columns[row->count] = i;
         row->values[row->count++] = value;
+    }
+    return LEAT_OK;
+}
+
+/* Sets `lacking` if the value leaves out a column of the table that only the stored row has. */
+static leat_status find_lacking(const struct upsert_table *table, leat_context *ctx,
+                                const leat_record *record, const leat_json_field *fields,
+                                struct upsert_row *row)
+{
+    leat_bytes note = unchanged_note(record);
+    leat_json_field name;
+    leat_json_field entry;
+    size_t at = 0;
+    if (note.data == NULL || row->deleted || leat_json_scan(note, NULL, 0, &at) != NULL ||
+        leat_json_root(note).kind != LEAT_JSON_OBJECT) {
+        return LEAT_OK;
+    }
+    for (at = 0; leat_json_next(note, &at, &name, &entry);) {
+        bool exact = false;
+        leat_bytes text = leat_json_bytes(ctx, &name);
+        size_t i = find_column(table, text, 0, &exact);
+        if (i == table->count || table->columns[i].generated ||
+            fields[i].kind != LEAT_JSON_ABSENT) {
+            continue;
+        }
+        const char *why =
+            unchanged_explain(ctx, record, scratch_copy(ctx, text.data, text.size).data);
+        if (why != NULL && entry.kind != LEAT_JSON_TRUE) {
+            return leat_fail(ctx, LEAT_ERR_RECORD, "%s", why);
+        }
+        row->lacking = row->lacking != NULL || table->columns[i].key ? row->lacking : why;
     }
     return LEAT_OK;
 }
@@ -221,6 +264,9 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
         return status;
     }
     match_fields(table, ctx, row->deleted ? (leat_bytes){"{}", 2} : record->value, true, fields);
+    if (find_lacking(table, ctx, record, fields, row) != LEAT_OK) {
+        return LEAT_ERR_RECORD;
+    }
     for (size_t i = 0; i < table->count; i++) {
         const struct upsert_column *column = &table->columns[i];
         row->keys += column->key;
@@ -239,6 +285,7 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
 bool upsert_is_alike(const struct upsert_row *row, const struct upsert_row *other)
 {
     return row->deleted == other->deleted && row->count == other->count &&
+           (row->lacking == NULL) == (other->lacking == NULL) &&
            memcmp(row->columns, other->columns, row->count * sizeof *row->columns) == 0;
 }
 
@@ -325,6 +372,11 @@ static void put_merge(struct writing *w)
             put_where(w);
         }
         put(w, others > 0 ? " RETURNING 1) " : ") ");
+        if (w->row->lacking != NULL) { /* Plain SQL can raise an error only by a bad cast. */
+            put(w, "SELECT ('" UPSERT_NO_ROW
+                   " ' || count(*))::integer FROM leat_found HAVING count(*) = 0");
+            return;
+        }
         put_insert(w, ") OVERRIDING SYSTEM VALUE SELECT ",
                    " WHERE NOT EXISTS (SELECT FROM leat_found)");
     }

@@ -15,9 +15,13 @@ struct upsert_column {
     bool generated; /* The database computes it, so its field is ignored. */
     bool binary;    /* Its field is base64. */
     bool json;
+    bool varbit;
 };
 
 enum { UPSERT_WARNINGS = 100 };
+
+/** UPSERT_MERGE fails with this text in the message if a row that must exist does not. */
+#define UPSERT_NO_ROW "leat found no row"
 
 /** A sink reads the columns for each batch, so it notices new ones. */
 struct upsert_table {
@@ -36,6 +40,7 @@ struct upsert_row {
     struct query_value *values; /* QUERY_BYTES for binary columns, ready JSON for JSON columns */
     size_t count, keys;
     bool deleted;
+    const char *lacking; /* NULL, or why the row must exist: it keeps a value that is left out. */
 };
 
 enum upsert_form {

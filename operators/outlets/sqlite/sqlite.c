@@ -363,6 +363,9 @@ static leat_status write_row(struct outlet *outlet, leat_context *ctx, const lea
         return status;
     }
     int code = table_write(&outlet->target, outlet->connection, ctx, &row);
+    if (code == SQLITE_NOTFOUND && row.lacking != NULL) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "%s", row.lacking);
+    }
     if (code == SQLITE_MISMATCH) { /* Only an INTEGER PRIMARY KEY gives this code. */
         return leat_fail(ctx, LEAT_ERR_RECORD,
                          "column %s: %s; this primary key takes only integers",

@@ -72,6 +72,9 @@ int table_write(struct table *target, sqlite3 *connection, leat_context *ctx,
 {
     int code = run(target, connection, ctx, row, row->deleted ? UPSERT_DELETE : UPSERT_UPDATE);
     bool missing = code == SQLITE_OK && !row->deleted && sqlite3_changes(connection) == 0;
+    if (missing && row->lacking != NULL) {
+        return SQLITE_NOTFOUND;
+    }
     return missing ? run(target, connection, ctx, row, UPSERT_INSERT) : code;
 }
 
