@@ -2,6 +2,7 @@
 #include "arguments.h"
 
 #include "base/fields.h"
+#include "base/unchanged.h"
 #include "record/json.h"
 #include "sql_base/expressions.h"
 #include "syntax.h"
@@ -25,6 +26,7 @@ struct arguments {
     leat_json_field *fields; /* One for each argument: its text, and what it is in this record. */
     size_t count, field_count;
     struct expressions *expressions; /* NULL if all arguments are fields. */
+    const leat_record *record;
     leat_bytes value;
     bool object; /* The value begins like an object. */
 };
@@ -246,7 +248,8 @@ static leat_status evaluate(struct arguments *arguments, leat_context *ctx, size
     leat_status status = expressions_get(arguments->expressions, argument->expression, &result);
     bool accepted = arguments->object || arguments->value.data == NULL; /* by a release */
     if (status == LEAT_ERR_RECORD && argument->kind == ARGUMENT_AMBIGUOUS && accepted &&
-        (result.data == NULL || ignores_value(arguments, index))) {
+        ((result.data == NULL && unchanged_note(arguments->record).data == NULL) ||
+         ignores_value(arguments, index))) {
         warn_of_failure(arguments, ctx, index);
         result = (leat_bytes){0};
         status = LEAT_OK;
@@ -301,6 +304,7 @@ static leat_status bind_expressions(struct arguments *arguments, leat_context *c
 leat_status arguments_bind(struct arguments *arguments, leat_context *ctx,
                            const leat_record *record, bool nullable)
 {
+    arguments->record = record;
     if (arguments->expressions != NULL) {
         return bind_expressions(arguments, ctx, record, nullable);
     }
@@ -333,8 +337,10 @@ leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t
     }
     if (found->kind != LEAT_JSON_ABSENT && found->kind != LEAT_JSON_NULL) {
         *field = found;
+        return LEAT_OK;
     }
-    return LEAT_OK;
+    bool may_be_gap = argument->kind == ARGUMENT_FIELD && arguments->record->header_count > 0;
+    return may_be_gap ? unchanged_check(ctx, arguments->record, found->name) : LEAT_OK;
 }
 
 bool arguments_excuse(struct arguments *arguments, leat_context *ctx, size_t index)

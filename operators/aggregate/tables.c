@@ -2,6 +2,7 @@
 #include "tables.h"
 
 #include "base/stored.h"
+#include "base/unchanged.h"
 #include "equality.h"
 #include "groups.h"
 #include "record/flags.h"
@@ -107,14 +108,27 @@ static leat_status send_changes(leat_context *ctx, const leat_record *record, co
 }
 
 static leat_status replace_row(const struct windows *windows, leat_context *ctx,
-                               leat_record *record, bool grouped, struct row *row)
+                               leat_record *record, bool grouped, leat_bytes old_group,
+                               struct row *row)
 {
     if (record->value.data == NULL) {
         return leat_remove(windows->store, record->key);
     }
     row->group = record->key;
     leat_status status = grouped ? take_group(ctx, record, &row->group) : LEAT_OK;
-    return status == LEAT_OK ? put_row(windows, ctx, record, row) : status;
+    if (status != LEAT_OK) {
+        return status;
+    }
+    row->group = row->group.data == NULL ? old_group : row->group;
+    if (row->group.data == NULL) {
+        leat_bytes note = unchanged_note(record);
+        return leat_fail(
+            ctx, LEAT_ERR_RECORD,
+            "by: the row is new here, and Debezium left out its unchanged large values "
+            "(TOAST) %.*s; set REPLICA IDENTITY FULL on the source table",
+            (int)note.size, (const char *)note.data);
+    }
+    return put_row(windows, ctx, record, row);
 }
 
 leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
@@ -130,9 +144,12 @@ leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
     if (status != LEAT_OK) {
         return status;
     }
-    status = replace_row(windows, ctx, &change, grouped, &new);
+    status = replace_row(windows, ctx, &change, grouped, old.group, &new);
     if (status != LEAT_OK) {
         return status;
+    }
+    if (unchanged_note(&change).data != NULL) { /* A result lacks nothing. */
+        unchanged_set_note(ctx, &change, (leat_bytes){0});
     }
     return send_changes(ctx, &change, &old, &new);
 }

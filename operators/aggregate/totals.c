@@ -2,6 +2,8 @@
 #include "totals.h"
 
 #include "base/stored.h"
+#include "base/unchanged.h"
+#include "parameters.h"
 
 enum { FIXED_SIZE = 29 /* of a stored total, without its text, at most */ };
 
@@ -9,6 +11,17 @@ struct total *totals_none(leat_context *ctx, const struct columns *columns)
 {
     size_t size = columns->count * sizeof(struct total);
     return memset(leat_scratch(ctx, size), 0, size);
+}
+
+/* Without groups and windows, the last value of a key is that of its row. */
+static bool keeps_last_value(leat_context *ctx, const struct column *column,
+                             const leat_record *record)
+{
+    const char *name = column->function->name;
+    return (strcmp(name, "latest") == 0 || strcmp(name, "last") == 0) &&
+           unchanged_was_sent(record, column->argument.text) &&
+           parameters_window(ctx) == WINDOW_NONE && !leat_param_bool(ctx, "table") &&
+           leat_param_count(ctx, "by") == 0;
 }
 
 static leat_status read_column(leat_context *ctx, struct column *column, const leat_record *record,
@@ -29,7 +42,8 @@ static leat_status read_column(leat_context *ctx, struct column *column, const l
     }
     leat_status status = arguments_get(column->arguments, ctx, column->argument.index, &field);
     if (field == NULL) {
-        return status;
+        return status == LEAT_ERR_RECORD && keeps_last_value(ctx, column, record) ? LEAT_OK
+                                                                                  : status;
     }
     total->count = 1;
     total->time = record->timestamp_ms;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "fields.h"
 
+#include "unchanged.h"
+
 #include <string.h>
 
 struct hint {
@@ -35,8 +37,8 @@ void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes tex
     watch->settled = !leat_expect(ctx, id, found);
 }
 
-leat_status fields_require(leat_context *ctx, leat_bytes value, leat_json_field *fields,
-                           struct field_watch *watches, size_t count)
+leat_status fields_require(leat_context *ctx, const leat_record *record, leat_bytes value,
+                           leat_json_field *fields, struct field_watch *watches, size_t count)
 {
     leat_status status = leat_json_read(ctx, value, fields, count);
     if (status != LEAT_OK) {
@@ -51,6 +53,9 @@ leat_status fields_require(leat_context *ctx, leat_bytes value, leat_json_field 
     }
     if (missing == NULL) {
         return LEAT_OK;
+    }
+    if (value.data == record->value.data && unchanged_check(ctx, record, missing) != LEAT_OK) {
+        return LEAT_ERR_RECORD;
     }
     struct leat_similar similar = {0};
     (void)leat_json_similar(value, missing, &similar);

@@ -16,9 +16,10 @@ struct field_watch {
 /** Observes whether `text`, which leat_json_read has read, had the field. */
 void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes text,
                     const leat_json_field *field);
-/** Reads and observes fields, each with its watch. A missing one is LEAT_ERR_RECORD. */
-leat_status fields_require(leat_context *ctx, leat_bytes value, leat_json_field *fields,
-                           struct field_watch *watches, size_t count);
+/** Reads and observes fields of the record's key or value, each with its watch. A missing one is
+ *  LEAT_ERR_RECORD. */
+leat_status fields_require(leat_context *ctx, const leat_record *record, leat_bytes value,
+                           leat_json_field *fields, struct field_watch *watches, size_t count);
 
 /** The path of a field without "value." or "$." in front, to compare it with another. */
 const char *fields_without_root(const char *path);

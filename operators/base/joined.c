@@ -62,7 +62,7 @@ leat_status joined_partner(leat_context *ctx, const char *field, struct field_wa
         fields_observe(ctx, watch, record->value, &found);
     }
     *partner = leat_json_bytes(ctx, &found);
-    return LEAT_OK;
+    return found.kind == LEAT_JSON_ABSENT ? unchanged_check(ctx, record, field) : LEAT_OK;
 }
 
 leat_status joined_row(leat_store *table, leat_bytes key, leat_bytes *row)
@@ -132,21 +132,32 @@ leat_status joined_held(leat_context *ctx, leat_bytes place, leat_bytes stored, 
 
 /* ---- The result ---- */
 
-leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_bytes left,
-                           leat_bytes right)
+static inline leat_bytes pair(leat_context *ctx, leat_bytes left, leat_bytes right)
 {
     static const char before[] = "{\"left\":", between[] = ",\"right\":";
     left = left.data == NULL ? (leat_bytes){"null", 4} : left;
     right = right.data == NULL ? (leat_bytes){"null", 4} : right;
-    leat_record out = *record;
-    out.value.size = sizeof before + left.size + sizeof between + right.size - 1; /* 2 NULs, 1 } */
-    char *text = leat_scratch(ctx, out.value.size);
-    out.value.data = text;
-    text = append(text, before, sizeof before - 1);
+    size_t size = sizeof before + left.size + sizeof between + right.size - 1; /* 2 NULs, 1 } */
+    char *made = leat_scratch(ctx, size);
+    char *text = append(made, before, sizeof before - 1);
     text = append(text, left.data, left.size);
     text = append(text, between, sizeof between - 1);
     text = append(text, right.data, right.size);
     *text = '}';
+    return (leat_bytes){made, size};
+}
+
+leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_bytes left,
+                           leat_bytes right)
+{
+    leat_record out = *record;
+    if (unchanged_is_marked(left) || unchanged_is_marked(right)) {
+        leat_bytes of_left = unchanged_unmark(ctx, &left), of_right = unchanged_unmark(ctx, &right);
+        unchanged_set_note(ctx, &out, pair(ctx, of_left, of_right));
+    } else if (unchanged_note(record).data != NULL) {
+        unchanged_set_note(ctx, &out, (leat_bytes){0});
+    }
+    out.value = pair(ctx, left, right);
     return leat_forward(ctx, 0, &out);
 }
 

@@ -8,6 +8,7 @@
 #include "fields.h"
 #include "matching.h"
 #include "stored.h"
+#include "unchanged.h"
 
 /** Input and side of a join. */
 enum { JOINED_LEFT = 0, JOINED_RIGHT = 1 };
@@ -37,8 +38,14 @@ leat_status joined_place(leat_context *ctx, leat_store *store, const leat_record
 leat_status joined_held(leat_context *ctx, leat_bytes place, leat_bytes stored,
                         leat_record *record);
 
+/** The record's value as a side of a result: a marked row if it lacks a column. */
+static inline leat_bytes joined_side(leat_context *ctx, const leat_record *record)
+{
+    return record->header_count == 0 ? record->value
+                                     : unchanged_complete(ctx, record, (leat_bytes){0});
+}
 /** Forwards {"left":…,"right":…} with key, headers and timestamp of `record`. A null side is JSON's
- *  null. */
+ *  null. The notes of sides that are marked rows (unchanged.h) make the note of the result. */
 leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_bytes left,
                            leat_bytes right);
 /** Warns once that a record was dropped for lack of a key. */

@@ -195,12 +195,15 @@ static leat_status compute_key(const struct clause *clause, leat_context *ctx, l
     return LEAT_OK;
 }
 
-/* The store of rows needs both the key of the row and its group. */
+/* The store of rows needs both the key of the row and its group. A null group means that the
+ * row stays in its group. */
 static leat_status forward_with_group(const struct clause *clause, leat_context *ctx,
                                       leat_record *row)
 {
-    leat_bytes group = row->key;
-    leat_status status = compute_key(clause, ctx, &group);
+    bool stays =
+        row->header_count > 0 && expressions_are_unchanged(clause->expressions, clause->by_count);
+    leat_bytes group = stays ? (leat_bytes){0} : row->key;
+    leat_status status = stays ? LEAT_OK : compute_key(clause, ctx, &group);
     if (status != LEAT_OK) {
         return status;
     }

@@ -107,7 +107,8 @@ static leat_status identity_of(struct distinct *distinct, leat_context *ctx,
     leat_json_field field = distinct->field;
     bool by_field = field.name[0] != 0;
     if (by_field) {
-        leat_status status = fields_require(ctx, record->value, &field, &distinct->watch, 1);
+        leat_status status =
+            fields_require(ctx, record, record->value, &field, &distinct->watch, 1);
         if (status != LEAT_OK) {
             return status;
         }

@@ -45,7 +45,7 @@ static leat_status extract_process(void *self, leat_context *ctx, const leat_rec
     leat_record out = *record;
     if (extract->count > 0) {
         leat_status status =
-            fields_require(ctx, record->value, fields, extract->watches, extract->count);
+            fields_require(ctx, record, record->value, fields, extract->watches, extract->count);
         if (status != LEAT_OK) {
             return status;
         }

@@ -121,11 +121,11 @@ static bool match_text(const struct filter *filter, leat_bytes text)
     return memmem(data, text.size, pattern, size) != NULL;
 }
 
-static leat_status match_field(struct filter *filter, leat_context *ctx, leat_bytes value,
-                               bool *matches)
+static leat_status match_field(struct filter *filter, leat_context *ctx, const leat_record *record,
+                               leat_bytes value, bool *matches)
 {
     leat_json_field field = {.name = filter->field};
-    leat_status status = fields_require(ctx, value, &field, &filter->watch, 1);
+    leat_status status = fields_require(ctx, record, value, &field, &filter->watch, 1);
     if (status != LEAT_OK) {
         return status;
     }
@@ -146,7 +146,7 @@ static leat_status filter_process(void *self, leat_context *ctx, const leat_reco
     bool matches = false;
     leat_status status = LEAT_OK;
     if (filter->match == MATCH_FIELD) {
-        status = match_field(filter, ctx, text, &matches);
+        status = match_field(filter, ctx, record, text, &matches);
     } else if (text.data != NULL) { /* null matches no pattern */
         if (filter->match == MATCH_REGEX) {
             status = match_regex(filter, ctx, text, &matches);

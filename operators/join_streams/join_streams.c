@@ -120,7 +120,7 @@ static leat_status join_with(const struct side *other, leat_context *ctx, const 
     if (result.timestamp_ms < right->timestamp_ms) {
         result.timestamp_ms = right->timestamp_ms;
     }
-    status = joined_forward(ctx, &result, left->value, right->value);
+    status = joined_forward(ctx, &result, joined_side(ctx, left), joined_side(ctx, right));
     return status == LEAT_OK && other->reported && !joined
                ? hold(ctx, other->held, place, true, stored)
                : status;
@@ -208,9 +208,8 @@ static leat_status wait_for_partners(const struct join_streams *join, leat_conte
 
 static leat_status forward_alone(leat_context *ctx, const leat_record *record, bool is_left)
 {
-    leat_bytes none = {0};
-    return joined_forward(ctx, record, is_left ? record->value : none,
-                          is_left ? none : record->value);
+    leat_bytes none = {0}, side = joined_side(ctx, record);
+    return joined_forward(ctx, record, is_left ? side : none, is_left ? none : side);
 }
 
 /* A null or empty key matches nothing, so the record neither waits nor comes too late. */

@@ -131,6 +131,19 @@ static leat_status table_init(leat_context *ctx, void **self)
     return LEAT_OK;
 }
 
+static leat_status complete_row(const struct join_table *join, leat_context *ctx, leat_record *row)
+{
+    leat_bytes old;
+    bool too_early = false;
+    leat_status status = join->history > 0 ? versions_get(&join->versions, ctx, row->key,
+                                                          row->timestamp_ms, &old, &too_early)
+                                           : joined_row(join->table, row->key, &old);
+    if (status == LEAT_OK) {
+        row->value = unchanged_complete(ctx, row, old);
+    }
+    return status;
+}
+
 static leat_status change_row(struct join_table *join, leat_context *ctx, const leat_record *record)
 {
     bool removes = record->value.data == NULL;
@@ -141,6 +154,10 @@ static leat_status change_row(struct join_table *join, leat_context *ctx, const 
     if (status == LEAT_OK && join->history > 0) {
         status = joined_check_time(ctx, record);
     }
+    leat_record row = *record;
+    if (status == LEAT_OK && unchanged_note(record).data != NULL) {
+        status = complete_row(join, ctx, &row);
+    }
     if (status == LEAT_OK && join->expiry.ttl_ms > 0) {
         status = removes ? expiry_forget(&join->expiry, ctx, record->key)
                          : expiry_touch(&join->expiry, ctx, record->key, &(int64_t){0});
@@ -149,8 +166,8 @@ static leat_status change_row(struct join_table *join, leat_context *ctx, const 
         return status;
     }
     bool newest = true;
-    status = join->history > 0 ? versions_put(&join->versions, ctx, record, &newest)
-                               : leat_put(join->table, record->key, record->value);
+    status = join->history > 0 ? versions_put(&join->versions, ctx, &row, &newest)
+                               : leat_put(join->table, row.key, row.value);
     if (status == LEAT_OK && newest) {
         leat_report_key(ctx, record->key, removes ? LEAT_KEY_ROW_REMOVED : LEAT_KEY_ROW);
     }
@@ -223,7 +240,7 @@ static leat_status join_row(struct join_table *join, leat_context *ctx, const le
         }
         return LEAT_OK;
     }
-    return joined_forward(ctx, record, record->value, row);
+    return joined_forward(ctx, record, joined_side(ctx, record), row);
 }
 
 static leat_status wait_for_rows(const struct join_table *join, leat_context *ctx,

@@ -304,6 +304,14 @@ static leat_status tables_process(void *self, leat_context *ctx, const leat_reco
     if (status == LEAT_OK && record->value.data != NULL && !(foreign && is_left)) {
         status = joined_check_json(ctx, record->value);
     }
+    leat_record completed;
+    if (status == LEAT_OK && unchanged_note(record).data != NULL) {
+        leat_bytes old;
+        status = joined_row(join->tables[record->input], record->key, &old);
+        completed = *record;
+        completed.value = status == LEAT_OK ? unchanged_complete(ctx, record, old) : record->value;
+        record = &completed;
+    }
     if (status != LEAT_OK) {
         return status;
     }

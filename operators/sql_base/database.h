@@ -38,6 +38,14 @@ struct database_pattern {
     regex_t regex;
 };
 
+enum gap_use { GAP_UNSEEN, GAP_TOLERATED, GAP_NEEDED };
+
+/** Which fields the statements need, should a row lack one (gaps.c). All zero at first. */
+struct gaps {
+    uint8_t uses[FIELD_LIMIT]; /* the `enum gap_use` of each field */
+    struct gap_path *paths;    /* of the fields that SQLite reads by itself, as with ->> */
+};
+
 struct database {
     sqlite3_vfs clock; /* first: the connection asks it for the time */
     sqlite3 *connection;
@@ -49,6 +57,7 @@ struct database {
     bool numeric_value; /* `value` is compared as a number. */
     struct record_fields *fields;
     struct type_watch *type_watches[FIELD_LIMIT]; /* by the number of a field; NULL = none */
+    struct gaps gaps;
     bool trial;         /* Its statements never run, so they give no warnings. */
     int field_room;     /* `record` has hidden columns for so many fields. */
     sqlite3_stmt *real; /* Reads a REAL, to the same bits as SQLite reads it in a statement. */
@@ -92,7 +101,7 @@ void record_table_result(sqlite3_context *context, leat_bytes bytes);
 /** Reads a JSON number that has neither fraction nor exponent, and fits 64 bits. */
 bool record_table_integer(leat_bytes text, int64_t *integer);
 /** Reads a field of the row. `*found` is NULL if it is absent or null. Returns NULL, or a message
- *  if the column that holds it is no JSON. */
+ *  if the column that holds it is no JSON, or if the field is a gap (gaps.c) that is needed. */
 const char *record_table_field(struct database *database, int field,
                                const struct leat_json_pick **found);
 
@@ -104,5 +113,14 @@ bool escapes_in_row(const struct database_row *row);
 /** The statement for such rows, for sqlite3_free; NULL if memory is short. Sets `*literals` to the
  *  statement's strings, for sqlite3_free, or to NULL if a computed path may read any name. */
 char *escapes_variant(const char *sql, char **literals);
+
+void gaps_finish(struct gaps *gaps);
+/** False if memory is short. */
+bool gaps_add_path(struct gaps *gaps, const char *path);
+/** Whether these tokens are the x of coalesce(x, state...), which keeps the old value itself. */
+bool gaps_falls_back(const struct token *first, const struct token *last);
+/** For the present row, NULL or why a field that is absent, or one of the paths, cannot be read. */
+const char *gaps_explain_field(const struct database *database, int field);
+const char *gaps_explain_paths(const struct database *database);
 
 #endif

@@ -194,6 +194,19 @@ leat_status expressions_field(struct expressions *expressions, size_t index,
     return wrong == NULL ? LEAT_OK : leat_fail(database->row.ctx, LEAT_ERR_RECORD, "%s", wrong);
 }
 
+bool expressions_are_unchanged(struct expressions *expressions, size_t count)
+{
+    int gaps = 0;
+    for (size_t i = 0; i < count; i++) {
+        int own = gaps_count_unchanged(&expressions->items[i].statement);
+        if (own < 0) {
+            return false;
+        }
+        gaps += own;
+    }
+    return gaps > 0;
+}
+
 unsigned expressions_uses(const struct expressions *expressions, size_t index)
 {
     return expressions->items[index].statement.uses;

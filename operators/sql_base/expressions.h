@@ -52,6 +52,9 @@ leat_status expressions_get(struct expressions *expressions, size_t index, leat_
 leat_status expressions_field(struct expressions *expressions, size_t index,
                               const leat_json_field **field);
 
+/** Whether the first `count` expressions give what they gave for the last row of the record's key,
+ *  since all that they read of the value is unchanged (base/unchanged.h). */
+bool expressions_are_unchanged(struct expressions *expressions, size_t count);
 /** The flags of `enum uses` for one expression. A field or member has none. */
 unsigned expressions_uses(const struct expressions *expressions, size_t index);
 /** Whether the expression reads nothing of the record but its key, such as `key` or `key.id`. */

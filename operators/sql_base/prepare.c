@@ -148,7 +148,9 @@ static leat_status compile(struct statement *statement, struct draft *draft)
     statement->names_key =
         statement->key >= 0 && (statement->columns[statement->key].token != NULL ||
                                 !has_type(statement, statement->key, "BLOB"));
-    return LEAT_OK;
+    return gaps_add_statement(statement, draft)
+               ? LEAT_OK
+               : leat_fail(draft->ctx, LEAT_ERR_FATAL, "out of memory");
 }
 
 /* The tokens of an expression's frame are SELECT, "(" and ")". */
@@ -275,6 +277,7 @@ void statement_finish(struct statement *statement)
     columns_free(statement->columns, statement->column_count);
     free(statement->json.data);
     free(statement->shortcut);
+    free(statement->inputs);
     sqlite3_free(statement->literals);
 }
 

@@ -2,6 +2,7 @@
 #include "record_fields.h"
 
 #include "base/fields.h"
+#include "base/scratch.h"
 #include "record/json_runs.h"
 #include "record/picks.h"
 #include "record/utf8.h"
@@ -159,6 +160,12 @@ int record_fields_add(struct record_fields *fields, enum field_source source, co
 enum field_source record_fields_source(const struct record_fields *fields, int field)
 {
     return field >= 0 && field < fields->count ? fields->fields[field].source : FIELD_SOURCES;
+}
+
+const char *record_fields_name(const struct record_fields *fields, leat_context *ctx, int field)
+{
+    leat_bytes name = fields->fields[field].member->name;
+    return scratch_copy(ctx, name.data, name.size).data;
 }
 
 void record_fields_begin_group(struct record_fields *fields, size_t group)

@@ -26,6 +26,8 @@ int record_fields_add(struct record_fields *fields, enum field_source source, co
                       bool exact);
 /** FIELD_SOURCES if there is no field of that number. */
 enum field_source record_fields_source(const struct record_fields *fields, int field);
+/** The name by which the field was added. It is in scratch memory. */
+const char *record_fields_name(const struct record_fields *fields, leat_context *ctx, int field);
 /** The warnings that are asked for from now on belong to this group. At first it is 0. */
 void record_fields_begin_group(struct record_fields *fields, size_t group);
 /** Asks for a warning if no value, or no key, has this field. False if memory is short. */

@@ -53,8 +53,14 @@ static void result_state(sqlite3_context *context, leat_bytes state)
 
 /* Most statements read the value several times, and each time SQLite would copy a text that has no
  * NUL behind it. To learn that there is one it must look for the end itself. */
-static void result_value(sqlite3_context *context, struct database_row *row)
+static void result_value(sqlite3_context *context, struct database *database)
 {
+    struct database_row *row = &database->row;
+    const char *wrong = row->record->header_count > 0 ? gaps_explain_paths(database) : NULL;
+    if (wrong != NULL) {
+        sqlite3_result_error(context, wrong, -1);
+        return;
+    }
     leat_bytes value = row->record->value;
     if (row->value.data == NULL && value.data != NULL &&
         leat_utf8_is_text(value.data, value.size)) {
@@ -83,10 +89,14 @@ const char *record_table_field(struct database *database, int field,
                       : source == FIELD_OF_STATE ? row->state
                                                  : row->before;
     const char *wrong = record_fields_read(database->fields, field, text, found);
-    if (*found != NULL && (*found)->value.kind == LEAT_JSON_NULL) {
+    if (*found == NULL) {
+        bool may_be_gap = wrong == NULL && row->record->header_count > 0;
+        return may_be_gap ? gaps_explain_field(database, field) : wrong;
+    }
+    if ((*found)->value.kind == LEAT_JSON_NULL) {
         *found = NULL;
     }
-    return wrong;
+    return NULL;
 }
 
 bool record_table_integer(leat_bytes text, int64_t *integer)
@@ -294,7 +304,7 @@ static int cursor_column(sqlite3_vtab_cursor *cursor, sqlite3_context *context, 
         record_table_result(context, record->key);
         break;
     case VALUE:
-        result_value(context, row);
+        result_value(context, database);
         break;
     case TIMESTAMP: /* without a result it is NULL */
         if (record->timestamp_ms >= 0) {

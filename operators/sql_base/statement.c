@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "statement.h"
 
+#include "base/unchanged.h"
 #include "columns.h"
 #include "shortcut.h"
 
@@ -146,13 +147,14 @@ static uint32_t read_headers(const struct statement *statement, const leat_recor
     return count;
 }
 
-static leat_status read_members(struct statement *statement, leat_context *ctx, leat_bytes *value)
+static leat_status read_members(struct statement *statement, leat_context *ctx, bool has_gaps,
+                                leat_bytes *value)
 {
     struct json_text *json = &statement->json;
     json->size = 0;
     for (int i = 0; i < statement->column_count; i++) {
         const struct result_column *column = &statement->columns[i];
-        if (column->role != COLUMN_MEMBER) {
+        if (column->role != COLUMN_MEMBER || (has_gaps && gaps_omit(statement, i))) {
             continue;
         }
         json_text_add(json, column->before.data, column->before.size);
@@ -172,13 +174,18 @@ static leat_status read_members(struct statement *statement, leat_context *ctx, 
                              statement->name, column->name, wrong);
         }
     }
-    json_text_add(json, "}", 1);
+    json_text_add(json, has_gaps && json->size == 0 ? "{}" : "}",
+                  has_gaps && json->size == 0 ? 2 : 1);
+    if (has_gaps && !json->failed) {
+        json->data[0] = '{'; /* It is a comma if the first member was left out. */
+    }
     *value = (leat_bytes){json->data, json->size};
     return json->failed ? leat_fail(ctx, LEAT_ERR_FATAL, "out of memory") : LEAT_OK;
 }
 
 /* Changes what the present row says of the record. */
-static leat_status read_row(struct statement *statement, leat_context *ctx, leat_record *out)
+static leat_status read_row(struct statement *statement, leat_context *ctx, bool has_gaps,
+                            leat_record *out)
 {
     leat_status status = LEAT_OK;
     if (statement->value >= 0) {
@@ -188,7 +195,7 @@ static leat_status read_row(struct statement *statement, leat_context *ctx, leat
         status = statement_read_key(statement, ctx, statement->key, &out->key);
     }
     if (status == LEAT_OK && statement->member_count > 0) {
-        status = read_members(statement, ctx, &out->value);
+        status = read_members(statement, ctx, has_gaps, &out->value);
     }
     if (status == LEAT_OK && statement->timestamp >= 0) {
         status = read_timestamp(statement, ctx, &out->timestamp_ms);
@@ -205,6 +212,7 @@ leat_status statement_forward(struct statement *statement, leat_context *ctx,
         truth == 0) {
         return LEAT_OK;
     }
+    bool has_gaps = statement->member_count > 0 && unchanged_note(own).data != NULL;
     leat_header *headers = NULL;
     if (statement->header_count > 0) {
         size_t most = own->header_count + (size_t)statement->header_count;
@@ -217,10 +225,13 @@ leat_status statement_forward(struct statement *statement, leat_context *ctx,
                      ? leat_fail(ctx, LEAT_ERR_RECORD,
                                  "%s: the record gives a second row, but a table has one for a key",
                                  statement->name)
-                     : read_row(statement, ctx, &out);
+                     : read_row(statement, ctx, has_gaps, &out);
         if (headers != NULL) {
             out.header_count = read_headers(statement, own, headers);
             out.headers = headers;
+        }
+        if (status == LEAT_OK && has_gaps) {
+            unchanged_set_note(ctx, &out, gaps_note(statement));
         }
         if (status == LEAT_OK) {
             status = leat_forward(ctx, 0, &out);

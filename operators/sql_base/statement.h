@@ -25,7 +25,8 @@ struct statement {
     int field;                 /* the field that an expression is alone, or -1 */
     struct shortcut *shortcut; /* an expression, or the WHERE of a SELECT, if it is plain */
     bool one_row;              /* Its owner sets this to make a second row a bad record. */
-    struct json_text json;     /* the value of the present row */
+    int *inputs; /* The fields that alone decide its result, ended by -1. NULL if more does. */
+    struct json_text json; /* the value of the present row */
 };
 
 /** Prepares the SELECT that the parameter `name` holds, or refuses it with LEAT_ERR_FATAL. */
@@ -61,5 +62,15 @@ leat_status statement_read_key(const struct statement *statement, leat_context *
  *  is the number of rows. */
 leat_status statement_forward(struct statement *statement, leat_context *ctx,
                               const leat_record *own, uint64_t *count);
+
+struct draft;
+/** For gaps.c, once the columns have been read. False if memory is short. */
+bool gaps_add_statement(struct statement *statement, const struct draft *draft);
+/** Whether this member of the present result is a gap. */
+bool gaps_omit(const struct statement *statement, int column);
+/** The note of the present result, in scratch memory, or null. */
+leat_bytes gaps_note(const struct statement *statement);
+/** How many unchanged columns the statement reads, or -1 if it reads more than those and keys. */
+int gaps_count_unchanged(const struct statement *statement);
 
 #endif

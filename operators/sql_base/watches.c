@@ -109,7 +109,9 @@ static bool watch_arrows(struct draft *draft, const struct token *token)
     struct record_fields *fields = draft->database->fields;
     const char *name = path[1] == '.' ? path + 2 : path;
     unsigned wanted = span.first == NULL ? 0 : pitfalls_of_field(draft, span);
+    bool kept = span.first != NULL && gaps_falls_back(span.first, span.last);
     return record_fields_expect(fields, FIELD_OF_VALUE, name) &&
+           (kept || gaps_add_path(&draft->database->gaps, name)) &&
            (wanted == 0 || record_fields_watch_type(fields, name, text_of(span), wanted));
 }
 
