@@ -79,6 +79,10 @@ leat_add_script_test(kafka_formats LABEL kafka prove TIMEOUT 900
     "kafka:127.0.0.1:${kafka_port}")
 leat_needs_fixture(kafka_formats kafka)
 
+leat_add_script_test(kafka_debezium LABEL kafka prove TIMEOUT 900
+    COMMAND "${PROJECT_SOURCE_DIR}/tests/formats/debezium_live.py" "127.0.0.1:${kafka_port}")
+leat_needs_fixture(kafka_debezium kafka)
+
 # Three nodes with TLS, passwords and ACLs.
 leat_add_script_test(kafka_cluster LABEL kafka prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cluster.py")
 set_tests_properties(kafka_cluster PROPERTIES FIXTURES_REQUIRED kafka RUN_SERIAL TRUE)
