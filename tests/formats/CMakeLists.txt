@@ -27,5 +27,10 @@ endforeach()
 leat_add_script_test(formats_registry LABEL engine COMMAND "${here}/registry_cases.py")
 leat_add_script_test(formats_cells LABEL engine COMMAND "${here}/cell_cases.py")
 
+leat_add_script_test(debezium_events LABEL engine COMMAND "${here}/debezium_events.py")
+leat_add_script_test(debezium_types LABEL unit COMMAND "${here}/debezium_types.py" Codec)
+leat_add_script_test(debezium_sinks LABEL database COMMAND "${here}/debezium_types.py" ${LEAT_DATABASES_PORT} Sinks)
+leat_needs_fixture(debezium_sinks databases)
+
 leat_add_script_test(example_mirror LABEL database COMMAND "${here}/mirror.py" ${LEAT_DATABASES_PORT})
 leat_needs_fixture(example_mirror databases)
