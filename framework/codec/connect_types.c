@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The logical types of Kafka Connect and of Debezium for PostgreSQL, MySQL and SQL Server. Connect's
- * JSON names them in "name", and Avro in "connect.name".
+ * The logical types of Kafka Connect and of Debezium for PostgreSQL, MySQL and SQL Server. The
+ * converter for JSON names them in "name", and that for Avro in "connect.name".
  */
 #include "codec/walk.h"
 

@@ -244,7 +244,7 @@ static bool pack_bits(leat_context *ctx, leat_bytes digits, struct cell *cell)
     return true;
 }
 
-/* Debezium sends "srid" and "wkb". The server takes the first in four bytes, and then the second. */
+/* Debezium sends "srid" and "wkb". The server takes the first in four bytes, then the second. */
 static bool pack_geometry(leat_context *ctx, leat_bytes object, struct cell *cell)
 {
     leat_json_field fields[] = {{.name = "srid"}, {.name = "wkb"}};
