@@ -233,6 +233,20 @@ void directory_unlock(struct directory *directory)
     free(directory);
 }
 
+bool directory_is_locked(const char *path)
+{
+    char *name = memory_format("%s/%s", path, DIRECTORY_LOCK);
+    int lock = open(name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    int code = errno;
+    free(name);
+    if (lock < 0) {
+        return code != ENOENT;
+    }
+    bool locked = flock(lock, LOCK_SH | LOCK_NB) != 0;
+    (void)close(lock);
+    return locked;
+}
+
 const char *directory_path(const struct directory *directory)
 {
     return directory->path;

@@ -28,6 +28,8 @@ enum status directory_lock(const char *path, struct directory **directory, pid_t
                            struct error *error);
 /** Gives the lock back; takes NULL. */
 void directory_unlock(struct directory *directory);
+/** Whether a process holds the lock of `path`. True also if that cannot be found out. */
+bool directory_is_locked(const char *path);
 const char *directory_path(const struct directory *directory);
 
 /** Whether this folder has a boot-id marker of another kernel boot: a `fast` store that a crash of

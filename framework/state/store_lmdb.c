@@ -289,7 +289,9 @@ static enum status lmdb_grow(struct store *base, struct error *error)
     }
     (void)munmap(probe, size);
     store->version++;
+    lmdb_exclude_snapshot(store);
     code = mdb_env_set_mapsize(store->env, size);
+    lmdb_unlock_sharing(store);
     return code == 0 ? STATUS_OK : lmdb_failed(store, code, "growing", error);
 }
 
@@ -343,6 +345,7 @@ static enum status lmdb_table_open(struct store *base, const char *name, struct 
     if (table == NULL) {
         MDB_txn *txn;
         MDB_dbi dbi = 0;
+        lmdb_exclude_snapshot(store);
         int code = mdb_txn_begin(store->env, NULL, 0, &txn);
         if (code == 0) {
             code = mdb_dbi_open(txn, name, MDB_CREATE, &dbi);
@@ -352,11 +355,12 @@ static enum status lmdb_table_open(struct store *base, const char *name, struct 
                 mdb_txn_abort(txn);
             }
         }
+        table = code == 0 ? lmdb_table_add(store, name, dbi) : NULL;
+        lmdb_unlock_sharing(store);
         if (code != 0) {
             return lmdb_failed(store, code, "making a table", error);
         }
         store->unsynced = !store->durable;
-        table = lmdb_table_add(store, name, dbi);
     }
     *out = &table->base;
     return STATUS_OK;
@@ -587,6 +591,10 @@ static void lmdb_close(struct store *base)
 {
     struct lmdb_store *store = store_of(base);
     ensure(store->cursors == NULL);
+    if (store->writer != NULL) {
+        lmdb_snapshot_end(store);
+        return;
+    }
     lmdb_abort(base);
     lmdb_end_views(base);
     struct error error;
@@ -621,4 +629,5 @@ const struct store_ops lmdb_store_ops = {
     .copy = lmdb_copy,
     .read_ahead = lmdb_read_ahead,
     .end_views = lmdb_end_views,
+    .snapshot = lmdb_snapshot,
 };

@@ -25,6 +25,7 @@
 
 #include <lmdb.h>
 
+#include <pthread.h>
 #include <sys/types.h>
 
 enum {
@@ -87,6 +88,9 @@ struct lmdb_store {
     uint64_t size_pending; /* what it says in the open transaction */
     size_t puts;           /* of the open transaction */
     int64_t readers_checked_us;
+    pthread_rwlock_t sharing;    /* between a writer and its snapshot */
+    struct lmdb_store *snapshot; /* of a writer, once one was taken; guarded by `sharing` */
+    struct lmdb_store *writer;   /* NULL unless this is a snapshot */
 };
 
 /* store_lmdb.c */
@@ -121,6 +125,16 @@ void lmdb_finish(struct lmdb_store *store);
 
 /** See store_read_ahead. */
 int64_t lmdb_read_ahead(struct store *store, int64_t writes, int64_t from);
+
+/* store_lmdb_snapshot.c */
+
+void lmdb_sharing_init(struct lmdb_store *store);
+/** Waits until the writer's snapshot has ended, and lets none begin until lmdb_unlock_sharing. */
+void lmdb_exclude_snapshot(struct lmdb_store *store);
+void lmdb_unlock_sharing(struct lmdb_store *store);
+/** See store_snapshot. */
+enum status lmdb_snapshot(struct store *base, struct store **out, struct error *error);
+void lmdb_snapshot_end(struct lmdb_store *snapshot);
 
 /* store_lmdb_long.c */
 

@@ -14,13 +14,13 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "state/directory.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -155,20 +155,6 @@ static int open_tables(struct lmdb_store *store)
 
 /* ---- is a writer there ---- */
 
-/* Asks the lock of directory.h, held by every writer for life, without keeping it. */
-static bool writer_lives(const char *path)
-{
-    char *name = memory_format("%s/lock", path);
-    int lock = open(name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    free(name);
-    if (lock < 0) {
-        return errno != ENOENT;
-    }
-    bool lives = flock(lock, LOCK_SH | LOCK_NB) != 0;
-    (void)close(lock);
-    return lives;
-}
-
 static enum status refuse_no_lock(const char *path, struct error *error)
 {
     return error_set(error, STATUS_FATAL, ERROR_DENIED,
@@ -181,10 +167,12 @@ void lmdb_map_anew(struct lmdb_store *store)
 {
     MDB_envinfo info;
     ensure(store->write == NULL && mdb_env_info(store->env, &info) == 0);
+    lmdb_exclude_snapshot(store);
     if (mdb_env_set_mapsize(store->env, info.me_mapsize) != 0) {
         log_error("state", "no address space to map store %s; raise ulimit -v", store->path);
         abort(); /* the old map is gone, so nothing may touch the store any more */
     }
+    lmdb_unlock_sharing(store);
 }
 
 enum status lmdb_release_snapshot(struct lmdb_store *store, struct error *error)
@@ -195,13 +183,16 @@ enum status lmdb_release_snapshot(struct lmdb_store *store, struct error *error)
         store->reading = false;
         store->version++;
     }
-    return store->no_lock && writer_lives(store->path) ? refuse_no_lock(store->path, error)
-                                                       : STATUS_OK;
+    return store->no_lock && directory_is_locked(store->path) ? refuse_no_lock(store->path, error)
+                                                              : STATUS_OK;
 }
 
 int lmdb_find_new_tables(struct lmdb_store *store)
 {
     ensure(store->read_only);
+    if (store->writer != NULL) {
+        return 0; /* A snapshot got them when it began. */
+    }
     MDB_txn *txn;
     MDB_dbi root;
     MDB_stat stat;
@@ -411,7 +402,7 @@ static enum status admit_reader(struct lmdb_store *store, int file, struct lmdb_
     }
     /* A living writer has judged the file when it opened it. */
     if (status == STATUS_OK && facts->file_size < facts->claimed_size &&
-        !writer_lives(store->path)) {
+        !directory_is_locked(store->path)) {
         status = lmdb_check_tree(&judged, NULL, facts, error);
     }
     return status;
@@ -429,7 +420,7 @@ static enum status open_snapshot(struct lmdb_store *store, int file, struct erro
     char *lock = memory_format("%s/%s", store->path, LMDB_LOCK_FILE);
     store->no_lock = access(lock, R_OK | W_OK) != 0;
     free(lock);
-    if (store->no_lock && writer_lives(store->path)) {
+    if (store->no_lock && directory_is_locked(store->path)) {
         return refuse_no_lock(store->path, error);
     }
     unsigned flags =
@@ -520,7 +511,7 @@ enum status lmdb_copy(struct store *base, const char *directory, struct error *e
     if (status != STATUS_OK) {
         return status;
     }
-    if (writer_lives(directory)) {
+    if (directory_is_locked(directory)) {
         return error_set(error, STATUS_FATAL, ERROR_LOCKED,
                          "%s is in use: a store can only be copied to a place where nothing runs",
                          directory);
@@ -549,6 +540,7 @@ enum status store_lmdb_open(const char *directory, const struct store_options *o
     store->path = memory_text(directory);
     store->read_only = options->read_only;
     store->durable = options->durable;
+    lmdb_sharing_init(store);
     enum status status =
         options->read_only ? open_reading(store, error) : open_writing(store, error);
     if (status != STATUS_OK) {
@@ -559,13 +551,12 @@ enum status store_lmdb_open(const char *directory, const struct store_options *o
     return STATUS_OK;
 }
 
-void lmdb_finish(struct lmdb_store *store)
+static void free_store(struct lmdb_store *store)
 {
-    ensure(store->write == NULL);
     if (store->reader != NULL) {
         mdb_txn_abort(store->reader);
     }
-    if (store->env != NULL) {
+    if (store->env != NULL && store->writer == NULL) {
         mdb_env_close(store->env);
     }
     for (size_t i = 0; i < store->table_count; i++) {
@@ -574,6 +565,18 @@ void lmdb_finish(struct lmdb_store *store)
         free(store->tables[i]);
     }
     free(store->tables);
+    ensure(pthread_rwlock_destroy(&store->sharing) == 0);
     free(store->path);
     free(store);
+}
+
+void lmdb_finish(struct lmdb_store *store)
+{
+    ensure(store->write == NULL);
+    lmdb_exclude_snapshot(store);
+    if (store->snapshot != NULL) {
+        free_store(store->snapshot);
+    }
+    lmdb_unlock_sharing(store);
+    free_store(store);
 }
