@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/text.h"
 
+#include "base/status.h"
+#include "record/base64.h"
 #include "record/json.h"
 #include "record/json_escape.h"
 #include "record/utf8.h"
@@ -50,4 +52,20 @@ void text_compact_json(struct buffer *out, struct bytes json)
 {
     char *to = (char *)buffer_extend(out, json.size);
     out->size -= json.size - leat_json_compact((leat_bytes){json.data, json.size}, to);
+}
+
+void text_print_field(struct buffer *out, const char *name, struct bytes bytes)
+{
+    ensure(*name != 0);
+    if (bytes.data == NULL) {
+        buffer_format(out, "\"%s\":null", name);
+    } else if (leat_utf8_prefix(bytes.data, bytes.size) == bytes.size) {
+        buffer_format(out, "\"%s\":", name);
+        text_print_json(out, bytes);
+    } else {
+        buffer_format(out, "\"%s_base64\":\"", name);
+        leat_base64_encode((leat_bytes){bytes.data, bytes.size},
+                           (char *)buffer_extend(out, leat_base64_size(bytes.size)));
+        buffer_append(out, "\"", 1);
+    }
 }

@@ -9,6 +9,8 @@
 void text_print(struct buffer *out, struct bytes bytes);
 /** A JSON string with its quotes; what is not UTF-8 becomes U+FFFD. */
 void text_print_json(struct buffer *out, struct bytes bytes);
+/** `"NAME":"..."`; `"NAME_base64":"..."` for bytes that are not UTF-8; `"NAME":null`. */
+void text_print_field(struct buffer *out, const char *name, struct bytes bytes);
 /** Valid JSON without the white space between its parts. */
 void text_compact_json(struct buffer *out, struct bytes json);
 

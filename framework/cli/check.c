@@ -166,6 +166,11 @@ static int run_check(const struct command_line *line)
     if (status == STATUS_OK && mistakes.count == 0) { /* else a wrong place may be told twice */
         status = settings_check(config, &error);
     }
+    if (status == STATUS_OK && mistakes.count == 0) {
+        struct value_address http;
+        ensure(value_parse_address(config->http, &http));
+        status = error_collect(&mistakes, config_check_port(config, &http, &error), &error);
+    }
     if (status == STATUS_OK) {
         status = program_load(config, &program, &error);
     }

@@ -61,8 +61,9 @@ static int serve_and_run(const struct command_line *line, const struct program *
     struct metrics *metrics = metrics_create(program->graph);
     shown->program = program;
     options->metrics = shown->metrics = metrics;
-    if (program->config->state.standby) {
-        options->stores = open_stores_create(program, clock_system());
+    const struct config *config = program->config;
+    if (config->state.standby || (config->queries.nodes.count > 0 && shown->http.port != 0)) {
+        options->stores = shown->stores = open_stores_create(program, clock_system());
     }
     metrics_set_phase(metrics, PROCESS_CONNECTING);
     enum status status = serve_open(shown, &serve, &error);
@@ -133,6 +134,9 @@ static int run_main(const struct command_line *line)
     }
     if (status == STATUS_OK && http == NULL) {
         ensure(value_parse_address(config->http, &shown.http));
+    }
+    if (status == STATUS_OK && (http == NULL || shown.http.port != 0)) { /* --http off is meant. */
+        status = config_check_port(config, &shown.http, &error);
     }
     int code = status == STATUS_OK ? serve_and_run(line, program, &options, &shown)
                                    : run_failed(line, &error);

@@ -5,10 +5,12 @@
  * the output keeps no page from the writer.
  */
 #include "base/clock.h"
+#include "base/log.h"
 #include "cli/cli.h"
 #include "cli/state_save.h"
 #include "cli/state_tasks.h"
 #include "cli/text.h"
+#include "engine/state_page.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -32,13 +34,15 @@ struct view {
     const struct command_line *line;
     struct state_tasks tasks;
     bool saves;
-    const char *table; /* NODE/STORE; NULL for list and save */
+    const char *table; /* NODE/STORE or NODE; NULL for list and save */
     struct buffer key, from, to;
     bool has_from, has_to;
     uint32_t flags;
     int64_t limit; /* rows; -1 = none */
     int32_t partition;
     int64_t rows;
+    struct buffer moved; /* the names of the tasks that were read, and have moved */
+    bool shows_moved;    /* A row came from a task that has moved. */
     struct buffer out;
 };
 
@@ -67,6 +71,7 @@ static void append_row(struct view *view, const struct state_task *task, struct 
     ensure(view->limit < 0 || view->rows < view->limit);
     struct buffer *out = &view->out;
     view->rows++;
+    view->shows_moved = view->shows_moved || task->moved;
     if (command_json(view->line)) {
         buffer_append_text(out, "{");
         text_print_field(out, "key", key);
@@ -80,6 +85,26 @@ static void append_row(struct view *view, const struct state_task *task, struct 
     buffer_append_text(out, "\t");
     text_print(out, value);
     buffer_append_text(out, "\n");
+}
+
+/* Notes that a task's directory is read. */
+static void note_if_moved(struct view *view, const struct state_task *task)
+{
+    if (task->moved) {
+        buffer_format(&view->moved, "%s%s", view->moved.size == 0 ? "" : ", ", task->name);
+    }
+}
+
+/* A key that a current task has needs no warning about the others. */
+static void warn_of_moves(struct view *view)
+{
+    bool current = view->key.size > 0 && view->rows > 0 && !view->shows_moved;
+    if (view->moved.size > 0 && !current) {
+        log_warn("state",
+                 "the values are old where a task has moved to another instance, and must be read "
+                 "there. This instance runs without: %s",
+                 buffer_text(&view->moved));
+    }
 }
 
 /* ---- the verbs ---- */
@@ -325,6 +350,7 @@ static int run_verb(struct view *view, task_verb verb)
         status = store_table_open(task->store, view->table, &table, &error);
         if (status == STATUS_OK) {
             found++;
+            note_if_moved(view, task);
             status = verb(view, task, table, &error);
         } else if (status == STATUS_NOT_FOUND) {
             status = STATUS_OK;
@@ -344,6 +370,103 @@ static int run_verb(struct view *view, task_verb verb)
     }
     bool absent = verb == run_get && view->rows == 0;
     return absent || view->tasks.unreadable > 0 ? EXIT_FAILED : EXIT_DONE;
+}
+
+/* ---- a node's reader ---- */
+
+static bool is_task_of(const struct state_task *task, const struct graph *graph, uint32_t node)
+{
+    const char *name = graph->sub_topologies[graph->nodes[node].sub_topology].name;
+    return bytes_equal((struct bytes){task->name, task->part_size}, bytes_of(name));
+}
+
+static enum status fill_page(struct view *view, struct state_page *page, struct reader *reader,
+                             const struct graph *graph, uint32_t node, struct error *error)
+{
+    const struct state_task *first = NULL;
+    for (size_t i = 0; i < view->tasks.count; i++) {
+        const struct state_task *task = &view->tasks.items[i];
+        uint64_t sequence = 0;
+        if (!is_task_of(task, graph, node)) {
+            continue;
+        }
+        first = first == NULL ? task : first;
+        enum status status = state_page_add(page, reader, &graph->nodes[node], task->store,
+                                            task->partition, &sequence, error);
+        TRY(status != STATUS_NOT_FOUND
+                ? status
+                : error_set(error, STATUS_RETRY, ERROR_OTHER,
+                            "%s is being rebuilt; try again when its task runs", task->directory));
+        TRY(store_refresh(task->store, error));
+    }
+    if (first == NULL) {
+        return error_set(error, STATUS_FATAL, ERROR_OTHER,
+                         "no state of node %s yet: none of its tasks has run here", view->table);
+    }
+    for (size_t i = 0; i < page->row_count && view->rows != view->limit; i++) {
+        const struct state_task *task = first;
+        while (task->partition != page->rows[i].partition) {
+            task++;
+        }
+        append_row(view, task, page->rows[i].key, page->rows[i].value);
+    }
+    return write_out(view, error);
+}
+
+static enum status print_pages(struct view *view, struct reader *reader, const struct graph *graph,
+                               uint32_t node, struct error *error)
+{
+    if (view->key.size > 0) {
+        view->has_from = view->has_to = true;
+        buffer_append(&view->from, view->key.data, view->key.size);
+        buffer_append(&view->to, buffer_text(&view->key), view->key.size + 1);
+    }
+    for (size_t i = 0; i < view->tasks.count; i++) {
+        if (is_task_of(&view->tasks.items[i], graph, node)) {
+            note_if_moved(view, &view->tasks.items[i]);
+        }
+    }
+    for (bool more = true; more;) {
+        AUTO(state_page_finish)
+        struct state_page page = {
+            .from = {view->has_from ? view->from.data : NULL, view->from.size},
+            .to = {view->has_to ? view->to.data : NULL, view->to.size},
+            .key_limit = SNAPSHOT_ROWS};
+        TRY(fill_page(view, &page, reader, graph, node, error));
+        more = page.has_next && view->rows != view->limit;
+        view->has_from = true;
+        view->from.size = 0;
+        buffer_append(&view->from, page.next.data, page.next.size);
+    }
+    return STATUS_OK;
+}
+
+/* A name that is no readable node gets the answer of an unknown store. */
+static int run_reader(struct view *view, struct config *config)
+{
+    struct error error = {0};
+    struct program *program = NULL;
+    if (program_load(config, &program, &error) != STATUS_OK) {
+        log_warn("state", "no node can be read through its operator: %s", error.text);
+        return no_such_store(view);
+    }
+    int code = EXIT_DONE;
+    uint32_t node = graph_find(program->graph, view->table);
+    if (node == GRAPH_NONE || !program->graph->nodes[node].readable) {
+        code = no_such_store(view);
+    } else if ((view->flags & STORE_REVERSE) != 0) {
+        code = command_usage(view->line, "--reverse needs NODE/STORE; a node is read in key order");
+    } else {
+        struct reader *reader = reader_create(program, node);
+        if (print_pages(view, reader, program->graph, node, &error) != STATUS_OK) {
+            code = command_failed(&error);
+        } else if ((view->key.size > 0 && view->rows == 0) || view->tasks.unreadable > 0) {
+            code = EXIT_FAILED;
+        }
+        reader_destroy(reader);
+    }
+    program_destroy(program);
+    return code;
 }
 
 /* Reads an option that is a key; EXIT_DONE or EXIT_USAGE. */
@@ -460,6 +583,8 @@ static int run_tasks(struct view *view, task_verb verb)
         code = command_failed(&error);
     } else if (view->saves) {
         code = state_save(view->line, config, &view->tasks);
+    } else if ((verb == run_get || verb == run_scan) && strchr(view->table, '/') == NULL) {
+        code = run_reader(view, config);
     } else if (verb != NULL) {
         /* A table whose name does not look like one, ".timers" too, is none to show. */
         bool shown = view->table[0] != '.' && view->table[0] != '=' && view->table[0] != '\0' &&
@@ -471,6 +596,10 @@ static int run_tasks(struct view *view, task_verb verb)
                : view->tasks.unreadable > 0 ? EXIT_FAILED
                                             : EXIT_DONE;
     }
+    for (size_t i = 0; i < view->tasks.count && verb == NULL; i++) {
+        note_if_moved(view, &view->tasks.items[i]);
+    }
+    warn_of_moves(view);
     state_tasks_close(&view->tasks);
     config_destroy(config);
     return code;
@@ -488,13 +617,15 @@ static int run_state(const struct command_line *line)
     buffer_finish(&view.key);
     buffer_finish(&view.from);
     buffer_finish(&view.to);
+    buffer_finish(&view.moved);
     buffer_finish(&view.out);
     return code;
 }
 
 const struct command command_state = {
     .name = "state",
-    .arguments = "FILE list | get NODE/STORE KEY | scan NODE/STORE | count NODE/STORE | save DIR",
+    .arguments =
+        "FILE list | get NODE[/STORE] KEY | scan NODE[/STORE] | count NODE/STORE | save DIR",
     .summary = "Shows or copies committed state, also while the topology runs in another process.",
     .options = options,
     .argument_min = 2,

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "state/directory.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -67,7 +68,8 @@ static void tasks_add_take(struct state_tasks *tasks, struct state_task *task)
     for (size_t i = 0; i < tasks->count; i++) {
         struct state_task *known = &tasks->items[i];
         if (strcmp(known->name, task->name) == 0) {
-            if (task->sequence > known->sequence) {
+            if (task->sequence > known->sequence ||
+                (task->sequence == known->sequence && known->moved)) {
                 struct state_task old = *known;
                 *known = *task;
                 *task = old;
@@ -118,6 +120,7 @@ static void visit_task(void *opaque, const char *path, const char *name)
     }
     task.name = memory_text(name);
     task.directory = memory_format("%s/%s", path, name);
+    task.moved = directory_is_locked(path) && !directory_is_locked(task.directory);
     enum status status = task_open(&task, &error);
     if (status == STATUS_OK) {
         tasks_add_take(search->tasks, &task);

@@ -16,6 +16,7 @@ struct state_task {
     int32_t partition;
     char *directory;
     uint64_t sequence;
+    bool moved; /* Its instance runs, but does not hold it. */
     struct store *store;
 };
 

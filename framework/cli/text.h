@@ -9,9 +9,6 @@
 #include "base/bytes.h"
 #include "base/text.h"
 
-/** `"NAME":"..."`; `"NAME_base64":"..."` for bytes that are not UTF-8; `"NAME":null`. */
-void text_print_field(struct buffer *out, const char *name, struct bytes bytes);
-
 /** `hex:6b6579` or the text itself. False: hex digits are wrong or odd. */
 bool text_read_key(const char *text, struct buffer *key);
 

@@ -2,7 +2,7 @@
 leat_room(engine
     SOURCES assignment.c audit.c batches.c changelog.c checkpoint.c environment.c failures.c groupings.c inputs.c
         key_guard.c key_watch.c offset_metadata.c open_stores.c partitioners.c prepare.c process.c progress.c runtime.c
-        settings.c sort_limits.c transaction.c until_end.c watermark.c worker.c
+        settings.c sort_limits.c state_page.c transaction.c until_end.c watermark.c worker.c
         recovery/fence.c recovery/follower.c recovery/local_store.c recovery/reconcile.c recovery/recovery.c
         recovery/replacement.c recovery/restore.c recovery/standby.c recovery/warm_up.c
     LINK leat_registry leat_task leat_policy leat_metrics leat_topology leat_plugin leat_broker leat_state leat_base)

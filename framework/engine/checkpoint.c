@@ -116,6 +116,16 @@ enum status checkpoint_read(struct store *store, struct arena *arena, struct pos
                                          : marker_decode(position->marker, arena, marker, error);
 }
 
+enum status checkpoint_check_complete(struct store *store, const struct commit_marker *marker,
+                                      struct error *error)
+{
+    struct bytes value;
+    TRY(store_meta_get(store, "sequence", &value, error));
+    return !marker_is_partial(marker) && value.size == 8 && get_u64(value.data) == marker->sequence
+               ? STATUS_OK
+               : STATUS_NOT_FOUND;
+}
+
 enum status checkpoint_load(struct checkpoint *checkpoint, struct error *error)
 {
     struct task *task = checkpoint->task;
@@ -125,7 +135,6 @@ enum status checkpoint_load(struct checkpoint *checkpoint, struct error *error)
     checkpoint_load_watermarks(task, NULL);
     task_forget_timers(task);
 
-    struct bytes value;
     struct position position;
     struct commit_marker marker;
     enum status status = checkpoint_read(task->store, &task->arena, &position, &marker, error);
@@ -140,9 +149,8 @@ enum status checkpoint_load(struct checkpoint *checkpoint, struct error *error)
     }
     move_to(checkpoint, position.next, position.marker, marker.sequence);
     checkpoint_load_watermarks(task, &marker);
-    status = store_meta_get(task->store, "sequence", &value, error);
-    if (status == STATUS_OK && !marker_is_partial(&marker) && value.size == 8 &&
-        get_u64(value.data) == marker.sequence) {
+    status = checkpoint_check_complete(task->store, &marker, error);
+    if (status == STATUS_OK) {
         checkpoint->content = CONTENT_COMPLETE;
     }
     arena_reset(&task->arena);

@@ -34,6 +34,9 @@ void checkpoint_destroy(struct checkpoint *checkpoint);
  * `position->marker` is null. STATUS_NOT_FOUND: the store has no checkpoint. */
 enum status checkpoint_read(struct store *store, struct arena *arena, struct position *position,
                             struct commit_marker *marker, struct error *error);
+/** STATUS_NOT_FOUND unless a store with this marker has CONTENT_COMPLETE. */
+enum status checkpoint_check_complete(struct store *store, const struct commit_marker *marker,
+                                      struct error *error);
 /** Reads the checkpoint from the store, and gives the task the watermarks of its marker. */
 enum status checkpoint_load(struct checkpoint *checkpoint, struct error *error);
 /** Writes the checkpoint into the store's transaction. `head_ms` is when the store was last known

@@ -18,18 +18,30 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum {
-    CONNECTIONS = 32,
-    CONNECTIONS_OF_ONE = 8, /* address */
-    SILENT_S = 10,
-    CONNECTION_MEMORY = 16384,
-    OK = 200
+enum { SILENT_S = 10, OK = 200 };
+
+struct limits {
+    unsigned connections, of_one_address;
+    size_t memory; /* of a connection, for its request line and headers */
 };
+
+static const struct limits status_limits = {32, 8, 16 << 10};
+/* A key of 64 KiB takes 192 KiB when it is percent-encoded. The request line may have 256 KiB. */
+static const struct limits query_limits = {256, 64, (256 + 32) << 10};
 
 struct http {
     struct watch *watch;
+    struct queries *queries; /* NULL: the file has none */
     struct MHD_Daemon *daemon;
-    bool loopback; /* only this machine reaches it */
+    bool loopback;      /* only this machine reaches it */
+    size_t unsent_size; /* of all answers; only the daemon's thread uses it */
+};
+
+/* With `queries`, from the request line until the answer is sent. */
+struct request {
+    bool has_headers;
+    size_t answer_size;
+    char target[]; /* libmicrohttpd's own copy is decoded, so a %00 would end it. */
 };
 
 /* ---- Answers ---- */
@@ -37,6 +49,7 @@ struct http {
 struct answer {
     unsigned status;
     const char *type;
+    const char *header, *header_value; /* one more; may be NULL */
     struct buffer body;
 };
 
@@ -94,30 +107,98 @@ static enum MHD_Result send_answer(struct MHD_Connection *connection, struct ans
     for (size_t i = 0; i < sizeof headers / sizeof *headers && good == MHD_YES; i++) {
         good = MHD_add_response_header(response, headers[i][0], headers[i][1]);
     }
-    if (answer->status == 405 && good == MHD_YES) {
-        good = MHD_add_response_header(response, "Allow", "GET, HEAD");
+    if (answer->header != NULL && good == MHD_YES) {
+        good = MHD_add_response_header(response, answer->header, answer->header_value);
     }
     good = good == MHD_YES ? MHD_queue_response(connection, answer->status, response) : good;
     MHD_destroy_response(response);
     return good;
 }
 
-/* Answers in its first call, as libmicrohttpd wants it: without a body that was not read. */
+static const char *find_header(struct MHD_Connection *connection, const char *name)
+{
+    return MHD_lookup_connection_value(connection, MHD_HEADER_KIND, name);
+}
+
+static void answer_query(struct answer *answer, const struct http *http,
+                         struct MHD_Connection *connection, const char *target)
+{
+    const struct query_request request = {target, find_header(connection, "Authorization"),
+                                          http->unsent_size};
+    answer->type = "application/json";
+    answer->status = queries_answer(http->queries, &request, &answer->body);
+    if (answer->status == 401) {
+        answer->header = "WWW-Authenticate";
+        answer->header_value = "Bearer";
+    } else if (answer->status == 503) {
+        answer->header = "Retry-After";
+        answer->header_value = "1";
+    }
+}
+
+/* ---- Requests ---- */
+
+static void *begin_request(void *opaque, const char *target, struct MHD_Connection *connection)
+{
+    (void)connection;
+    const struct http *http = opaque;
+    if (http->queries == NULL || target == NULL) {
+        return NULL;
+    }
+    size_t size = strlen(target) + 1;
+    struct request *request = memory_allocate(sizeof *request + size);
+    memcpy(request->target, target, size);
+    return request;
+}
+
+static void end_request(void *opaque, struct MHD_Connection *connection, void **context,
+                        enum MHD_RequestTerminationCode why)
+{
+    (void)connection, (void)why;
+    struct http *http = opaque;
+    struct request *request = *context;
+    http->unsent_size -= request == NULL ? 0 : request->answer_size;
+    free(request);
+    *context = NULL;
+}
+
+static bool has_body(struct MHD_Connection *connection)
+{
+    const char *length = find_header(connection, "Content-Length");
+    return (length != NULL && strcmp(length, "0") != 0) ||
+           find_header(connection, "Transfer-Encoding") != NULL;
+}
+
+/* libmicrohttpd calls this once after the headers, and again after the body. An answer in the first
+   call closes the connection, so no body is ever read. */
 static enum MHD_Result answer_request(void *opaque, struct MHD_Connection *connection,
                                       const char *path, const char *method, const char *version,
-                                      const char *data, size_t *data_size, void **request)
+                                      const char *data, size_t *data_size, void **context)
 {
-    (void)version, (void)data, (void)data_size, (void)request;
-    const struct http *http = opaque;
+    (void)version, (void)data, (void)data_size;
+    struct http *http = opaque;
+    struct request *request = *context;
+    if (request != NULL && !request->has_headers && !has_body(connection)) {
+        request->has_headers = true;
+        return MHD_YES;
+    }
     struct answer answer = {0};
-    const char *host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Host");
+    const char *host = find_header(connection, "Host");
     /* A page of a foreign site may give its own name our address: DNS rebinding. */
     if (http->loopback && (host == NULL || !leat_is_loopback_server(host, strlen(host)))) {
         answer_text(&answer, 403, "This port is for this machine: ask for localhost.");
     } else if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
         answer_text(&answer, 405, "Only GET and HEAD.");
+        answer.header = "Allow";
+        answer.header_value = "GET, HEAD";
+    } else if (request != NULL && queries_has_route(request->target)) {
+        answer_query(&answer, http, connection, request->target);
     } else {
         answer_path(&answer, http->watch, path);
+    }
+    if (request != NULL) {
+        request->answer_size = answer.body.size;
+        http->unsent_size += answer.body.size;
     }
     return send_answer(connection, &answer);
 }
@@ -137,7 +218,8 @@ static int listen_at(const struct addrinfo *at, bool every)
     if (at->ai_family == AF_INET6) {
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, every ? &off : &on, sizeof on);
     }
-    if (bind(fd, at->ai_addr, at->ai_addrlen) != 0 || listen(fd, CONNECTIONS) != 0) {
+    if (bind(fd, at->ai_addr, at->ai_addrlen) != 0 ||
+        listen(fd, (int)query_limits.connections) != 0) {
         int why = errno;
         (void)close(fd);
         errno = why;
@@ -193,8 +275,8 @@ static int open_port(const struct value_address *address, const char *name, bool
     return fd;
 }
 
-enum status http_open(const struct value_address *address, struct watch *watch, struct http **out,
-                      struct error *error)
+enum status http_open(const struct value_address *address, struct watch *watch,
+                      struct open_stores *stores, struct http **out, struct error *error)
 {
     bool loopback = false;
     bool six = strchr(address->host, ':') != NULL;
@@ -205,17 +287,29 @@ enum status http_open(const struct value_address *address, struct watch *watch, 
     if (fd < 0) {
         return error->status;
     }
+    const struct config *config = watch->program->config;
+    bool reads = config->queries.nodes.count > 0;
+    if (reads && !loopback && config->queries.token == NULL) {
+        (void)close(fd);
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "http: %s is no loopback address here, so queries needs a token", name);
+    }
+    const struct limits *limits = reads ? &query_limits : &status_limits;
     struct http *http = memory_allocate(sizeof *http);
-    *http = (struct http){.watch = watch, .loopback = loopback};
+    *http = (struct http){.watch = watch,
+                          .queries = reads ? queries_create(watch, stores) : NULL,
+                          .loopback = loopback};
     /* Not select(): it ends at descriptor 1,023, and a few hundred stores take more. */
     http->daemon = MHD_start_daemon(
         MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0, NULL, NULL, answer_request, http,
-        MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS,
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, (unsigned)CONNECTIONS_OF_ONE,
-        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)SILENT_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-        (size_t)CONNECTION_MEMORY, MHD_OPTION_END);
+        MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, limits->connections,
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT, limits->of_one_address, MHD_OPTION_CONNECTION_TIMEOUT,
+        (unsigned)SILENT_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT, limits->memory,
+        MHD_OPTION_URI_LOG_CALLBACK, begin_request, http, MHD_OPTION_NOTIFY_COMPLETED, end_request,
+        http, MHD_OPTION_END);
     if (http->daemon == NULL) {
         (void)close(fd);
+        queries_destroy(http->queries);
         free(http);
         return error_set(error, STATUS_FATAL, ERROR_IO, "http: the server does not start");
     }
@@ -228,6 +322,7 @@ void http_close(struct http *http)
 {
     if (http != NULL) {
         MHD_stop_daemon(http->daemon); /* and closes the socket */
+        queries_destroy(http->queries);
         free(http);
     }
 }

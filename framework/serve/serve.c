@@ -96,7 +96,7 @@ enum status serve_open(const struct serve_options *options, struct serve **out, 
     ensure(pthread_sigmask(SIG_BLOCK, &signals, &before) == 0);
     watch_init(&serve->watch, options->program, options->metrics);
     if (options->http.port != 0) {
-        status = http_open(&options->http, &serve->watch, &serve->http, error);
+        status = http_open(&options->http, &serve->watch, options->stores, &serve->http, error);
     }
     if (status == STATUS_OK) {
         terminal_init(&serve->terminal, options->block, options->until_end);

@@ -14,6 +14,7 @@
 struct serve_options {
     const struct program *program; /* both outlive the server */
     struct metrics *metrics;
+    struct open_stores *stores; /* for `queries`; it outlives the server too */
     struct value_address http;
     bool block; /* it may draw on the terminal */
     bool until_end;

@@ -40,7 +40,8 @@ static bool allowed(struct instance *instance, bool in_init, bool in_callback, c
 {
     ensure(in_init || in_callback);
     if ((in_init && instance->phase == INSTANCE_INIT) ||
-        (in_callback && instance->phase == INSTANCE_CALLBACK)) {
+        (in_callback && instance->phase == INSTANCE_CALLBACK) ||
+        (in_init && in_callback && instance->phase == INSTANCE_READING)) {
         return true;
     }
     (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
@@ -143,15 +144,25 @@ static enum status deliver_assigned(struct instance *instance, const struct grap
     return status;
 }
 
+static leat_status forward_outside_callback(struct instance *instance, uint32_t output,
+                                            const leat_record *record)
+{
+    if (instance->phase == INSTANCE_LOOKING) {
+        return look_ahead_forward(instance, output, record);
+    }
+    if (instance->phase == INSTANCE_READING) {
+        return instance->task->take_row(instance->task->take_row_self, output, record);
+    }
+    (void)allowed(instance, false, true, "leat_forward");
+    return LEAT_ERR_FATAL;
+}
+
 static leat_status host_forward(leat_context *context, uint32_t output, const leat_record *record)
 {
     struct instance *instance = instance_of(context);
     struct task *task = instance->task;
-    if (instance->phase == INSTANCE_LOOKING) {
-        return look_ahead_forward(instance, output, record);
-    }
-    if (!allowed(instance, false, true, "leat_forward")) {
-        return LEAT_ERR_FATAL;
+    if (instance->phase != INSTANCE_CALLBACK) {
+        return forward_outside_callback(instance, output, record);
     }
     if (task->doom != STATUS_OK || task->failed) {
         return answer(task->doom != STATUS_OK ? task->doom : task->failure.status);
@@ -353,7 +364,8 @@ static int64_t host_stream_time(leat_context *context)
     const struct instance *instance = instance_of(context);
     int64_t time = task_stream_time(instance->task, instance->node);
     /* In ABI 0.1 a timer sees a stream time that has reached it, and may close windows by that. */
-    if (has_abi_0_1(instance) || instance->phase == INSTANCE_INIT) {
+    if (has_abi_0_1(instance) || instance->phase == INSTANCE_INIT ||
+        instance->phase == INSTANCE_READING) {
         int64_t watermark = node_times_watermark(instance->task->times, instance->node);
         time = watermark > time ? watermark : time;
     }

@@ -13,15 +13,21 @@
 
 enum { ENTRY_SIZE = 16 };
 
-static enum status settle(struct instance *instance, struct error *error)
+static char *key_of(const struct instance *instance)
 {
-    struct task *task = instance->task;
-    AUTO_FREE char *key = memory_format("=grace/%s", instance->graph_node->name);
+    return memory_format("=grace/%s", instance->graph_node->name);
+}
+
+/* Sets the lower bound of the instance, and says whether its entry is still right. */
+static enum status load(struct instance *instance, bool *same, struct error *error)
+{
+    const struct task *task = instance->task;
+    struct store_table *table = task->tables[FORMAT_TABLE].table;
+    AUTO_FREE char *key = key_of(instance);
     struct bytes value;
-    enum status status = store_get(task->tables[FORMAT_TABLE].table, bytes_of(key), &value, error);
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-        return task_store_failed(task, error);
-    }
+    enum status status =
+        table == NULL ? STATUS_NOT_FOUND : store_get(table, bytes_of(key), &value, error);
+    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
     bool stored = status == STATUS_OK && value.size == ENTRY_SIZE;
     int64_t extra_ms = stored ? (int64_t)get_u64(value.data) : 0;
     int64_t least_ms = stored ? (int64_t)get_u64((const uint8_t *)value.data + 8) : 0;
@@ -32,9 +38,27 @@ static enum status settle(struct instance *instance, struct error *error)
     if (instance->extra_grace_ms > extra_ms) {
         instance->least_time_ms = larger(instance->least_time_ms, watermark - extra_ms);
     }
-    if (instance->extra_grace_ms == extra_ms && instance->least_time_ms == least_ms) {
+    *same = instance->extra_grace_ms == extra_ms && instance->least_time_ms == least_ms;
+    return STATUS_OK;
+}
+
+enum status task_read_grace(struct instance *instance, struct error *error)
+{
+    bool same = false;
+    return load(instance, &same, error);
+}
+
+static enum status settle(struct instance *instance, struct error *error)
+{
+    struct task *task = instance->task;
+    bool same = false;
+    if (load(instance, &same, error) != STATUS_OK) {
+        return task_store_failed(task, error);
+    }
+    if (same) {
         return STATUS_OK;
     }
+    AUTO_FREE char *key = key_of(instance);
     uint8_t entry[ENTRY_SIZE];
     put_u64(entry, (uint64_t)instance->extra_grace_ms);
     put_u64(entry + 8, (uint64_t)instance->least_time_ms);

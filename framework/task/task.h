@@ -61,6 +61,7 @@ struct leat_cursor {
 enum instance_phase {
     INSTANCE_CLOSED,
     INSTANCE_INIT,
+    INSTANCE_READING, /* in the callback of leat_declare_reader */
     INSTANCE_IDLE,
     INSTANCE_CALLBACK,
     INSTANCE_PREPARING, /* in the function of leat_prepare */
@@ -209,6 +210,10 @@ struct task {
     struct leat_cursor *cursors;
     bool commit_requested;
 
+    /* In a reader's task (reader.h), this takes what is forwarded. */
+    leat_status (*take_row)(void *self, uint32_t output, const leat_record *row);
+    void *take_row_self;
+
     struct combiner *combiner; /* may be NULL */
 
     struct codec *codec; /* NULL unless a sink of the task has a format */
@@ -246,6 +251,8 @@ void task_detach_store(struct task *task);
 /** With the claim of a task: notes each node's extra grace in the store, and finds the time that
  * the node had reached under the former one. */
 enum status task_settle_grace(struct task *task, struct error *error);
+/** Finds that time for one instance, and writes nothing. */
+enum status task_read_grace(struct instance *instance, struct error *error);
 
 /** Loads what waits in the sorters, as task_open_instances does. A claim needs that earlier: it
  *  publishes times, and these must stay behind the records that wait. */

@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "task/task.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -23,27 +22,41 @@ static enum status blame(const struct config_operator *node, const char *why, st
     return place_error(node->place, error, "%s", error->text);
 }
 
+void trial_init(struct trial *trial, const struct program *program, size_t index,
+                struct declared *declared)
+{
+    const char *name = program->config->operators[index].name;
+    *trial = (struct trial){
+        .node = {.kind = GRAPH_OPERATOR, .name = name, .config_index = (uint32_t)index},
+        .sub = {.name = name, .nodes = &trial->first, .node_count = 1},
+        .graph = {.nodes = &trial->node,
+                  .node_count = 1,
+                  .sub_topologies = &trial->sub,
+                  .sub_topology_count = 1},
+        .program = *program};
+    trial->program.graph = &trial->graph;
+    trial->program.time_planned = false;
+    trial->program.declaring = declared;
+    random_init(&trial->random, 1);
+    meters_init(&trial->meters, 1);
+    trial->task =
+        task_create(&trial->program, 0, 0, &trial->partitions, &trial->random, &trial->meters);
+    ensure(trial->task->store == NULL); /* Reads of its tables find nothing. */
+}
+
+void trial_finish(struct trial *trial)
+{
+    task_destroy(trial->task);
+    meters_finish(&trial->meters);
+}
+
 static enum status run_trial(const struct program *program, size_t index, struct declared *declared,
                              struct error *error)
 {
     const struct config_operator *node = &program->config->operators[index];
-    uint32_t first = 0;
-    struct graph_node alone = {
-        .kind = GRAPH_OPERATOR, .name = node->name, .config_index = (uint32_t)index};
-    struct graph_sub_topology part = {.name = node->name, .nodes = &first, .node_count = 1};
-    struct graph graph = {
-        .nodes = &alone, .node_count = 1, .sub_topologies = &part, .sub_topology_count = 1};
-    struct program trial = *program;
-    trial.graph = &graph;
-    trial.time_planned = false;
-    trial.declaring = declared;
-    int32_t partitions = 0;
-    struct random random;
-    random_init(&random, 1);
-    struct meters meters;
-    meters_init(&meters, 1);
-    struct task *task = task_create(&trial, 0, 0, &partitions, &random, &meters);
-    ensure(task->store == NULL); /* Reads of its tables find nothing. */
+    struct trial trial;
+    trial_init(&trial, program, index, declared);
+    struct task *task = trial.task;
     enum status status = task_open_instances(task, clock_wall_ms(clock_system()), error);
     if (declared != NULL) {
         declared->time_use = task->instances[0].time_use;
@@ -51,8 +64,7 @@ static enum status run_trial(const struct program *program, size_t index, struct
     if (status != STATUS_OK) {
         status = blame(node, task->instances[0].fail_text, error);
     }
-    task_destroy(task);
-    meters_finish(&meters);
+    trial_finish(&trial);
     return status;
 }
 
@@ -61,8 +73,7 @@ enum status trial_check(const struct program *program, size_t index, struct erro
     return run_trial(program, index, NULL, error);
 }
 
-enum status trial_learn(const struct program *program, size_t index, struct declared *declared,
-                        struct error *error)
+void trial_describe(const struct program *program, size_t index, struct declared *declared)
 {
     const struct plugin *plugin = program->plugins[index];
     trial_forget(declared);
@@ -75,7 +86,13 @@ enum status trial_learn(const struct program *program, size_t index, struct decl
     for (uint32_t i = 0; i < plugin->input_count; i++) {
         declared->inputs[i].grace_ms = -1;
     }
-    enum status status = plugin->descriptor.abi_version < DECLARES_SINCE
+}
+
+enum status trial_learn(const struct program *program, size_t index, struct declared *declared,
+                        struct error *error)
+{
+    trial_describe(program, index, declared);
+    enum status status = program->plugins[index]->descriptor.abi_version < DECLARES_SINCE
                              ? STATUS_OK
                              : run_trial(program, index, declared, error);
     plan_complete(&program->config->operators[index], declared);

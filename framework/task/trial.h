@@ -6,7 +6,7 @@
 #ifndef LEAT_TASK_TRIAL_H
 #define LEAT_TASK_TRIAL_H
 
-#include "task/program.h"
+#include "task/task.h"
 
 /* `index` is one of config->operators, whose plugin and parameters the program has. Both functions
    report a failed init as STATUS_BAD_CONFIG, at its place in the file. */
@@ -17,7 +17,27 @@ enum status trial_check(const struct program *program, size_t index, struct erro
  *  plugin of an ABI without declarations is not called. */
 enum status trial_learn(const struct program *program, size_t index, struct declared *declared,
                         struct error *error);
-/** Frees what trial_learn has made. Takes a zeroed struct. */
+/** Fills `declared` anew with what the descriptor alone says. */
+void trial_describe(const struct program *program, size_t index, struct declared *declared);
+/** Frees what these two have made. Takes a zeroed struct. */
 void trial_forget(struct declared *declared);
+
+/** A task that has the operator as its node 0, and no store. It must not be moved. */
+struct trial {
+    struct task *task;
+    struct graph_node node;
+    struct graph_sub_topology sub;
+    struct graph graph;
+    struct program program;
+    uint32_t first;
+    int32_t partitions;
+    struct random random;
+    struct meters meters;
+};
+
+/** `declared` becomes program->declaring of the task, and may be NULL. No instance is open yet. */
+void trial_init(struct trial *trial, const struct program *program, size_t index,
+                struct declared *declared);
+void trial_finish(struct trial *trial);
 
 #endif

@@ -227,6 +227,11 @@ struct config {
         struct config_properties properties;
     } internal_topics;
     const char *http; /* see value_parse_address */
+    struct {
+        struct config_feeds nodes; /* None: the file has no `queries`. */
+        const char *token;         /* NULL = none */
+        const struct place *place;
+    } queries;
     struct config_source *sources;
     struct config_operator *operators;
     struct config_repartition *repartitions;
@@ -256,6 +261,11 @@ enum status config_parse(const char *text, size_t size, const char *file,
                          struct error *error);
 /** Takes NULL. */
 void config_destroy(struct config *config);
+
+/** STATUS_BAD_CONFIG if `queries` cannot be answered at this address: there is none, or other
+ * machines reach it and there is no token. */
+enum status config_check_port(const struct config *config, const struct value_address *http,
+                              struct error *error);
 
 /** NULL if the node has no parameter of this name. */
 const struct named_value *config_find_param(const struct config_operator *node, const char *name);

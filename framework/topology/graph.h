@@ -152,6 +152,8 @@ struct graph_node {
     struct graph_waiting waiting; /* Only the plan writes it, and the next two. */
     struct graph_signature signature;
     const char *passes_rows_to; /* The node whose table needs this one's tombstones, or NULL. */
+    bool readable;              /* It has a reader. The plan writes this too, and the next. */
+    const struct config_repartition *keys_by; /* The `by` that places its stored keys, or NULL. */
 };
 
 struct graph_sub_topology {

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The engine through the `topology` program, on the embedded broker, with an operator that runs the
-# statements it is given (script.c), one that crashes, two for the plan, and one that looks ahead.
+# statements it is given (script.c), one that crashes, one to be read, two for the plan, and one that looks ahead.
 
-foreach(operator script pure newer faulty declaring older preparing preparing_keyed)
+foreach(operator script pure newer faulty declaring readable older preparing preparing_keyed)
     add_library(engine_${operator} MODULE)
     target_link_libraries(engine_${operator} PRIVATE leat::operator leat_flags)
     set_target_properties(engine_${operator} PROPERTIES PREFIX "" OUTPUT_NAME ${operator} SUFFIX ".so"
@@ -13,6 +13,7 @@ target_sources(engine_pure PRIVATE script.c)
 target_sources(engine_newer PRIVATE script.c)
 target_sources(engine_faulty PRIVATE faulty.c)
 target_sources(engine_declaring PRIVATE declaring.c)
+target_sources(engine_readable PRIVATE readable.c)
 target_sources(engine_older PRIVATE older.c)
 target_sources(engine_preparing PRIVATE preparing.c)
 target_sources(engine_preparing_keyed PRIVATE preparing.c)

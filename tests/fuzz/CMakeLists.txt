@@ -60,6 +60,7 @@ set(store_model ${unit}/store_steps.c ${unit}/store_model.c ${unit}/test_folder.
 leat_add_fuzz(store_model SOURCES ${store_model} LINK leat_state RUNS 300)
 leat_add_fuzz(parameters LINK leat_plugin RUNS 50000)
 leat_add_fuzz(command_line SOURCES ${cli}/command_line.c ${cli}/command_help.c LINK leat_base RUNS 50000)
+leat_add_fuzz(state_parameters LINK leat_serve RUNS 50000)
 leat_add_fuzz(query LINK leat_base outlets_sql RUNS 50000)
 leat_add_fuzz(fields LINK leat_base operators_base RUNS 50000)
 leat_add_fuzz(sql LINK leat_base operators_sql RUNS 3000)

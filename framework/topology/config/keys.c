@@ -151,6 +151,20 @@ static const struct config_key state_keys[] = {
                 "without a restore. Its disk then holds all state of the job"},
     {0}};
 
+static const struct config_key queries_keys[] = {
+    {.name = "nodes",
+     .type = KEY_FROM,
+     .required = true,
+     MEMBER(struct config, queries.nodes),
+     .summary = "the nodes whose state may be read"},
+    {.name = "token",
+     .type = KEY_SECRET,
+     MEMBER(struct config, queries.token),
+     .summary =
+         "a secret of at least 16 bytes that readers send as a bearer token; required unless "
+         "`http` is on loopback"},
+    {0}};
+
 static const struct config_key commit_keys[] = {
     {.name = "interval",
      .type = KEY_DURATION,
@@ -576,6 +590,10 @@ const struct config_key config_keys[] = {
      MEMBER(struct config, http),
      .summary = "where `run` answers with metrics, health and a page: a port of 127.0.0.1, "
                 "`HOST:PORT`, or `*:PORT` = every address"},
+    {.name = "queries",
+     .type = KEY_OBJECT,
+     .keys = queries_keys,
+     .summary = "lets other programs read state under `/state` of `http`"},
     {.name = "sources",
      .type = KEY_ENTRIES,
      .required = true,

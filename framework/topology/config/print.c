@@ -69,13 +69,13 @@ static void print_scalar(const struct printer *printer, const char *path,
     }
 }
 
-static void print_paths(const struct printer *printer, const char *path)
+static void print_list(const struct printer *printer, const char *path, const char *const *items,
+                       size_t count)
 {
-    const struct config *config = printer->config;
     struct buffer text = {0};
-    for (size_t i = 0; i < config->operator_directory_count; i++) {
-        ensure(config->operator_directories[i] != NULL);
-        buffer_format(&text, "%s%s", i == 0 ? "" : ",", config->operator_directories[i]);
+    for (size_t i = 0; i < count; i++) {
+        ensure(items[i] != NULL);
+        buffer_format(&text, "%s%s", i == 0 ? "" : ",", items[i]);
     }
     printer->visit(printer->opaque, &(struct config_setting){path, buffer_text(&text), false});
     buffer_finish(&text);
@@ -100,8 +100,9 @@ static void print_properties(const struct printer *printer, const char *path,
 static void print_keys(const struct printer *printer, const char *prefix,
                        const struct config_key *keys)
 {
+    const struct config *config = printer->config;
     for (const struct config_key *key = keys; key->name != NULL; key++) {
-        if (key->keys == config_registry_keys && printer->config->registry.url == NULL) {
+        if (key->keys == config_registry_keys && config->registry.url == NULL) {
             continue;
         }
         char *path = memory_format("%s%s", prefix, key->name);
@@ -113,8 +114,11 @@ static void print_keys(const struct printer *printer, const char *prefix,
         } else if (key->type == KEY_PROPERTIES || key->type == KEY_SETTINGS) {
             print_properties(printer, path, key);
         } else if (key->type == KEY_PATHS) {
-            print_paths(printer, path);
-        } else if (key->type != KEY_ENTRIES) {
+            print_list(printer, path, config->operator_directories,
+                       config->operator_directory_count);
+        } else if (key->type == KEY_FROM && config->queries.nodes.count > 0) {
+            print_list(printer, path, config->queries.nodes.names, config->queries.nodes.count);
+        } else if (key->type != KEY_ENTRIES && key->type != KEY_FROM) {
             print_scalar(printer, path, key);
         }
         free(path);

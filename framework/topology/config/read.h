@@ -82,6 +82,10 @@ void config_link_cells(const struct config *config);
 enum status config_check_registry(const struct config_reader *reader, struct config *config,
                                   struct error *error);
 
+/* config/queries.c */
+enum status config_check_token(const struct config_reader *reader, const struct config *config,
+                               struct error *error);
+
 /* config/sinks.c */
 /** Whether each sink says where it writes, and says nothing that belongs to the other kind. */
 enum status config_check_sinks(const struct config_reader *reader, const struct config *config,

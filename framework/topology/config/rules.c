@@ -61,6 +61,7 @@ static enum status fill_defaults(const struct config_reader *reader, struct conf
         config->broker.directory = config_join(
             reader, &in_file, config_format(reader->arena, "%s.data", config->application));
     }
+    config->queries.place = config_place(reader, find(reader, "queries", NULL));
     config->dead_letter_place = config_place(reader, find(reader, "dead_letter", NULL));
     const struct config_node *broker = config_node_child(reader->root, "broker");
     config->broker.connect_timeout_given = config_node_child(broker, "connect_timeout") != NULL;
@@ -501,8 +502,8 @@ enum status config_check_rules(const struct config_reader *reader, struct config
 {
     static enum status (*const rules[])(const struct config_reader *reader,
                                         const struct config *config, struct error *error) = {
-        check_times,   check_kafka,        check_topics,
-        check_outputs, check_partitioners, check_dead_letter};
+        check_times,        check_kafka,       check_topics,      check_outputs,
+        check_partitioners, check_dead_letter, config_check_token};
     enum status status = check_names(reader, config, error);
     status = status == STATUS_OK ? check_sources(reader, error) : status;
     status = status == STATUS_OK ? config_check_sinks(reader, config, error) : status;

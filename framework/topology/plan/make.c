@@ -2,6 +2,7 @@
 /* Plan make: derives the flows, checks `order` against them, and keeps what others need. */
 #include "base/bytes.h"
 #include "topology/plan/findings.h"
+#include "topology/plan/queries.h"
 
 #include <stdlib.h>
 
@@ -116,7 +117,7 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
     findings_on_quiet_partitions(&planning);
     flow_finish(&planning);
     graph_plan_time(graph);
-    return status;
+    return status == STATUS_OK ? queries_plan(graph, declared, error) : status;
 }
 
 void plan_destroy(struct plan *plan)
