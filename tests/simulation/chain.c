@@ -23,7 +23,7 @@ leat_status chain_open(leat_context *context, void **self)
     leat_store *store = NULL;
     leat_status status = leat_store_open(context, "state", &store);
     *self = store;
-    return status;
+    return status == LEAT_OK ? chain_declare_prepare(context) : status;
 }
 
 /* The state of `key` with one more link; it stays valid in `text`. */
@@ -64,6 +64,7 @@ void chain_take_time(leat_bytes value)
 leat_status chain_process(void *self, leat_context *context, const leat_record *record)
 {
     char text[CHAIN_TEXT_SIZE];
+    chain_check_answer(context, record);
     chain_take_time(record->value);
     leat_status status = add_link(self, record->key, record->value, text);
     if (status != LEAT_OK) {

@@ -39,6 +39,7 @@ static leat_status add_link(leat_store *store, leat_context *context, leat_bytes
 static leat_status process_record(void *self, leat_context *context, const leat_record *record)
 {
     ensure(record->header_count == 0);
+    chain_check_answer(context, record);
     chain_take_time(record->value);
     leat_status status = leat_timer_set(context, LEAT_STREAM_TIME, 1,
                                         chain_order_timer_ms(record->timestamp_ms), record->key);

@@ -75,6 +75,7 @@ static leat_status process_record(void *self, leat_context *context, const leat_
     if (partials_kind_of(record->value) != PARTIALS_NONE) {
         return count_items(self, context, record);
     }
+    chain_check_answer(context, record);
     chain_take_time(record->value);
     leat_status status = count_record(self, context, record);
     if (status == LEAT_OK && chain_ends_with(record->value, CHAIN_BAD)) {

@@ -285,6 +285,10 @@ bool chain_ends_with(leat_bytes value, char last);
 void chain_set_sim(struct sim *sim);
 /** Takes its time if the value says so. */
 void chain_take_time(leat_bytes value);
+/** chain_prepare.c: the seed decides whether the chains look ahead. */
+void chain_set_prepare(struct sim *sim, uint64_t seed);
+leat_status chain_declare_prepare(leat_context *context);
+void chain_check_answer(leat_context *context, const leat_record *record);
 leat_status chain_open(leat_context *context, void **self);
 leat_status chain_process(void *self, leat_context *context, const leat_record *record);
 /** The next text of a key's chain; `text` holds the previous ("" = none). */

@@ -567,6 +567,7 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
     note_topics(scenario);
     scenario->slow_records = scenario->transaction_ms < CHAIN_SLOW_MS && one_in(scenario, 2);
     chain_set_sim(scenario->world->sim);
+    chain_set_prepare(scenario->world->sim, scenario->seed);
     sim_at(scenario->world->sim, 0,
            scenario->topology == TOPOLOGY_WINDOWS ? scenario_feed_windows : feed, scenario, 0);
 }
