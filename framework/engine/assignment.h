@@ -60,8 +60,8 @@ struct assigned_task {
     size_t changes_counted; /* bytes of its changes that the transaction's size includes */
     /* recovery/reconcile.c */
     struct override override;
-    /* recovery/recovery.c creates these parts, and recovery/follower.c the first for a copy. Each is
-       private to its module. */
+    /* recovery/recovery.c creates these parts, and recovery/follower.c the first for a copy. Each
+       is private to its module. */
     struct checkpoint *checkpoint;
     struct watermark *watermark;
     struct key_watch *keys; /* may be NULL */

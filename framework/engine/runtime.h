@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Runtime: one process of an application. It takes the instance lock, prepares the topics, runs the
- * workers, their followers and the sink writers as threads, and handles signals and the statistics line.
+ * workers, their followers and the sink writers as threads, and handles signals and the statistics
+ * line.
  */
 #ifndef LEAT_ENGINE_RUNTIME_H
 #define LEAT_ENGINE_RUNTIME_H

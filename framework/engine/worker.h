@@ -6,8 +6,9 @@
  *
  * A worker is deterministic. All its input comes through broker.h, store.h, the clock and the
  * random source, and only calls of these may block. It shares nothing mutable with other workers
- * except the stop flag, the key guard, the warnings, and the lists of open stores and of copies. So the simulator can run each worker on a
- * stack of its own, and switch between them inside those calls.
+ * except the stop flag, the key guard, the warnings, and the lists of open stores and of copies. So
+ * the simulator can run each worker on a stack of its own, and switch between them inside those
+ * calls.
  *
  * Comments in the engine cite docs/protocol.md by label: `step N` of a commit (transaction.c), `RN`
  * of a recovery (recovery/recovery.h), `rule N`, and the invariant `IN`.

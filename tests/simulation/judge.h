@@ -76,6 +76,8 @@ void judge_order(struct judge *judge);
 void judge_changelog(struct judge *judge, const char *changelog, struct judge_lists *lists);
 /** Every store is the fold of the changelog below its position (I2). */
 void judge_stores(struct judge *judge, const char *changelog);
+/** The same for the stores that an instance has just left behind, while the others run. */
+void judge_stores_left(struct scenario *scenario, const char *instance);
 
 /** What an instance's store of a task holds, as far as it can be trusted. */
 struct judge_copy {

@@ -203,7 +203,8 @@ static bool read_store(const struct judge *judge, const char *directory, const c
                                  : sim_store_read(directory, table, visit, context);
 }
 
-static void check_store(struct judge *judge, const char *changelog, const char *directory)
+static void check_store(struct judge *judge, const char *changelog, const char *directory,
+                        bool running)
 {
     const char *dash = strrchr(directory, '-');
     ensure(dash != NULL);
@@ -212,7 +213,10 @@ static void check_store(struct judge *judge, const char *changelog, const char *
     ensure(end != dash + 1 && *end == '\0' && partition >= 0 && partition < JUDGE_PARTITION_LIMIT);
     struct store_check check = {.judge = judge, .directory = directory};
     (void)read_store(judge, directory, "", find_position, &check);
-    if (check.half_built) {
+    /* During the run, a worker's store may hold a transaction that readers do not see yet. */
+    if (check.half_built ||
+        (running &&
+         check.position.next > sim_log_stable(judge->cluster, changelog, (int32_t)partition))) {
         return;
     }
     struct fold *fold = fold_make(judge, changelog, (int32_t)partition, check.position.next);
@@ -251,7 +255,21 @@ void judge_stores(struct judge *judge, const char *changelog)
          i++) {
         if (strstr(directory, ".kept") == NULL &&
             is_store_of(directory, changelog)) { /* what no changelog continues */
-            check_store(judge, changelog, directory);
+            check_store(judge, changelog, directory, false);
+        }
+    }
+}
+
+void judge_stores_left(struct scenario *scenario, const char *instance)
+{
+    struct judge judge = {.scenario = scenario, .cluster = scenario->world->cluster};
+    for (uint32_t s = 0; s < scenario->graph->sub_topology_count; s++) {
+        const struct graph_sub_topology *sub = &scenario->graph->sub_topologies[s];
+        for (int32_t p = 0;
+             sub->stateful && p < scenario->facts[sub->changelog_topic].partition_count; p++) {
+            AUTO_FREE char *directory =
+                memory_format("%s/app/%s/%s-%d", scenario->directory, instance, sub->name, (int)p);
+            check_store(&judge, sub->changelog, directory, true);
         }
     }
 }

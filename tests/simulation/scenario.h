@@ -199,6 +199,8 @@ bool standby_in(uint64_t seed, uint32_t instance);
 void scenario_start_standby(struct instance *instance, struct worker_options *options);
 /** After all threads of the process have ended. */
 void scenario_end_standby(const struct worker_options *options);
+/** When a process has ended in any way. */
+void scenario_judge_copies(struct instance *instance);
 /** Is given each line of the log, in the fiber that writes it. */
 void scenario_watch_standby(struct scenario *scenario, const char *line);
 

@@ -113,6 +113,7 @@ void scenario_died(struct instance *instance)
     char part[16];
     snprintf(part, sizeof part, "/%s/", instance->name);
     sim_lmdb_crash(part);
+    scenario_judge_copies(instance);
 }
 
 /* As prepare.c finds it out. */

@@ -71,7 +71,7 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         "{\"application\": \"app\", \"instance\": \"%s\", \"broker\": {\"kind\": \"local\", "
         "\"directory\": \"none\", \"session_timeout\": %d, \"transaction_timeout\": %d, "
         "\"membership\": \"%s\"}, \"callback_timeout\": %d, \"state\": {\"directory\": "
-        "\"%s\", %s\"durability\": \"%s\"}, \"workers\": %u, \"commit\": "
+        "\"%s\", %s\"durability\": \"%s\", \"standby\": \"%s\"}, \"workers\": %u, \"commit\": "
         "{\"interval\": %d, \"records\": %d}, "
         "\"on_error\": \"%s\", \"dead_letter\": \"dead\", "
         "\"registry\": {\"url\": \"https://registry.invalid\"}, "
@@ -80,8 +80,10 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         instance, (int)SCENARIO_SESSION_MS, (int)scenario->transaction_ms,
         scenario->static_membership ? "static" : "dynamic", (int)SCENARIO_CALLBACK_MS,
         scenario->directory, one_in(scenario, 4) ? "\"flush_interval\": 300, " : "",
-        scenario->fast ? "fast" : "durable", scenario->workers, commit_interval_ms(scenario),
-        one_in(scenario, 2) ? 10 : 1000, scenario->letters ? "dead_letter" : "skip",
+        scenario->fast ? "fast" : "durable",
+        standby_in(scenario->seed, (uint32_t)(*instance - 'a')) ? "all" : "none", scenario->workers,
+        commit_interval_ms(scenario), one_in(scenario, 2) ? 10 : 1000,
+        scenario->letters ? "dead_letter" : "skip",
         sim_registry_in(scenario->seed) ? "avro" : "raw", scenario->joined ? ", \"in2\"" : "",
         scenario->goes_on ? "earliest" : "stop",
         scenario->front == FRONT_TOMBSTONES ? ", \"timestamp\": \"t\", \"max_ahead\": 0" : "",
@@ -524,7 +526,6 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
     }
     for (uint32_t i = 0; i < options.instance_count; i++) {
         make_program(scenario, &scenario->processes[i], scenario->world->instances[i].name);
-        scenario->processes[i].config->state.standby = standby_in(scenario->seed, i);
     }
     struct sim_cluster *cluster = scenario->world->cluster;
     attach_registry(scenario);

@@ -4,7 +4,7 @@
  * like all stores (I2). This file adds what no result shows: an instance joins only with warm
  * copies, and a follower leaves a kept store alone.
  */
-#include "scenario.h"
+#include "judge.h"
 
 #include "engine/changelog.h"
 #include "engine/open_stores.h"
@@ -185,7 +185,33 @@ void scenario_watch_standby(struct scenario *scenario, const char *line)
     }
 }
 
+/* A store seldom diverges twice before its task runs here again. So where tombstones vanish, a
+   process may find a kept store beside each of its own. These are empty. */
+static void plant_kept_stores(const struct warm_up *self)
+{
+    const struct scenario *scenario = scenario_of(self->instance);
+    if (scenario->tombstone_ms == 0 || !sim_chance(scenario->world->sim, 3000)) {
+        return;
+    }
+    for (int32_t p = 0; p < scenario->partitions; p++) {
+        AUTO_FREE char *kept = memory_format("%s/app/%s/in-%" PRId32 ".kept", scenario->directory,
+                                             self->instance->name, p);
+        struct error error;
+        ensure(directory_make(kept, &error) == STATUS_OK);
+    }
+}
+
 /* ---- A life ---- */
+
+/* A replay mends a copy that was committed between two markers, so the end of the run is too late
+   to see that. */
+void scenario_judge_copies(struct instance *instance)
+{
+    struct scenario *scenario = scenario_of(instance);
+    if (warm_ups[instance->index].standby != NULL && !instance->world->healed) {
+        judge_stores_left(scenario, instance->name);
+    }
+}
 
 static void sample_ages(void *argument)
 {
@@ -212,6 +238,7 @@ void scenario_start_standby(struct instance *instance, struct worker_options *op
                              .began_us = sim_now_us(instance->world->sim),
                              .excused = scenario->lmdb /* it cannot be read while it is open */};
     watch_join(self);
+    plant_kept_stores(self);
     world_spawn(instance, sample_ages, self);
 }
 

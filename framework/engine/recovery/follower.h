@@ -2,7 +2,7 @@
 /*
  * Follower: a thread beside each worker that keeps copies (standby.h). Stateful task number i
  * belongs to follower i modulo `workers`. It has a plain read_committed reader, and neither a group
- * nor a producer. So it never fetches offsets, takes over, runs an operator or writes to the broker.
+ * nor a producer. It never fetches offsets, takes over, runs an operator or writes to the broker.
  *
  *            not wanted            R1, R2             R6, R7
  *   (none) -------------> OPENING -------> FETCHING --------> RESTORING, for ever

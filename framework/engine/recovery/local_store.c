@@ -56,7 +56,8 @@ void local_store_destroy(struct local_store *local)
 }
 
 /* Another worker of this process gives the lock back when it learns of the rebalance, and a
-   follower when it has finished its build. Another process that holds it for longer than a session timeout never will. */
+   follower when it has finished its build. Another process that holds it for longer than a session
+   timeout never will. */
 static enum status lock_directory(struct local_store *local, struct error *error)
 {
     const struct environment *env = local->env;
