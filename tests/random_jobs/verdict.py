@@ -49,6 +49,8 @@ class Judge:
         with Trial(job) as trial:
             try:
                 report = trial.check()
+                # What a quiet partition keeps back reaches a sorter too late for its place.
+                is_quiet = any("a quiet partition" in note for note in report["notes"]) and trial.has_sorter()
             except AssertionError as error:
                 return Failure("a command fails", str(error), job, ways.backlog(1))
         # Only a quiet partition is drawn of all that `check` warns of.
@@ -56,7 +58,7 @@ class Judge:
             return Failure("check warns", "\n".join(wrong), job, ways.backlog(1))
         self.events["jobs"] += 1
         self.events["records"] += sum(map(len, job["records"].values()))
-        chosen = [ways.draw_way(job, seed, in_one_run=bool(report["warnings"]))]
+        chosen = [ways.draw_way(job, seed, in_one_run=is_quiet or bool(report["warnings"]))]
         if report["repeatable"]:
             self.events["repeatable jobs"] += 1
             one, other = (1, 4) if seed % 2 else (4, 1)
