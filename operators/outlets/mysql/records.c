@@ -37,7 +37,9 @@ leat_status records_read(leat_context *ctx, struct records **out)
     }
     size_t most = records->statements.most + 1;
     records->table =
-        (struct upsert_table){.name = records->statements.upsert, .dialect = SQL_MYSQL};
+        (struct upsert_table){.name = records->statements.upsert,
+                              .dialect = SQL_MYSQL,
+                              .deletes = records->statements.tombstones == STATEMENT_UPSERT};
     records->values = calloc(most, sizeof *records->values);
     records->places[STATEMENT_WRITE] = calloc(most, sizeof(struct place));
     records->places[STATEMENT_DELETE] = calloc(most, sizeof(struct place));
@@ -127,6 +129,9 @@ static leat_status describe_table(struct records *records, struct session *sessi
                                    .key = (columns[i].flags & PRI_KEY_FLAG) != 0,
                                    .binary = place.column == COLUMN_BINARY,
                                    .json = place.column == COLUMN_JSON};
+        if (table->columns[i].key) {
+            values_describe_key(ctx, &columns[i], &table->columns[i]);
+        }
     }
     status = upsert_check(table, ctx);
     return status != LEAT_OK ? status : mark_generated(table, session, ctx, &columns[0]);
@@ -203,11 +208,12 @@ static leat_status bind_row(struct records *records, const struct session *sessi
     leat_status status = upsert_bind(&records->table, ctx, record, row);
     for (size_t i = 0; i < row->count && status == LEAT_OK; i++) {
         struct place place = records->column_places[row->columns[i]];
-        leat_bytes *text = &row->values[i].bytes;
-        /* The server refuses the Z of a time, and the session's zone is UTC. */
-        text->size -= place.column == COLUMN_DATETIME && text->size > 0 &&
-                      ((const char *)text->data)[text->size - 1] == 'Z';
         const struct upsert_column *column = &records->table.columns[row->columns[i]];
+        if (place.time != TIME_NONE) {
+            row->values[i].bytes =
+                times_settle_offset(ctx, (struct time_place){place.time, SQL_MYSQL, column->name},
+                                    row->values[i].bytes);
+        }
         status = values_convert(ctx, place, column->name, &row->values[i], &cells[i]);
         if (status == LEAT_OK && column->key) {
             status = values_check_compared(ctx, place, column->name, &row->values[i]);

@@ -321,6 +321,41 @@ Test(mysql, upserts_rows_by_their_fields)
                         "0|12345678901234567.01|1714564800.123456|\"x\"");
 }
 
+Test(mysql, upsert_minds_keys_that_are_not_its_primary_key)
+{
+    cases_check_foreign_keys(&db);
+    static const char *const cases[][3] = {
+        {"varchar(9) COLLATE utf8mb4_general_ci", "{}", "upper and lower case"},
+        {"varchar(9) COLLATE utf8mb4_bin", "{}", NULL},
+        {"varchar(9) COLLATE utf8mb4_bin", "{\"code\":\"a \"}", "blanks at their end"},
+        {"enum('ABQ')", "{}", NULL},
+        {"uuid", "{\"code\":\"123e4567-e89b-12d3-a456-426614174000\"}", NULL}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char text[120];
+        (void)snprintf(text, sizeof text, "CREATE OR REPLACE TABLE link (code %s PRIMARY KEY)",
+                       cases[i][0]);
+        (void)ask(text);
+        cases_expect_warning(&db, PARAMS("upsert", "link"), cases[i][1], "collation:code",
+                             cases[i][2]);
+    }
+}
+
+Test(mysql, stores_the_time_that_was_meant)
+{
+    cases_check_times(&db, "datetime");
+    cases_expect_rows(
+        &db,
+        "UPDATE event SET at = IF(:value.s, FROM_UNIXTIME(:value.s), at), due = "
+        "TIMESTAMP('1970-01-01') + INTERVAL :value.s SECOND WHERE year(due) < :value.s",
+        "1 {\"s\":1714521600}", "SELECT due FROM event WHERE id = 1", "2024-05-01");
+    (void)ask("CREATE TABLE odd (d date, t time, f float, n int, PRIMARY KEY (d, t, f))");
+#define ODD "{\"d\":\"2024-05-01T10:00:00\",\"t\":\"10:00:00.5\",\"f\":0.1}"
+    cases_expect(&db, PARAMS("upsert", "odd"), ODD " {\"n\":1}\n" ODD " {\"n\":2}\n" ODD,
+                 "written");
+    cases_expect_answer(&db, "SELECT count(*) FROM odd", "0");
+    cases_expect_warning(&db, PARAMS("upsert", "odd"), ODD, "precision:d", "2024-05-01T10:00:00");
+}
+
 Test(mysql, upsert_ignores_the_fields_of_generated_columns)
 {
     (void)ask("CREATE TABLE t (id int PRIMARY KEY, a int, twice int AS (2 * a) STORED, "

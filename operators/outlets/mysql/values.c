@@ -36,11 +36,6 @@ static enum column_kind kind_of(const MYSQL_FIELD *column)
     case MYSQL_TYPE_FLOAT:
     case MYSQL_TYPE_DOUBLE:
         return COLUMN_FRACTIONAL;
-    case MYSQL_TYPE_DATE:
-    case MYSQL_TYPE_TIME:
-    case MYSQL_TYPE_DATETIME:
-    case MYSQL_TYPE_TIMESTAMP:
-        return COLUMN_DATETIME;
     case MYSQL_TYPE_BIT:
         return COLUMN_BITS;
     case MYSQL_TYPE_GEOMETRY:
@@ -54,11 +49,47 @@ static enum column_kind kind_of(const MYSQL_FIELD *column)
     }
 }
 
+static enum time_kind time_of(const MYSQL_FIELD *column)
+{
+    return column->type == MYSQL_TYPE_DATE        ? TIME_DATE
+           : column->type == MYSQL_TYPE_TIME      ? TIME_CLOCK
+           : column->type == MYSQL_TYPE_DATETIME  ? TIME_LOCAL
+           : column->type == MYSQL_TYPE_TIMESTAMP ? TIME_INSTANT
+                                                  : TIME_NONE;
+}
+
+void values_describe_key(leat_context *ctx, const MYSQL_FIELD *field, struct upsert_column *column)
+{
+    enum { CAST_SIZE = 32, ANY_PLACES = 31 };
+    MARIADB_CONST_STRING type = {0}; /* UUID and INET6 come as texts, but are not compared so. */
+    (void)mariadb_field_attr(&type, field, MARIADB_FIELD_ATTR_DATA_TYPE_NAME);
+    column->pads = kind_of(field) == COLUMN_TEXT && type.length == 0 &&
+                   (field->flags & (ENUM_FLAG | SET_FLAG)) == 0;
+    column->folds = column->pads && (field->flags & BINARY_FLAG) == 0;
+    enum time_kind time = time_of(field);
+    column->places = time == TIME_DATE ? -1 : (int)field->decimals;
+    /* A narrower DECIMAL would turn a number that is too large into its largest one. */
+    const char *begin = time == TIME_CLOCK                     ? "TIME("
+                        : time >= TIME_LOCAL                   ? "DATETIME("
+                        : field->type == MYSQL_TYPE_NEWDECIMAL ? "DECIMAL(65, "
+                                                               : NULL;
+    if (begin != NULL) {
+        char *cast = leat_scratch(ctx, CAST_SIZE);
+        (void)snprintf(cast, CAST_SIZE, "%s%u)", begin, field->decimals);
+        column->cast = cast;
+    } else if (time == TIME_DATE) {
+        column->cast = "DATE";
+    } else if (field->type == MYSQL_TYPE_FLOAT && field->decimals == ANY_PLACES) {
+        column->cast = "FLOAT";
+    }
+}
+
 struct place values_place_of(const MYSQL_FIELD *column)
 {
     return (struct place){.role = USAGE_STORED,
                           .column = kind_of(column),
                           .rounded = kind_of(column) == COLUMN_INTEGER ? USAGE_ADDED : USAGE_HIDDEN,
+                          .time = time_of(column),
                           .bare = true,
                           .counter = (column->flags & AUTO_INCREMENT_FLAG) != 0};
 }
@@ -271,6 +302,12 @@ leat_status values_convert(leat_context *ctx, struct place place, const char *na
     leat_bytes bytes = value->bytes;
     bool stored = place.role == USAGE_STORED && place.bare;
     if (check_fraction(ctx, place, name, bytes) != LEAT_OK) {
+        return LEAT_ERR_RECORD;
+    }
+    if (place.time != TIME_NONE &&
+        (place.role == USAGE_STORED || (place.role == USAGE_COMPARED && place.bare)) &&
+        times_check_number(ctx, (struct time_place){place.time, SQL_MYSQL, name}, value) !=
+            LEAT_OK) {
         return LEAT_ERR_RECORD;
     }
     if (place.role == USAGE_COMPARED && values_check_compared(ctx, place, name, value) != LEAT_OK) {

@@ -8,6 +8,8 @@
 #define LEAT_MYSQL_VALUES_H
 
 #include "outlets/sql/statements.h"
+#include "outlets/sql/times.h"
+#include "outlets/sql/upsert.h"
 #include "session.h"
 
 enum column_kind {
@@ -18,7 +20,6 @@ enum column_kind {
     COLUMN_JSON,
     COLUMN_INTEGER,
     COLUMN_FRACTIONAL,
-    COLUMN_DATETIME,
     COLUMN_BITS,
     COLUMN_GEOMETRY,
     COLUMN_OTHER
@@ -28,6 +29,7 @@ struct place {
     enum usage_role role;
     enum column_kind column;
     enum usage_flow rounded; /* How the value reaches a column for integers. */
+    enum time_kind time;
     bool bare;
     bool counter; /* The column is AUTO_INCREMENT. */
     bool numeric; /* The prepared statement has had a number here. */
@@ -41,6 +43,8 @@ struct cell {
 
 /** The place of a value that is stored in this column. */
 struct place values_place_of(const MYSQL_FIELD *column);
+/** Fills in what the column does to a value of the primary key. The cast is scratch memory. */
+void values_describe_key(leat_context *ctx, const MYSQL_FIELD *field, struct upsert_column *column);
 /** Fills the place of each parameter of the statement. */
 leat_status values_describe(struct session *session, leat_context *ctx,
                             const struct statement *statement, struct place *places);

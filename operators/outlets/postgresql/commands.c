@@ -30,7 +30,9 @@ leat_status commands_read(leat_context *ctx, struct commands **out)
     }
     commands->encoding.strips_nul = strcmp(leat_param_string(ctx, "nul"), "strip") == 0;
     commands->table =
-        (struct upsert_table){.name = commands->statements.upsert, .dialect = SQL_POSTGRESQL};
+        (struct upsert_table){.name = commands->statements.upsert,
+                              .dialect = SQL_POSTGRESQL,
+                              .deletes = commands->statements.tombstones == STATEMENT_UPSERT};
     commands->values = calloc(commands->statements.most + 1, sizeof *commands->values);
     return commands->values != NULL ? LEAT_OK : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
 }
@@ -205,25 +207,8 @@ leat_status commands_blame(const struct commands *commands, const struct session
     }
     size_t i = number - 1;
     const char *why = session_failure_text(session, ctx);
-    bool milliseconds =
-        (session_failed_with(session, "22007") || session_failed_with(session, "22008")) &&
-        command->values.texts[i] != NULL &&
-        leat_json_is_number(
-            (leat_bytes){command->values.texts[i], (size_t)command->values.sizes[i]});
-    if (command->query != NULL) {
-        const char *name = command->query->parameters[i].name;
-        return milliseconds ? leat_fail(ctx, answer,
-                                        "%s: a number is no time; for milliseconds write "
-                                        "to_timestamp(%s / 1000.0): %s",
-                                        name, name, why)
-                            : leat_fail(ctx, answer, "%s: %s", name, why);
-    }
-    const char *name = commands->table.columns[command->columns[i]].name;
-    return milliseconds
-               ? leat_fail(ctx, answer,
-                           "column %s: %s is a number, not a time; convert milliseconds in "
-                           "\"select\" of the node before: "
-                           "strftime('%%Y-%%m-%%dT%%H:%%M:%%fZ', %s / 1000.0, 'unixepoch') AS %s",
-                           name, command->values.texts[i], name, name)
-               : leat_fail(ctx, answer, "column %s: %s", name, why);
+    return command->query != NULL
+               ? leat_fail(ctx, answer, "%s: %s", command->query->parameters[i].name, why)
+               : leat_fail(ctx, answer, "column %s: %s",
+                           commands->table.columns[command->columns[i]].name, why);
 }

@@ -166,6 +166,59 @@ Test(postgresql, upserts_rows_by_their_fields)
         "\"j\":\"x\",\"raws\":[\"\\\\x00ff\",null],\"twice\":8}");
 }
 
+Test(postgresql, upsert_minds_keys_that_are_not_its_primary_key)
+{
+    cases_check_foreign_keys(&db);
+    (void)database_ask("CREATE TABLE link (code uuid PRIMARY KEY)");
+    cases_expect(&db, PARAMS("upsert", "link"),
+                 "123E4567E89B12D3A456426614174000 "
+                 "{\"code\":\"123e4567-e89b-12d3-a456-426614174000\"}\n"
+                 "123E4567E89B12D3A456426614174000",
+                 "written");
+    cases_expect_answer(&db, "SELECT count(*) FROM link", "0");
+    (void)database_ask("CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', "
+                       "deterministic = false)");
+    (void)database_ask("CREATE TABLE name (code text COLLATE loose PRIMARY KEY)");
+    cases_expect_warning(&db, PARAMS("upsert", "name"), "{}", "collation:code", "lower case");
+}
+
+Test(postgresql, upsert_takes_identity_columns_and_deferrable_keys)
+{
+    static const char *const tables[] = {"prompt", "late"};
+    (void)database_ask(
+        "CREATE TABLE prompt (n int GENERATED ALWAYS AS IDENTITY, k text PRIMARY KEY, "
+        "s text)");
+    (void)database_ask("CREATE TABLE late (n int GENERATED ALWAYS AS IDENTITY, k text PRIMARY KEY "
+                       "DEFERRABLE INITIALLY DEFERRED, s text)");
+    for (size_t i = 0; i < 2; i++) {
+        char question[80];
+        cases_expect(&db, PARAMS("upsert", tables[i]),
+                     "a {\"n\":30,\"s\":\"x\"}\na {\"n\":30,\"s\":\"y\"}\nb {\"n\":null}\n"
+                     "c {\"n\":40}\nc {\"n\":40}\nd {\"n\":50}\nd",
+                     "written");
+        (void)snprintf(question, sizeof question, "SELECT concat(k, n, s) FROM %s ORDER BY k",
+                       tables[i]);
+        cases_expect_answer(&db, question, "a30y b1 c40");
+    }
+}
+
+Test(postgresql, stores_the_time_that_was_meant)
+{
+    cases_check_times(&db, "timestamp");
+    static const char value[] = "{\"at\":\"2024-05-01 12:00:00 CEST\"}";
+    cases_expect_warning(&db, PARAMS("write", "UPDATE event SET at = :value.at"), value,
+                         "offset::value.at", "AT TIME ZONE 'UTC'");
+    cases_expect_warning(
+        &db, PARAMS("write", "UPDATE event SET at = :value.at::timestamptz AT TIME ZONE 'UTC'"),
+        value, "offset::value.at", NULL);
+    (void)database_ask("CREATE TABLE many (id int PRIMARY KEY, ats timestamp[])");
+    cases_expect(&db, PARAMS("upsert", "many"), "1 {\"ats\":[\"2024-05-01T12:00+02\",null]}",
+                 "written");
+    cases_expect_answer(&db, "SELECT ats FROM many", "{\"2024-05-01 10:00:00\",NULL}");
+    cases_expect(&db, PARAMS("upsert", "many"), "1 {\"ats\":[1714560101]}",
+                 "failed at 0: column ats");
+}
+
 Test(postgresql, warns_of_statements_that_are_probably_wrong)
 {
     cases_check_warnings(&db);

@@ -3,6 +3,8 @@
  * cast. */
 #include "types.h"
 
+#include "outlets/sql/times.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,14 +74,65 @@ static char *copy(leat_context *ctx, leat_bytes bytes)
     return text;
 }
 
+static enum time_kind time_of(Oid oid)
+{
+    return oid < TYPE_DATE           ? TIME_NONE
+           : oid == TYPE_DATE        ? TIME_DATE
+           : oid == TYPE_TIME        ? TIME_CLOCK
+           : oid == TYPE_TIMESTAMP   ? TIME_LOCAL
+           : oid == TYPE_TIMESTAMPTZ ? TIME_INSTANT
+                                     : TIME_NONE;
+}
+
+/* A parameter has the type of its column but not its precision, which the modifier tells. Only
+   these types keep their cast: one to varchar(9) would cut a key that is too long. */
+static void settle_cast(const struct type *type, struct upsert_column *column)
+{
+    enum { TIME_PLACES = 6, HEADER_SIZE = 4, SCALE_BITS = 0x7ff, SCALE_SIGN = 0x400 };
+    int modifier = column->places;
+    bool scaled = type->base == TYPE_NUMERIC && modifier >= 0;
+    if (type->array || (!scaled && time_of(type->base) == TIME_NONE)) {
+        column->cast = NULL;
+    } else if (scaled) {
+        int scale = (modifier - HEADER_SIZE) & SCALE_BITS;
+        column->places = (scale & SCALE_SIGN) != 0 ? 0 : scale;
+    } else {
+        column->places = type->base == TYPE_DATE ? -1 : modifier < 0 ? TIME_PLACES : modifier;
+    }
+}
+
+/* The columns of the answer in types_read_table. */
+enum { INFO_IDENTITY = 4, INFO_DEFERRABLE, INFO_CAST, INFO_MODIFIER, INFO_FOLDS };
+
+static void read_traits(leat_context *ctx, const PGresult *answer, int row,
+                        struct upsert_table *table)
+{
+    struct upsert_column *column = &table->columns[row];
+    if (!column->key) {
+        column->identity = *PQgetvalue(answer, row, INFO_IDENTITY) == 't';
+        column->generated = column->generated || column->identity;
+        return;
+    }
+    const char *cast = PQgetvalue(answer, row, INFO_CAST);
+    table->deferrable = *PQgetvalue(answer, row, INFO_DEFERRABLE) == 't';
+    column->cast = copy(ctx, (leat_bytes){cast, strlen(cast)});
+    column->places = (int)strtol(PQgetvalue(answer, row, INFO_MODIFIER), NULL, 10);
+    column->folds = *PQgetvalue(answer, row, INFO_FOLDS) == 't';
+}
+
 leat_status types_read_table(struct session *session, leat_context *ctx, struct upsert_table *table,
                              struct type **types)
 {
     static const char question[] =
-        "SELECT attname, atttypid, attgenerated <> '', EXISTS (SELECT FROM "
-        "pg_catalog.pg_constraint WHERE conrelid = attrelid AND contype = 'p' AND attnum = "
-        "ANY(conkey)) FROM pg_catalog.pg_attribute WHERE attrelid = $1::regclass AND attnum > 0 "
-        "AND NOT attisdropped ORDER BY attnum";
+        "SELECT attname, atttypid, attgenerated <> '', k.oid IS NOT NULL, attidentity = 'a', "
+        "condeferrable, format_type(atttypid, atttypmod), greatest(atttypmod, typtypmod), "
+        "typname = 'citext' OR NOT collisdeterministic FROM pg_catalog.pg_attribute "
+        "JOIN pg_catalog.pg_type t ON t.oid = atttypid "
+        "LEFT JOIN pg_catalog.pg_collation c ON c.oid = attcollation "
+        "LEFT JOIN pg_catalog.pg_constraint k ON conrelid = attrelid AND contype = 'p' AND attnum "
+        "= "
+        "ANY(conkey) WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped ORDER BY "
+        "attnum";
     leat_status status = session_ask(session, ctx, question, table->name, "\"upsert\": ");
     if (status != LEAT_OK) {
         return status;
@@ -94,6 +147,7 @@ leat_status types_read_table(struct session *session, leat_context *ctx, struct 
         table->columns[i] = (struct upsert_column){.name = copy(ctx, name),
                                                    .generated = *PQgetvalue(answer, i, 2) == 't',
                                                    .key = *PQgetvalue(answer, i, 3) == 't'};
+        read_traits(ctx, answer, i, table);
     }
     status = types_resolve(session, ctx, *types, table->count);
     if (status != LEAT_OK) {
@@ -101,6 +155,8 @@ leat_status types_read_table(struct session *session, leat_context *ctx, struct 
     }
     for (size_t i = 0; i < table->count; i++) {
         const struct type *type = &(*types)[i];
+        settle_cast(type, &table->columns[i]);
+        table->columns[i].pads = type->base == TYPE_CHARACTER;
         table->columns[i].binary = !type->array && type->base == TYPE_BYTEA;
         table->columns[i].json = !type->array && is_json(type->base);
         table->columns[i].varbit = !type->array && type->base == TYPE_VARBIT;
@@ -150,15 +206,25 @@ static leat_bytes scalar(const struct type *type, struct encoding encoding, leat
     return objects_encode(type, ctx, value->bytes);
 }
 
+static leat_status settle_time(Oid base, leat_context *ctx, const char *name,
+                               struct query_value *value)
+{
+    const struct time_place place = {time_of(base), SQL_POSTGRESQL, name};
+    leat_status status = times_check_number(ctx, place, value);
+    value->bytes = times_settle_offset(ctx, place, value->bytes);
+    return status;
+}
+
 /* The literal of an array while it is written. */
 struct literal {
     const struct type *type;
     struct encoding encoding;
     leat_context *ctx;
+    const char *name;
     char *end;
 };
 
-/* False: the item should be base64 and is not. */
+/* False: the item does not fit, and the message is set. */
 static bool put_item(struct literal *literal, const leat_json_field *item)
 {
     struct query_value value = query_field_value(literal->ctx, item);
@@ -168,6 +234,12 @@ static bool put_item(struct literal *literal, const leat_json_field *item)
         return true;
     }
     if (binary && !upsert_decode(literal->ctx, &value)) {
+        (void)leat_fail(literal->ctx, LEAT_ERR_RECORD, "%s: an item of the list is not base64",
+                        literal->name);
+        return false;
+    }
+    if (time_of(literal->type->base) != TIME_NONE &&
+        settle_time(literal->type->base, literal->ctx, literal->name, &value) != LEAT_OK) {
         return false;
     }
     leat_bytes text = scalar(literal->type, literal->encoding, literal->ctx, &value);
@@ -249,14 +321,20 @@ leat_status type_encode(const struct type *type, struct encoding encoding, leat_
             "another time.precision.mode on the connector",
             name);
     }
-    if (!type->array) {
+    if (!type->array && time_of(type->base) != TIME_NONE) {
+        struct query_value time = *value;
+        if (settle_time(type->base, ctx, name, &time) != LEAT_OK) {
+            return LEAT_ERR_RECORD;
+        }
+        text = time.bytes;
+    } else if (!type->array) {
         text = scalar(type, encoding, ctx, value);
     } else if (is_list(text)) {
         /* The item that grows most is 1e18, whose digits are written out. */
         char *begin = leat_scratch(ctx, 8 * text.size);
-        struct literal literal = {type, encoding, ctx, begin};
+        struct literal literal = {type, encoding, ctx, name, begin};
         if (!put_list(&literal, text, 1)) {
-            return leat_fail(ctx, LEAT_ERR_RECORD, "%s: an item of the list is not base64", name);
+            return LEAT_ERR_RECORD;
         }
         text = (leat_bytes){begin, (size_t)(literal.end - begin)};
     }

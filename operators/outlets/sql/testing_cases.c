@@ -302,6 +302,97 @@ static void check_quoted_key(const struct database *database)
     cases_expect_answer(database, "SELECT name FROM login ORDER BY n", "ann \"x\"y");
 }
 
+void cases_check_foreign_keys(const struct database *database)
+{
+    static const char others[] = "7 {\"id\":1,\"owner\":7}\n1 {\"id\":7,\"owner\":1}\n7";
+    static const char question[] = "SELECT id FROM cart ORDER BY id";
+    const char *const *upsert = PARAMS("upsert", "cart");
+    (void)database->ask("CREATE TABLE cart (id int PRIMARY KEY, owner int)");
+    cases_expect(database, upsert, others, "failed at 2: the record with the key 7 has id = 1");
+    cases_expect(database, upsert, "{\"id\":3} {\"id\":31}\n{\"id\":4}", "failed at 1: \"delete\"");
+    cases_expect(database,
+                 PARAMS("upsert", "cart", "delete", "DELETE FROM cart WHERE owner = :key"), others,
+                 "written");
+    cases_expect_answer(database, question, "7");
+    cases_expect_warning(database, upsert, "{\"id\":7}", "tombstones", "key ABQ has id = 7");
+    cases_expect_warning(database, PARAMS("upsert", "cart", "tombstones", "skip"), "{\"id\":7}",
+                         "tombstones", NULL);
+    /* Another spelling is the same key, and one foreign record casts doubt on its own rows only. */
+    cases_expect(database, upsert, "007 {\"id\":7}\n\"8\" {\"id\":8.0}\n007", "written");
+#define MIXED "2 {\"id\":2}\n{\"id\":3} {\"owner\":0,\"id\":3}\n4 {\"id\":5}\n"
+    cases_expect(database, upsert, MIXED "2\n8", "written");
+    cases_expect(database, upsert, MIXED "4", "failed at 3: not the primary key");
+    cases_expect(database, upsert, MIXED "5", "failed at 3: not the primary key");
+    cases_expect_answer(database, question, "3 5");
+}
+
+static void check_numbers_for_times(const struct database *database)
+{
+    static const char *const numbers[] = {"20105", "1714560101",   "1700101101000", "\"20105\"",
+                                          "-1",    "1714560101.5", "1.7e9"};
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        char record[64];
+        (void)snprintf(record, sizeof record, "1 {\"due\":%s}", numbers[i]);
+        cases_expect(database, PARAMS("upsert", "event"), record, "failed at 0: is a number, not");
+        cases_expect(database, PARAMS("write", "UPDATE event SET at = coalesce(:value.due, at)"),
+                     record, "failed at 0: a number is no time");
+        cases_expect(database, PARAMS("write", "DELETE FROM event WHERE due = :value.due"), record,
+                     "failed at 0: a number is no time");
+    }
+    cases_expect_warning(database, PARAMS("upsert", "event"), "{\"id\":1,\"due\":20240229}",
+                         "digits:due", NULL);
+    cases_expect_warning(database, PARAMS("upsert", "event"), "{\"id\":2,\"due\":240301}",
+                         "digits:due", "240301 as a date");
+    cases_expect_warning(database, PARAMS("upsert", "event"), "{\"id\":2,\"clock\":120000}",
+                         "digits:clock", "120000 as HHMMSS");
+    cases_expect_answer(database, "SELECT due FROM event WHERE id < 3 ORDER BY id",
+                        "2024-02-29 2024-03-01");
+}
+
+static void check_rounded_keys(const struct database *database, const char *local)
+{
+    char text[120];
+    (void)snprintf(text, sizeof text,
+                   "CREATE TABLE reading (at %s(0), d decimal(4,1), n int, PRIMARY KEY (at, d))",
+                   local);
+    (void)database->ask(text);
+#define ROUNDED "{\"at\":\"2024-05-01T10:00:00.250Z\",\"d\":1.26}"
+    const char *const *upsert = PARAMS("upsert", "reading");
+    cases_expect(database, upsert, ROUNDED " {\"n\":1}\n" ROUNDED " {\"n\":2}", "written");
+    cases_expect_answer(database, "SELECT n FROM reading", "2");
+    cases_expect_warning(database, upsert, ROUNDED, "precision:at", "all digits of 2024-05-01T");
+    cases_expect_warning(database, upsert, ROUNDED, "precision:d", "all digits of 1.26");
+    cases_expect(database, upsert, ROUNDED, "written");
+    cases_expect_answer(database, "SELECT count(*) FROM reading", "0");
+    static const char exact[] = "{\"at\":\"2024-05-01T10:00:00.000Z\",\"d\":1.20}";
+    cases_expect_warning(database, upsert, exact, "precision:at", NULL);
+    cases_expect_warning(database, upsert, exact, "precision:d", NULL);
+}
+
+void cases_check_times(const struct database *database, const char *local)
+{
+    char text[120];
+    (void)snprintf(text, sizeof text,
+                   "CREATE TABLE event (id int PRIMARY KEY, at %s(6), due date, clock time)",
+                   local);
+    (void)database->ask(text);
+    const char *const *upsert = PARAMS("upsert", "event");
+    cases_expect(database, upsert,
+                 "1 {\"at\":\"2024-03-01T01:30:00.123456+02:00\"}\n"
+                 "2 {\"at\":\"2024-02-29T23:30:00.123456Z\"}\n"
+                 "3 {\"at\":\"2024-02-29 18:00:00.123456-0530\"}\n"
+                 "4 {\"at\":\"2024-02-29T23:30:00.123456+00:00\"}\n"
+                 "5 {\"at\":\"2024-02-29T23:30:00.123456\"}",
+                 "written");
+    cases_expect_answer(database, "SELECT DISTINCT at FROM event", "2024-02-29 23:30:00.123456");
+    cases_expect_warning(database, upsert, "{\"id\":1,\"at\":\"2024-03-01T01:30:00+02:00\"}",
+                         "offset:at", "01:30:00+02:00 is stored in UTC");
+    cases_expect_warning(database, upsert, "{\"id\":1,\"at\":\"2024-03-01T01:30:00-00:00\"}",
+                         "offset:at", NULL);
+    check_numbers_for_times(database);
+    check_rounded_keys(database, local);
+}
+
 void cases_check_upsert(const struct database *database, const char *bytes, const char *hex)
 {
     const char *const *params = PARAMS("upsert", "person");

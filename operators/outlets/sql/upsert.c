@@ -12,12 +12,33 @@
 #include <string.h>
 #include <strings.h>
 
+static void warn_of_collation(const struct upsert_table *table, leat_context *ctx,
+                              const struct upsert_column *column, const char *ignored)
+{
+    static const char *const cures[] = {
+        [SQL_SQLITE] = "COLLATE BINARY",
+        [SQL_POSTGRESQL] = "the type text with a deterministic collation",
+        [SQL_MYSQL] = "varchar with COLLATE utf8mb4_nopad_bin (utf8mb4_0900_bin in MySQL)"};
+    char id[128];
+    (void)snprintf(id, sizeof id, "collation:%s", column->name);
+    leat_warn_once(ctx, id,
+                   "by the collation of %s, in the primary key of %s, keys that differ only in %s "
+                   "may share a row and overwrite each other. Give the column %s",
+                   column->name, table->name, ignored, cures[table->dialect]);
+}
+
 leat_status upsert_check(const struct upsert_table *table, leat_context *ctx)
 {
+    bool keyed = false;
     for (size_t i = 0; i < table->count; i++) {
-        if (table->columns[i].key) {
-            return LEAT_OK;
+        const struct upsert_column *column = &table->columns[i];
+        keyed = keyed || column->key;
+        if (column->key && column->folds) {
+            warn_of_collation(table, ctx, column, "upper and lower case, or in accents,");
         }
+    }
+    if (keyed) {
+        return LEAT_OK;
     }
     return leat_fail(ctx, LEAT_ERR_FATAL,
                      "\"upsert\": the table %s has no primary key; add one, or give a statement in "
@@ -193,6 +214,112 @@ static void warn_of_key(struct upsert_table *table, leat_context *ctx, leat_byte
                    column, table->name, leat_utf8_excerpt(key.data, key.size).text);
 }
 
+/* ---- The primary key ---- */
+
+static void warn_of_merging(const struct upsert_table *table, leat_context *ctx,
+                            const struct upsert_column *column, leat_bytes value)
+{
+    if (column->pads && value.size > 0 && ((const char *)value.data)[value.size - 1] == ' ') {
+        warn_of_collation(table, ctx, column, "blanks at their end");
+    }
+    if (column->cast != NULL && keys_lose_digits(value, column->places)) {
+        char id[128];
+        (void)snprintf(id, sizeof id, "precision:%s", column->name);
+        leat_warn_once(
+            ctx, id,
+            "the column %s, in the primary key of %s, cannot hold all digits of %s, so "
+            "keys that differ only there share a row. Give it a type with more precision",
+            column->name, table->name, leat_utf8_excerpt(value.data, value.size).text);
+    }
+}
+
+/* The usual cases need no second reading of the key: it is the one column's value, or an object
+   with whose members the value begins. */
+static bool agrees_plainly(const leat_record *record, const struct upsert_row *row)
+{
+    const leat_bytes key = record->key;
+    const leat_bytes last = row->values[row->count - 1].bytes;
+    if (key.size == last.size && memcmp(key.data, last.data, key.size) == 0) {
+        return true;
+    }
+    return key.size > 2 && key.size <= record->value.size && *(const char *)key.data == '{' &&
+           memcmp(key.data, record->value.data, key.size - 1) == 0 &&
+           ((const char *)record->value.data)[key.size - 1] == ',';
+}
+
+static void warn_of_foreign(struct upsert_table *table, leat_context *ctx, leat_bytes key,
+                            const char *column, leat_bytes value)
+{
+    (void)snprintf(table->seen.example, sizeof table->seen.example,
+                   "the record with the key %.60s has %.40s = %.60s",
+                   leat_utf8_excerpt(key.data, key.size).text, column,
+                   leat_utf8_excerpt(value.data, value.size).text);
+    leat_warn_once(ctx, "tombstones",
+                   "keys are not the primary key of %s: %s. A tombstone would delete another key's "
+                   "row. Give a statement in \"delete\", or set \"tombstones\" to \"skip\"",
+                   table->name, table->seen.example);
+}
+
+/* Notes whether a tombstone with this record's key would find this record's row. */
+static void compare_key(struct upsert_table *table, leat_context *ctx, const leat_record *record,
+                        const struct upsert_row *row)
+{
+    uint64_t by_key = 0;
+    uint64_t by_value = 0;
+    size_t differs = row->count;
+    for (size_t i = row->count - row->keys; i < row->count; i++) {
+        const struct query_value *value = &row->values[i];
+        struct query_value key = from_key(table, ctx, record->key, row->columns[i], row->keys == 1);
+        if (key.kind == QUERY_NULL) {
+            return; /* Such a tombstone fails anyway. */
+        }
+        by_key = keys_hash(by_key, key.bytes);
+        by_value = keys_hash(by_value, value->bytes);
+        if (!keys_are_alike(key.bytes, value->bytes, table->columns[row->columns[i]].folds)) {
+            differs = i;
+        }
+    }
+    if (differs == row->count) {
+        table->seen.agreeing++;
+        return;
+    }
+    if (table->seen.foreign == 0) {
+        warn_of_foreign(table, ctx, record->key, table->columns[row->columns[differs]].name,
+                        row->values[differs].bytes);
+    }
+    keys_note_foreign(&table->seen, by_key, by_value);
+}
+
+/* A record with a value is evidence, and a tombstone is refused if the evidence is against it. */
+static leat_status watch_key(struct upsert_table *table, leat_context *ctx,
+                             const leat_record *record, const struct upsert_row *row)
+{
+    if (!table->deletes || record->key.data == NULL) {
+        return LEAT_OK;
+    }
+    if (!row->deleted) {
+        if (agrees_plainly(record, row)) {
+            table->seen.agreeing++;
+        } else if (!keys_are_settled(&table->seen)) {
+            compare_key(table, ctx, record, row);
+        }
+        return LEAT_OK;
+    }
+    uint64_t hash = 0;
+    for (size_t i = row->count - row->keys; i < row->count && table->seen.foreign > 0; i++) {
+        hash = keys_hash(hash, row->values[i].bytes);
+    }
+    if (hash == 0 || !keys_doubt(&table->seen, hash)) {
+        return LEAT_OK;
+    }
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "the tombstone of %s could delete another key's row, because keys are not the "
+                     "primary key of %s: %s. Give a statement in \"delete\", or set "
+                     "\"tombstones\" to \"skip\"",
+                     leat_utf8_excerpt(record->key.data, record->key.size).text, table->name,
+                     table->seen.example);
+}
+
 static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
                              const leat_record *record, const leat_json_field *fields,
                              struct upsert_row *row)
@@ -215,10 +342,27 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
         if (fields[i].kind == LEAT_JSON_ABSENT && !row->deleted && !table->warned_of_key) {
             warn_of_key(table, ctx, record->key, table->columns[i].name);
         }
+        warn_of_merging(table, ctx, &table->columns[i], value.bytes);
         row->columns[row->count] = i;
         row->values[row->count++] = value;
     }
-    return LEAT_OK;
+    return watch_key(table, ctx, record, row);
+}
+
+/* ---- Rows ---- */
+
+/* Without a value the database draws the next number. */
+static void bind_identities(const struct upsert_table *table, leat_context *ctx,
+                            const leat_json_field *fields, struct upsert_row *row)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        if (table->columns[i].identity && fields[i].kind != LEAT_JSON_ABSENT &&
+            fields[i].kind != LEAT_JSON_NULL) {
+            row->columns[row->count] = i;
+            row->values[row->count++] = query_field_value(ctx, &fields[i]);
+            row->identities++;
+        }
+    }
 }
 
 /* Sets `lacking` if the value leaves out a column of the table that only the stored row has. */
@@ -274,6 +418,9 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
             row->columns[row->count] = i;
             row->values[row->count++] = query_field_value(ctx, &fields[i]);
         }
+    }
+    if (table->dialect == SQL_POSTGRESQL) {
+        bind_identities(table, ctx, fields, row);
     }
     status = bind_keys(table, ctx, record, fields, row);
     for (size_t i = 0; i < row->count && status == LEAT_OK; i++) {
@@ -331,13 +478,27 @@ static void put_each(struct writing *w, size_t first, size_t end, const char *pa
 
 static void put_where(struct writing *w)
 {
-    put(w, " WHERE ");
-    put_each(w, w->row->count - w->row->keys, w->row->count, "@ = ?", " AND ");
+    size_t first = w->row->count - w->row->keys;
+    for (size_t i = first; i < w->row->count; i++) {
+        const char *cast = w->table->columns[w->row->columns[i]].cast;
+        put(w, i == first ? " WHERE " : " AND ");
+        put_each(w, i, i + 1, cast == NULL ? "@ = ?" : "@ = CAST(? AS ", "");
+        put(w, cast == NULL ? "" : cast);
+        put(w, cast == NULL ? "" : ")");
+    }
+    /* This is always true. It gives these parameters a type even if no INSERT follows. */
+    put_each(w, first - w->row->identities, first, " AND ?::bigint IS NOT NULL", "");
+}
+
+/* How many of the row's first values an UPDATE sets. */
+static size_t count_others(const struct upsert_row *row)
+{
+    return row->count - row->keys - row->identities;
 }
 
 static void put_update(struct writing *w)
 {
-    size_t others = w->row->count - w->row->keys;
+    size_t others = count_others(w->row);
     put(w, "UPDATE ");
     put(w, w->table->name);
     put(w, " SET ");
@@ -359,8 +520,8 @@ static void put_insert(struct writing *w, const char *before, const char *after)
 /* PostgreSQL checks NOT NULL before ON CONFLICT, so a row with absent fields is updated first. */
 static void put_merge(struct writing *w)
 {
-    size_t others = w->row->count - w->row->keys;
-    if (w->row->count == w->table->count) {
+    size_t others = count_others(w->row);
+    if (w->row->count == w->table->count && !w->table->deferrable) {
         put_insert(w, ") OVERRIDING SYSTEM VALUE VALUES (", ")");
     } else {
         put(w, "WITH leat_found AS (");
@@ -380,8 +541,11 @@ static void put_merge(struct writing *w)
         put_insert(w, ") OVERRIDING SYSTEM VALUE SELECT ",
                    " WHERE NOT EXISTS (SELECT FROM leat_found)");
     }
+    if (w->table->deferrable) {
+        return;
+    }
     put(w, " ON CONFLICT (");
-    put_each(w, others, w->row->count, "@", ", ");
+    put_each(w, w->row->count - w->row->keys, w->row->count, "@", ", ");
     put(w, others > 0 ? ") DO UPDATE SET " : ") DO NOTHING");
     put_each(w, 0, others, "@ = excluded.@", ", ");
 }
@@ -392,7 +556,8 @@ const char *upsert_text(const struct upsert_table *table, leat_context *ctx,
     /* A name is written at most four times, and each of its bytes twice. */
     size_t size = 2 * strlen(table->name) + 256;
     for (size_t i = 0; i < row->count; i++) {
-        size += 8 * strlen(table->columns[row->columns[i]].name) + 96;
+        const struct upsert_column *column = &table->columns[row->columns[i]];
+        size += 8 * strlen(column->name) + (column->cast == NULL ? 0 : strlen(column->cast)) + 128;
     }
     char *text = leat_scratch(ctx, size);
     struct writing w = {table, row, text};

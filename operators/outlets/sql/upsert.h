@@ -7,13 +7,19 @@
 #ifndef LEAT_OUTLETS_UPSERT_H
 #define LEAT_OUTLETS_UPSERT_H
 
-#include "outlets/sql/query.h"
+#include "outlets/sql/keys.h"
 
 struct upsert_column {
     const char *name;
-    bool key;       /* It is part of the primary key. */
-    bool generated; /* The database computes it, so its field is ignored. */
-    bool binary;    /* Its field is base64. */
+    /* These three are for the primary key. The column may round a value to `places` (-1: to a day),
+       and then a key finds its row only after a cast to this type. */
+    const char *cast;
+    int places;
+    bool folds, pads; /* Its collation ignores case or accents, or blanks at the end. */
+    bool key;         /* It is part of the primary key. */
+    bool generated;   /* The database computes it, so its field is ignored. */
+    bool identity;    /* It is generated, but a new row may bring its value. */
+    bool binary;      /* Its field is base64. */
     bool json;
     bool varbit;
 };
@@ -32,13 +38,16 @@ struct upsert_table {
     uint64_t warned[UPSERT_WARNINGS]; /* hashes of the fields that had no column */
     size_t warned_count;
     bool warned_of_key;
+    bool deferrable; /* PostgreSQL checks the primary key late, which excludes ON CONFLICT. */
+    bool deletes;    /* Tombstones delete rows by the primary key. */
+    struct keys_seen seen;
 };
 
-/** What a record says of a row. The columns of the primary key come last. */
+/** What a record says of a row. Identity columns follow the others, and the primary key comes last. */
 struct upsert_row {
     size_t *columns;
     struct query_value *values; /* QUERY_BYTES for binary columns, ready JSON for JSON columns */
-    size_t count, keys;
+    size_t count, identities, keys;
     bool deleted;
     const char *lacking; /* NULL, or why the row must exist: it keeps a value that is left out. */
 };
@@ -50,7 +59,7 @@ enum upsert_form {
     UPSERT_MERGE   /* both in one statement of PostgreSQL */
 };
 
-/** Refuses a table without a primary key. */
+/** Refuses a table without a primary key, and warns of one that merges different keys. */
 leat_status upsert_check(const struct upsert_table *table, leat_context *ctx);
 /** Fills the row, in scratch memory. LEAT_ERR_RECORD: the record cannot be a row of the table. */
 leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const leat_record *record,

@@ -177,7 +177,9 @@ static leat_status prepare_queries(struct outlet *outlet, leat_context *ctx)
         return status;
     }
     outlet->target.table =
-        (struct upsert_table){.name = outlet->statements.upsert, .dialect = SQL_SQLITE};
+        (struct upsert_table){.name = outlet->statements.upsert,
+                              .dialect = SQL_SQLITE,
+                              .deletes = outlet->statements.tombstones == STATEMENT_UPSERT};
     outlet->values = calloc(outlet->statements.most + 1, sizeof *outlet->values);
     return outlet->values != NULL ? describe_table(outlet, ctx)
                                   : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");

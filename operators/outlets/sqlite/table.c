@@ -13,6 +13,17 @@ static const char *text_of(leat_context *ctx, sqlite3_stmt *statement, int colum
     return text == NULL ? "" : scratch_copy(ctx, text, strlen(text)).data;
 }
 
+/* The collation stays unknown if the table's name is written in quotes. */
+static void read_collation(sqlite3 *connection, const char *table, struct upsert_column *column)
+{
+    const char *collation = NULL;
+    if (column->key && sqlite3_table_column_metadata(connection, NULL, table, column->name, NULL,
+                                                     &collation, NULL, NULL, NULL) == SQLITE_OK) {
+        column->folds = sqlite3_stricmp(collation, "NOCASE") == 0;
+        column->pads = sqlite3_stricmp(collation, "RTRIM") == 0;
+    }
+}
+
 int table_describe(struct table *target, sqlite3 *connection, leat_context *ctx)
 {
     struct upsert_table *table = &target->table;
@@ -36,6 +47,7 @@ int table_describe(struct table *target, sqlite3 *connection, leat_context *ctx)
                                    .key = sqlite3_column_int(asking, INFO_KEY) > 0,
                                    .generated = sqlite3_column_int(asking, INFO_HIDDEN) > 0,
                                    .binary = strcasestr(type, "BLOB") != NULL};
+        read_collation(connection, table->name, &table->columns[table->count - 1]);
     }
     return sqlite3_finalize(asking);
 }

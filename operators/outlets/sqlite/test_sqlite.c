@@ -212,6 +212,15 @@ Test(sqlite, upserts_rows_by_their_fields)
     cases_expect_answer(&db, "SELECT DISTINCT typeof(raw) FROM person", "blob");
 }
 
+Test(sqlite, upsert_minds_keys_that_are_not_its_primary_key)
+{
+    cases_check_foreign_keys(&db);
+    (void)db.ask("CREATE TABLE link (code text COLLATE NOCASE PRIMARY KEY)");
+    cases_expect_warning(&db, PARAMS("upsert", "link"), "{\"code\":\"abq\"}", "collation:code",
+                         "COLLATE BINARY");
+    cases_expect_warning(&db, PARAMS("upsert", "link"), "{\"code\":\"abq\"}", "tombstones", NULL);
+}
+
 Test(sqlite, a_batch_gives_the_same_tables_as_single_rows)
 {
     cases_check_batches(

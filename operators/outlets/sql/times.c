@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "outlets/sql/times.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+enum { ID_SIZE = 128, UTC_SIZE = 48, FRACTION_SIZE = 10 };
+
+static bool is_column(struct time_place place)
+{
+    return *place.name != ':';
+}
+
+static size_t count_digits(const char *at, const char *end)
+{
+    size_t count = 0;
+    while (at + count < end && at[count] >= '0' && at[count] <= '9') {
+        count++;
+    }
+    return count;
+}
+
+/* ---- Numbers ---- */
+
+static leat_status refuse_number(leat_context *ctx, struct time_place place, const char *number)
+{
+    const char *name = place.name;
+    if (is_column(place)) {
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "column %s: %s is a number, not a time; convert it in \"select\" of the "
+                         "node before, for milliseconds by "
+                         "strftime('%%Y-%%m-%%dT%%H:%%M:%%fZ', %s / 1000.0, 'unixepoch') AS %s, "
+                         "and for days by date(%s * 86400, 'unixepoch')",
+                         name, number, name, name, name);
+    }
+    bool mysql = place.dialect == SQL_MYSQL;
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "%s: %s is a number, and a number is no time; for milliseconds write %s%s%s",
+                     name, number, mysql ? "TIMESTAMP('1970-01-01') + INTERVAL " : "to_timestamp(",
+                     name, mysql ? " / 1000 SECOND" : " / 1000.0)");
+}
+
+leat_status times_check_number(leat_context *ctx, struct time_place place,
+                               const struct query_value *value)
+{
+    if (value->kind == QUERY_NULL || value->bytes.size == 0) {
+        return LEAT_OK;
+    }
+    const char *text = value->bytes.data;
+    const char *end = text + value->bytes.size;
+    size_t whole = count_digits(text, end);
+    size_t places =
+        text + whole < end && text[whole] == '.' ? count_digits(text + whole + 1, end) : 0;
+    bool numeral = whole > 0 && whole + places + (places > 0) == value->bytes.size;
+    bool mysql = place.dialect == SQL_MYSQL;
+    /* A string such as "2024.122" is a year and its day to PostgreSQL. */
+    if (value->kind != QUERY_NUMBER && (!numeral || (!mysql && whole == 4 && places == 3))) {
+        return LEAT_OK;
+    }
+    /* No count since 1970 has 8 or 14 digits in our time. MySQL refuses to store 0 by itself. */
+    bool dated = numeral && (whole == 8 || (mysql && whole == 14));
+    if ((dated && place.kind != TIME_CLOCK) || (mysql && value->bytes.size == 1 && *text == '0')) {
+        return LEAT_OK;
+    }
+    const struct leat_excerpt number = leat_utf8_excerpt(text, value->bytes.size);
+    if (place.kind != TIME_CLOCK && !(numeral && (whole == 6 || (mysql && whole == 12)))) {
+        return refuse_number(ctx, place, number.text);
+    }
+    char id[ID_SIZE];
+    (void)snprintf(id, sizeof id, "digits:%s", place.name);
+    leat_warn_once(ctx, id,
+                   "%s%s: the server reads the digits of the number %s as %s; if it counts days, "
+                   "seconds or their parts, convert it to a text such as %s",
+                   is_column(place) ? "column " : "", place.name, number.text,
+                   place.kind == TIME_CLOCK ? "HHMMSS" : "a date that begins with YYMMDD",
+                   place.kind == TIME_CLOCK ? "12:00:00" : "2024-05-01T12:00:00Z");
+    return LEAT_OK;
+}
+
+/* ---- Offsets ---- */
+
+enum zone { ZONE_NONE, ZONE_UTC, ZONE_OTHER };
+
+/* What follows the beginning of the clock, which is its first colon, or a T behind a digit. */
+static enum zone find_zone(leat_bytes text)
+{
+    const char *end = (const char *)text.data + text.size;
+    const char *at = text.data;
+    while (at < end && *at != ':' &&
+           (*at != 'T' || at == text.data || count_digits(at - 1, at) == 0)) {
+        at++;
+    }
+    enum zone zone = ZONE_NONE;
+    for (at += at < end; at < end;) {
+        size_t size = 1;
+        if (*at == '+' || *at == '-') {
+            for (; at + size < end && (at[size] == '0' || at[size] == ':'); size++) {
+            }
+            if (count_digits(at + size, end) > 0) {
+                return ZONE_OTHER;
+            }
+            zone = ZONE_UTC;
+        } else if (*at > '9' && isalpha((unsigned char)*at)) {
+            for (; at + size < end && isalpha((unsigned char)at[size]); size++) {
+            }
+            if (leat_sql_is_one_of(at, size, "Z UTC GMT UT")) {
+                zone = ZONE_UTC;
+            } else if (!leat_sql_is_one_of(at, size, "AM PM BC AD")) {
+                return ZONE_OTHER;
+            }
+        }
+        at += size;
+    }
+    return zone;
+}
+
+/* The fraction is copied, because the reader of times keeps only milliseconds. */
+static bool to_utc(leat_context *ctx, leat_bytes *text)
+{
+    int64_t ms = 0;
+    struct tm date;
+    if (leat_time_parse(*text, &(leat_time_options){0}, &ms) != LEAT_TIME_DATE) {
+        return false;
+    }
+    const time_t seconds = ms / 1000 - (ms % 1000 < 0);
+    if (gmtime_r(&seconds, &date) == NULL || date.tm_year < 1 - 1900) {
+        return false;
+    }
+    const char *end = (const char *)text->data + text->size;
+    const char *fraction = text->data;
+    while (fraction < end && *fraction != '.' && *fraction != ',') {
+        fraction++;
+    }
+    size_t places = fraction < end ? count_digits(++fraction, end) : 0;
+    char *utc = leat_scratch(ctx, UTC_SIZE);
+    int size = snprintf(utc, UTC_SIZE, "%04d-%02d-%02d %02d:%02d:%02d%s%.*s", date.tm_year + 1900,
+                        date.tm_mon + 1, date.tm_mday, date.tm_hour, date.tm_min, date.tm_sec,
+                        places > 0 ? "." : "",
+                        (int)(places < FRACTION_SIZE ? places : FRACTION_SIZE), fraction);
+    *text = (leat_bytes){utc, (size_t)size};
+    return true;
+}
+
+static void warn_of_offset(leat_context *ctx, struct time_place place, leat_bytes text,
+                           bool converted)
+{
+    char id[ID_SIZE];
+    (void)snprintf(id, sizeof id, "offset:%s", place.name);
+    const struct leat_excerpt time = leat_utf8_excerpt(text.data, text.size);
+    if (!is_column(place)) {
+        leat_warn_once(ctx, id,
+                       "%s: its place has no time zone, so the server drops the offset of %s. For "
+                       "UTC write %s::timestamptz AT TIME ZONE 'UTC', or make the column "
+                       "timestamptz; if the local time is meant, cut the offset off",
+                       place.name, time.text, place.name);
+        return;
+    }
+    leat_warn_once(ctx, id,
+                   "column %s has no time zone, so %s is stored %s. Make the column %s, or cut the "
+                   "offset off if the local time is meant",
+                   place.name, time.text, converted ? "in UTC" : "without its offset",
+                   place.dialect == SQL_MYSQL ? "TIMESTAMP" : "timestamptz");
+}
+
+leat_bytes times_settle_offset(leat_context *ctx, struct time_place place, leat_bytes text)
+{
+    bool mysql = place.dialect == SQL_MYSQL;
+    if (text.size == 0 || (place.kind == TIME_INSTANT && !mysql)) {
+        return text;
+    }
+    /* MariaDB refuses every zone, even Z. The session of `upsert` is in UTC. */
+    if (((const char *)text.data)[text.size - 1] == 'Z') {
+        return (leat_bytes){text.data, text.size - mysql};
+    }
+    enum zone zone = find_zone(text);
+    if (zone == ZONE_NONE || (zone == ZONE_UTC && !mysql)) {
+        return text;
+    }
+    leat_bytes settled = text;
+    bool converted = is_column(place) && place.kind >= TIME_LOCAL && to_utc(ctx, &settled);
+    if (zone == ZONE_OTHER && place.kind != TIME_INSTANT && (converted || !mysql)) {
+        warn_of_offset(ctx, place, text, converted);
+    }
+    return settled;
+}

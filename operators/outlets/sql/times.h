@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Values for columns of dates and times, where a server would store another time in silence: it
+ * reads the digits of a number as a date, and drops an offset that the column cannot hold.
+ */
+#ifndef LEAT_OUTLETS_TIMES_H
+#define LEAT_OUTLETS_TIMES_H
+
+#include "outlets/sql/query.h"
+
+enum time_kind {
+    TIME_NONE,
+    TIME_DATE,
+    TIME_CLOCK,  /* a time of day */
+    TIME_LOCAL,  /* date and time without a zone */
+    TIME_INSTANT /* date and time with a zone */
+};
+
+struct time_place {
+    enum time_kind kind;
+    enum sql_dialect dialect;
+    const char *name; /* of a parameter with its colon, or else of a column of `upsert` */
+};
+
+/** LEAT_ERR_RECORD for a number that cannot be the digits of a date, as 20240501 is. It warns of one
+ * that may be. */
+leat_status times_check_number(leat_context *ctx, struct time_place place,
+                               const struct query_value *value);
+/** Returns the text for the server. With `upsert`, date and time with an offset become UTC unless
+ * the server minds the offset itself. It warns where the column loses an offset. */
+leat_bytes times_settle_offset(leat_context *ctx, struct time_place place, leat_bytes text);
+
+#endif
