@@ -22,8 +22,8 @@ struct time_place {
     const char *name; /* of a parameter with its colon, or else of a column of `upsert` */
 };
 
-/** LEAT_ERR_RECORD for a number that cannot be the digits of a date, as 20240501 is. It warns of one
- * that may be. */
+/** LEAT_ERR_RECORD for a number that cannot be the digits of a date, as 20240501 is. It warns of
+ * one that may be. */
 leat_status times_check_number(leat_context *ctx, struct time_place place,
                                const struct query_value *value);
 /** Returns the text for the server. With `upsert`, date and time with an offset become UTC unless

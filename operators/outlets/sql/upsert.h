@@ -43,7 +43,7 @@ struct upsert_table {
     struct keys_seen seen;
 };
 
-/** What a record says of a row. Identity columns follow the others, and the primary key comes last. */
+/** What a record says of a row. Identity columns and then the primary key come last. */
 struct upsert_row {
     size_t *columns;
     struct query_value *values; /* QUERY_BYTES for binary columns, ready JSON for JSON columns */

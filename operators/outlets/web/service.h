@@ -82,9 +82,9 @@ struct web_request {
     bool once; /* curl must not send it again by itself when a used connection turns out dead. */
 };
 
-/** Makes a GET of `url` with `headers` and the credentials. `record` fills the templates, and is NULL
- * without them. LEAT_ERR_RECORD: a value cannot stand there; `url` is NULL if it is in the address.
- */
+/** Makes a GET of `url` with `headers` and the credentials. `record` fills the templates, and is
+ * NULL without them. LEAT_ERR_RECORD: a value cannot stand there; `url` is then NULL if that value
+ * is in the address. */
 leat_status web_request_init(struct web_request *request, const struct web_service *service,
                              leat_context *ctx, const leat_record *record);
 /** Appends a path that begins with a slash and is encoded already, perhaps with a query. A query of

@@ -29,8 +29,8 @@ struct template_rules {
 
 struct template;
 
-/** Reads `text` and adds its parameters to `query`, which several templates may share. The rules and
- * the text outlive the template. Free it also after a failure. */
+/** Reads `text` and adds its parameters to `query`, which several templates may share. The rules
+ * and the text outlive the template. Free it also after a failure. */
 leat_status template_read(leat_context *ctx, const struct template_rules *rules, const char *text,
                           struct query *query, struct template **template);
 /** Takes NULL. */

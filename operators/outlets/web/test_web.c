@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The parts of the HTTP layer that the sink `http` does not use, through a small sink of the test. */
+/* What `http` does not use of the HTTP layer, through a small sink of the test. */
 #include "outlets/testing_trial.h"
 #include "outlets/web/sha256.h"
 #include "outlets/web/verdict.h"

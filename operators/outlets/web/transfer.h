@@ -30,20 +30,20 @@ struct web_transfer {
     char reason[CURL_ERROR_SIZE];
 };
 
-/** The service outlives the transfer. Call web_transfer_finish in any case; it also takes a transfer
- * that is all zero. */
+/** The service outlives the transfer. Call web_transfer_finish in any case; it also takes a
+ * transfer that is all zero. */
 leat_status web_transfer_init(struct web_transfer *transfer, const struct web_service *service,
                               leat_context *ctx);
 void web_transfer_finish(struct web_transfer *transfer);
 
 /** Sends the request and waits for the answer, at most until its deadline. LEAT_OK: there is an
- * answer, of any status. LEAT_ERR_RETRY: there is none. LEAT_ERR_FATAL: TLS, the proxy or the address
- * is at fault, and the request had no effect. */
+ * answer, of any status. LEAT_ERR_RETRY: there is none. LEAT_ERR_FATAL: TLS, the proxy or the
+ * address is at fault, and the request had no effect. */
 leat_status web_send(struct web_transfer *transfer, leat_context *ctx,
                      const struct web_request *request);
 
-/** The two halves of web_send for curl's multi interface: call web_begin before the handle is added,
- * and web_end with the result of its message. Both belong in one callback of the plugin. */
+/** The two halves of web_send for curl's multi interface: call web_begin before the handle is
+ * added, and web_end with the result of its message. Both belong in one callback of the plugin. */
 void web_begin(struct web_transfer *transfer, leat_context *ctx, const struct web_request *request);
 leat_status web_end(struct web_transfer *transfer, leat_context *ctx, CURLcode code);
 

@@ -72,8 +72,8 @@ leat_status verdicts_read(struct verdicts *verdicts, leat_context *ctx, const ch
     return LEAT_OK;
 }
 
-/* nginx and Go report faults of TLS with the status 400. Only their own pages count, because another
-   service may quote a record that holds these words. */
+/* nginx and Go report faults of TLS with the status 400. Only their own pages count, because
+   another service may quote a record that holds these words. */
 static bool is_fault_of_tls(const struct web_answer *answer)
 {
     static const char *const pages[] = {
