@@ -88,7 +88,11 @@ void log_redact(const char *secret)
         return;
     }
     pthread_mutex_lock(&sink.lock);
-    if (sink.secret_count < LOG_SECRET_COUNT) {
+    bool known = false; /* Each load of a topology names its secrets again. */
+    for (size_t i = 0; i < sink.secret_count; i++) {
+        known = known || strcmp(sink.secrets[i], secret) == 0;
+    }
+    if (!known && sink.secret_count < LOG_SECRET_COUNT) {
         sink.secrets[sink.secret_count++] = memory_text(secret);
     }
     pthread_mutex_unlock(&sink.lock);

@@ -4,6 +4,7 @@
 #include "policy/errors.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* The entry outlives its task, which may be lost and assigned again. So it holds no pointer. */
@@ -22,6 +23,21 @@ struct failures {
     struct entry *attempted; /* in the open transaction */
     struct entry entries[FAILURE_LIMIT];
 };
+
+const char *origin_place(const struct origin *origin, char place[PLACE_SIZE])
+{
+    const leat_record *released = task_released_record(origin->assigned->task);
+    if (origin->input == NULL && released != NULL) {
+        (void)snprintf(place, PLACE_SIZE, "topic %s partition %" PRId32 " offset %" PRId64,
+                       released->topic, released->partition, released->offset);
+    } else if (origin->input == NULL) {
+        (void)snprintf(place, PLACE_SIZE, "a timer of task %s", origin->assigned->task->name);
+    } else {
+        (void)snprintf(place, PLACE_SIZE, "topic %s partition %" PRId32 " offset %" PRId64,
+                       origin->input->topic, origin->input->partition, origin->offset);
+    }
+    return place;
+}
 
 struct failures *failures_create(struct environment *env)
 {
@@ -121,6 +137,11 @@ enum status failures_note_timeout(struct failures *failures, const struct task *
     return STATUS_RETRY;
 }
 
+int failures_note_loss(struct failures *failures, const struct origin *origin)
+{
+    return ++find_or_add(failures, origin)->failure.losses;
+}
+
 enum status failures_note_refusal(struct failures *failures, const struct origin *origin,
                                   bool dead_letter, struct error *error)
 {
@@ -139,7 +160,9 @@ void failures_end_transaction(struct failures *failures, bool committed)
 {
     struct entry *entry = failures->attempted;
     failures->attempted = NULL;
-    if (committed && entry != NULL && !entry->recurs) {
+    if (committed && entry != NULL && entry->recurs) {
+        entry->failure.losses = 0;
+    } else if (committed && entry != NULL) {
         struct entry *last = &failures->entries[--failures->count];
         buffer_finish(&entry->timer);
         *entry = *last;

@@ -6,7 +6,8 @@
  * way. So it remembers these, until each is committed:
  *
  *   slow     the callback took more than half of the transaction timeout or more than
- *            callback_timeout, or it asked to be retried later. It gets a transaction of its own.
+ *            callback_timeout, it asked to be retried later, or its outputs outlasted the
+ *            transaction. It gets a transaction of its own.
  *   refused  the broker refused its output, or the callback timed out three times. It goes to the
  *            error policy without another call.
  */
@@ -25,10 +26,15 @@ struct origin {
     struct bytes timer;        /* as task->timer */
 };
 
+enum { PLACE_SIZE = 512 };
+/** Names it for a message, and returns `place`. The task must not have ended its unit. */
+const char *origin_place(const struct origin *origin, char place[PLACE_SIZE]);
+
 struct failure {
     bool refused;       /* otherwise it is slow */
     struct error error; /* why it is refused */
     int timeouts;       /* how often it has exceeded callback_timeout */
+    int losses;         /* how often its outputs have outlasted their transaction */
     unsigned omit;      /* what the broker has refused of its dead letter (policy/errors.h) */
 };
 
@@ -50,6 +56,8 @@ void failures_note_attempt(struct failures *failures, const struct origin *origi
 /** Notes that the last attempt has exceeded callback_timeout. Returns STATUS_RETRY. */
 enum status failures_note_timeout(struct failures *failures, const struct task *task,
                                   int64_t took_ms, struct error *error);
+/** Notes that its outputs alone have outlasted a transaction. Returns how often that was so. */
+int failures_note_loss(struct failures *failures, const struct origin *origin);
 /** Notes that the broker has refused an output with `error`. Returns STATUS_ABORT, or STATUS_FATAL
  * for a dead letter that cannot be made smaller. */
 enum status failures_note_refusal(struct failures *failures, const struct origin *origin,

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { PLACE_SIZE = 512, CLOSE_SLICE_US = 100000 };
+enum { CLOSE_SLICE_US = 100000 };
 
 struct process {
     struct environment *env;
@@ -48,21 +48,6 @@ void process_destroy(struct process *process)
     batches_destroy(process->batches);
     free(process->policy);
     free(process);
-}
-
-static const char *place_of(const struct origin *origin, char place[PLACE_SIZE])
-{
-    const leat_record *released = task_released_record(origin->assigned->task);
-    if (origin->input == NULL && released != NULL) {
-        (void)snprintf(place, PLACE_SIZE, "topic %s partition %" PRId32 " offset %" PRId64,
-                       released->topic, released->partition, released->offset);
-    } else if (origin->input == NULL) {
-        (void)snprintf(place, PLACE_SIZE, "a timer of task %s", origin->assigned->task->name);
-    } else {
-        (void)snprintf(place, PLACE_SIZE, "topic %s partition %" PRId32 " offset %" PRId64,
-                       origin->input->topic, origin->input->partition, origin->offset);
-    }
-    return place;
 }
 
 /* ---- Failed records and timers ---- */
@@ -127,7 +112,7 @@ static enum status apply_error_policy(struct process *process, const struct orig
     const struct config_operator *failed = refused ? NULL : letter_operator(task);
     enum config_on_error on_error = failed == NULL ? env->config->on_error : failed->on_error;
     char place[PLACE_SIZE];
-    (void)place_of(origin, place);
+    (void)origin_place(origin, place);
     if (on_error == CONFIG_ON_ERROR_FAIL) {
         const struct error why = *error;
         (void)commit_work(process, error); /* if this fails, the next run repeats that work */
@@ -175,7 +160,7 @@ static enum status check_unusual(struct process *process, const struct origin *o
                  "%s: a callback took %" PRId64 " ms, broker.transaction_timeout is %" PRId64
                  " ms. If the transaction is lost, the callback runs once more. To avoid that, set "
                  "broker.transaction_timeout to more than twice what the callback takes",
-                 place_of(origin, place), took_ms, config->broker.transaction_timeout_ms);
+                 origin_place(origin, place), took_ms, config->broker.transaction_timeout_ms);
     }
     if (known || slow || later) {
         failures_note_attempt(process->failures, origin, slow && task->tick != NULL);
@@ -186,7 +171,7 @@ static enum status check_unusual(struct process *process, const struct origin *o
                          : STATUS_OK;
     }
     if (status != STATUS_BAD_RECORD && error->code == ERROR_OPERATOR) {
-        return error_prefix(error, "%s", place_of(origin, place));
+        return error_prefix(error, "%s", origin_place(origin, place));
     }
     return status;
 }
@@ -530,7 +515,7 @@ static enum status take_held(struct process *process, struct consumer *consumer,
         struct error ignored; /* if the commit fails, the next run repeats that work */
         (void)commit_work(process, &ignored);
         const struct origin origin = {input->assigned, input, input->held->offset};
-        return error_prefix(error, "%s", place_of(&origin, place));
+        return error_prefix(error, "%s", origin_place(&origin, place));
     }
     struct broker_record record;
     TRY(inputs_unhold(process->inputs, input, &record, error));

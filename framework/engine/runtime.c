@@ -164,7 +164,9 @@ static void warn_open_windows(const struct program *program, const struct metric
     for (uint32_t node = 0; node < graph->node_count; node++) {
         late_warn_waiting(program->late, node);
         if (late_wants_timers(&graph->nodes[node])) {
-            late_warn_open(&graph->nodes[node], metrics_open_timers(metrics, node));
+            late_warn_open(&graph->nodes[node],
+                           metrics_open_timers(metrics, node, LEAT_STREAM_TIME),
+                           metrics_open_timers(metrics, node, LEAT_WALL_TIME));
         }
     }
 }

@@ -49,7 +49,10 @@ enum {
     IDLE_COMMIT_US = 5000,
     IDLE_POSITIONS_US = 1000000,
     CONTROL_RECORDS_US = 100000, /* the coordinator has written them so long after EndTxn */
-    STORE_TURNS = 4
+    STORE_TURNS = 4,
+    LARGE_WORK_SIZE = 64 << 10,
+    OUTPUT_OVERHEAD = 64,
+    LOSS_LIMIT = 3
 };
 
 /* Each record carries a tag, which the producer gives back if the broker refuses the record: 16
@@ -90,6 +93,8 @@ struct transaction {
     struct held_output *held, **held_tail;
     struct origin *timers; /* that ran in it */
     size_t timer_count, timer_capacity;
+    struct origin large; /* its first record or timer, if that is large; else `assigned` is NULL */
+    char large_place[PLACE_SIZE];
     struct arena arena;
 
     /* Across transactions. */
@@ -204,6 +209,8 @@ const int32_t *transaction_partitions(const struct transaction *transaction)
  *            Under a produce quota, the same records would otherwise time out for ever. And no
  *            callback begins after half of transaction.timeout.ms. The interval is at most that
  *            long, but is checked only after a callback, and the worker may have waited since.
+ *            What one record or timer writes cannot be split, so if that alone times out three
+ *            times, the run ends. A small one never counts: then the broker is to blame.
  *   request  A slow or refused record is committed at once (failures.h). process.c also commits
  *            when an operator asks for it, or when a store has STORE_CHANGES_LIMIT changes: those
  *            are held in memory, and commit.records does not bound them.
@@ -248,6 +255,27 @@ int64_t transaction_idle_deadline(const struct transaction *transaction)
 bool transaction_may_be_too_long(const struct transaction *transaction)
 {
     return transaction->state != IDLE && !transaction->end_soon;
+}
+
+bool transaction_has_timed_out(const struct transaction *transaction)
+{
+    return transaction->sent_us != 0 &&
+           transaction->env->now_us - transaction->sent_us > timeout_us(transaction);
+}
+
+enum status transaction_note_loss(struct transaction *transaction, struct error *error)
+{
+    if (transaction->large.assigned == NULL || transaction->work > 1 ||
+        !transaction_is_old(transaction) ||
+        failures_note_loss(transaction->failures, &transaction->large) < LOSS_LIMIT) {
+        return STATUS_OK;
+    }
+    return error_set(error, STATUS_FATAL, ERROR_LIMIT,
+                     "%.280s: what it forwards and stores could not be written within "
+                     "broker.transaction_timeout (%" PRId64
+                     " ms), three times in a row; raise that "
+                     "setting, or let the operator spread the work over several timers",
+                     transaction->large_place, timeout_us(transaction) / 1000);
 }
 
 void transaction_shorten(struct transaction *transaction)
@@ -383,6 +411,21 @@ static uint64_t tag_timer(struct transaction *transaction, const struct origin *
     return (uint64_t)SLOT_LIMIT << 48 | transaction->timer_count++;
 }
 
+/* Only the first record or timer can be alone in a transaction. */
+static void note_first(struct transaction *transaction, const struct origin *origin)
+{
+    const struct task *task = origin->assigned->task;
+    size_t size = task->changes.arena.total;
+    for (const struct task_output *output = task->outputs; output != NULL && size < LARGE_WORK_SIZE;
+         output = output->next) {
+        size += OUTPUT_OVERHEAD + output->record.key.size + output->record.value.size;
+    }
+    if (size >= LARGE_WORK_SIZE) {
+        transaction->large = origin->input == NULL ? transaction->timers[0] : *origin;
+        (void)origin_place(origin, transaction->large_place);
+    }
+}
+
 enum status transaction_add(struct transaction *transaction, const struct origin *origin,
                             size_t size, bool failed, struct error *error)
 {
@@ -393,6 +436,9 @@ enum status transaction_add(struct transaction *transaction, const struct origin
                                          : (uint64_t)origin->input->slot << 48 |
                                                ((uint64_t)origin->offset & TAG_OFFSET);
     tag |= failed ? TAG_DEAD_LETTER : 0;
+    if (transaction->work == 0) {
+        note_first(transaction, origin);
+    }
     bool hold = transaction->env->now_us < transaction->gap_until_us;
     if (!hold && transaction->held != NULL) {
         TRY(send_held(transaction, error));
@@ -728,6 +774,7 @@ static void reset(struct transaction *transaction, bool committed)
     transaction->work = transaction->timer_count = 0;
     transaction->size = transaction->sent_us = 0;
     transaction->end_soon = false;
+    transaction->large.assigned = NULL;
     transaction->held = NULL;
     transaction->held_tail = &transaction->held;
     arena_reset(&transaction->arena);

@@ -25,13 +25,14 @@ static enum status check_topic(const struct environment *env, struct consumer *c
 }
 
 /* A task that was revoked at the very end still counts. */
-static enum status count_open_timers(struct assigned_task *assigned, struct error *error)
+static enum status count_open_timers(const struct environment *env, struct assigned_task *assigned,
+                                     struct error *error)
 {
     struct task *task = assigned->task;
     bool wanted = false;
     for (size_t i = 0; i < task->instance_count; i++) {
         wanted = wanted || late_wants_timers(task->instances[i].graph_node);
-        if (assigned->state == TASK_RUNNING) {
+        if (assigned->state == TASK_RUNNING && !env->options.close_windows) {
             late_note_waiting(task->program->late, task->instances[i].graph_node->owner,
                               task_view_sorter(&task->instances[i]).count);
         }
@@ -39,7 +40,8 @@ static enum status count_open_timers(struct assigned_task *assigned, struct erro
     if (!wanted || task->store == NULL) {
         return STATUS_OK;
     }
-    AUTO_FREE int64_t *counts = memory_allocate(task->program->graph->node_count * sizeof *counts);
+    AUTO_FREE int64_t *counts =
+        memory_allocate(2 * sizeof *counts * task->program->graph->node_count);
     enum status status = task_count_timers(task, counts, error);
     recorder_open_timers(assigned->metrics, counts, assigned->state == TASK_RUNNING);
     return status;
@@ -49,7 +51,7 @@ enum status until_end_count_timers(const struct environment *env,
                                    const struct assignment *assignment, struct error *error)
 {
     FOR_EACH_TASK (assigned, assignment) {
-        TRY(env->options.close_windows ? STATUS_OK : count_open_timers(assigned, error));
+        TRY(count_open_timers(env, assigned, error));
     }
     return STATUS_OK;
 }

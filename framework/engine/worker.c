@@ -365,9 +365,15 @@ static enum status recover(struct worker *worker, struct error *error)
         worker->progress = transaction_progress(worker->transaction);
         worker->backoff_ms = worker->fenced.count = 0;
     }
-    bool timed_out = transaction_may_be_too_long(worker->transaction) &&
-                     (code == ERROR_FENCED || code == ERROR_NOT_OWNER || code == ERROR_TIMED_OUT);
-    enum status remedy = classify(worker, error);
+    env_tick(env);
+    bool lost = code == ERROR_FENCED || code == ERROR_NOT_OWNER || code == ERROR_TIMED_OUT;
+    bool timed_out = lost && transaction_may_be_too_long(worker->transaction);
+    if (code == ERROR_FENCED && transaction_has_timed_out(worker->transaction)) {
+        error->code = ERROR_TIMED_OUT; /* If this ends the run, no rival has replaced the worker. */
+    }
+    enum status remedy = lost && transaction_note_loss(worker->transaction, error) != STATUS_OK
+                             ? STATUS_FATAL
+                             : classify(worker, error);
     enum status aborted = transaction_abort(worker->transaction);
     if (remedy == STATUS_FATAL || is_fenced_too_often(worker, code)) {
         if (code == ERROR_MISMATCH) {

@@ -22,7 +22,7 @@ struct task_row {
     struct task_metrics shown; /* first, so that both have one address */
     const struct recorder *recorder;
     struct task_row *next;
-    int64_t *open_timers; /* by node */
+    int64_t *open_timers; /* by node, then by kind */
     int timers_rank;      /* 0: not counted, 1: counted while suspended, 2: while running */
 };
 
@@ -262,7 +262,7 @@ struct task_metrics *recorder_task(struct recorder *recorder, uint32_t sub_topol
                       .current_us = COPY_NEVER_CURRENT},
             .recorder = recorder,
             .next = recorder->tasks,
-            .open_timers = memory_allocate(nodes * sizeof(int64_t)),
+            .open_timers = memory_allocate(2 * sizeof(int64_t) * nodes),
         };
         recorder->tasks = row;
     }
@@ -323,7 +323,7 @@ bool partition_get_wait(const struct partition_metrics *shown, char awaited[WAIT
 void recorder_open_timers(struct task_metrics *task, const int64_t *counts, bool running)
 {
     struct task_row *row = (struct task_row *)task;
-    memcpy(row->open_timers, counts, row->recorder->graph->node_count * sizeof *counts);
+    memcpy(row->open_timers, counts, 2 * sizeof *counts * row->recorder->graph->node_count);
     row->timers_rank = running ? 2 : 1;
 }
 
@@ -604,7 +604,7 @@ int64_t metrics_watermark(const struct metrics *metrics, uint32_t node)
 
 /* A worker that ends leaves its tasks to the others, which may count the same timers again. So
    only the best row of each task counts. */
-int64_t metrics_open_timers(const struct metrics *metrics, uint32_t node)
+int64_t metrics_open_timers(const struct metrics *metrics, uint32_t node, uint32_t kind)
 {
     int64_t sum = 0;
     for (const struct task_row *row = NULL; (row = next_task_row(metrics, row));) {
@@ -616,7 +616,7 @@ int64_t metrics_open_timers(const struct metrics *metrics, uint32_t node)
                 best = other;
             }
         }
-        sum += best == row ? row->open_timers[node] : 0;
+        sum += best == row ? row->open_timers[2 * node + kind] : 0;
     }
     return sum;
 }

@@ -153,7 +153,7 @@ struct task_metrics *recorder_task(struct recorder *recorder, uint32_t sub_topol
 struct partition_metrics *recorder_partition(struct recorder *recorder, uint32_t node,
                                              const char *topic, int32_t partition,
                                              const struct task_metrics *task);
-/** Notes, by node, the timers that a task has left at the end of --until-end. */
+/** Notes the timers that a task has left at the end of --until-end, as task_count_timers gives them. */
 void recorder_open_timers(struct task_metrics *task, const int64_t *counts, bool running);
 
 /* ---- The process ---- */
@@ -221,7 +221,7 @@ struct histogram_sum metrics_latency(const struct metrics *metrics, uint32_t nod
 /** The smallest watermark of a node in the running tasks; < 0 if one of them has none. */
 int64_t metrics_watermark(const struct metrics *metrics, uint32_t node);
 /** The sum of recorder_open_timers. The workers must have ended. */
-int64_t metrics_open_timers(const struct metrics *metrics, uint32_t node);
+int64_t metrics_open_timers(const struct metrics *metrics, uint32_t node, uint32_t kind);
 /** The errors of all threads, newest first. Returns their number. */
 size_t metrics_errors(const struct metrics *metrics, struct recent_error errors[RECENT_LIMIT]);
 /** Calls `visit` once for each name that operators count, and with `sinks` for those of sink

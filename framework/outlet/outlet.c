@@ -14,6 +14,8 @@ struct leat_context {
     const leat_host *host; /* first: LEAT_HOST reads it */
     const struct outlet_options *options;
     struct arena arena; /* of the running call */
+    struct arena paths; /* of leat_param_path */
+    bool rejected;      /* A call without a status has failed in the running call. */
     char text[sizeof((struct error *)NULL)->text];
 };
 
@@ -78,6 +80,17 @@ static bool host_param_given(leat_context *context, const char *name)
 {
     return parameters_is_given(context->options->parameters, name);
 }
+static const char *host_param_path(leat_context *context, const char *name)
+{
+    const char *path = host_param_string(context, name);
+    if (path[0] == 0 || path[0] == '/') {
+        return path;
+    }
+    char *joined = memory_format("%s/%s", context->options->directory, path);
+    const char *kept = arena_copy(&context->paths, joined, strlen(joined) + 1);
+    free(joined);
+    return kept;
+}
 static int64_t host_wall_time(leat_context *context)
 {
     return clock_wall_ms(context->options->clock);
@@ -91,6 +104,14 @@ static leat_status host_fail(leat_context *context, leat_status status, const ch
     (void)snprintf(context->text, sizeof context->text, "%s", text);
     log_clean(context->text);
     return status;
+}
+/* The plugin may write all the same, so the record cannot be left out. That stops the run. */
+static void host_reject(leat_context *context, leat_status status, const char *text)
+{
+    if (!context->rejected && text != NULL) {
+        (void)host_fail(context, status, text);
+    }
+    context->rejected = true;
 }
 static void host_log(leat_context *context, leat_log_level level, const char *text)
 {
@@ -154,6 +175,8 @@ static const leat_host host = {
     .expect = host_expect,
     .expect_text = host_expect_text,
     .param_given = host_param_given,
+    .reject = host_reject,
+    .param_path = host_param_path,
 };
 
 /* ---- Its calls ---- */
@@ -161,6 +184,7 @@ static const leat_host host = {
 static leat_context *begin(struct outlet *outlet)
 {
     outlet->context.text[0] = 0;
+    outlet->context.rejected = false;
     arena_reset(&outlet->context.arena);
     return &outlet->context;
 }
@@ -169,7 +193,7 @@ static leat_context *begin(struct outlet *outlet)
 static enum status answer(const struct outlet *outlet, leat_status status, const char *call,
                           const leat_record *record, struct error *error)
 {
-    if (status == LEAT_OK) {
+    if (status == LEAT_OK && !outlet->context.rejected) {
         return STATUS_OK;
     }
     const char *text = outlet->context.text;
@@ -218,7 +242,7 @@ enum status outlet_open(const struct outlet_options *options, struct outlet **ou
     leat_status status = options->plugin->outlet.open(begin(outlet), &outlet->self);
     outlet->open = status == LEAT_OK;
     enum status answered = answer(outlet, status, "open", NULL, error);
-    if (!outlet->open) {
+    if (answered != STATUS_OK) {
         outlet_close(outlet);
         outlet = NULL;
     }
@@ -235,6 +259,7 @@ void outlet_close(struct outlet *outlet)
         outlet->options.plugin->outlet.close(outlet->self);
     }
     arena_finish(&outlet->context.arena);
+    arena_finish(&outlet->context.paths);
     free(outlet);
 }
 

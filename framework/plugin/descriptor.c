@@ -145,9 +145,8 @@ static enum status check_param(const leat_param *param, const struct plugin *plu
                                struct error *error)
 {
     ensure(param->name != NULL && param->summary != NULL);
-    leat_param_type last = plugin->kind == PLUGIN_OUTLET ? LEAT_PARAM_SECRET : LEAT_PARAM_ENUM;
-    bool period = param->type == LEAT_PARAM_PERIOD && plugin->kind == PLUGIN_OPERATOR;
-    if (param->type < LEAT_PARAM_STRING || (param->type > last && !period)) {
+    leat_param_type last = plugin->kind == PLUGIN_OUTLET ? LEAT_PARAM_SECRET : LEAT_PARAM_PERIOD;
+    if (param->type < LEAT_PARAM_STRING || param->type > last) {
         return REFUSE(plugin, error, "parameter \"%s\" has the unknown type %d", param->name,
                       param->type);
     }

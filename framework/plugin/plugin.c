@@ -95,7 +95,8 @@ static char *name_of(const char *file)
 static enum status open_file(struct plugin *plugin, struct error *error)
 {
     ensure(plugin->handle == NULL && plugin->file != NULL);
-    plugin->handle = dlopen(plugin->file, RTLD_NOW | RTLD_LOCAL);
+    /* It stays mapped, so that a report of leaks at exit can name its functions. */
+    plugin->handle = dlopen(plugin->file, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
     if (plugin->handle == NULL) {
         const char *why = dlerror();
         return error_set(error, STATUS_BAD_CONFIG, ERROR_OPERATOR,

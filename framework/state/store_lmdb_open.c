@@ -236,6 +236,7 @@ static int open_env(struct lmdb_store *store, uint64_t used, unsigned flags)
         code = code != 0 ? code : mdb_env_open(store->env, store->path, flags, 0600);
         if (code == 0) {
             ensure(mdb_env_get_fd(store->env, &store->file) == 0);
+            (void)fcntl(store->file, F_SETFD, FD_CLOEXEC); /* LMDB leaves this one to children. */
             return 0;
         }
         mdb_env_close(store->env);

@@ -346,14 +346,14 @@ enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most,
     task_begin_unit(task, wall_ms);
     task_enter(instance, records[0].timestamp_ms);
     leat_status returned = call_prepare(instance, records, answers, count);
-    enum status status = task_leave(instance, LEAT_OK);
-    returned = status == STATUS_BAD_RECORD ? LEAT_ERR_RECORD : returned;
+    returned = task->failed && task->doom == STATUS_OK ? LEAT_ERR_RECORD : returned;
     if (returned != LEAT_OK) {
         overrule_answers(instance, batch, count, returned);
     }
     for (size_t i = 0; i < count; i++) {
         answers[i].bytes = copy_answer(&batch->arena, answers[i].bytes);
     }
+    (void)task_leave(instance, LEAT_OK); /* The answers may have been in its scratch memory. */
     bool goes_on = returned == LEAT_OK || returned == LEAT_ERR_RECORD;
     batch->asked = goes_on ? batch->asked + count : batch->count;
     if (task->doom != STATUS_OK) {

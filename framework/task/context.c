@@ -5,8 +5,10 @@
  */
 #include "base/log.h"
 #include "record/sightings.h"
+#include "task/crash.h"
 #include "task/declare.h"
 #include "task/look_ahead.h"
+#include "task/shared.h"
 #include "task/timer.h"
 
 #include <stdio.h>
@@ -16,6 +18,9 @@ _Static_assert((int)LEAT_REVERSE == (int)STORE_REVERSE && (int)LEAT_PREFIX == (i
                "flags pass through");
 _Static_assert((int)LEAT_LOG_ERROR == (int)LOG_ERROR && (int)LEAT_LOG_DEBUG == (int)LOG_DEBUG,
                "levels pass through");
+_Static_assert(sizeof(struct leat_cursor) % _Alignof(max_align_t) == 0, "a key follows, aligned");
+
+enum { CURSOR_KEY_SIZE = 96 }; /* A cursor has room for a key of this size from the start. */
 
 static leat_status answer(enum status status)
 {
@@ -35,10 +40,20 @@ static leat_status answer(enum status status)
     }
 }
 
+/* A thread of the plugin races with the worker, so it may touch nothing that changes. The worker
+   cannot tell it the failure either, since it may never call the operator again. */
+static inline void require_thread(const struct instance *instance, const char *call)
+{
+    if (instance->task->thread != (const void *)&crash_task) {
+        crash_foreign_thread(instance->graph_node->name, call);
+    }
+}
+
 /* A call at a wrong moment is the operator's bug; it ends the run with a text, not in silence. */
 static bool allowed(struct instance *instance, bool in_init, bool in_callback, const char *call)
 {
     ensure(in_init || in_callback);
+    require_thread(instance, call);
     if ((in_init && instance->phase == INSTANCE_INIT) ||
         (in_callback && instance->phase == INSTANCE_CALLBACK) ||
         (in_init && in_callback && instance->phase == INSTANCE_READING)) {
@@ -98,8 +113,72 @@ static bool host_param_given(leat_context *context, const char *name)
 {
     return parameters_is_given(instance_of(context)->parameters, name);
 }
+static const char *host_param_path(leat_context *context, const char *name)
+{
+    const struct instance *instance = instance_of(context);
+    const struct program *program = instance->task->program;
+    return shared_path(program->shared, instance->graph_node->config_index,
+                       program->config->directory, host_param_string(context, name));
+}
+
+/* ---- Failures ---- */
+
+/* The text goes into dead letters and onto stderr, so it is cleaned as a line of the log is. */
+static leat_status host_fail(leat_context *context, leat_status status, const char *text)
+{
+    struct instance *instance = instance_of(context);
+    if (!instance->task->failed || instance->fail_text[0] == 0) {
+        char clean[1024];
+        (void)snprintf(clean, sizeof clean, "%s", text);
+        log_clean(clean);
+        (void)snprintf(instance->fail_text, sizeof instance->fail_text, "%.511s", clean);
+    }
+    return status;
+}
+
+static void host_reject(leat_context *context, leat_status status, const char *text)
+{
+    struct instance *instance = instance_of(context);
+    require_thread(instance, "leat_reject");
+    if (instance->task->failed) {
+        return;
+    }
+    if (text != NULL) {
+        (void)host_fail(context, status, text);
+    }
+    (void)task_fail(instance->task, instance->node,
+                    status == LEAT_ERR_RECORD  ? STATUS_BAD_RECORD
+                    : status == LEAT_ERR_RETRY ? STATUS_RETRY
+                                               : STATUS_FATAL,
+                    ERROR_OPERATOR, "%s",
+                    instance->fail_text[0] != 0 ? instance->fail_text : "it gave no reason");
+}
 
 /* ---- Set-up ---- */
+
+static void *host_shared(leat_context *context, void *(*make)(leat_context *), void (*end)(void *))
+{
+    struct instance *instance = instance_of(context);
+    if (!allowed(instance, true, false, "leat_shared")) {
+        return NULL;
+    }
+    if (make == NULL || instance->makes_shared) {
+        host_reject(context, LEAT_ERR_FATAL, "leat_shared needs a `make` that does not call it");
+        return NULL;
+    }
+    bool other = false;
+    instance->makes_shared = true;
+    void *object = shared_object(instance->task->program->shared,
+                                 instance->graph_node->config_index, context, make, end, &other);
+    instance->makes_shared = false;
+    if (object == NULL) {
+        host_reject(context, LEAT_ERR_FATAL,
+                    other ? "leat_shared gives one object for a node, but got a second `make`"
+                    : instance->fail_text[0] == 0 ? "the `make` of leat_shared gave NULL"
+                                                  : NULL);
+    }
+    return object;
+}
 
 static leat_status host_store_open(leat_context *context, const char *name, leat_store **store)
 {
@@ -161,6 +240,7 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
 {
     struct instance *instance = instance_of(context);
     struct task *task = instance->task;
+    require_thread(instance, "leat_forward");
     if (instance->phase != INSTANCE_CALLBACK) {
         return forward_outside_callback(instance, output, record);
     }
@@ -211,15 +291,17 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
 
 /* ---- Stores ---- */
 
-static leat_status host_get(leat_store *store, leat_bytes key, leat_bytes *value)
+/* The value is in the store's own memory. */
+static inline leat_status read_value(leat_store *store, leat_bytes key, leat_bytes *value,
+                                     const char *call)
 {
     struct instance *instance = store->instance;
     struct task *task = instance->task;
     ensure(store->host == &context_host && store->table < task->table_count);
-    struct store_table *table = task->tables[store->table].table;
-    if (!allowed(instance, true, true, "leat_get")) {
+    if (!allowed(instance, true, true, call)) {
         return LEAT_ERR_FATAL;
     }
+    struct store_table *table = task->tables[store->table].table;
     if (task->doom != STATUS_OK) {
         return answer(task->doom);
     }
@@ -238,11 +320,44 @@ static leat_status host_get(leat_store *store, leat_bytes key, leat_bytes *value
     return answer(status);
 }
 
-static leat_status host_put(leat_store *store, leat_bytes key, leat_bytes value)
+static leat_status host_get(leat_store *store, leat_bytes key, leat_bytes *value)
+{
+    leat_status status = read_value(store, key, value, "leat_get");
+    if (status == LEAT_OK && store->instance->loans.copies_views) {
+        *value = loans_view(store->instance, store->table, *value);
+    }
+    return status;
+}
+
+static bool host_load(leat_store *store, leat_bytes key, void *to, size_t size)
+{
+    leat_bytes value = {0};
+    bool found = read_value(store, key, &value, "leat_load") == LEAT_OK;
+    if (found && value.size != size) {
+        struct instance *instance = store->instance;
+        leat_context *context = &instance->context;
+        host_reject(context,
+                    leat_fail(context, LEAT_ERR_FATAL,
+                              "leat_load expects %zu bytes, but the store \"%s\" holds %zu under "
+                              "this key; if their layout has changed, see \"Upgrading an "
+                              "operator\" in docs/writing-operators.md",
+                              size, instance->plugin->stores[store - instance->stores].name,
+                              value.size),
+                    NULL);
+        found = false;
+    }
+    if (size > 0) {
+        (void)(found ? memcpy(to, value.data, size) : memset(to, 0, size));
+    }
+    return found;
+}
+
+static inline leat_status write_value(leat_store *store, leat_bytes key, leat_bytes value,
+                                      const char *call)
 {
     struct instance *instance = store->instance;
     ensure(store->host == &context_host && store->table < instance->task->table_count);
-    if (!allowed(instance, false, true, "leat_put and leat_remove")) {
+    if (!allowed(instance, false, true, call)) {
         return LEAT_ERR_FATAL;
     }
     if (instance->task->doom != STATUS_OK) {
@@ -259,13 +374,32 @@ static leat_status host_put(leat_store *store, leat_bytes key, leat_bytes value)
                        STORE_VALUE_LIMIT);
         return LEAT_ERR_RECORD;
     }
-    return answer(task_write(instance->task, store->table, given(key), given(value)));
+    enum status status = task_write(instance->task, store->table, given(key), given(value));
+    if (instance->loans.exact_short != NULL) {
+        loans_note_write(instance, store->table);
+    }
+    return answer(status);
+}
+
+static leat_status host_put(leat_store *store, leat_bytes key, leat_bytes value)
+{
+    return write_value(store, key, value, "leat_put");
 }
 
 static leat_status host_remove(leat_store *store, leat_bytes key)
 {
-    ensure(store->host == &context_host);
-    return host_put(store, key, (leat_bytes){0});
+    return write_value(store, key, (leat_bytes){0}, "leat_remove");
+}
+
+static void host_save(leat_store *store, leat_bytes key, const void *from, size_t size)
+{
+    ensure(from != NULL || size == 0);
+    leat_status status =
+        write_value(store, key, (leat_bytes){size == 0 ? "" : from, size}, "leat_save");
+    if (status != LEAT_OK) {
+        host_reject(&store->instance->context, status,
+                    key.data == NULL ? "the key is null; leat_save needs one" : NULL);
+    }
 }
 
 static leat_status host_scan(leat_store *store, leat_bytes from, leat_bytes to, uint32_t flags,
@@ -280,9 +414,13 @@ static leat_status host_scan(leat_store *store, leat_bytes from, leat_bytes to, 
     if (task->doom != STATUS_OK) {
         return answer(task->doom);
     }
-    struct leat_cursor *made = arena_take(&task->arena, sizeof *made);
-    *made = (struct leat_cursor){
-        .host = &context_host, .task = task, .instance = instance, .table = store->table};
+    struct leat_cursor *made = arena_take(&task->arena, sizeof *made + CURSOR_KEY_SIZE);
+    *made = (struct leat_cursor){.host = &context_host,
+                                 .task = task,
+                                 .instance = instance,
+                                 .table = store->table,
+                                 .views.key = {made + 1, CURSOR_KEY_SIZE, NULL}};
+    instance->loans.any = true;
     struct store_table *table = task->tables[store->table].table;
     if (table != NULL) {
         struct error error;
@@ -302,6 +440,7 @@ static leat_status host_next(leat_cursor *cursor, leat_bytes *key, leat_bytes *v
 {
     ensure(cursor->host == &context_host && key != NULL && value != NULL);
     struct task *task = cursor->task;
+    require_thread(cursor->instance, "leat_next");
     if (task->doom != STATUS_OK) {
         return answer(task->doom);
     }
@@ -317,6 +456,11 @@ static leat_status host_next(leat_cursor *cursor, leat_bytes *key, leat_bytes *v
         found_value = newer.data != NULL ? newer : found_value;
         *key = (leat_bytes){found_key.data, found_key.size};
         *value = (leat_bytes){found_value.data, found_value.size};
+        if (cursor->instance->loans.copies_views || key->size > CURSOR_KEY_SIZE) {
+            loans_view_entry(cursor, key, value);
+        } else { /* The same without the call, for the shipped operators. */
+            key->data = memcpy(cursor + 1, key->data, key->size);
+        }
     } else if (status != STATUS_NOT_FOUND) {
         status = task_store_failed(task, &error);
     }
@@ -326,6 +470,7 @@ static leat_status host_next(leat_cursor *cursor, leat_bytes *key, leat_bytes *v
 static void host_cursor_close(leat_cursor *cursor)
 {
     ensure(cursor->host == &context_host);
+    require_thread(cursor->instance, "leat_cursor_close");
     for (struct leat_cursor **link = &cursor->task->cursors; *link != NULL; link = &(*link)->next) {
         if (*link == cursor) {
             *link = cursor->next;
@@ -378,25 +523,21 @@ static int64_t host_wall_time(leat_context *context)
 }
 static void *host_scratch(leat_context *context, size_t size)
 {
-    return arena_take(&instance_of(context)->task->arena, size);
+    struct instance *instance = instance_of(context);
+    struct task *task = instance->task;
+    return task->exact_loans ? loans_exact(instance, size) : arena_take(&task->arena, size);
 }
 
-static leat_status host_fail(leat_context *context, leat_status status, const char *text)
+/* A trial is followed by the init of a task, which says the same. But `make` runs only once. */
+static bool is_muted(const struct instance *instance)
 {
-    struct instance *instance = instance_of(context);
-    (void)snprintf(instance->fail_text, sizeof instance->fail_text, "%s", text);
-    for (char *at = instance->fail_text; *at != 0; at++) {
-        if ((unsigned char)*at < 0x20) {
-            *at = ' '; /* one line a failure */
-        }
-    }
-    return status;
+    return instance->task->program->declaring != NULL && !instance->makes_shared;
 }
 
 static void host_log(leat_context *context, leat_log_level level, const char *text)
 {
     const struct instance *instance = instance_of(context);
-    if (instance->task->program->declaring != NULL) {
+    if (is_muted(instance)) {
         return;
     }
     enum log_level as =
@@ -454,7 +595,7 @@ static struct warnings *warnings_of(const leat_context *context)
 }
 static void host_warn_once(leat_context *context, const char *id, const char *text)
 {
-    if (instance_of(context)->task->program->declaring == NULL) {
+    if (!is_muted(instance_of(context))) {
         warnings_once(warnings_of(context), host_node(context), id, "%s", text);
     }
 }
@@ -574,6 +715,11 @@ const leat_host context_host = {
     .declare_output = declare_output,
     .declare_note = declare_note,
     .declare_flags = declare_flags,
+    .reject = host_reject,
+    .load = host_load,
+    .save = host_save,
+    .param_path = host_param_path,
+    .shared = host_shared,
     .declare_reader = declare_reader,
     .declare_state = declare_state,
     .prepare = answers_declare,

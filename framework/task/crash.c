@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* All but crash_watch runs in a signal: only async-signal-safe functions are called, no ensure. */
+/* `tell` runs in a signal: it and its helpers call only async-signal-safe functions, no ensure. */
 #include "task/crash.h"
 
 #include "leat/version.h"
 #include "task/task.h"
 
 #include <signal.h>
+#include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 _Thread_local const struct task *crash_task;
+static atomic_int watched_process; /* A child that a callback has forked may exit as it likes. */
+
+enum { CALLED_EXIT = 0 }; /* in place of a signal */
 
 static const struct {
     int number;
@@ -54,7 +59,7 @@ static void add_number(struct line *line, int64_t number)
 
 static void add_signal(struct line *line, int number)
 {
-    add(line, " crashed with ");
+    add(line, number == CALLED_EXIT ? " called exit" : " crashed with ");
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         add(line, signals[i].number == number ? signals[i].name : "");
     }
@@ -104,6 +109,50 @@ static bool add_operator(struct line *line, int number)
     return true;
 }
 
+static void write_line(const struct line *line)
+{
+    ssize_t written = write(STDERR_FILENO, line->text, line->size);
+    (void)written;
+}
+
+/* The other threads may be anywhere, so nothing is cleaned up. The first caller has the word. */
+_Noreturn static void end_with(const struct line *line)
+{
+    static atomic_flag ending = ATOMIC_FLAG_INIT;
+    while (atomic_flag_test_and_set(&ending)) {
+        (void)pause();
+    }
+    write_line(line);
+    _exit(1);
+}
+
+void crash_foreign_thread(const char *node, const char *call)
+{
+    struct line line = {.size = 0};
+    add(&line, "topology: node \"");
+    add(&line, node);
+    add(&line, "\" called ");
+    add(&line, call);
+    add(&line, " from a thread of its own; see leat_prepare\n");
+    end_with(&line);
+}
+
+static void tell_exit(void)
+{
+    struct line line = {.size = 0};
+    if (getpid() == watched_process && add_operator(&line, CALLED_EXIT)) {
+        (void)fflush(stdout);
+        end_with(&line);
+    }
+}
+
+static void watch_exit(void)
+{
+    if (atomic_exchange(&watched_process, getpid()) == 0) {
+        ensure(atexit(tell_exit) == 0 && at_quick_exit(tell_exit) == 0);
+    }
+}
+
 static void tell(int number, siginfo_t *info, void *context)
 {
     struct line line = {.size = 0};
@@ -115,8 +164,7 @@ static void tell(int number, siginfo_t *info, void *context)
         add(&line, " outside the callbacks of operators; unless your own code did that, it is a "
                    "bug in Leat " LEAT_VERSION ": please report it\n");
     }
-    ssize_t written = write(STDERR_FILENO, line.text, line.size);
-    (void)written;
+    write_line(&line);
     (void)signal(number, SIG_DFL);
     if (sent) {
         (void)raise(number);
@@ -125,6 +173,7 @@ static void tell(int number, siginfo_t *info, void *context)
 
 void crash_watch(void *stack)
 {
+    watch_exit();
     stack_t alternate;
     ensure(sigaltstack(NULL, &alternate) == 0);
     if (stack != NULL && (alternate.ss_flags & SS_DISABLE) != 0) {

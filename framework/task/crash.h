@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Crash: a signal that ends the process says first, in one line on stderr, which operator was
- * being called.
+ * being called. So does `exit` in a callback, and a call from a plugin's own thread; these end the
+ * process at once with status 1.
  *
  * Invariants
  *  1. The signal then does what it would have done: exit status and core dump are its own.
@@ -21,5 +22,7 @@ extern _Thread_local const struct task *crash_task;
 /** Crashes of every thread are told from now on. `stack`: CRASH_STACK_SIZE bytes that live as long
  * as the calling thread; NULL: a stack overflow of this thread is not told. */
 void crash_watch(void *stack);
+/** A thread that runs no callback has made this call for the node. Any thread. */
+_Noreturn void crash_foreign_thread(const char *node, const char *call);
 
 #endif

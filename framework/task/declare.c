@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/log.h"
 #include "task/task.h"
 
 #include <inttypes.h>
@@ -93,23 +94,20 @@ void declare_flags(leat_context *context, uint32_t flags)
         return;
     }
     instance->flags |= flags;
+    loans_note_flags(instance);
     if (declared != NULL) {
         declared->flags |= flags;
     }
 }
 
-/* Keeps the first text, as one line. */
+/* Keeps the first text, as one line without secrets. */
 static void keep_text(char **kept, const char *text)
 {
     if (*kept != NULL || text == NULL) {
         return;
     }
     *kept = memory_format("%.1024s", text);
-    for (char *at = *kept; *at != 0; at++) {
-        if ((unsigned char)*at < 0x20) {
-            *at = ' ';
-        }
-    }
+    log_clean(*kept);
 }
 
 void declare_note(leat_context *context, const char *text)

@@ -266,10 +266,10 @@ void late_warn_waiting(struct late *late, uint32_t node)
 
 bool late_wants_timers(const struct graph_node *node)
 {
-    return node->has_timers && (node->time_use.releases || !node->time_use.declared);
+    return node->has_timers && (node->time_use.releases || !node->time_use.expires);
 }
 
-void late_warn_open(const struct graph_node *node, int64_t timers)
+void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers)
 {
     if (timers > 0 && node->time_use.releases) {
         log_warn("task",
@@ -278,7 +278,17 @@ void late_warn_open(const struct graph_node *node, int64_t timers)
                  "--close-windows",
                  timers, node->name);
     } else if (timers > 0) {
-        log_info("task", "%" PRId64 " timers of node \"%s\" have not fired yet", timers,
-                 node->name);
+        log_warn("task",
+                 "%" PRId64 " timers of node \"%s\" have not fired yet; --close-windows fires them "
+                 "if its operator declares LEAT_TIME_RELEASES, and with LEAT_TIME_EXPIRES no "
+                 "result waits for them",
+                 timers, node->name);
+    }
+    if (wall_timers > 0) {
+        log_warn("task",
+                 "%" PRId64
+                 " timers of node \"%s\" have not fired yet, since they wait for the wall "
+                 "clock; --close-windows does not fire them, but a run at a later time does",
+                 wall_timers, node->name);
     }
 }

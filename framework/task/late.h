@@ -49,6 +49,7 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
                bool end);
 /** Whether the timers that a node has left at the end are worth a line. */
 bool late_wants_timers(const struct graph_node *node);
-void late_warn_open(const struct graph_node *node, int64_t timers);
+/** `timers` are those of stream time. */
+void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers);
 
 #endif

@@ -2,6 +2,7 @@
 /* Program load: loads the plugins, and takes the job through the steps of its plan (plan.h). */
 #include "base/bytes.h"
 #include "base/try.h"
+#include "task/shared.h"
 #include "task/trial.h"
 
 #include <stdio.h>
@@ -277,6 +278,7 @@ static enum status program_make(struct config *config, const leat_operator *desc
     made->plugins = memory_allocate(limit * sizeof *made->plugins);
     made->parameters = memory_allocate(limit * sizeof *made->parameters);
     made->warnings = warnings_create();
+    made->shared = shared_create(limit);
     const struct loading loading = {made, config, descriptor,
                                     memory_allocate(limit * sizeof *loading.declared)};
     enum status status = load_all(&loading, error);
@@ -358,6 +360,7 @@ void program_destroy(struct program *program)
         return;
     }
     size_t count = user_count(program->config);
+    shared_destroy(program->shared);
     plan_destroy(program->plan);
     graph_destroy(program->graph);
     for (size_t i = 0; i < count; i++) {

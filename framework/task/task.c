@@ -160,20 +160,21 @@ static bool declares_as_planned(const struct instance *instance)
             now->lookups == planned->lookups && now->assigns == planned->assigns);
 }
 
-static enum status instance_open(struct instance *instance, struct error *error)
+enum status instance_open(struct instance *instance, struct error *error)
 {
     ensure(instance->phase == INSTANCE_CLOSED && instance->schedules == NULL);
     struct task *task = instance->task;
     leat_status returned = LEAT_OK;
     instance->phase = INSTANCE_INIT;
     instance->self = NULL;
-    instance->process = instance->plugin->descriptor.process;
     instance->keys = (struct instance_keys){0};
     instance->time_ms = NO_TIME;
     instance->fail_text[0] = 0;
+    instance->flags = 0;
+    loans_open(instance);
     if (instance->plugin->descriptor.init != NULL) {
         returned = instance->plugin->descriptor.init(&instance->context, &instance->self);
-        task_close_cursors(instance);
+        task_end_callback(instance);
     }
     if (returned == LEAT_OK && !declares_as_planned(instance)) {
         (void)task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
@@ -188,6 +189,7 @@ static enum status instance_open(struct instance *instance, struct error *error)
     free(instance->schedules);
     instance->schedules = NULL;
     instance->schedule_count = 0;
+    loans_close(instance);
     if (task->doom != STATUS_OK && task->failure.code != ERROR_OPERATOR) {
         *error = task->failure; /* the store's failure keeps its code: recovery mends it */
         return task->doom;
@@ -220,26 +222,30 @@ enum status task_open_instances(struct task *task, int64_t wall_ms, struct error
     return status;
 }
 
+void instance_close(struct instance *instance)
+{
+    ensure(instance->phase == INSTANCE_IDLE);
+    instance->phase = INSTANCE_CLOSING;
+    if (instance->plugin->descriptor.close != NULL) {
+        instance->plugin->descriptor.close(instance->self);
+    }
+    instance->self = NULL;
+    instance->phase = INSTANCE_CLOSED;
+    free(instance->schedules);
+    instance->schedules = NULL;
+    instance->schedule_count = 0;
+    loans_close(instance);
+}
+
 void task_close_instances(struct task *task)
 {
     ensure(task->cursors == NULL);
     crash_task = task;
     for (size_t i = task->instance_count; i > 0; i--) {
-        struct instance *instance = &task->instances[i - 1];
-        task_close_answers(instance);
-        if (instance->phase == INSTANCE_CLOSED) {
-            continue;
+        task_close_answers(&task->instances[i - 1]);
+        if (task->instances[i - 1].phase != INSTANCE_CLOSED) {
+            instance_close(&task->instances[i - 1]);
         }
-        ensure(instance->phase == INSTANCE_IDLE);
-        instance->phase = INSTANCE_CLOSING;
-        if (instance->plugin->descriptor.close != NULL) {
-            instance->plugin->descriptor.close(instance->self);
-        }
-        instance->self = NULL;
-        instance->phase = INSTANCE_CLOSED;
-        free(instance->schedules);
-        instance->schedules = NULL;
-        instance->schedule_count = 0;
     }
     task_close_sorters(task);
     leat_picks_free(&task->shared.picks.root);

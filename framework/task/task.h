@@ -18,6 +18,7 @@
  *  5. A doomed transaction stays doomed: every later call answers the same until the caller has
  *     aborted.
  *  6. Records and timers reach open instances only.
+ *  7. An instance that wrote to a store in an undone unit has been initialised again (renew.c).
  */
 #ifndef LEAT_TASK_TASK_H
 #define LEAT_TASK_TASK_H
@@ -30,13 +31,23 @@
 #include "task/changes.h"
 #include "task/combiner.h"
 #include "task/key_sample.h"
-#include "task/loans.h"
 #include "task/node_times.h"
 #include "task/program.h"
 #include "task/sort_key.h"
 
 struct task;
 struct instance;
+struct exact_loan;
+
+/** Memory that each leat_next of a cursor uses again. */
+struct cursor_view {
+    void *memory;
+    size_t capacity;
+    struct exact_loan *exact;
+};
+struct cursor_views {
+    struct cursor_view key, value;
+};
 
 /** The public objects an operator holds; each begins with the host table. */
 struct leat_context {
@@ -76,6 +87,16 @@ struct schedule {
     int64_t interval_ms, next_ms; /* next_ms INT64_MIN: not counted from yet (stream time) */
 };
 
+/** What an instance has borrowed: see loans.c. */
+struct loans {
+    bool any;            /* The running callback has a loan or has opened a cursor. */
+    bool copies_views;   /* False with LEAT_NODE_SHORT_VIEWS, outside tests. */
+    bool warned;         /* A callback has gone beyond the limit on copies. */
+    size_t copied_size;  /* of the views of the running callback */
+    struct arena copies; /* the views; in a test, the lists below */
+    struct exact_loan *exact, *exact_short; /* The second list ends with a write to a store. */
+};
+
 /** An instance's part in the guard on keys. At most one of the samples is not NULL. */
 struct instance_keys {
     bool declared;                 /* by leat_declare_keys */
@@ -100,10 +121,11 @@ struct instance {
     const struct parameters *parameters;
     void *self;
     leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes); /* as declared, or NULL */
-    /* The operator's `process`. In a test it is loans_process, which calls that. */
+    /* The operator's `process`. In a test, a function of loans.c stands in front of it. */
     leat_status (*process)(void *, leat_context *, const leat_record *);
-    uint32_t flags; /* LEAT_NODE_ flags, as init has declared them */
-    struct loans loans;
+    uint32_t flags;     /* LEAT_NODE_ flags, as init has declared them */
+    struct loans loans; /* loans.c writes it, but context.c sets `any` too. */
+    bool makes_shared;  /* The `make` of leat_shared is running. */
     enum instance_phase phase;
     uint32_t input;          /* of the record that it handles, or handled last */
     struct sorter *sorter;   /* NULL: it has none, or is closed. sorting.c writes it. */
@@ -218,7 +240,7 @@ struct task {
 
     struct codec *codec; /* NULL unless a sink of the task has a format */
     bool round_trip;     /* for tests: what a sink encodes is decoded again */
-    bool exact_loans;    /* for tests: see loans.h. It is set before the instances open. */
+    bool exact_loans;    /* for tests: see loans.c. It is set before the instances open. */
 
     struct random *random; /* the caller's, as are the meters */
     struct meters *meters;
@@ -303,7 +325,7 @@ int64_t task_next_result(struct instance *instance);
 bool task_close_next(struct task *task);
 /** Whether no timer is due, and no node of the task at or above this one has results to release. */
 bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
-/** Adds the durable timers of stream time to `counts`, which is by node of the graph. */
+/** Adds the durable timers to `counts`, which has two for each node of the graph: by kind. */
 enum status task_count_timers(struct task *task, int64_t *counts, struct error *error);
 
 enum { SORT_ITEM_OVERHEAD = 81 }; /* what a sorter stores beside key, value and headers */
@@ -361,6 +383,11 @@ void task_forget_timers(struct task *task);
 
 /* ---- For this room only ---- */
 
+/** Calls init of a closed instance. It stays closed if that fails: see task_open_instances. */
+enum status instance_open(struct instance *instance, struct error *error);
+void instance_close(struct instance *instance);
+/** renew.c. After an undo: closes and opens the instances that wrote. A failure dooms the task. */
+void task_renew_writers(struct task *task);
 /** Undoes the unit if it failed, and returns its status. */
 enum status task_finish_unit(struct task *task, struct error *error);
 /** Notes a failure of the running unit, the first one only; returns its status. */
@@ -389,10 +416,32 @@ static inline int64_t instance_time(const struct instance *instance, int64_t tim
  * leave closes its cursors and judges what it returned. */
 void task_enter(struct instance *instance, int64_t time_ms);
 enum status task_leave(struct instance *instance, leat_status returned);
-void task_close_cursors(struct instance *instance);
+/** Closes the cursors of the callback that has returned, and ends its loans. */
+void task_end_callback(struct instance *instance);
 
 /* answers.c. They outlast an instance that is only initialised again. */
 void task_close_answers(struct instance *instance);
+
+/* loans.c */
+/** Before each init. It sets instance->process. */
+void loans_open(struct instance *instance);
+void loans_note_flags(struct instance *instance);
+/** Ends the loans of the callback that has returned. */
+void loans_end(struct instance *instance);
+/** After close, or after an init that failed. */
+void loans_close(struct instance *instance);
+/** Gives the view of a value of `table`. Only if `copies_views` is set. */
+leat_bytes loans_view(struct instance *instance, uint32_t table, leat_bytes value);
+/** Replaces the views of a cursor by those of this entry. The key outlasts the store's cursor,
+ *  whose memory the next scan takes. */
+void loans_view_entry(leat_cursor *cursor, leat_bytes *key, leat_bytes *value);
+/** Ends the views that a write to `table` ends. Only if there are any in `exact_short`. */
+void loans_note_write(struct instance *instance, uint32_t table);
+/** Gives uninitialised memory of exactly this size. */
+void *loans_exact(struct instance *instance, size_t size);
+/** For the test driver: a copy of exactly that size, or null for null. */
+leat_bytes loans_copy(leat_bytes bytes);
+void loans_free(leat_bytes copy);
 
 /* sorting.c. Sorters are closed with the instances. */
 void task_close_sorters(struct task *task);

@@ -445,17 +445,17 @@ bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms)
 
 enum status task_count_timers(struct task *task, int64_t *counts, struct error *error)
 {
-    uint8_t kind = LEAT_STREAM_TIME;
+    uint8_t end = LEAT_WALL_TIME + 1; /* A key begins with its kind. */
     struct store_cursor *cursor = NULL;
     struct bytes key;
     struct bytes value;
-    enum status status = store_scan(task->tables[TIMER_TABLE].table, (struct bytes){&kind, 1},
-                                    (struct bytes){0}, STORE_PREFIX, &cursor, error);
+    enum status status = store_scan(task->tables[TIMER_TABLE].table, (struct bytes){0},
+                                    (struct bytes){&end, 1}, 0, &cursor, error);
     while (status == STATUS_OK && (status = store_next(cursor, &key, &value, error)) == STATUS_OK) {
         leat_timer timer;
         const struct instance *owner = timer_parse(task, key, &timer);
         if (owner != NULL && !leat_parts_is_expiry(&timer)) {
-            counts[owner->node] += 1;
+            counts[2 * owner->node + (timer.kind == LEAT_WALL_TIME)] += 1;
         }
     }
     store_cursor_close(cursor);

@@ -232,6 +232,7 @@ void task_begin_unit(struct task *task, int64_t wall_ms)
     task_end_unit(task);
     task->wall_ms = wall_ms;
     crash_task = task;
+    task->thread = (const void *)&crash_task;
 }
 
 /* A value of more than 2,000 bytes counts as several changes, since it has pages of its own. */
@@ -299,6 +300,9 @@ enum status task_finish_unit(struct task *task, struct error *error)
     if (task->doom == STATUS_OK) {
         undo_unit(task);
     }
+    if (task->doom == STATUS_OK && task->undo_count > 0) {
+        task_renew_writers(task);
+    }
     *error = task->failure;
     return task->doom != STATUS_OK ? task->doom : STATUS_BAD_RECORD;
 }
@@ -335,7 +339,7 @@ void task_enter(struct instance *instance, int64_t time_ms)
     instance->fail_text[0] = 0;
 }
 
-void task_close_cursors(struct instance *instance)
+void task_end_callback(struct instance *instance)
 {
     ensure(instance->phase != INSTANCE_CLOSED);
     struct leat_cursor **link = &instance->task->cursors;
@@ -348,6 +352,7 @@ void task_close_cursors(struct instance *instance)
             link = &cursor->next;
         }
     }
+    loans_end(instance);
 }
 
 enum status task_leave(struct instance *instance, leat_status returned)
@@ -356,8 +361,8 @@ enum status task_leave(struct instance *instance, leat_status returned)
     ensure(instance->phase == INSTANCE_CALLBACK);
     instance->phase = INSTANCE_IDLE;
     (void)meters_turn_to(task->meters, instance->busy_before);
-    if (task->cursors != NULL) {
-        task_close_cursors(instance);
+    if (instance->loans.any) {
+        task_end_callback(instance);
     }
     if (task->doom != STATUS_OK) {
         return task->doom;

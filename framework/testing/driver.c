@@ -3,6 +3,7 @@
 
 #include "state/directory.h"
 #include "task/crash.h"
+#include "task/shared.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -225,6 +226,7 @@ static void make_tasks(leat_driver *driver)
         driver->tasks[i] = task_create(driver->program, i, 0, driver->partitions, &driver->random,
                                        &driver->meters);
         driver->tasks[i]->round_trip = true;
+        driver->tasks[i]->exact_loans = true;
     }
 }
 
@@ -286,7 +288,8 @@ leat_driver *driver_twin(const leat_driver *driver)
     leat_driver *twin = driver_allocate();
     ensure(driver->program != NULL);
     twin->config = driver->config;
-    twin->program = driver->program;
+    twin->program = memory_copy(driver->program, sizeof *driver->program);
+    twin->program->shared = shared_create(driver->config->operator_count); /* as another process */
     twin->twin = true;
     driver_start(twin, STATUS_OK);
     return twin;
@@ -299,6 +302,7 @@ leat_status leat_driver_restart(leat_driver *driver)
         return LEAT_ERR_FATAL;
     }
     driver_close(driver);
+    shared_end_objects(driver->program->shared);
     driver->error.text[0] = 0;
     return driver_open(driver) == STATUS_OK ? LEAT_OK : LEAT_ERR_FATAL;
 }
@@ -325,6 +329,9 @@ void leat_driver_destroy(leat_driver *driver)
     if (!driver->twin) {
         program_destroy(driver->program);
         config_destroy(driver->config);
+    } else {
+        shared_destroy(driver->program->shared);
+        free(driver->program);
     }
     free(driver->operators);
     meters_finish(&driver->meters);

@@ -53,7 +53,7 @@ struct leat_driver {
     struct driver_call *calls;
     size_t call_count;
     bool has_put; /* leat_driver_put was called, which cannot be repeated */
-    bool twin;    /* config and program are another driver's */
+    bool twin;    /* config and program are another driver's, but for program->shared */
     struct error error;
 };
 

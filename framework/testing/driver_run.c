@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/try.h"
 #include "task/letter.h"
 #include "testing/driver.h"
 #include "topology/source_time.h"
@@ -215,6 +216,11 @@ leat_record *driver_date_ahead(const leat_driver *driver, uint32_t topic, leat_r
     return dated ? record : NULL;
 }
 
+static void free_copy(const leat_bytes *copy)
+{
+    loans_free(*copy);
+}
+
 /* `time_ms` and `sort_key` are what a timed repartition has carried. */
 static enum status run_record(leat_driver *driver, uint32_t index, const leat_record *given,
                               int64_t time_ms, struct bytes sort_key)
@@ -223,6 +229,7 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     const struct graph_topic *topic = &driver->program->graph->topics[index];
     struct task *task = driver->tasks[topic->sub_topology];
     leat_record record = *given;
+    AUTO(free_copy) leat_bytes value = record.value = loans_copy(given->value);
     record.topic = topic->name;
     record.partition = 0;
     record.flags = 0;

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # The engine through the `topology` program, on the embedded broker, with an operator that runs the
-# statements it is given (script.c), one that crashes, one to be read, two for the plan, and one that looks ahead.
+# statements it is given (script.c), one that crashes, a careless one,
+# one to be read, two for the plan, and one that looks ahead.
 
-foreach(operator script pure newer faulty declaring readable older preparing preparing_keyed)
+foreach(operator script pure newer faulty declaring natural readable older preparing preparing_keyed)
     add_library(engine_${operator} MODULE)
     target_link_libraries(engine_${operator} PRIVATE leat::operator leat_flags)
     set_target_properties(engine_${operator} PROPERTIES PREFIX "" OUTPUT_NAME ${operator} SUFFIX ".so"
@@ -14,6 +15,8 @@ target_sources(engine_newer PRIVATE script.c)
 target_sources(engine_faulty PRIVATE faulty.c)
 target_sources(engine_declaring PRIVATE declaring.c)
 target_sources(engine_readable PRIVATE readable.c)
+target_sources(engine_natural PRIVATE natural.c)
+target_link_libraries(engine_natural PRIVATE leat::json)
 target_sources(engine_older PRIVATE older.c)
 target_sources(engine_preparing PRIVATE preparing.c)
 target_sources(engine_preparing_keyed PRIVATE preparing.c)
@@ -28,7 +31,7 @@ foreach(part stores timers units slow graph restart lost formats letters inputs)
     add_dependencies(test_engine_${part} topology engine_script engine_pure engine_newer
         aggregate distinct extract filter split)
 endforeach()
-foreach(part clauses key_guard late_joins local_days long_keys look_ahead order partials plan reset_times seconds standby)
+foreach(part clauses key_guard late_joins local_days long_keys look_ahead natural order partials plan reset_times seconds standby)
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
 leat_add_script_test(engine_partials_more LABEL engine prove TIMEOUT 900

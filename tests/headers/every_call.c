@@ -11,6 +11,13 @@ static leat_status every_read(void *self, leat_context *ctx, leat_bytes from, le
     return self != NULL && ctx != NULL && from.size <= to.size ? LEAT_OK : LEAT_ERR_FATAL;
 }
 
+static leat_status every_prepare(void *self, leat_context *ctx, const leat_record *records,
+                                 leat_answer *answers, size_t count)
+{
+    answers[count - 1].bytes = records[count - 1].value;
+    return self != NULL && ctx != NULL ? answers[0].status : LEAT_ERR_FATAL;
+}
+
 static void *every_make(leat_context *ctx)
 {
     return leat_param_path(ctx, "string")[0] == 0 ? NULL : ctx;
@@ -28,7 +35,7 @@ static leat_status every_init(leat_context *ctx, void **self)
     leat_declare_note(ctx, "it reads the clock");
     leat_declare_reader(ctx, every_read);
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
-    if (leat_shared(ctx, every_make, NULL) == NULL) {
+    if (leat_shared(ctx, every_make, NULL) == NULL || leat_prepare(ctx, every_prepare, 9) < 0) {
         leat_reject(ctx, "%s has no model", leat_node(ctx));
     }
     if (leat_param_string(ctx, "string")[0] != leat_param_item(ctx, "list", 0)[0] ||
@@ -56,6 +63,7 @@ static leat_status every_process(void *self, leat_context *ctx, const leat_recor
 {
     leat_store *store = LEAT_CAST(leat_store *, self);
     leat_record out = *record;
+    out.value = leat_prepared(ctx);
     leat_bytes value;
     char *copy = LEAT_CAST(char *, leat_scratch(ctx, 16));
     leat_header header = {"name", {copy, 16}};

@@ -78,9 +78,10 @@ static bool judge_end(struct scenario *scenario, struct instance *instance, cons
     if (life->status == STATUS_OK && process->interrupted) {
         return true;
     }
-    if (life->status == STATUS_FATAL && life->error.code == ERROR_FENCED) {
+    if (life->status == STATUS_FATAL &&
+        (life->error.code == ERROR_FENCED || life->error.code == ERROR_TIMED_OUT)) {
         struct world *world = scenario->world;
-        sim_note(world->sim, "exit 3: %s", life->error.text);
+        sim_note(world->sim, "fenced too often: %s", life->error.text);
         process->fencings++;
         if (world->healed && sim_now_us(world->sim) - world->healed_us > CALM_US) {
             scenario_fail(scenario, "instance %s gave up although all has been well for long: %s",

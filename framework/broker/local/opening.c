@@ -136,6 +136,9 @@ static enum status map_open(struct local_environment *environment, struct error 
         ensure(mdb_env_set_mapsize(environment->env, map_sizes[i]) == 0);
         result = mdb_env_open(environment->env, environment->directory, flags, 0600);
         if (result == 0) {
+            int file = -1;
+            ensure(mdb_env_get_fd(environment->env, &file) == 0);
+            (void)fcntl(file, F_SETFD, FD_CLOEXEC); /* LMDB leaves this one to children. */
             return STATUS_OK;
         }
         mdb_env_close(environment->env);

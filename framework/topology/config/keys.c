@@ -294,7 +294,8 @@ static const struct config_key operator_keys[] = {
     {.name = "params",
      .type = KEY_PARAMS,
      COUNTED(struct config_operator, params, param_count),
-     .summary = "parameters of the operator: strings, numbers, true, false, lists of strings"},
+     .summary = "parameters of the operator: strings, numbers, true, false, lists of strings; a "
+                "secret is `{\"env\": NAME}` or `{\"file\": PATH}`"},
     {.name = "on_error",
      .type = KEY_CHOICE,
      .choices = policies,
@@ -464,7 +465,7 @@ static const struct config_key sink_keys[] = {
      MEMBER(struct config_sink, formats.key),
      .summary = "the same for keys, before their partition is chosen"},
     {.name = "params",
-     .type = KEY_SECRET_PARAMS,
+     .type = KEY_PARAMS,
      COUNTED(struct config_sink, params, param_count),
      .summary =
          "parameters of the sink plugin; a secret is `{\"env\": NAME}` or `{\"file\": PATH}`"},

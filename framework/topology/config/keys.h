@@ -14,33 +14,32 @@
 
 /* In this order: one value, a list, an object of the tables, an object with any names. */
 enum config_key_type {
-    KEY_TEXT,     /* const char *; `extra` and `maximum` bound it */
-    KEY_PATH,     /* const char *; relative to the file */
-    KEY_USE,      /* const char *; an operator's name, or with a slash a path */
-    KEY_FIELD,    /* const char *; a field of a JSON value */
-    KEY_STRING,   /* const char *; any that is not empty */
-    KEY_ADDRESS,  /* const char *; see value_parse_address */
-    KEY_VERSION,  /* const char *; the digits of a number from 1 on, or "latest" */
-    KEY_SECRET,   /* const char *; see config_read_secret */
-    KEY_INTEGER,  /* minimum..maximum; 4 or 8 bytes */
-    KEY_DURATION, /* int64_t ms */
-    KEY_SIZE,     /* int64_t bytes */
-    KEY_BOOLEAN,  /* bool */
-    KEY_CHOICE,   /* one of `choices`; bool or enum */
-    KEY_CLAUSE,   /* struct config_clauses; see `takes_list` and `takes_ports` */
-    KEY_ORDER,    /* struct config_order; a duration is at most `maximum` */
-    KEY_TOPIC,    /* one topic, into const char ** and count */
-    KEY_PATHS,    /* list of KEY_PATH; const char ** and count */
-    KEY_TOPICS,   /* a list of topics, the same */
-    KEY_STRINGS,  /* a list of any strings, the same */
-    KEY_FROM,     /* struct config_feeds */
-    KEY_INPUTS,   /* struct config_input * and count: KEY_FROM or port -> KEY_FROM */
-    KEY_OBJECT,   /* `keys`, in the same struct or in the one at `offset` */
-    KEY_ENTRIES,  /* name -> object of `keys`; array of structs whose first member is the name */
-    KEY_PARAMS,   /* struct named_value * and count */
-    KEY_SECRET_PARAMS, /* the same, secrets allowed */
-    KEY_PROPERTIES,    /* struct config_properties, secrets allowed */
-    KEY_SETTINGS       /* struct config_properties, without secrets */
+    KEY_TEXT,       /* const char *; `extra` and `maximum` bound it */
+    KEY_PATH,       /* const char *; relative to the file */
+    KEY_USE,        /* const char *; an operator's name, or with a slash a path */
+    KEY_FIELD,      /* const char *; a field of a JSON value */
+    KEY_STRING,     /* const char *; any that is not empty */
+    KEY_ADDRESS,    /* const char *; see value_parse_address */
+    KEY_VERSION,    /* const char *; the digits of a number from 1 on, or "latest" */
+    KEY_SECRET,     /* const char *; see config_read_secret */
+    KEY_INTEGER,    /* minimum..maximum; 4 or 8 bytes */
+    KEY_DURATION,   /* int64_t ms */
+    KEY_SIZE,       /* int64_t bytes */
+    KEY_BOOLEAN,    /* bool */
+    KEY_CHOICE,     /* one of `choices`; bool or enum */
+    KEY_CLAUSE,     /* struct config_clauses; see `takes_list` and `takes_ports` */
+    KEY_ORDER,      /* struct config_order; a duration is at most `maximum` */
+    KEY_TOPIC,      /* one topic, into const char ** and count */
+    KEY_PATHS,      /* list of KEY_PATH; const char ** and count */
+    KEY_TOPICS,     /* a list of topics, the same */
+    KEY_STRINGS,    /* a list of any strings, the same */
+    KEY_FROM,       /* struct config_feeds */
+    KEY_INPUTS,     /* struct config_input * and count: KEY_FROM or port -> KEY_FROM */
+    KEY_OBJECT,     /* `keys`, in the same struct or in the one at `offset` */
+    KEY_ENTRIES,    /* name -> object of `keys`; array of structs whose first member is the name */
+    KEY_PARAMS,     /* struct named_value * and count, secrets allowed */
+    KEY_PROPERTIES, /* struct config_properties, secrets allowed */
+    KEY_SETTINGS    /* struct config_properties, without secrets */
 };
 
 struct config_choice {

@@ -48,14 +48,13 @@ enum status config_read_text(const struct config_reader *reader, const struct co
     bool use = key->type == KEY_USE;
     bool field = key->type == KEY_FIELD;
     bool any = key->type == KEY_STRING;
-    const char *expected =
-        path    ? "a path"
-        : use   ? "the name or path of an operator"
-        : field ? "the name of a field, or \"a.b\""
-        : key->type == KEY_PARAMS || key->type == KEY_SECRET_PARAMS || key->type == KEY_STRINGS
-            ? "a string (lists hold strings)"
-        : any || key->extra != NULL ? "a string"
-                                    : "the name of a node or \"node.port\"";
+    const char *expected = path    ? "a path"
+                           : use   ? "the name or path of an operator"
+                           : field ? "the name of a field, or \"a.b\""
+                           : key->type == KEY_PARAMS || key->type == KEY_STRINGS
+                               ? "a string (lists hold strings)"
+                           : any || key->extra != NULL ? "a string"
+                                                       : "the name of a node or \"node.port\"";
     enum status status = config_expect(reader, node, NODE_TEXT, expected, error);
     if (status != STATUS_OK) {
         return status;
@@ -312,7 +311,6 @@ static enum status read_key(const struct config_reader *reader, const struct con
     case KEY_INPUTS:
         return config_read_inputs(reader, node, key, base, error);
     case KEY_PARAMS:
-    case KEY_SECRET_PARAMS:
         return config_read_params(reader, node, key, base, error);
     case KEY_PROPERTIES:
     case KEY_SETTINGS:

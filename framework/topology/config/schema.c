@@ -201,8 +201,6 @@ static json_t *key_schema(const struct config_key *key)
     case KEY_INPUTS:
         return inputs_schema();
     case KEY_PARAMS:
-        return open_object(reference("parameter"));
-    case KEY_SECRET_PARAMS:
         return open_object(either(reference("parameter"), reference("secret")));
     case KEY_PROPERTIES:
         return open_object(reference("property"));

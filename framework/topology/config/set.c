@@ -131,7 +131,7 @@ static enum status set_named(const struct set *set, struct config_node *node,
                              enum config_key_type type, const char *const *names, size_t count)
 {
     bool property = type == KEY_PROPERTIES;
-    bool secrets = property || type == KEY_SECRET_PARAMS;
+    bool secrets = property || type == KEY_PARAMS;
     ensure(count > 0);
     node = enter(set, node, names[0]);
     if (secrets && count == 2 && (strcmp(names[1], "env") == 0 || strcmp(names[1], "file") == 0)) {
@@ -239,7 +239,7 @@ static enum status set_path(const struct set *set)
             config_node_drop(node, key.type == KEY_TOPIC ? "topics" : "topic");
         }
         if (key.type == KEY_SECRET) {
-            return set_named(set, node, KEY_SECRET_PARAMS, &set->names[i], set->count - i);
+            return set_named(set, node, KEY_PARAMS, &set->names[i], set->count - i);
         }
         node = enter(set, node, name);
         if (key.type == KEY_CLAUSE) {

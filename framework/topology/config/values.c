@@ -115,7 +115,7 @@ static enum status read_param(const struct config_reader *reader, const struct c
                                             [NODE_REAL] = VALUE_REAL,
                                             [NODE_BOOLEAN] = VALUE_BOOLEAN};
     struct value *value = &param->value;
-    if (node->kind == NODE_OBJECT && key->type == KEY_SECRET_PARAMS) {
+    if (node->kind == NODE_OBJECT) {
         /* Most HTTP clients take headers as an object, which here would be a secret. */
         if (strcmp(node->key, "headers") == 0 && node->count > 0 &&
             strcmp(node->first->key, "env") != 0 && strcmp(node->first->key, "file") != 0) {
@@ -126,7 +126,7 @@ static enum status read_param(const struct config_reader *reader, const struct c
         value->kind = VALUE_STRING;
         return config_read_secret(reader, node, &value->text, error);
     }
-    if (node->kind == NODE_NULL || node->kind == NODE_OBJECT) {
+    if (node->kind == NODE_NULL) {
         return config_node_error(reader, node, error,
                                  "expected a string, a number, true, false or a list of strings, "
                                  "found %s",

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Loans: the memory that the host lends to one callback: copies of what it reads from its stores
+ * (*views*), and in a test also its scratch memory and the bytes of its record.
+ *
+ * In a task with `exact_loans`, each loan is a malloc of its exact size, which is overwritten and
+ * freed when it expires. A sanitizer then sees every access beyond its end or its life.
+ */
+#include "task/task.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { COPIES_LIMIT = 64 << 20, COPIES_KEEP = 64 << 10, EXPIRED_BYTE = 0xdd };
+
+struct exact_loan {
+    leat_bytes bytes; /* null: it has expired, and is in no list */
+    uint32_t table;
+    struct exact_loan *next;
+};
+
+/* ---- Exact loans ---- */
+
+/* Unlike memory_allocate, this leaves the bytes undefined for Valgrind, and adds none to 0. */
+static void *take_exactly(size_t size)
+{
+    void *memory = malloc(size); /* NOLINT(clang-analyzer-optin.portability.UnixAPI) */
+    return memory != NULL ? memory : memory_resize(NULL, size + 1);
+}
+
+leat_bytes loans_copy(leat_bytes bytes)
+{
+    return bytes.data == NULL
+               ? (leat_bytes){0}
+               : (leat_bytes){memcpy(take_exactly(bytes.size), bytes.data, bytes.size), bytes.size};
+}
+
+/* The bytes are overwritten, so that a test without a sanitizer fails too. A plain memset before
+   free would be optimised away. */
+void loans_free(leat_bytes copy)
+{
+    static void *(*const volatile overwrite)(void *, int, size_t) = memset;
+    if (copy.data != NULL) {
+        free(overwrite((void *)(uintptr_t)copy.data, EXPIRED_BYTE, copy.size));
+    }
+}
+
+static struct exact_loan *lend(struct loans *loans, struct exact_loan **list, uint32_t table,
+                               leat_bytes bytes)
+{
+    struct exact_loan *loan = arena_take(&loans->copies, sizeof *loan);
+    *loan = (struct exact_loan){bytes, table, *list};
+    *list = loan;
+    loans->any = true;
+    return loan;
+}
+
+void *loans_exact(struct instance *instance, size_t size)
+{
+    void *memory = take_exactly(size);
+    (void)lend(&instance->loans, &instance->loans.exact, 0, (leat_bytes){memory, size});
+    return memory;
+}
+
+void loans_note_write(struct instance *instance, uint32_t table)
+{
+    for (struct exact_loan **link = &instance->loans.exact_short; *link != NULL;) {
+        struct exact_loan *loan = *link;
+        if (loan->table == table) {
+            loans_free(loan->bytes);
+            loan->bytes = (leat_bytes){0};
+            *link = loan->next;
+        } else {
+            link = &loan->next;
+        }
+    }
+}
+
+/* The value of the record that the task has read is exact already. It keeps its address, by which
+   the nodes know that they can share its scan. */
+static leat_status process_exactly(void *self, leat_context *context, const leat_record *record)
+{
+    struct instance *instance = context->instance;
+    struct loans *loans = &instance->loans;
+    const leat_bytes read = instance->task->shared.value;
+    leat_record exact = *record;
+    exact.key = lend(loans, &loans->exact, 0, loans_copy(record->key))->bytes;
+    if (record->value.data != read.data || record->value.size != read.size) {
+        exact.value = lend(loans, &loans->exact, 0, loans_copy(record->value))->bytes;
+    }
+    return instance->plugin->descriptor.process(self, context, &exact);
+}
+
+/* ---- The life of an instance's loans ---- */
+
+void loans_open(struct instance *instance)
+{
+    bool exact = instance->task->exact_loans;
+    instance->process = exact ? process_exactly : instance->plugin->descriptor.process;
+    instance->loans.copies.keep = COPIES_KEEP;
+    loans_note_flags(instance);
+}
+
+void loans_note_flags(struct instance *instance)
+{
+    instance->loans.copies_views =
+        instance->task->exact_loans || (instance->flags & LEAT_NODE_SHORT_VIEWS) == 0;
+}
+
+static void free_all(struct exact_loan **list)
+{
+    for (; *list != NULL; *list = (*list)->next) {
+        loans_free((*list)->bytes);
+    }
+}
+
+void loans_end(struct instance *instance)
+{
+    struct loans *loans = &instance->loans;
+    loans->any = false;
+    if (loans->copies.total > 0) {
+        free_all(&loans->exact);
+        free_all(&loans->exact_short);
+        arena_reset(&loans->copies);
+        loans->copied_size = 0;
+    }
+}
+
+void loans_close(struct instance *instance)
+{
+    loans_end(instance);
+    arena_finish(&instance->loans.copies);
+}
+
+/* ---- Views ---- */
+
+/* Whether a view that needs so many more bytes outlasts writes. If so, the bytes are counted. */
+static bool lasts(struct instance *instance, size_t size)
+{
+    struct loans *loans = &instance->loans;
+    if ((instance->flags & LEAT_NODE_SHORT_VIEWS) != 0) {
+        return false;
+    }
+    if (loans->copied_size + size <= COPIES_LIMIT) {
+        loans->copied_size += size;
+        loans->any = true;
+        return true;
+    }
+    if (!loans->warned) {
+        loans->warned = true;
+        warnings_once(instance->task->program->warnings, instance->graph_node->name, "views",
+                      "one callback has read more than 64 MiB from its stores; beyond that, a "
+                      "write to a store ends the views of leat_get and leat_next. If the operator "
+                      "uses no view after a write, declare LEAT_NODE_SHORT_VIEWS; else read less "
+                      "in one callback");
+    }
+    return false;
+}
+
+leat_bytes loans_view(struct instance *instance, uint32_t table, leat_bytes value)
+{
+    struct loans *loans = &instance->loans;
+    bool lasting = lasts(instance, value.size);
+    if (instance->task->exact_loans) {
+        return lend(loans, lasting ? &loans->exact : &loans->exact_short, table, loans_copy(value))
+            ->bytes;
+    }
+    return lasting ? (leat_bytes){arena_copy(&loans->copies, value.data, value.size), value.size}
+                   : value;
+}
+
+/* The capacity that `view` needs for these bytes, or 0 if it has enough. It doubles, so that a scan
+   over growing values stays within a few times the largest. */
+static size_t growth(const struct cursor_view *view, leat_bytes bytes)
+{
+    if (view->memory != NULL && bytes.size <= view->capacity) {
+        return 0;
+    }
+    return bytes.size > 2 * view->capacity ? bytes.size : 2 * view->capacity + 1;
+}
+
+static void replace(struct cursor_view *view, struct arena *arena, leat_bytes *bytes)
+{
+    size_t capacity = growth(view, *bytes);
+    if (capacity > 0) {
+        *view = (struct cursor_view){arena_take(arena, capacity), capacity, NULL};
+    }
+    bytes->data = memcpy(view->memory, bytes->data, bytes->size);
+}
+
+static void replace_exactly(leat_cursor *cursor, struct cursor_view *view, bool lasting,
+                            leat_bytes *bytes)
+{
+    struct loans *loans = &cursor->instance->loans;
+    *bytes = loans_copy(*bytes);
+    if (view->exact != NULL && view->exact->bytes.data != NULL) {
+        loans_free(view->exact->bytes);
+        view->exact->bytes = *bytes;
+    } else {
+        view->exact =
+            lend(loans, lasting ? &loans->exact : &loans->exact_short, cursor->table, *bytes);
+    }
+}
+
+void loans_view_entry(leat_cursor *cursor, leat_bytes *key, leat_bytes *value)
+{
+    struct instance *instance = cursor->instance;
+    struct cursor_views *views = &cursor->views;
+    if (cursor->task->exact_loans) {
+        replace_exactly(cursor, &views->key, true, key);
+        replace_exactly(cursor, &views->value,
+                        lasts(instance, views->value.exact == NULL ? value->size : 0), value);
+        return;
+    }
+    replace(&views->key, &cursor->task->arena, key);
+    if (lasts(instance, growth(&views->value, *value))) {
+        replace(&views->value, &instance->loans.copies, value);
+    }
+}

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Renew: after a unit is undone, an instance that wrote to a store in it may remember what the store
+ * has forgotten. So it is closed and initialised again, and reads the store as the undo has left it.
+ *
+ * The undo list tells who wrote, so a unit that succeeds pays nothing for this.
+ */
+#include "base/clock.h"
+#include "task/shared.h"
+#include "task/task.h"
+
+#include <stdlib.h>
+
+enum { RENEWS_SINCE = 4 /* the ABI that has LEAT_NODE_NO_CACHE */, WARN_AFTER_US = 1000000 };
+
+static bool has_written(const struct instance *instance)
+{
+    const struct task *task = instance->task;
+    for (size_t i = 0; i < task->undo_count; i++) {
+        uint32_t table = task->changes.items[task->undo[i].change].table;
+        for (uint32_t s = 0; s < instance->plugin->store_count; s++) {
+            if (instance->stores[s].table == table) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* The periodic timers are not replaced by those of the new init: they would count anew, so frequent
+   failures would keep them from ever firing. task->tick also points at one. */
+static enum status renew(struct instance *instance, struct error *error)
+{
+    struct schedule *schedules = instance->schedules;
+    size_t schedule_count = instance->schedule_count;
+    struct instance_keys keys = instance->keys;
+    instance->schedules = NULL;
+    instance_close(instance);
+    enum status status = instance_open(instance, error);
+    if (status != STATUS_OK) {
+        free(schedules);
+        instance->task->tick = NULL;
+        return status;
+    }
+    free(instance->schedules);
+    instance->schedules = schedules;
+    instance->schedule_count = schedule_count;
+    instance->keys = keys;
+    return STATUS_OK;
+}
+
+static void note_time(const struct instance *instance, int64_t took_us)
+{
+    const struct program *program = instance->task->program;
+    if (program->shared == NULL) {
+        return; /* A test has put the program together. */
+    }
+    int64_t sum_us =
+        shared_add_renewal_us(program->shared, instance->graph_node->config_index, took_us);
+    if (sum_us >= WARN_AFTER_US && sum_us - took_us < WARN_AFTER_US) {
+        warnings_once(
+            program->warnings, instance->graph_node->name, "renewals",
+            "close and init have taken a second in all, since they run again whenever a "
+            "record or timer fails for which the node wrote to a store; if the operator "
+            "keeps nothing of its stores in memory, declare LEAT_NODE_NO_CACHE; else make "
+            "what takes long with leat_shared");
+    }
+}
+
+void task_renew_writers(struct task *task)
+{
+    ensure(task->failed && task->doom == STATUS_OK);
+    for (size_t i = 0; i < task->instance_count && task->doom == STATUS_OK; i++) {
+        struct instance *instance = &task->instances[i];
+        if ((instance->flags & LEAT_NODE_NO_CACHE) != 0 ||
+            instance->plugin->descriptor.abi_version < RENEWS_SINCE || !has_written(instance)) {
+            continue;
+        }
+        struct error error;
+        int64_t began_us = clock_monotonic_us(clock_system());
+        task->failed = false; /* An init that succeeds leaves the unit's failure as it is. */
+        enum status status = renew(instance, &error);
+        task->failed = true;
+        note_time(instance, clock_monotonic_us(clock_system()) - began_us);
+        if (status != STATUS_OK) {
+            task->failure = error;
+            task->failure.status = task->doom = status == STATUS_RETRY ? status : STATUS_FATAL;
+        }
+    }
+}
