@@ -70,7 +70,7 @@ static enum status check_sinks(const struct program *program, struct error_list 
 }
 
 enum status online_check(const struct program *program, struct error_list *mistakes,
-                         json_t *warnings, struct error *error)
+                         json_t *warnings, struct judgement *judgement, struct error *error)
 {
     TRY(check_sinks(program, mistakes, error));
     if (mistakes->count > 0) {
@@ -82,9 +82,11 @@ enum status online_check(const struct program *program, struct error_list *mista
         return STATUS_OK;
     }
     struct broker *broker = NULL;
-    struct prepared_topics topics;
+    struct prepared_topics topics = {0};
     TRY(settings_open_broker(program->config, SETTINGS_READ, &broker, error));
-    enum status status = prepare_topics(program, broker, false, false, &topics, error);
+    enum status status = prepare_survey(program, broker, CONTINUE_NOTHING, &topics, error);
+    *judgement = topics.judgement;
+    topics.judgement = (struct judgement){0};
     prepare_finish(&topics);
     if (status == STATUS_OK) {
         status = advice_give(program, broker, warnings, error);

@@ -3,7 +3,7 @@
 #ifndef LEAT_ADMIN_ONLINE_CHECK_H
 #define LEAT_ADMIN_ONLINE_CHECK_H
 
-#include "task/program.h"
+#include "engine/judgement.h"
 
 #include <jansson.h>
 
@@ -12,8 +12,8 @@
 enum status online_check_parameters(const struct program *program, struct error *error);
 /** Finds what `run` would refuse when it starts or when its sinks connect. What the topology file
  * has wrong goes to `mistakes`, and the texts of advice.h to the array `warnings`. STATUS_RETRY: a
- * database cannot be reached now. */
+ * database cannot be reached now. `judgement` begins as {0}, and is to be finished in any case. */
 enum status online_check(const struct program *program, struct error_list *mistakes,
-                         json_t *warnings, struct error *error);
+                         json_t *warnings, struct judgement *judgement, struct error *error);
 
 #endif

@@ -221,6 +221,11 @@ enum status broker_kafka_open(const struct broker_settings *settings, struct bro
 enum status broker_local_open(const struct broker_settings *settings, struct broker **broker,
                               struct error *error);
 
+/** Gives a topic of the embedded broker more partitions, as Kafka's CreatePartitions does.
+ *  Producers that know the topic keep its old count. STATUS_NOT_FOUND if it does not exist. */
+enum status broker_local_grow(struct broker *broker, const char *topic, int32_t partitions,
+                              struct error *error);
+
 /** Whether the installed librdkafka accepts the settings, else STATUS_BAD_CONFIG. Connects to
  *  nothing. */
 enum status broker_kafka_check(const struct broker_settings *settings, struct error *error);
@@ -358,6 +363,21 @@ static inline enum status broker_group(struct broker *broker, const char *group,
                                        size_t *count, struct error *error)
 {
     return broker->ops->group(broker, group, arena, members, count, error);
+}
+/** Whether the group has assigned partitions, but none of this topic. */
+static inline bool broker_members_lack(const struct broker_member *members, size_t count,
+                                       const char *topic)
+{
+    bool assigned = false;
+    for (size_t i = 0; i < count; i++) {
+        for (size_t p = 0; p < members[i].partition_count; p++) {
+            if (bytes_equal(bytes_of(members[i].partitions[p].topic), bytes_of(topic))) {
+                return false;
+            }
+            assigned = true;
+        }
+    }
+    return assigned;
 }
 /** All committed offsets of a group, in the arena and in any order; none if there is no such group.
  *  It neither joins nor waits for open transactions. STATUS_RETRY: not answered. */

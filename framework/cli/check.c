@@ -2,7 +2,8 @@
 /*
  * Check: everything that can be wrong before the first record: the file, the graph, the operators
  * with their parameters; with --online also what the broker says about the topics, with warnings
- * (advice.h), and what databases say about the statements of sinks. Creates nothing.
+ * (advice.h), and what databases say about the statements of sinks, and what the file does to the
+ * job's state (engine/judgement.h). Creates nothing.
  * It tells all mistakes at once, in order of lines, but none that only follows from another.
  */
 #include "admin/online_check.h"
@@ -19,7 +20,9 @@ enum { MISTAKES_SHOWN = 20 };
 
 static const struct option_spec options[] = {
     {"online", NULL,
-     "ask the broker too: topics, partitions; and databases of sinks: their statements", NULL},
+     "ask the broker too: topics, partitions, and what a changed file does to the state; and "
+     "databases of sinks: their statements",
+     NULL},
     {"strict", NULL, "exit with 2 if there is a warning or a note", NULL},
     {0}};
 
@@ -38,9 +41,43 @@ static void print_lines(const char *prefix, const json_t *lines)
     }
 }
 
+static void print_changes(const struct judgement *judgement, bool good)
+{
+    for (size_t i = 0; judgement->made && i < judgement->change_count; i++) {
+        const struct node_change *change = &judgement->changes[i];
+        (void)printf("%s  %s%s%s\n", change->node == NULL ? "-" : change->node,
+                     judgement_verdict_name(change->verdict), *change->text == 0 ? "" : "  ",
+                     change->text);
+    }
+    if (judgement->made && good) {
+        (void)printf("restart: %s\n",
+                     judgement->same_shape
+                         ? "one at a time"
+                         : "the new file waits until all old instances have stopped");
+    }
+}
+
+/* Takes the object. */
+static void print_json(json_t *object, const struct judgement *judgement)
+{
+    if (judgement->made) {
+        json_t *changes = json_array();
+        for (size_t i = 0; i < judgement->change_count; i++) {
+            const struct node_change *change = &judgement->changes[i];
+            (void)json_array_append_new(changes, json_pack("{s:s?, s:s, s:o}", "node", change->node,
+                                                           "verdict",
+                                                           judgement_verdict_name(change->verdict),
+                                                           "text", describe_text(change->text)));
+        }
+        (void)json_object_set_new(object, "changes", changes);
+        (void)json_object_set_new(object, "same_shape", json_boolean(judgement->same_shape));
+    }
+    command_print_json(object);
+}
+
 /* `warnings` has those of --online, and gets the others. Returns whether the job is repeatable. */
 static bool print_good(const struct command_line *line, const struct program *program,
-                       json_t *warnings)
+                       json_t *warnings, const struct judgement *judgement)
 {
     ensure(program != NULL);
     const struct config *config = program->config;
@@ -72,13 +109,15 @@ static bool print_good(const struct command_line *line, const struct program *pr
                      !online       ? ""
                      : outlets > 0 ? ", topics and databases as they must be"
                                    : ", topics as they must be");
+        print_changes(judgement, true);
         return repeatable;
     }
-    command_print_json(json_pack(
-        "{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:O, s:o, s:b}", "file", describe_text(config->file),
-        "good", 1, "application", config->application, "nodes", (json_int_t)nodes, "sub_topologies",
-        (json_int_t)parts, "outlets", (json_int_t)outlets, "online", (int)online, "warnings",
-        warnings, "notes", notes, "repeatable", (int)repeatable));
+    print_json(json_pack("{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:O, s:o, s:b}", "file",
+                         describe_text(config->file), "good", 1, "application", config->application,
+                         "nodes", (json_int_t)nodes, "sub_topologies", (json_int_t)parts, "outlets",
+                         (json_int_t)outlets, "online", (int)online, "warnings", warnings, "notes",
+                         notes, "repeatable", (int)repeatable),
+               judgement);
     return repeatable;
 }
 
@@ -112,7 +151,8 @@ static struct mistake *sort_mistakes(const struct error_list *list, const char *
     return sorted;
 }
 
-static int print_mistakes(const struct command_line *line, const struct error_list *list)
+static int print_mistakes(const struct command_line *line, const struct error_list *list,
+                          const struct judgement *judgement)
 {
     const char *file = command_argument(line, 0);
     struct mistake *sorted = sort_mistakes(list, file);
@@ -121,9 +161,11 @@ static int print_mistakes(const struct command_line *line, const struct error_li
         for (size_t i = 0; i < list->count; i++) {
             (void)json_array_append_new(texts, describe_text(sorted[i].text));
         }
-        command_print_json(json_pack("{s:o, s:b, s:o}", "file", describe_text(file), "good", 0,
-                                     "mistakes", texts));
+        print_json(
+            json_pack("{s:o, s:b, s:o}", "file", describe_text(file), "good", 0, "mistakes", texts),
+            judgement);
     } else {
+        print_changes(judgement, false);
         for (size_t i = 0; i < list->count && i < MISTAKES_SHOWN; i++) {
             (void)fprintf(stderr, "topology: %s\n", sorted[i].text);
         }
@@ -136,6 +178,18 @@ static int print_mistakes(const struct command_line *line, const struct error_li
     }
     free(sorted);
     return EXIT_USAGE;
+}
+
+/* A refusal that is no mistake of the file keeps the exit code that `run` has for it. */
+static int print_failure(const struct command_line *line, struct error *error,
+                         const struct judgement *judgement)
+{
+    if (judgement->made && command_json(line)) {
+        (void)print_mistakes(line, &(struct error_list){error, 1}, judgement);
+    } else {
+        print_changes(judgement, false);
+    }
+    return command_failed(error);
 }
 
 /* Check assumes that each topic has several partitions. */
@@ -161,6 +215,7 @@ static int run_check(const struct command_line *line)
     struct error error = {0};
     struct config *config = NULL;
     struct program *program = NULL;
+    struct judgement judgement = {0};
     json_t *warnings = json_array();
     enum status status = command_config_mistakes(line, 0, &mistakes, &config, &error);
     if (status == STATUS_OK && mistakes.count == 0) { /* else a wrong place may be told twice */
@@ -184,20 +239,22 @@ static int run_check(const struct command_line *line)
         raise_warnings(program);
     }
     if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
-        status = online_check(program, &mistakes, warnings, &error);
+        status = online_check(program, &mistakes, warnings, &judgement, &error);
     }
     if (status == STATUS_BAD_CONFIG) {
         status = error_collect(&mistakes, status, &error);
     }
     int code = EXIT_DONE;
     if (mistakes.count > 0) {
-        code = print_mistakes(line, &mistakes);
+        code = print_mistakes(line, &mistakes, &judgement);
     } else if (status != STATUS_OK) {
-        code = command_failed(&error);
+        code = print_failure(line, &error, &judgement);
     } else {
-        bool clean = print_good(line, program, warnings) && json_array_size(warnings) == 0;
+        bool clean =
+            print_good(line, program, warnings, &judgement) && json_array_size(warnings) == 0;
         code = !clean && command_flag(line, "strict") ? EXIT_USAGE : EXIT_DONE;
     }
+    judgement_finish(&judgement);
     json_decref(warnings);
     program_destroy(program);
     config_destroy(config);

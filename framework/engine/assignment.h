@@ -64,6 +64,7 @@ struct assigned_task {
        is private to its module. */
     struct checkpoint *checkpoint;
     struct watermark *watermark;
+    struct task_shape *shape;
     struct key_watch *keys; /* may be NULL */
     struct task_recovery *recovery;
 };

@@ -21,8 +21,9 @@
 
 /** What a run learns about a topic of the graph before it begins. */
 struct topic_facts {
-    int32_t partition_count;     /* 0: the topic does not exist (check --online) */
+    int32_t partition_count;
     int64_t retention_delete_ms; /* delete.retention.ms of a changelog */
+    bool missing;                /* It is internal, and is yet to be created with that count. */
     bool committed;              /* the group had committed an offset of this input */
     const int64_t *ends; /* with until_end, where each partition of a source ended; else NULL */
 };
@@ -46,8 +47,10 @@ struct worker_options {
     atomic_int *stop;                 /* 0: run, 1: commit and stop, 2: stop at once */
     const struct topic_facts *topics; /* by index of graph->topics */
     atomic_bool *ended;               /* a worker of this process has found the end; may be NULL */
-    bool begun;        /* the application had committed offsets or left state before this run */
-    bool offsets_lost; /* the group had no offset of Leat's, but had written to a repartition */
+    atomic_bool *leaves;   /* Once it is set, static members leave the group too; may be NULL. */
+    int64_t shape_version; /* Of the judgement (shape.h); 0 counts as 1. */
+    bool begun;            /* the application had committed offsets or left state before this run */
+    bool offsets_lost;     /* the group had no offset of Leat's, but had written to a repartition */
     /* For tests: records per store commit of a restore, and keys per transaction of a replacement.
        0 means 20,000 and 10,000. */
     int64_t restore_batch;

@@ -160,12 +160,15 @@ static enum status check_node(const struct graph *graph, const struct graph_node
 }
 
 enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,
-                            size_t count, struct broker *broker, struct error *error)
+                            size_t count, struct broker *broker, const struct graph_node **refused,
+                            struct error *error)
 {
     for (uint32_t n = 0; n < graph->node_count; n++) {
         if (graph->nodes[n].has_store && !graph_is_part(graph, n) &&
-            has_changed(graph, n, offsets, count)) {
-            TRY(check_node(graph, &graph->nodes[n], broker, error));
+            has_changed(graph, n, offsets, count) &&
+            check_node(graph, &graph->nodes[n], broker, error) != STATUS_OK) {
+            *refused = error->code == ERROR_MISMATCH ? &graph->nodes[n] : NULL;
+            return error->status;
         }
     }
     return STATUS_OK;

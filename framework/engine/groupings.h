@@ -18,8 +18,13 @@ bool groupings_note(const struct graph *graph, const struct graph_topic *topic,
                     char metadata[BROKER_METADATA_SIZE]);
 
 /** Takes the group's offsets of all inputs. STATUS_FATAL/ERROR_MISMATCH: a node's grouping has
- *  changed, and a changelog of the application has state of that node. */
+ *  changed, and a changelog of the application has state of that node. It is in
+ *  `*refused` then. */
 enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,
-                            size_t count, struct broker *broker, struct error *error);
+                            size_t count, struct broker *broker, const struct graph_node **refused,
+                            struct error *error);
+
+#define GROUPINGS_CHANGED                                                                          \
+    "\"by\" or \"table\" was added, removed or changed; undo that, or give the node a new name"
 
 #endif

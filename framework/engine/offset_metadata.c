@@ -68,6 +68,34 @@ int64_t metadata_find(const char *text, enum metadata_entry entry, uint32_t hash
     return number < 0 ? METADATA_NO_TIME : number;
 }
 
+bool metadata_next(const char **text, enum metadata_entry entry, uint32_t *hash, int64_t *number)
+{
+    enum { DIGITS = 8 };
+    for (const char *at = strchr(*text, ' '); at != NULL; at = strchr(at + 1, ' ')) {
+        if (at[1] == (char)entry && strspn(at + 2, "0123456789abcdef") == DIGITS &&
+            at[2 + DIGITS] == '=') {
+            *hash = (uint32_t)strtoul(at + 2, NULL, 16);
+            *number = strtoll(at + 3 + DIGITS, NULL, 10);
+            *text = at + 1;
+            return true;
+        }
+    }
+    return false;
+}
+
+static void read_shape(struct offset_metadata *metadata, const char *entries)
+{
+    const char *at = entries;
+    int64_t whole = 0;
+    if (!metadata_next(&at, METADATA_SHAPE, &metadata->shape.hash, &metadata->shape.version) ||
+        metadata->shape.version <= 0 || metadata->shape.version == INT64_MAX) {
+        metadata->shape = (struct job_shape){0};
+        return;
+    }
+    metadata->has_task = metadata_next(&at, METADATA_TASK, &metadata->task_hash, &whole);
+    metadata->has_all_nodes = whole == 1;
+}
+
 void metadata_read(struct offset_metadata *metadata, const char *text, const char *application)
 {
     size_t prefix = strlen(application);
@@ -86,6 +114,8 @@ void metadata_read(struct offset_metadata *metadata, const char *text, const cha
     }
     if (metadata->known) {
         memcpy(metadata->id, text, size);
+        metadata->stateless = text[size] != '\0' && metadata->sequence == METADATA_NO_SEQUENCE;
+        read_shape(metadata, at);
     } else {
         *metadata = unknown;
         metadata->reset = strcmp(text, METADATA_RESET) == 0;

@@ -17,6 +17,9 @@
  * of the node that assigns their time, or 0. The hash 0 in a mark of closing stands for all of
  * them, and in an entry 'w' for all sorters.
  *
+ * The entries 'f', 't' and 'h' say which version of the file has committed, and what state it has
+ * left (shape.h). Older releases ignore them.
+ *
  * `topology reset` writes METADATA_RESET instead. The empty state belongs to such an offset,
  * whatever the changelog holds.
  */
@@ -35,6 +38,9 @@ enum {
 };
 
 enum metadata_entry {
+    METADATA_SHAPE = 'f',     /* Its hash is the shape, and its number the version. */
+    METADATA_TASK = 't',      /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
+    METADATA_STATE = 'h',     /* Twice the node's signature, plus 1 if it has state. */
     METADATA_SUMMARY = 's',   /* the smallest fired time of the nodes without 'p' behind a clock */
     METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
     METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
@@ -44,11 +50,21 @@ enum metadata_entry {
     METADATA_CLOSED = 'c' /* 1: no timer at or above the node has a result left to release */
 };
 
+/** A shape of the job (shape.h), and its place in the history of the group. */
+struct job_shape {
+    uint32_t hash;
+    int64_t version; /* From 1; 0: there is none. */
+};
+
 struct offset_metadata {
     bool known;                     /* false: nothing is committed, or not by this application */
     bool reset;                     /* METADATA_RESET; then it is not known */
     int64_t sequence;               /* or METADATA_NO_SEQUENCE */
     int64_t published, record_time; /* or METADATA_NO_TIME */
+    bool stateless;                 /* The sequence is "-". The first release wrote none at all. */
+    struct job_shape shape;
+    bool has_task, has_all_nodes; /* It has an entry 't', and no 'h' was left out. */
+    uint32_t task_hash;
     char id[TRANSACTIONAL_ID_SIZE];
 };
 
@@ -60,6 +76,8 @@ bool metadata_add(char text[BROKER_METADATA_SIZE], enum metadata_entry entry, ui
 /** The number of an entry, or `otherwise`. */
 int64_t metadata_find(const char *text, enum metadata_entry entry, uint32_t hash,
                       int64_t otherwise);
+/** Finds the next entry of a kind, and moves `*text` past it. False: there is none. */
+bool metadata_next(const char **text, enum metadata_entry entry, uint32_t *hash, int64_t *number);
 void metadata_read(struct offset_metadata *metadata, const char *text, const char *application);
 /** The name of the instance that committed; the metadata is known. */
 void metadata_instance(const struct offset_metadata *metadata, char name[BROKER_METADATA_SIZE]);

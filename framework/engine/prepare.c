@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "engine/groupings.h"
+#include "engine/growth.h"
 #include "engine/offset_metadata.h"
 #include "engine/partitioners.h"
 
@@ -22,6 +23,7 @@ void prepare_finish(struct prepared_topics *topics)
         free((void *)(uintptr_t)topics->items[i].ends);
     }
     free(topics->items);
+    judgement_finish(&topics->judgement);
     *topics = (struct prepared_topics){0};
 }
 
@@ -41,12 +43,13 @@ static const struct role {
                          .cleanup = "compact"},
 };
 
-/* What one call of prepare_topics works with. */
+/* What one call works with. */
 struct survey {
     const struct program *program;
     const struct graph *graph;
     struct broker *broker;
     struct prepared_topics *topics;
+    const struct graph_node **regrouped; /* It gets the node that groupings_check refuses. */
 };
 
 /* ---- Partition counts ---- */
@@ -104,7 +107,7 @@ static int32_t default_partitions(const struct survey *survey, const struct grap
     return count != 0 ? count : largest_above(survey, survey->graph->nodes[topic->node].owner);
 }
 
-/* A changelog has the partition count that its inputs share. 0: none of them exists. */
+/* A changelog has the partition count that its inputs share. */
 static enum status count_inputs(const struct survey *survey, const struct graph_sub_topology *part,
                                 int32_t *partitions, struct error *error)
 {
@@ -115,7 +118,7 @@ static enum status count_inputs(const struct survey *survey, const struct graph_
     for (uint32_t i = 0; i < part->input_count; i++) {
         uint32_t input = part->inputs[i];
         int32_t count = items[input].partition_count;
-        if (count != 0 && count != *partitions) {
+        if (count != *partitions) {
             return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                              "sub-topology \"%s\" keeps state, so the topics it reads must have "
                              "one partition count: %s has %" PRId32 ", %s has %" PRId32
@@ -333,43 +336,79 @@ static enum status read_ends(const struct survey *survey, uint32_t index, struct
     return broker_log_ends(survey->broker, partitions, count, ends, error);
 }
 
-/* The topics before `index` are prepared already. */
-static enum status prepare_topic(const struct survey *survey, uint32_t index, bool make,
-                                 struct error *error)
+/* A topic that was created anew with more partitions has no offsets, and needs another cure. */
+static enum status check_growth(const struct survey *survey, const struct graph_sub_topology *part,
+                                int32_t partitions, struct error *error)
 {
-    const struct graph_topic *topic = &survey->graph->topics[index];
-    const char *user = roles[topic->role].user;
-    int32_t partitions = topic->partitions;
-    if (topic->role == TOPIC_CHANGELOG) {
-        const struct graph_sub_topology *part = &survey->graph->sub_topologies[topic->sub_topology];
-        enum status status = count_inputs(survey, part, &partitions, error);
-        if (status != STATUS_OK || partitions == 0) {
-            return status;
+    for (uint32_t i = 0; i < part->input_count; i++) {
+        const struct graph_topic *topic = &survey->graph->topics[part->inputs[i]];
+        int32_t count = survey->topics->items[part->inputs[i]].partition_count;
+        struct broker_offset offset = {topic->name, 0, BROKER_NO_OFFSET, ""};
+        struct offset_metadata metadata;
+        if (topic->role != TOPIC_SOURCE || count <= partitions) {
+            continue;
+        }
+        const char *application = survey->program->config->application;
+        TRY(broker_committed_unstable(survey->broker, application, &offset, 1, ANSWER_MS, error));
+        metadata_read(&metadata, offset.metadata, application);
+        if (metadata.known) {
+            return growth_refuse(survey->graph, topic, partitions, count, error);
         }
     }
-    struct broker_topic found;
-    enum status status = broker_topic_get(survey->broker, topic->name, &found, error);
-    if (status == STATUS_NOT_FOUND && user == NULL && make) {
-        TRY(create(survey, topic, partitions != 0 ? partitions : default_partitions(survey, topic),
-                   error));
-        status = broker_topic_get(survey->broker, topic->name, &found, error);
-    }
-    if (status == STATUS_NOT_FOUND && user != NULL) {
-        return missing(survey, topic, error);
-    }
-    if (status == STATUS_NOT_FOUND) {
-        return make ? error_set(error, STATUS_RETRY, ERROR_NO_TOPIC,
-                                "internal topic %s was created but is not there", topic->name)
-                    : STATUS_OK;
-    }
-    TRY(status);
-    TRY(compare(survey, topic, partitions, &found, error));
-    survey->topics->items[index].partition_count = found.partition_count;
-    survey->topics->items[index].retention_delete_ms = found.delete_retention_ms;
     return STATUS_OK;
 }
 
+/* The topics before `index` are surveyed already. A missing one gets the count that it will have. */
+static enum status survey_topic(const struct survey *survey, uint32_t index, struct error *error)
+{
+    const struct graph_topic *topic = &survey->graph->topics[index];
+    struct topic_facts *facts = &survey->topics->items[index];
+    int32_t partitions = topic->partitions;
+    struct broker_topic found;
+    enum status status = broker_topic_get(survey->broker, topic->name, &found, error);
+    facts->missing = status == STATUS_NOT_FOUND;
+    TRY(facts->missing ? STATUS_OK : status);
+    if (facts->missing && roles[topic->role].user != NULL) {
+        return missing(survey, topic, error);
+    }
+    if (topic->role == TOPIC_CHANGELOG) {
+        const struct graph_sub_topology *part = &survey->graph->sub_topologies[topic->sub_topology];
+        TRY(facts->missing ? STATUS_OK : check_growth(survey, part, found.partition_count, error));
+        TRY(count_inputs(survey, part, &partitions, error));
+    }
+    if (facts->missing) {
+        facts->partition_count = partitions != 0 ? partitions : default_partitions(survey, topic);
+        return STATUS_OK;
+    }
+    TRY(compare(survey, topic, partitions, &found, error));
+    facts->partition_count = found.partition_count;
+    facts->retention_delete_ms = found.delete_retention_ms;
+    return STATUS_OK;
+}
+
+/* Another instance may have created it first, so it is compared all the same. */
+static enum status create_topic(const struct survey *survey, uint32_t index, struct error *error)
+{
+    const struct graph_topic *topic = &survey->graph->topics[index];
+    const struct topic_facts *facts = &survey->topics->items[index];
+    TRY(survey_topic(survey, index,
+                     error)); /* Its count may follow that of a topic just created. */
+    if (facts->missing) {
+        TRY(create(survey, topic, facts->partition_count, error));
+        TRY(survey_topic(survey, index, error));
+    }
+    return facts->missing ? error_set(error, STATUS_RETRY, ERROR_NO_TOPIC,
+                                      "internal topic %s was created but is not there", topic->name)
+                          : STATUS_OK;
+}
+
 /* ---- The group ---- */
+
+static int32_t existing_partitions(const struct survey *survey, uint32_t index)
+{
+    const struct topic_facts *facts = &survey->topics->items[index];
+    return facts->missing ? 0 : facts->partition_count;
+}
 
 /* Whether a changelog or this instance's folder holds state of the application. */
 static enum status find_state(const struct survey *survey, struct error *error)
@@ -383,7 +422,9 @@ static enum status find_state(const struct survey *survey, struct error *error)
         for (int32_t p = 0; p < count && !survey->topics->begun; p++) {
             int64_t start = 0;
             int64_t end = 0;
-            TRY(broker_log_range(survey->broker, topic->name, p, &start, &end, error));
+            if (!survey->topics->items[t].missing) {
+                TRY(broker_log_range(survey->broker, topic->name, p, &start, &end, error));
+            }
             AUTO_FREE char *store = memory_format(
                 "%s/%s/%s/%s-%" PRId32 "/data.mdb", config->state.directory, config->application,
                 config->instance, survey->graph->sub_topologies[topic->sub_topology].name, p);
@@ -431,8 +472,7 @@ static enum status find_lost_offsets(const struct survey *survey, struct error *
     ensure(!survey->topics->begun);
     for (uint32_t t = 0; t < survey->graph->topic_count; t++) {
         const struct graph_topic *topic = &survey->graph->topics[t];
-        int32_t count =
-            topic->role == TOPIC_REPARTITION ? survey->topics->items[t].partition_count : 0;
+        int32_t count = topic->role == TOPIC_REPARTITION ? existing_partitions(survey, t) : 0;
         for (int32_t p = 0; p < count && !survey->topics->offsets_lost; p++) {
             TRY(was_written(survey->broker, topic->name, p, &survey->topics->offsets_lost, error));
         }
@@ -477,7 +517,7 @@ static enum status read_offsets(const struct survey *survey, bool *foreign, stru
         const struct graph_sub_topology *sub = &survey->graph->sub_topologies[s];
         for (uint32_t i = 0; i < sub->input_count; i++) {
             const char *name = survey->graph->topics[sub->inputs[i]].name;
-            for (int32_t p = 0; p < topics->items[sub->inputs[i]].partition_count; p++) {
+            for (int32_t p = 0; p < existing_partitions(survey, sub->inputs[i]); p++) {
                 offsets = memory_resize(offsets, (count + 1) * sizeof *offsets);
                 offsets[count++] = (struct broker_offset){name, p, BROKER_NO_OFFSET, ""};
             }
@@ -504,7 +544,7 @@ static enum status read_offsets(const struct survey *survey, bool *foreign, stru
                                    survey->broker, error));
         }
     }
-    return groupings_check(survey->graph, offsets, count, survey->broker, error);
+    return groupings_check(survey->graph, offsets, count, survey->broker, survey->regrouped, error);
 }
 
 /* What the group had committed before any member of this process claims, so that all of its tasks
@@ -527,14 +567,10 @@ static enum status read_group(const struct survey *survey, struct error *error)
     return foreign && !topics->begun ? find_state(survey, error) : STATUS_OK;
 }
 
-static enum status prepare_all(const struct survey *survey, bool make, bool ends,
-                               struct error *error)
+static enum status check_all(const struct survey *survey, struct error *error)
 {
     for (uint32_t t = 0; t < survey->graph->topic_count; t++) {
-        TRY(prepare_topic(survey, t, make, error));
-        if (ends && survey->graph->topics[t].role == TOPIC_SOURCE) {
-            TRY(read_ends(survey, t, error));
-        }
+        TRY(survey_topic(survey, t, error));
     }
     if (survey->graph->sub_topology_count > 0) { /* Tasks need transactions. */
         TRY(broker_check_cluster(survey->broker, error));
@@ -542,17 +578,44 @@ static enum status prepare_all(const struct survey *survey, bool make, bool ends
     return read_group(survey, error);
 }
 
-enum status prepare_topics(const struct program *program, struct broker *broker, bool make,
-                           bool ends, struct prepared_topics *topics, struct error *error)
+/* The file is judged after a mismatch too, so that `check --online` can show all verdicts. */
+enum status prepare_survey(const struct program *program, struct broker *broker,
+                           enum continue_from from, struct prepared_topics *topics,
+                           struct error *error)
 {
     ensure(program->graph != NULL && broker != NULL);
-    const struct survey survey = {program, program->graph, broker, topics};
-    *topics = (struct prepared_topics){
-        .items = memory_allocate(survey.graph->topic_count * sizeof *topics->items),
-        .count = survey.graph->topic_count};
-    enum status status = prepare_all(&survey, make, ends, error);
-    if (status != STATUS_OK) {
-        prepare_finish(topics);
+    const struct graph_node *regrouped = NULL;
+    const struct survey survey = {program, program->graph, broker, topics, &regrouped};
+    struct judgement *judgement = &topics->judgement;
+    prepare_finish(topics);
+    topics->count = survey.graph->topic_count;
+    topics->items = memory_allocate(topics->count * sizeof *topics->items);
+    enum status status = check_all(&survey, error);
+    if (status == STATUS_OK) {
+        TRY(judgement_make(judgement, survey.graph, broker, topics->items, from, error));
+        return judgement_enforce(judgement, error);
+    }
+    struct error ignored;
+    if (error->code == ERROR_MISMATCH &&
+        judgement_make(judgement, survey.graph, broker, topics->items, from, &ignored) ==
+            STATUS_OK &&
+        regrouped != NULL) {
+        judgement_refuse(judgement, regrouped, GROUPINGS_CHANGED);
     }
     return status;
+}
+
+enum status prepare_create(const struct program *program, struct broker *broker, bool ends,
+                           struct prepared_topics *topics, struct error *error)
+{
+    const struct survey survey = {program, program->graph, broker, topics};
+    for (uint32_t t = 0; t < survey.graph->topic_count; t++) {
+        if (topics->items[t].missing) {
+            TRY(create_topic(&survey, t, error));
+        }
+        if (ends && survey.graph->topics[t].role == TOPIC_SOURCE) {
+            TRY(read_ends(&survey, t, error));
+        }
+    }
+    return STATUS_OK;
 }

@@ -2,11 +2,12 @@
 /*
  * Prepare: what a run needs to exist before it starts. Sources and sinks must be there and are
  * never created; internal topics (repartitions, changelogs) are created when missing and compared
- * when not.
+ * when not. All checks come first and write nothing, so a refused file leaves no trace.
  */
 #ifndef LEAT_ENGINE_PREPARE_H
 #define LEAT_ENGINE_PREPARE_H
 
+#include "engine/judgement.h"
 #include "engine/worker.h"
 
 /** segment.bytes of a changelog. Kafka never compacts the open segment, so a restore reads it all. */
@@ -16,13 +17,18 @@ struct prepared_topics {
     struct topic_facts *items; /* by index of graph->topics */
     size_t count;
     bool begun, offsets_lost; /* see worker_options */
+    struct judgement judgement;
 };
 
-/** STATUS_FATAL with ERROR_NO_TOPIC (and the command that creates it) or ERROR_MISMATCH (both
- * numbers named). `create`: make internal topics; else a missing one is left out (check --online).
- *  `ends`: note where sources end now. */
-enum status prepare_topics(const struct program *program, struct broker *broker, bool create,
-                           bool ends, struct prepared_topics *topics, struct error *error);
+/** Checks the topics and judges the file. STATUS_FATAL with ERROR_NO_TOPIC (and the command that
+ *  creates it) or ERROR_MISMATCH, or the refusal of judgement_enforce. `topics` begins as {0} or as
+ *  an earlier call has left it, and is to be finished in any case. */
+enum status prepare_survey(const struct program *program, struct broker *broker,
+                           enum continue_from from, struct prepared_topics *topics,
+                           struct error *error);
+/** After prepare_survey: creates the missing topics. With `ends` it notes where the sources end. */
+enum status prepare_create(const struct program *program, struct broker *broker, bool ends,
+                           struct prepared_topics *topics, struct error *error);
 void prepare_finish(struct prepared_topics *topics);
 
 /** The first input of a sub-topology that has the most partitions, and so one for each task. */
@@ -30,7 +36,7 @@ uint32_t prepare_largest_input(const struct topic_facts *items,
                                const struct graph_sub_topology *part);
 
 /** Whether an internal topic has the settings that it needs, else STATUS_FATAL/ERROR_MISMATCH. Any
- *  other topic passes. prepare_topics includes this check. */
+ *  other topic passes. prepare_survey includes this check. */
 enum status prepare_check_settings(const struct config *config, const struct graph_topic *topic,
                                    const struct broker_topic *found, struct error *error);
 

@@ -3,9 +3,9 @@
 
 #include "base/log.h"
 #include "engine/open_stores.h"
-#include "engine/prepare.h"
 #include "engine/recovery/follower.h"
 #include "engine/recovery/standby.h"
+#include "engine/shape_wait.h"
 #include "state/directory.h"
 #include "task/crash.h"
 
@@ -239,6 +239,7 @@ static enum status run_threads(const struct program *program, struct broker *bro
     atomic_int stop = 0;
     atomic_bool fed = false;
     atomic_bool ended = false;
+    atomic_bool leaves = false;
     struct worker_options worker = {
         .program = program,
         .broker = broker,
@@ -251,6 +252,8 @@ static enum status run_threads(const struct program *program, struct broker *bro
         .continue_from = options->continue_from,
         .stop = &stop,
         .ended = &ended,
+        .leaves = &leaves,
+        .shape_version = topics->judgement.version,
         .topics = topics->items,
         .begun = topics->begun,
         .offsets_lost = topics->offsets_lost,
@@ -293,24 +296,11 @@ static enum status run_threads(const struct program *program, struct broker *bro
     return status;
 }
 
-/* A broker that has just come up does not know all of its topics at once. */
-static enum status prepare_in_time(const struct program *program, struct broker *broker, bool ends,
-                                   const sigset_t *signals, struct prepared_topics *topics,
-                                   struct error *error)
+/* A signal ends the pause. */
+static bool pause_start(void *signals, int64_t ms)
 {
-    ensure(topics->count == 0);
-    struct clock *clock = clock_system();
-    int64_t until_ms = clock_monotonic_ms(clock) + program->config->broker.connect_timeout_ms;
-    enum status status = prepare_topics(program, broker, true, ends, topics, error);
-    while (status == STATUS_RETRY && clock_monotonic_ms(clock) < until_ms) {
-        const struct timespec wait = {.tv_nsec = 100000000};
-        if (sigtimedwait(signals, NULL, &wait) > 0) {
-            return error_set(error, STATUS_RETRY, ERROR_STOPPED,
-                             "stopped while waiting for topics");
-        }
-        status = prepare_topics(program, broker, true, ends, topics, error);
-    }
-    return status;
+    const struct timespec wait = {ms / 1000, ms % 1000 * 1000000};
+    return sigtimedwait(signals, NULL, &wait) <= 0;
 }
 
 /* The tasks of the application, wherever they run. */
@@ -348,8 +338,15 @@ enum status runtime_run(const struct program *program, struct broker *broker,
     (void)signal(SIGINT, SIG_DFL);
     raise_file_limit();
     TRY(lock_instance(program->config, &lock, error));
-    enum status status =
-        prepare_in_time(program, broker, options->until_end, &signals, &topics, error);
+    const struct shape_wait wait = {program,
+                                    broker,
+                                    clock_system(),
+                                    options->metrics,
+                                    options->until_end,
+                                    options->continue_from,
+                                    pause_start,
+                                    &signals};
+    enum status status = shape_wait_and_prepare(&wait, &topics, error);
     if (status == STATUS_OK) {
         log_info("runtime", "starting application=%s instance=%s workers=%" PRIu32,
                  program->config->application, program->config->instance, program->config->workers);

@@ -21,7 +21,8 @@
  *     ^            |               |                     |
  *     +------------+---------------+---------------------+  transaction_abort
  *
- * Before step 3, guard_keys ends the run if two tasks share a key (key_guard.h).
+ * Before step 3, guard_keys ends the run if two tasks share a key (key_guard.h). Before step 6,
+ * growth_check ends it if a source of a stateful task has got more partitions (growth.h).
  *
  * OFFERED means that the offsets are sent, and has nothing to do with an offered assignment.
  *
@@ -37,8 +38,10 @@
 
 #include "base/log.h"
 #include "engine/checkpoint.h"
+#include "engine/growth.h"
 #include "engine/key_watch.h"
 #include "engine/partitioners.h"
+#include "engine/task_shape.h"
 #include "engine/watermark.h"
 
 #include <inttypes.h>
@@ -77,6 +80,7 @@ struct transaction {
     struct assignment *assignment;
     struct inputs *inputs;
     struct failures *failures;
+    struct growth *sources;
 
     struct producer *producer;
     bool ready;          /* InitProducerId is answered, and the topics are known */
@@ -113,6 +117,7 @@ struct transaction *transaction_create(struct environment *env, struct assignmen
         .assignment = assignment,
         .inputs = inputs,
         .failures = failures,
+        .sources = growth_create(env),
         .topics = memory_allocate(env->graph->topic_count * sizeof *transaction->topics),
         .partitions = memory_allocate(env->graph->topic_count * sizeof *transaction->partitions),
         .held_tail = &transaction->held,
@@ -132,6 +137,7 @@ void transaction_destroy(struct transaction *transaction)
 {
     ensure(transaction->state == IDLE);
     producer_close(transaction->producer);
+    growth_destroy(transaction->sources);
     arena_finish(&transaction->arena);
     free(transaction->timers);
     free(transaction->topics);
@@ -604,6 +610,7 @@ static enum status describe_offset(const struct input *input, struct broker_offs
                            ? assigned->override.sequence
                            : (int64_t)checkpoint_sequence(assigned->checkpoint) + 1;
     TRY(watermark_publish(input, sequence, offset->metadata, error));
+    TRY(task_shape_note(input->assigned, offset->metadata, error));
     partitioners_note(&assigned->task->program->graph->topics[input->index], offset->metadata);
     return STATUS_OK;
 }
@@ -672,6 +679,9 @@ static enum status end_transaction(struct transaction *transaction, struct error
 
 static enum status commit_at_broker(struct transaction *transaction, struct error *error)
 {
+    if (transaction->work > 0) {
+        growth_ask(transaction->sources, transaction->assignment, transaction->producer);
+    }
     TRY(send_held(transaction, error));
     FOR_EACH_TASK (assigned, transaction->assignment) {
         if (assigned->in_transaction && assigned->task->combiner != NULL) {
@@ -697,6 +707,9 @@ static enum status commit_at_broker(struct transaction *transaction, struct erro
     TRY(send_offsets(transaction, error));
     set_state(transaction, OFFERED);
 
+    if (transaction->work > 0) {
+        TRY(growth_check(transaction->sources, transaction->producer, error));
+    }
     TRY(check_ownership(transaction, error));
     TRY(end_transaction(transaction, error));
     set_state(transaction, COMMITTED);

@@ -713,8 +713,9 @@ enum status watermark_claim_first(struct assigned_task *assigned, struct error *
             continue;
         }
         AUTO_FREE char *key = memory_format("=first/%s", input->topic);
-        TRY(is_new(assigned) ? note_first_end(input, bytes_of(key), error)
-                             : load_first_end(input, bytes_of(key), error));
+        bool added = input->committed == BROKER_NO_OFFSET; /* The file has got this table. */
+        TRY(added || is_new(assigned) ? note_first_end(input, bytes_of(key), error)
+                                      : load_first_end(input, bytes_of(key), error));
     }
     return STATUS_OK;
 }

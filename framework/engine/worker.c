@@ -469,6 +469,9 @@ enum status worker_run(const struct worker_options *options, struct error *error
         log_info("group", "left, since other instances go on");
     }
     recovery_destroy(worker.recovery);
+    if (options->leaves != NULL && atomic_load(options->leaves)) {
+        assignment_leave(worker.assignment);
+    }
     assignment_destroy(worker.assignment);
     process_destroy(worker.process);
     transaction_destroy(worker.transaction);

@@ -488,6 +488,21 @@ void metrics_set_task_total(struct metrics *metrics, int32_t total)
     ensure(pthread_mutex_unlock(&metrics->lock) == 0);
 }
 
+void metrics_set_waiting(struct metrics *metrics, int32_t instances)
+{
+    ensure(pthread_mutex_lock(&metrics->lock) == 0);
+    metrics->process.waiting_for = instances;
+    metrics->process.began = metrics->process.began || instances > 0;
+    ensure(pthread_mutex_unlock(&metrics->lock) == 0);
+}
+
+const char *metrics_say_waiting(char text[METRICS_WAITING_SIZE], int32_t instances)
+{
+    (void)snprintf(text, METRICS_WAITING_SIZE, "Waiting for %d %s another version of the file.",
+                   (int)instances, instances == 1 ? "instance that runs" : "instances that run");
+    return text;
+}
+
 /* ---- Reading ---- */
 
 struct process_status metrics_process(struct metrics *metrics)

@@ -168,10 +168,11 @@ enum process_phase {
 
 struct process_status {
     enum process_phase phase;
-    bool began;         /* it has been PROCESS_RUNNING */
-    int64_t phase_ms;   /* when the phase began (monotonic) */
-    int64_t started_ms; /* wall clock */
-    int32_t task_total; /* of all instances; 0: unknown */
+    bool began;          /* it has been PROCESS_RUNNING */
+    int64_t phase_ms;    /* when the phase began (monotonic) */
+    int64_t started_ms;  /* wall clock */
+    int32_t task_total;  /* of all instances; 0: unknown */
+    int32_t waiting_for; /* So many instances run another version of the file, and it waits. */
     char failure[512];
 };
 
@@ -189,6 +190,11 @@ void metrics_set_phase(struct metrics *metrics, enum process_phase phase);
 /** Sets PROCESS_FAILED. The text of the first failure stays. */
 void metrics_fail(struct metrics *metrics, const char *text);
 void metrics_set_task_total(struct metrics *metrics, int32_t total);
+/** A process that waits for other instances has begun, as far as its supervisor is concerned. */
+void metrics_set_waiting(struct metrics *metrics, int32_t instances);
+enum { METRICS_WAITING_SIZE = 96 };
+/** The sentence about that wait, for the summary and the log. Returns `text`. */
+const char *metrics_say_waiting(char text[METRICS_WAITING_SIZE], int32_t instances);
 
 /* ---- Reading, from any thread ---- */
 

@@ -77,7 +77,7 @@ static void answer_path(struct answer *answer, struct watch *watch, const char *
         answer->type = "text/plain; version=0.0.4";
         answer_metrics(&view, &answer->body);
     } else if (strcmp(path, "/ready") == 0) {
-        answer_text(answer, view.state == VIEW_RUNNING ? OK : 503, view.summary);
+        answer_text(answer, view_is_ready(&view) ? OK : 503, view.summary);
     } else if (strcmp(path, "/live") == 0) {
         bool alive = view_alive(watch);
         answer_text(answer, alive ? OK : 503, alive ? "Alive." : "A worker hangs.");

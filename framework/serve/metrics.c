@@ -345,7 +345,10 @@ void answer_metrics(const struct view *view, struct buffer *out)
     buffer_format(out, ",version=\"%s\",broker=\"%s\"} 1\n", LEAT_VERSION,
                   config->broker.kind == CONFIG_BROKER_KAFKA ? "kafka" : "local");
     family(&page, "leat_ready", "gauge", "1 while /ready answers 200.");
-    integer(&page, NULL, NULL, view->state == VIEW_RUNNING);
+    integer(&page, NULL, NULL, view_is_ready(view));
+    family(&page, "leat_waiting_for_instances", "gauge",
+           "Instances with another version of the file that this one waits for.");
+    integer(&page, NULL, NULL, view->process.waiting_for);
     print_counters(&page);
     print_warnings(&page);
     family(&page, "leat_operator_total", "counter", "What operators count themselves.");

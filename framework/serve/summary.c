@@ -8,7 +8,14 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { LATE_MS = 10000, REST_MS = 10000, STOPPED_MS = 1000, AWAY_MS = WATCH_INTERVAL_MS };
+/* Records that are younger than BEHIND_MS are on their way in any running job. */
+enum {
+    BEHIND_MS = 1000,
+    LATE_MS = 10000,
+    REST_MS = 10000,
+    STOPPED_MS = 1000,
+    AWAY_MS = WATCH_INTERVAL_MS
+};
 
 const char *view_state_name(enum view_state state)
 {
@@ -88,6 +95,21 @@ static void say_restoring(struct view *view, size_t tasks)
     say(view, ".");
 }
 
+static void say_latency(struct view *view)
+{
+    char text[VIEW_NUMBER_SIZE];
+    bool all_read = view->lag == 0 && !view->lag_unknown;
+    say(view, "%s", all_read ? ". All is read" : "");
+    if (view->rest_ms < REST_MS && !isnan(view->p50_ms)) {
+        bool beyond = view->p50_ms >= (double)histogram_bounds_ms[HISTOGRAM_BUCKETS - 2];
+        say(view, "; results are committed %s%s after their record", beyond ? "more than " : "",
+            view_time(text, view->p50_ms));
+    } else if (all_read) {
+        say(view, "; no record for %s", view_time(text, (double)view->rest_ms));
+    }
+    say(view, ".");
+}
+
 static void say_running(struct view *view)
 {
     char text[VIEW_NUMBER_SIZE];
@@ -98,9 +120,13 @@ static void say_running(struct view *view)
     } else if (view->registry_waiting > 0) {
         say(view, ", but %" PRId64 " %s for %s.", view->registry_waiting,
             view->registry_waiting == 1 ? "partition waits" : "partitions wait", view->awaited);
-    } else if (view->lag_ms >= LATE_MS) {
-        say(view, ", %s records behind", view_count(text, (double)view->lag));
-        if (view->lag_pace >= 0) { /* records that stay where they are grow older */
+    } else if (view->unassigned != NULL) {
+        say(view, ", but topic %s is assigned to no instance.", view->unassigned);
+    } else if (view->lag > 0 && view->lag_ms >= BEHIND_MS) {
+        say(view, ", %s %s behind", view_count(text, (double)view->lag),
+            view->lag == 1 ? "record" : "records");
+        if (view->lag_pace >= 0 &&
+            view->lag_ms >= LATE_MS) { /* records that stay where they are grow older */
             say(view, ", and falling further behind.");
         } else if (view->lag_pace < 0) {
             say(view, ". At this pace all is read in about %s.",
@@ -110,12 +136,8 @@ static void say_running(struct view *view)
         }
     } else if (view->task_count + view->place_count == 0) {
         say(view, " without a task: other instances have them.");
-    } else if (view->rest_ms >= REST_MS || isnan(view->p50_ms)) {
-        say(view, ". All is read; no record for %s.", view_time(text, (double)view->rest_ms));
     } else {
-        bool beyond = view->p50_ms >= (double)histogram_bounds_ms[HISTOGRAM_BUCKETS - 2];
-        say(view, ". All is read; results are committed %s%s after their record.",
-            beyond ? "more than " : "", view_time(text, view->p50_ms));
+        say_latency(view);
     }
 }
 
@@ -145,7 +167,7 @@ static enum view_state find_state(const struct view *view, size_t waiting, size_
         return VIEW_STOPPING;
     case PROCESS_STARTING:
     case PROCESS_CONNECTING:
-        return VIEW_STARTING;
+        return view->process.waiting_for > 0 ? VIEW_WAITING : VIEW_STARTING;
     case PROCESS_RUNNING:
         break;
     }
@@ -179,6 +201,9 @@ void view_sum_up(struct view *view)
     case VIEW_WAITING:
         if (away_ms >= 1000) {
             say(view, "Waiting for the broker for %s.", view_time(text, (double)away_ms));
+        } else if (view->process.waiting_for > 0) {
+            char sentence[METRICS_WAITING_SIZE];
+            say(view, "%s", metrics_say_waiting(sentence, view->process.waiting_for));
         } else if (view->state == VIEW_STARTING) {
             say(view, "Starting.");
         } else if (!view->member) {

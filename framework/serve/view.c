@@ -88,6 +88,7 @@ static void take_lag(struct view *view, const struct partition_metrics *row)
     node->lag += lag;
     node->lag_ms = larger(node->lag_ms, lag_ms);
     view->lag += lag;
+    view->lag_unknown = view->lag_unknown || (row->task != NULL && gauge_get(&row->end) < 0);
     view->lag_ms = larger(view->lag_ms, lag_ms);
     view->place_count += row->task == NULL;
     view->registry_waiting += partition_get_wait(row, view->awaited);
@@ -262,6 +263,7 @@ void view_take(struct view *view, struct watch *watch)
     take_shares(view, watch);
     take_history(view, watch);
     view->away_ms = watch->away_since_us == 0 ? 0 : (now_us - watch->away_since_us) / 1000;
+    view->unassigned = watch->unassigned;
     view->rest_ms = (now_us - watch->record_us) / 1000;
     ensure(pthread_mutex_unlock(&watch->lock) == 0);
     view_sum_up(view);

@@ -61,7 +61,9 @@ struct view {
     int64_t wall_ms, phase_ms; /* so long it has been in its phase */
     bool member;     /* the group has given each worker its tasks, and each writer its partitions */
     int64_t away_ms; /* the broker has not answered for so long; 0 = it does */
-    int64_t rest_ms; /* no record came for so long */
+    const char *unassigned; /* The group has given this input topic to nobody; or NULL. */
+    bool lag_unknown;       /* The end of some input has not been asked for yet. */
+    int64_t rest_ms;        /* no record came for so long */
 
     struct view_node *nodes;
     struct view_task *tasks;
@@ -102,6 +104,12 @@ bool view_alive(const struct watch *watch);
 
 /** Sets state and summary from all the rest. */
 void view_sum_up(struct view *view);
+/** An instance that waits for those of another file is ready too, so that a rollout goes on. */
+static inline bool view_is_ready(const struct view *view)
+{
+    return view->state == VIEW_RUNNING ||
+           (view->state == VIEW_WAITING && view->process.waiting_for > 0);
+}
 const char *view_state_name(enum view_state state);
 enum { VIEW_NUMBER_SIZE = 32 };
 /** "2.4M"; "12 ms", "3 min". */

@@ -174,6 +174,38 @@ static void ask_ends(struct watch *watch, struct broker *broker, bool due)
     free(asked.partitions);
 }
 
+/* A topic that no instance reads has no lag anywhere, so only the group can tell of it. The group is
+   not asked if this instance reads every input itself. */
+static void ask_group(struct watch *watch, struct broker *broker)
+{
+    const struct graph *graph = watch->program->graph;
+    const struct broker_member *members = NULL;
+    const char *unassigned = NULL;
+    size_t count = 0;
+    struct arena arena;
+    struct error error;
+    arena_init(&arena, 0);
+    bool answered = true;
+    for (uint32_t t = 0; t < graph->topic_count && unassigned == NULL && answered; t++) {
+        const char *topic = graph->topics[t].name;
+        bool read = !graph_is_input(&graph->topics[t]);
+        for (const struct partition_metrics *row = NULL;
+             !read && (row = metrics_next_partition(watch->metrics, row));) {
+            read = row->task != NULL && strcmp(row->topic, topic) == 0;
+        }
+        if (!read && count == 0) {
+            answered = broker_group(broker, graph->config->application, &arena, &members, &count,
+                                    &error) == STATUS_OK &&
+                       count > 0;
+        }
+        unassigned = !read && answered && broker_members_lack(members, count, topic) ? topic : NULL;
+    }
+    arena_finish(&arena);
+    ensure(pthread_mutex_lock(&watch->lock) == 0);
+    watch->unassigned = unassigned;
+    ensure(pthread_mutex_unlock(&watch->lock) == 0);
+}
+
 /* ---- History ---- */
 
 double watch_quantile(const struct histogram_sum *now, const struct histogram_sum *then,
@@ -245,6 +277,10 @@ void watch_step(struct watch *watch, struct broker *broker)
     measure_stores(watch, due);
     if (broker != NULL) {
         ask_ends(watch, broker, due);
+    }
+    if (broker != NULL && due && watch->away_since_us == 0 &&
+        metrics_process(watch->metrics).phase == PROCESS_RUNNING) {
+        ask_group(watch, broker);
     }
     struct metrics_totals totals = metrics_totals(watch->metrics);
     now_us = clock_monotonic_us(clock_system());

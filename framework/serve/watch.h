@@ -54,9 +54,10 @@ struct watch {
     int64_t point_us;
     int64_t records, record_us; /* how many there were, and when the last was seen */
 
-    size_t ask_next;       /* which input is asked for first */
-    int64_t away_since_us; /* the broker has not answered since; 0 = it does */
-    int64_t away_commits;  /* how many there were then */
+    size_t ask_next;        /* which input is asked for first */
+    const char *unassigned; /* The group has given this input topic to nobody; or NULL. */
+    int64_t away_since_us;  /* the broker has not answered since; 0 = it does */
+    int64_t away_commits;   /* how many there were then */
 };
 
 void watch_init(struct watch *watch, const struct program *program, struct metrics *metrics);

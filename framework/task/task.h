@@ -328,6 +328,10 @@ bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
 /** Adds the durable timers to `counts`, which has two for each node of the graph: by kind. */
 enum status task_count_timers(struct task *task, int64_t *counts, struct error *error);
 
+/** Whether the instance has any key, timer or record in its sorter. Beside many timers of other
+ *  nodes it may answer true for some calls, until it has looked through them. */
+enum status task_has_state(struct instance *instance, bool *has_state, struct error *error);
+
 enum { SORT_ITEM_OVERHEAD = 81 }; /* what a sorter stores beside key, value and headers */
 /** What waits in the sorter of an instance. */
 struct sorter_view {

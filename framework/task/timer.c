@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/timer.h"
 
+#include "base/try.h"
 #include "record/parts.h"
 
 #include <inttypes.h>
@@ -460,6 +461,39 @@ enum status task_count_timers(struct task *task, int64_t *counts, struct error *
     }
     store_cursor_close(cursor);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* The search goes on in the next call, so no commit waits for the timers of other nodes. */
+static enum status may_have_timer(struct instance *instance, leat_time_kind kind, bool *found,
+                                  struct error *error)
+{
+    enum { MOST_STEPS = 256 };
+    const struct next_timer *next = &instance->next_timer[kind];
+    for (int i = 0; i < MOST_STEPS && !next->exact && next->time_ms != INT64_MAX; i++) {
+        TRY(timer_seek(instance, kind, next->time_ms, NULL, error));
+    }
+    *found = next->exact || next->time_ms != INT64_MAX;
+    return STATUS_OK;
+}
+
+static enum status find_state(struct instance *instance, bool *found, struct error *error)
+{
+    const struct task *task = instance->task;
+    *found = task_view_sorter(instance).count > 0;
+    for (uint32_t s = 0; s < instance->plugin->store_count && !*found; s++) {
+        uint64_t keys = 0;
+        TRY(store_count(task->tables[instance->stores[s].table].table, &keys, error));
+        *found = keys > 0;
+    }
+    TRY(*found ? STATUS_OK : may_have_timer(instance, LEAT_STREAM_TIME, found, error));
+    return *found ? STATUS_OK : may_have_timer(instance, LEAT_WALL_TIME, found, error);
+}
+
+enum status task_has_state(struct instance *instance, bool *has_state, struct error *error)
+{
+    return find_state(instance, has_state, error) == STATUS_OK
+               ? STATUS_OK
+               : task_store_failed(instance->task, error);
 }
 
 /* ---- Firing ---- */

@@ -106,8 +106,10 @@ Test(summary, of_running)
     view.rest_ms = 180000;
     EXPECT(view, VIEW_RUNNING, "Running. All is read; no record for 3 min.");
     view.lag = 2400000;
-    view.lag_ms = 9999; /* not late yet */
-    EXPECT(view, VIEW_RUNNING, "Running. All is read; no record for 3 min.");
+    view.lag_ms = 999; /* They are on their way. */
+    EXPECT(view, VIEW_RUNNING, "Running.");
+    view.lag_ms = 5000;
+    EXPECT(view, VIEW_RUNNING, "Running, 2.4M records behind.");
     view.lag_ms = 10000;
     EXPECT(view, VIEW_RUNNING, "Running, 2.4M records behind.");
     view.lag_pace = -8000;
@@ -119,6 +121,26 @@ Test(summary, of_running)
     EXPECT(view, VIEW_RUNNING, "Running, 2.4M records behind, and falling further behind.");
     view = running(0);
     EXPECT(view, VIEW_RUNNING, "Running without a task: other instances have them.");
+}
+
+Test(summary, says_that_all_is_read_only_when_that_is_known)
+{
+    struct view view = running(1);
+    view.p50_ms = 12;
+    view.lag_unknown = true;
+    EXPECT(view, VIEW_RUNNING, "Running; results are committed 12 ms after their record.");
+    view.lag_unknown = false;
+    view.unassigned = "users";
+    EXPECT(view, VIEW_RUNNING, "Running, but topic users is assigned to no instance.");
+}
+
+Test(summary, of_a_wait_for_another_version_of_the_file)
+{
+    struct view view = running(0);
+    view.process.phase = PROCESS_STARTING;
+    view.process.waiting_for = 2;
+    EXPECT(view, VIEW_WAITING, "Waiting for 2 instances that run another version of the file.");
+    cr_assert(view_is_ready(&view));
 }
 
 Test(summary, of_sinks_that_outlets_write)

@@ -20,7 +20,7 @@ leat_add_test(sim_loop LABEL simulation SOURCES loop.c LINK leat_simulation)
 
 # The engine in it. The stores are sim_store's, the broker is sim_broker's, so neither is linked.
 if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET leat_state)
-    add_executable(simulate simulate.c history_writer.c scenario.c scenario_setup.c scenario_life.c epilogue.c epilogue_reset.c sim_lmdb.c sim_registry.c marks.c oracle.c judge.c judge_state.c
+    add_executable(simulate simulate.c history_writer.c rollout.c scenario.c scenario_setup.c scenario_life.c epilogue.c epilogue_reset.c sim_lmdb.c sim_registry.c marks.c oracle.c judge.c judge_state.c
         judge_order.c judge_wall.c judge_windows.c chain.c chain_front.c chain_order.c chain_prepare.c chain_wall.c chain_windows.c scenario_windows.c scenario_outlets.c scenario_standby.c judge_outlets.c)
     target_link_libraries(simulate PRIVATE leat_flags leat_simulation)
     if(TARGET leat_broker)
@@ -35,7 +35,8 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
         add_test(NAME simulate COMMAND simulate --seeds 1..20)
         add_test(NAME simulate_more COMMAND simulate --seeds 21..400)
         add_test(NAME simulate_twice COMMAND simulate --twice 1..20)
-        set_tests_properties(simulate simulate_more simulate_twice PROPERTIES LABELS simulation TIMEOUT 900
+        add_test(NAME simulate_rollout COMMAND simulate --seeds 24..24)
+        set_tests_properties(simulate simulate_rollout simulate_more simulate_twice PROPERTIES LABELS simulation TIMEOUT 900
             ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1")
         leat_prove_only(simulate_more)
         set_property(TEST simulate_twice APPEND PROPERTY LABELS history)

@@ -404,6 +404,33 @@ static enum status get_unstable(struct broker *broker, const char *group,
 }
 
 /* DescribeGroups, without the assignments. */
+static const char *copy_text(struct arena *arena, const char *text)
+{
+    return arena_copy(arena, text, strlen(text) + 1);
+}
+
+static enum status get_group_offsets(struct broker *broker, const char *group, struct arena *arena,
+                                     const struct broker_group_offset **offsets, size_t *count,
+                                     struct error *error)
+{
+    struct sim_cluster *cluster = cluster_of(broker);
+    TRY(sim_request(handle_of(broker), "group_offsets", error));
+    const struct sim_group *found = sim_group_get(cluster, group);
+    struct broker_group_offset *all = arena_take(arena, found->offset_count * sizeof *all);
+    *count = 0;
+    for (size_t i = 0; i < found->offset_count; i++) {
+        const struct sim_offset *place = &found->offsets[i];
+        if (place->offset != BROKER_NO_OFFSET) {
+            all[(*count)++] =
+                (struct broker_group_offset){copy_text(arena, place->topic), place->partition,
+                                             place->offset, copy_text(arena, place->metadata)};
+        }
+    }
+    *offsets = all;
+    sim_wait_us(cluster->sim, sim_latency_us(cluster));
+    return STATUS_OK;
+}
+
 static enum status get_members(struct broker *broker, const char *group, struct arena *arena,
                                const struct broker_member **members, size_t *count,
                                struct error *error)
@@ -413,9 +440,14 @@ static enum status get_members(struct broker *broker, const char *group, struct 
     const struct sim_group *found = sim_group_get(cluster, group);
     struct broker_member *all = arena_take(arena, found->member_count * sizeof *all);
     for (size_t i = 0; i < found->member_count; i++) {
-        const char *instance = found->members[i].instance;
-        all[i] =
-            (struct broker_member){.instance = arena_copy(arena, instance, strlen(instance) + 1)};
+        const struct sim_member *member = &found->members[i];
+        size_t assigned = found->preparing ? 0 : member->assigned_count;
+        struct broker_partition *partitions = arena_take(arena, assigned * sizeof *partitions);
+        for (size_t p = 0; p < assigned; p++) {
+            partitions[p] = (struct broker_partition){copy_text(arena, member->assigned[p].topic),
+                                                      member->assigned[p].partition};
+        }
+        all[i] = (struct broker_member){copy_text(arena, member->instance), partitions, assigned};
     }
     *members = all;
     *count = found->member_count;
@@ -527,6 +559,7 @@ static const struct broker_ops operations = {
     .delete_records = remove_records,
     .committed_unstable = get_unstable,
     .group = get_members,
+    .group_offsets = get_group_offsets,
     .set_offsets = set_offsets,
     .blocking_header = get_blocking_header,
     .take_over = fence_other,

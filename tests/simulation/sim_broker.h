@@ -10,10 +10,11 @@
  *    transaction that is too old is aborted by a scan and its owner fenced.
  *  - Groups have generations, static and dynamic members, eager range assignment, sessions. A stale
  *    generation is refused; who owns a partition is not checked.
+ *  - A static member that returns keeps its partitions, even if it has other topics now.
  *  - Requests may be slow, lost, unanswered, or arrive late, after their sender gave up
  * (KAFKA-17754).
  *
- * Not simulated: several brokers, replication, cooperative assignment, partitions added to a topic.
+ * Not simulated: several brokers, replication, cooperative assignment.
  */
 #ifndef LEAT_SIMULATION_SIM_BROKER_H
 #define LEAT_SIMULATION_SIM_BROKER_H
@@ -67,6 +68,8 @@ void sim_broker_drop(struct broker *broker);
 
 void sim_topic_make(struct sim_cluster *cluster, const char *name, int32_t partitions,
                     bool compacted);
+/** Groups learn of the new partitions in their next rebalance. */
+void sim_topic_grow(struct sim_cluster *cluster, const char *name, int32_t partitions);
 /** Appends a committed record and returns its offset. */
 int64_t sim_append(struct sim_cluster *cluster, const char *topic, int32_t partition,
                    struct bytes key, struct bytes value, int64_t timestamp_ms);

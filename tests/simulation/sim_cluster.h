@@ -158,6 +158,8 @@ struct sim_member {
     uint64_t consumer;            /* number of the client */
     char **topics;
     size_t topic_count;
+    struct sim_place *assigned; /* The last round gave it these. */
+    size_t assigned_count;
     int64_t seen_us, session_us, rebalance_us;
     bool joined; /* in the round under way */
 };

@@ -30,12 +30,18 @@ struct sim_group *sim_group_get(struct sim_cluster *cluster, const char *name)
     return group;
 }
 
-static void member_finish(struct sim_member *member)
+static void free_topics(struct sim_member *member)
 {
     for (size_t i = 0; i < member->topic_count; i++) {
         free(member->topics[i]);
     }
     free(member->topics);
+}
+
+static void member_finish(struct sim_member *member)
+{
+    free_topics(member);
+    free(member->assigned);
 }
 
 void sim_group_free(struct sim_group *group)
@@ -118,8 +124,7 @@ static bool subscribes(const struct sim_member *member, const char *topic)
 }
 
 /* Range: of each topic a contiguous part, the same order of members for every topic. */
-static void give_range(struct sim_group *group, size_t place, const char *topic,
-                       struct sim_assigned *answer)
+static void give_range(struct sim_group *group, size_t place, const char *topic)
 {
     int64_t members = 0;
     int64_t rank = -1;
@@ -135,11 +140,24 @@ static void give_range(struct sim_group *group, size_t place, const char *topic,
     int64_t extra = count % members;
     int64_t first = rank * share + (rank < extra ? rank : extra);
     int64_t mine = share + (rank < extra ? 1 : 0);
+    struct sim_member *member = &group->members[place];
     for (int64_t i = 0; i < mine; i++) {
-        answer->partitions =
-            memory_resize(answer->partitions, (answer->count + 1) * sizeof *answer->partitions);
-        answer->partitions[answer->count++] =
-            (struct broker_partition){topic, (int32_t)(first + i)};
+        member->assigned = memory_resize(member->assigned,
+                                         (member->assigned_count + 1) * sizeof *member->assigned);
+        struct sim_place *given = &member->assigned[member->assigned_count++];
+        *given = (struct sim_place){.partition = (int32_t)(first + i)};
+        (void)snprintf(given->topic, sizeof given->topic, "%s", topic);
+    }
+}
+
+static void assign(struct sim_group *group, size_t place)
+{
+    struct sim_member *member = &group->members[place];
+    member->assigned_count = 0;
+    for (size_t i = 0; i < member->topic_count; i++) {
+        if (sim_topic_find(group->cluster, member->topics[i]) != NULL) {
+            give_range(group, place, member->topics[i]);
+        }
     }
 }
 
@@ -167,10 +185,13 @@ static void answer_join(struct sim_group *group, size_t place)
     reply->consumer = member->consumer;
     reply->answer.generation = group->generation;
     snprintf(reply->answer.member, sizeof reply->answer.member, "%s", member->id);
-    for (size_t i = 0; i < member->topic_count; i++) {
-        struct sim_topic *topic = sim_topic_find(cluster, member->topics[i]);
+    reply->answer.partitions =
+        memory_allocate((member->assigned_count + 1) * sizeof *reply->answer.partitions);
+    for (size_t i = 0; i < member->assigned_count; i++) {
+        const struct sim_topic *topic = sim_topic_find(cluster, member->assigned[i].topic);
         if (topic != NULL) {
-            give_range(group, place, topic->name, &reply->answer);
+            reply->answer.partitions[reply->answer.count++] =
+                (struct broker_partition){topic->name, member->assigned[i].partition};
         }
     }
     member->seen_us = sim_now_us(cluster->sim);
@@ -191,6 +212,7 @@ static void finish_round(struct sim_group *group)
              group->member_count);
     sim_trace(sim, (uint64_t)group->generation << 8 | group->member_count);
     for (size_t i = 0; i < group->member_count; i++) {
+        assign(group, i);
         answer_join(group, i);
     }
     sim_touch(sim);
@@ -201,7 +223,7 @@ static void set_topics(struct sim_member *member, const struct sim_consumer *con
     char **topics = NULL;
     size_t count = 0;
     sim_consumer_topics(consumer, &topics, &count);
-    member_finish(member);
+    free_topics(member);
     member->topics = memory_allocate((count + 1) * sizeof *member->topics);
     member->topic_count = count;
     for (size_t i = 0; i < count; i++) {
@@ -246,7 +268,8 @@ enum answer sim_group_join(struct sim_group *group, struct sim_consumer *consume
     set_topics(member, consumer);
     sim_note(client->sim, "broker: %s joins %s as %s", instance, group->name, member->id);
     if (replaced && !group->preparing) {
-        answer_join(group, (size_t)(member - group->members)); /* same share, same generation */
+        /* It keeps its share and the generation, even with other topics (KAFKA-12759). */
+        answer_join(group, (size_t)(member - group->members));
         return ANSWER_OK;
     }
     begin_round(group);

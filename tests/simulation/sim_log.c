@@ -36,6 +36,17 @@ struct sim_topic *sim_topic_add(struct sim_cluster *cluster, const char *name, i
     return topic;
 }
 
+void sim_topic_grow(struct sim_cluster *cluster, const char *name, int32_t partitions)
+{
+    struct sim_topic *topic = sim_topic_find(cluster, name);
+    ensure(topic != NULL && partitions > topic->facts.partition_count);
+    topic->partitions =
+        memory_resize(topic->partitions, (size_t)partitions * sizeof *topic->partitions);
+    while (topic->facts.partition_count < partitions) {
+        topic->partitions[topic->facts.partition_count++] = (struct sim_partition){0};
+    }
+}
+
 void sim_topic_free(struct sim_topic *topic)
 {
     for (int32_t i = 0; i < topic->facts.partition_count; i++) {

@@ -37,14 +37,22 @@ static char *topology_text(const struct life *life)
         life->fast ? "fast" : "durable", life->flush_ms, nodes[life->shape]);
 }
 
+static enum status prepare(const struct life *life, const struct program *program,
+                           struct broker *broker, struct prepared_topics *topics,
+                           struct error *error)
+{
+    TRY(prepare_survey(program, broker, CONTINUE_NOTHING, topics, error));
+    return prepare_create(program, broker, life->until_end, topics, error);
+}
+
 static enum status run_worker(struct life *life, const struct program *program,
                               struct broker *broker, struct error *error)
 {
     struct prepared_topics topics = {0};
-    enum status status = prepare_topics(program, broker, true, life->until_end, &topics, error);
-    for (int i = 0; i < PREPARE_TRIES && status == STATUS_RETRY; i++) { /* as runtime.c does */
+    enum status status = prepare(life, program, broker, &topics, error);
+    for (int i = 0; i < PREPARE_TRIES && status == STATUS_RETRY; i++) { /* as shape_wait.c does */
         clock_sleep_ms(clock_system(), 100);
-        status = prepare_topics(program, broker, true, life->until_end, &topics, error);
+        status = prepare(life, program, broker, &topics, error);
     }
     if (status == STATUS_OK) {
         const struct worker_options options = {
@@ -57,6 +65,7 @@ static enum status run_worker(struct life *life, const struct program *program,
             .until_end = life->until_end,
             .stop = &life->stop,
             .topics = topics.items,
+            .shape_version = topics.judgement.version,
             .begun = topics.begun,
             .restore_batch = 2, /* a store is restored in several commits */
             .store_open = seam_store_open,

@@ -68,12 +68,23 @@ static enum status get_offsets(struct broker *broker, const char *group,
     return STATUS_OK;
 }
 
+static enum status list_offsets(struct broker *broker, const char *group, struct arena *arena,
+                                const struct broker_group_offset **offsets, size_t *count,
+                                struct error *unused)
+{
+    (void)broker, (void)group, (void)arena, (void)unused;
+    *offsets = NULL;
+    *count = 0;
+    return STATUS_OK;
+}
+
 /* Prepares a count behind a repartition, with these `internal_topics.properties`. */
 static enum status prepare(const char *properties, const char *parameters)
 {
     static const struct broker_ops ops = {.topic_get = get_topic,
                                           .topic_create = create_topic,
                                           .log_range = get_range,
+                                          .group_offsets = list_offsets,
                                           .committed_unstable = get_offsets};
     char *text = memory_format(
         "{\"application\": \"app\", \"operator_directories\": [\"" LEAT_TEST_OPERATORS "\"],"
@@ -86,9 +97,11 @@ static enum status prepare(const char *properties, const char *parameters)
     struct config *config = config_good_in("t.json", NULL, text, NULL);
     struct program *program = NULL;
     cr_assert_eq(program_load(config, &program, &error), STATUS_OK, "%s", error.text);
-    struct prepared_topics topics;
-    enum status status =
-        prepare_topics(program, &(struct broker){&ops}, true, false, &topics, &error);
+    struct prepared_topics topics = {0};
+    struct broker broker = {&ops};
+    enum status status = prepare_survey(program, &broker, CONTINUE_NOTHING, &topics, &error);
+    status =
+        status == STATUS_OK ? prepare_create(program, &broker, false, &topics, &error) : status;
     prepare_finish(&topics);
     program_destroy(program);
     config_destroy(config);

@@ -63,6 +63,9 @@ static int64_t skipping_us(struct clock *self)
 FORWARD(enum status, broker, committed_unstable,
         (struct broker *self, const char *group, struct broker_offset *offsets, size_t count,
          int64_t ms, struct error *why), group, offsets, count, ms, why)
+FORWARD(enum status, broker, topic_get,
+        (struct broker *self, const char *name, struct broker_topic *topic, struct error *why),
+        name, topic, why)
 FORWARD(enum status, consumer, poll_restore,
         (struct consumer *self, uint32_t slot, int64_t ms, struct consumer_event *event,
          struct error *why), slot, ms, event, why)
@@ -296,6 +299,7 @@ static void create(const char *nodes, int32_t partitions)
                                           .log_starts = log_starts,
                                           .log_ends = log_ends,
                                           .purge = purge,
+                                          .topic_get = forward_topic_get,
                                           .committed_unstable = forward_committed_unstable,
                                           .consumer_open = open_consumer,
                                           .producer_open = open_producer};
@@ -334,7 +338,8 @@ static void produce(const char *topic, int count, int64_t timestamp_ms)
 static enum status run(void)
 {
     struct prepared_topics topics = {0};
-    must(prepare_topics(program, broker, true, true, &topics, &error));
+    must(prepare_survey(program, broker, CONTINUE_NOTHING, &topics, &error));
+    must(prepare_create(program, broker, true, &topics, &error));
     options.topics = topics.items;
     options.begun = topics.begun;
     options.recorder = recorder_create(program->graph, GRAPH_NONE);

@@ -154,6 +154,8 @@ enum status kafka_limits_get(struct broker_kafka *broker, const char *topic, int
 /** Partition count of an existing topic, through the probe; STATUS_NOT_FOUND, never creates it. */
 enum status kafka_partition_count(struct broker_kafka *broker, const char *topic, int32_t *count,
                                   struct error *error);
+enum status kafka_partition_count_within(struct broker_kafka *broker, const char *topic,
+                                         int timeout_ms, int32_t *count, struct error *error);
 /** The same, but a topic that does not exist is ERROR_NO_TOPIC. */
 enum status kafka_topic_require(struct broker_kafka *broker, const char *topic, int32_t *count,
                                 struct error *error);

@@ -16,6 +16,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "broker/kafka/counts.h"
 #include "broker/kafka/error.h"
 #include "broker/kafka/fence.h"
 
@@ -442,9 +443,25 @@ static bool kafka_suspect(struct producer *base)
 
 /* ---- Life ---- */
 
+static void kafka_ask_counts(struct producer *base, const char *const *topics, size_t count)
+{
+    struct kafka_producer *producer = of(base);
+    if (producer->counts == NULL) {
+        producer->counts = kafka_counts_create(producer->broker);
+    }
+    kafka_counts_ask(producer->counts, topics, count);
+}
+
+static enum status kafka_counts(struct producer *base, int32_t *counts, int64_t timeout_ms,
+                                struct error *error)
+{
+    return kafka_counts_take(of(base)->counts, counts, timeout_ms, error);
+}
+
 static void kafka_close(struct producer *base)
 {
     struct kafka_producer *producer = of(base);
+    kafka_counts_destroy(producer->counts);
     kafka_producer_unfence(producer);
     if (producer->handle.rk != NULL) {
         /* Reports point to topics: none may be under way when those go. */
@@ -478,6 +495,8 @@ static const struct producer_ops producer_ops = {
     .commit = kafka_commit,
     .abort = kafka_abort,
     .suspect = kafka_suspect,
+    .ask_counts = kafka_ask_counts,
+    .counts = kafka_counts,
     .close = kafka_close,
 };
 

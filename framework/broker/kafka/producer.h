@@ -34,6 +34,7 @@ struct kafka_producer {
     char *id; /* transactional; NULL = none */
     struct kafka_use use;
     struct kafka_handle handle;
+    struct kafka_counts *counts; /* NULL before the first question. */
 
     /* The fencing thread, until ready. */
     bool fencing, ready; /* gcc reads both as one word, so no atomic may lie beside them. */

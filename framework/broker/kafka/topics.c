@@ -19,15 +19,14 @@ enum { ANY_NODE = -1, NODE_MS = 3000, CLUSTER_START_MS = 10000 };
 /* ---- Facts about topics ---- */
 
 /* STATUS_OK with metadata of that one topic (destroy it), which may say that it does not exist. */
-static enum status ask_metadata(struct broker_kafka *broker, const char *topic,
+static enum status ask_metadata(struct broker_kafka *broker, const char *topic, int timeout_ms,
                                 const struct rd_kafka_metadata **metadata, struct error *error)
 {
     rd_kafka_topic_t *handle = rd_kafka_topic_new(broker->probe.rk, topic, NULL);
     if (handle == NULL) {
         return kafka_status(error, rd_kafka_last_error(), NULL, "%s", topic);
     }
-    rd_kafka_resp_err_t code =
-        rd_kafka_metadata(broker->probe.rk, 0, handle, metadata, KAFKA_REQUEST_MS);
+    rd_kafka_resp_err_t code = rd_kafka_metadata(broker->probe.rk, 0, handle, metadata, timeout_ms);
     rd_kafka_topic_destroy(handle);
     TRY(kafka_status(error, code, NULL, "%s", topic));
     ensure((*metadata)->topic_cnt == 1);
@@ -35,11 +34,11 @@ static enum status ask_metadata(struct broker_kafka *broker, const char *topic,
 }
 
 /* `replicas`: the fewest that a partition has. */
-static enum status count_partitions(struct broker_kafka *broker, const char *topic, int32_t *count,
-                                    int32_t *replicas, struct error *error)
+static enum status count_partitions(struct broker_kafka *broker, const char *topic, int timeout_ms,
+                                    int32_t *count, int32_t *replicas, struct error *error)
 {
     const struct rd_kafka_metadata *metadata = NULL;
-    TRY(ask_metadata(broker, topic, &metadata, error));
+    TRY(ask_metadata(broker, topic, timeout_ms, &metadata, error));
     ensure(metadata != NULL);
     rd_kafka_resp_err_t code = metadata->topics[0].err;
     *count = metadata->topics[0].partition_cnt;
@@ -61,8 +60,14 @@ static enum status count_partitions(struct broker_kafka *broker, const char *top
 enum status kafka_partition_count(struct broker_kafka *broker, const char *topic, int32_t *count,
                                   struct error *error)
 {
+    return kafka_partition_count_within(broker, topic, KAFKA_REQUEST_MS, count, error);
+}
+
+enum status kafka_partition_count_within(struct broker_kafka *broker, const char *topic,
+                                         int timeout_ms, int32_t *count, struct error *error)
+{
     int32_t replicas = 0;
-    return count_partitions(broker, topic, count, &replicas, error);
+    return count_partitions(broker, topic, timeout_ms, count, &replicas, error);
 }
 
 enum status kafka_topic_require(struct broker_kafka *broker, const char *topic, int32_t *count,
@@ -205,7 +210,8 @@ enum status kafka_topic_get(struct broker *base, const char *name, struct broker
     ensure(topic != NULL);
     int32_t count = 0;
     int32_t replicas = 0;
-    enum status status = count_partitions(kafka_of(base), name, &count, &replicas, error);
+    enum status status =
+        count_partitions(kafka_of(base), name, KAFKA_REQUEST_MS, &count, &replicas, error);
     struct kafka_limits *limits = NULL;
     struct kafka_topic_settings settings = {0};
     if (status == STATUS_OK) {
@@ -421,7 +427,7 @@ static enum status wait_leaders(struct broker_kafka *broker, const char *name, i
     int64_t end = clock_monotonic_ms(clock_system()) + KAFKA_REQUEST_MS;
     for (;;) {
         const struct rd_kafka_metadata *metadata = NULL;
-        enum status status = ask_metadata(broker, name, &metadata, error);
+        enum status status = ask_metadata(broker, name, KAFKA_REQUEST_MS, &metadata, error);
         if (status == STATUS_OK) {
             ensure(metadata != NULL);
             bool complete = has_leaders(metadata, partitions) && all_know(broker, metadata);

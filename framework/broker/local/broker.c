@@ -313,6 +313,13 @@ static const struct broker_ops local_broker_ops = {
     .producer_open = local_producer_open,
 };
 
+enum status broker_local_grow(struct broker *broker, const char *topic, int32_t partitions,
+                              struct error *error)
+{
+    ensure(broker->ops == &local_broker_ops);
+    return local_topic_grow(local_of(broker)->environment, topic, partitions, error);
+}
+
 enum status broker_local_open(const struct broker_settings *settings, struct broker **broker,
                               struct error *error)
 {

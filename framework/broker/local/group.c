@@ -100,21 +100,6 @@ static void prepare(struct local_group *group)
     }
 }
 
-static bool same_topics(const struct local_group_member *member,
-                        const struct local_joining *joining)
-{
-    ensure(joining->topic_count == 0 || joining->topics != NULL);
-    if (member->topic_count != joining->topic_count) {
-        return false;
-    }
-    for (size_t i = 0; i < member->topic_count; i++) {
-        if (strcmp(member->topics[i], joining->topics[i]) != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static void topics_set(struct local_group_member *member, const struct local_joining *joining)
 {
     ensure(joining->topic_count == 0 || joining->topics != NULL);
@@ -148,12 +133,14 @@ enum status local_group_join(struct local_environment *environment, MDB_txn *txn
         if (status != STATUS_OK) {
             return status;
         }
-        bool same = same_topics(member, joining) && fingerprint == group->fingerprint;
+        bool same = fingerprint == group->fingerprint;
         member_set(member, joining);
         topics_set(member, joining);
         group->version += 1;
         if (same && !group->preparing) {
-            return STATUS_OK; /* a restart: it goes on with what it had, nobody else notices */
+            /* A restart goes on with what it had, and nobody else notices. As on Kafka, that holds
+               even if it subscribes to other topics now (KAFKA-12759). */
+            return local_fingerprint(environment, txn, group, &group->fingerprint, error);
         }
     } else {
         group->members = memory_resize(group->members, (group->count + 1) * sizeof *group->members);

@@ -275,6 +275,39 @@ enum status local_topic_create(struct local_environment *environment, const char
     return local_write(environment, LOCAL_WRITE_TIMEOUT_MS, create_work, &creation, error);
 }
 
+struct growth {
+    const char *name;
+    int32_t partitions;
+};
+
+static enum status grow_work(struct local_environment *environment, MDB_txn *txn, void *argument,
+                             struct error *error)
+{
+    const struct growth *growth = argument;
+    struct local_topic topic;
+    TRY(local_topic_find(environment, txn, growth->name, &topic, error));
+    if (growth->partitions <= topic.partition_count || growth->partitions > PARTITIONS_MOST) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_LIMIT,
+                         "topic %s: %d partitions asked for; %d to %d are possible", growth->name,
+                         growth->partitions, topic.partition_count + 1, PARTITIONS_MOST);
+    }
+    while (topic.partition_count < growth->partitions) {
+        struct local_partition row = {0};
+        TRY(local_partition_put(environment, txn, topic.id, topic.partition_count++, &row, error));
+    }
+    MDB_val key = local_val(growth->name, strlen(growth->name));
+    MDB_val value = local_val(&topic, sizeof topic);
+    int result = mdb_put(txn, environment->topics, &key, &value, 0);
+    return result == 0 ? STATUS_OK : local_failed(environment, result, "grow a topic", error);
+}
+
+enum status local_topic_grow(struct local_environment *environment, const char *name,
+                             int32_t partitions, struct error *error)
+{
+    struct growth growth = {name, partitions};
+    return local_write(environment, LOCAL_WRITE_TIMEOUT_MS, grow_work, &growth, error);
+}
+
 /* ---- Deleting ---- */
 
 /* Offset rows are group NUL topic NUL partition: those of one topic are found by looking at all. */

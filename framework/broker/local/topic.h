@@ -37,6 +37,9 @@ enum status local_topic_properties(const struct broker_property *properties, siz
 /** STATUS_FATAL/ERROR_TOPIC_EXISTS. `topic` is without an id; it gets one. */
 enum status local_topic_create(struct local_environment *environment, const char *name,
                                struct local_topic *topic, struct error *error);
+/** STATUS_NOT_FOUND if it does not exist. STATUS_BAD_CONFIG: it has as many partitions already. */
+enum status local_topic_grow(struct local_environment *environment, const char *name,
+                             int32_t partitions, struct error *error);
 /** STATUS_NOT_FOUND if it does not exist. Its committed offsets go too; its records in slices, here
  * and by upkeep. */
 enum status local_topic_delete(struct local_environment *environment, const char *name,

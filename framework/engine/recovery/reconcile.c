@@ -4,7 +4,9 @@
 #include "base/log.h"
 #include "engine/audit.h"
 #include "engine/key_watch.h"
+#include "engine/recovery/file_change.h"
 #include "engine/recovery/replacement.h"
+#include "engine/task_shape.h"
 #include "engine/watermark.h"
 
 #include <inttypes.h>
@@ -314,8 +316,8 @@ static void delete_aside(const struct reconciler *reconciler)
     }
 }
 
-enum status reconciler_check_state(struct reconciler *reconciler, const char *contradiction,
-                                   bool started, struct error *error)
+enum status reconciler_check_state(struct reconciler *reconciler, struct consumer *consumer,
+                                   const char *contradiction, bool started, struct error *error)
 {
     struct task *task = reconciler->assigned->task;
     struct directory *directory = local_store_directory(reconciler->store);
@@ -325,6 +327,12 @@ enum status reconciler_check_state(struct reconciler *reconciler, const char *co
         .from = continue_from(reconciler, started),
         .present = checkpoint_marker(reconciler->assigned->checkpoint),
     };
+    check.torn = contradiction != NULL && audit_note(check.why, WHY_SIZE, "%s", contradiction);
+    bool mismatch = check.torn || differs(&check, check.present, check.why);
+    bool explained = false;
+    if (mismatch && !check.torn && check.from != CONTINUE_EMPTY && check.from != CONTINUE_STATE) {
+        TRY(file_change_explains(reconciler->assigned, check.present, consumer, &explained, error));
+    }
     if (replacement_open(reconciler->env, task, directory, &check.kept, error) != STATUS_OK) {
         if (error->code != ERROR_CORRUPT) {
             return error->status;
@@ -333,8 +341,7 @@ enum status reconciler_check_state(struct reconciler *reconciler, const char *co
     }
     const struct commit_marker *kept = replacement_marker(check.kept);
     enum status status = STATUS_OK;
-    check.torn = contradiction != NULL && audit_note(check.why, WHY_SIZE, "%s", contradiction);
-    if (check.torn || differs(&check, check.present, check.why) || state_is_gone(&check)) {
+    if ((mismatch && !explained) || state_is_gone(&check)) {
         status = resolve_mismatch(&check, error);
     } else if (check.present != NULL && (kept == NULL || reaches(check.present, kept))) {
         delete_aside(reconciler);
@@ -423,6 +430,21 @@ static enum status check_format(struct reconciler *reconciler, const struct task
     return task_put(task, FORMAT_TABLE, bytes_of(table->name), value, error);
 }
 
+/* The claim commits the signatures, and the file that wrote the state is refused from then on. So
+   the operators must first accept state whose signature is not known to be theirs. */
+static enum status try_operators(struct reconciler *reconciler, struct error *error)
+{
+    struct task *task = reconciler->assigned->task;
+    bool relabels = false;
+    TRY(task_shape_relabels(reconciler->assigned, &relabels, error));
+    if (relabels) {
+        TRY(task_open_instances(task, env_wall_ms(reconciler->env), error));
+        task_close_instances(task);
+        task_begin_unit(task, env_wall_ms(reconciler->env));
+    }
+    return STATUS_OK;
+}
+
 static enum status write_claim(struct reconciler *reconciler, bool started, bool full,
                                struct error *error)
 {
@@ -433,6 +455,7 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
     }
     if (reconciler->replacement == NULL) {
         TRY(task_settle_grace(assigned->task, error));
+        TRY(try_operators(reconciler, error));
         TRY(task_open_sorters(assigned->task, error));
         return watermark_claim_first(assigned, error);
     }

@@ -4,7 +4,7 @@
  * the task processes anything.
  *
  *   self-check  The last commit marker names the offsets that the state has reached. They must be
- *               the committed ones.
+ *               the committed ones, unless a changed file explains the difference (file_change.h).
  *   mismatch    They are not: a tool has moved the offsets, they have expired, or a topic was
  *               deleted. Leat mends that only if the offset metadata name the right state, which
  *               is a store that was kept aside or the empty state. Otherwise the run stops, and the
@@ -35,8 +35,8 @@ enum status reconciler_check_offsets(struct reconciler *reconciler, bool started
                                      struct error *error);
 /** R8: the self-check after a restore. It may move the inputs, and begin to replace the state.
  * `contradiction` is that of the changelog, or NULL. ERROR_MISMATCH: the run must stop. */
-enum status reconciler_check_state(struct reconciler *reconciler, const char *contradiction,
-                                   bool started, struct error *error);
+enum status reconciler_check_state(struct reconciler *reconciler, struct consumer *consumer,
+                                   const char *contradiction, bool started, struct error *error);
 /** R10, inside the claim's transaction: checks the formats, or replaces a part of the state unless
  * the transaction is `full`. */
 enum status reconciler_prepare_claim(struct reconciler *reconciler, bool started, bool full,

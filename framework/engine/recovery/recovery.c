@@ -3,11 +3,13 @@
 
 #include "base/log.h"
 #include "engine/checkpoint.h"
+#include "engine/growth.h"
 #include "engine/key_watch.h"
 #include "engine/open_stores.h"
 #include "engine/recovery/reconcile.h"
 #include "engine/recovery/restore.h"
 #include "engine/recovery/standby.h"
+#include "engine/task_shape.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -118,6 +120,7 @@ static struct assigned_task *create_task(struct recovery *recovery, uint32_t top
                        transaction_partitions(recovery->transaction));
     assigned->checkpoint = checkpoint_create(env, assigned->task);
     assigned->watermark = watermark_create(recovery->watermarks, assigned->task);
+    assigned->shape = task_shape_create(env);
     assigned->keys = key_watch_create(env->options.key_guard, assigned->task,
                                       env->options.topics[topic].partition_count);
     assigned->recovery = memory_allocate(sizeof *assigned->recovery);
@@ -160,6 +163,7 @@ static void close_task(struct recovery *recovery, struct assigned_task *assigned
         want_store(recovery, assigned->task, false);
     }
     free(assigned->recovery);
+    task_shape_destroy(assigned->shape);
     watermark_destroy(assigned->watermark);
     checkpoint_destroy(assigned->checkpoint);
     inputs_remove(assigned);
@@ -205,12 +209,10 @@ static enum status add_partition(struct recovery *recovery, uint32_t topic, int3
         &graph->sub_topologies[graph->topics[topic].sub_topology];
     int32_t count = recovery->env->options.topics[topic].partition_count;
     if (sub->stateful && partition >= count) {
-        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                         "topic %s has grown from %" PRId32 " to at least %" PRId32
-                         " partitions, but sub-topology \"%s\" keeps state a partition: its keys "
-                         "would move away from their state. Start a new application id, or "
-                         "recreate the topic with %" PRId32 " partitions",
-                         graph->topics[topic].name, count, partition + 1, sub->name, count);
+        struct broker_topic found = {0};
+        (void)broker_topic_get(recovery->env->broker, graph->topics[topic].name, &found, error);
+        return growth_refuse(graph, &graph->topics[topic], count,
+                             (int32_t)larger(found.partition_count, partition + 1), error);
     }
     struct assigned_task *assigned = assignment_tasks(recovery->assignment);
     while (assigned != NULL && !belongs_to(assigned->task, topic, partition)) {
@@ -329,8 +331,8 @@ static enum status after_restore(struct recovery *recovery, struct assigned_task
         set_state_and_reassign(recovery, assigned, TASK_OPENING);
         break;
     case RESTORE_DONE:
-        TRY(reconciler_check_state(own->reconciler, restore_contradiction(own->restore),
-                                   recovery->started, error));
+        TRY(reconciler_check_state(own->reconciler, assignment_consumer(recovery->assignment),
+                                   restore_contradiction(own->restore), recovery->started, error));
         list_store(recovery, assigned);
         restore_report(own->restore);
         task_end_unit(assigned->task);
@@ -458,6 +460,7 @@ static enum status take_offsets(struct recovery *recovery, struct assigned_task 
     own->resuming = false;
     own->fetched_us = recovery->fetch_since_us;
     inputs_rewind(recovery->inputs, assigned, offsets);
+    TRY(task_shape_take(assigned, offsets, error));
     watermark_restore(assigned, offsets);
     if (resumes) {
         log_info("task", "resumed ms=%" PRId64 " task=%s",

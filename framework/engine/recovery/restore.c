@@ -32,10 +32,11 @@ struct restore {
     enum restore_outcome outcome;
 
     struct audit audit;
-    bool unverified; /* the store has a commit marker, and the changelog has shown none yet */
-    bool incomplete; /* records of a removed node were left out */
-    int64_t first;   /* the offset at which reading began */
-    int64_t end;     /* where the consumer stands at the last stable offset; -1: it does not */
+    bool unverified;      /* the store has a commit marker, and the changelog has shown none yet */
+    bool incomplete;      /* records of a removed node were left out */
+    struct buffer unused; /* The names of their tables. */
+    int64_t first;        /* the offset at which reading began */
+    int64_t end;          /* where the consumer stands at the last stable offset; -1: it does not */
     int64_t head_ms; /* when the store was last at the changelog's end, or when a build began */
     int64_t began_us, logged_us, takeover_us;
     uint64_t changes; /* that were read */
@@ -77,6 +78,7 @@ void restore_destroy(struct restore *restore)
     if (restore != NULL) {
         inputs_close_changelog(restore->inputs, restore->assigned);
         sorted_load_destroy(restore->sorted);
+        buffer_finish(&restore->unused);
         free(restore);
     }
 }
@@ -394,6 +396,20 @@ static enum status replay_marker(struct restore *restore, const struct broker_re
     return batch_is_full(restore) ? commit_batch(restore, false, error) : STATUS_OK;
 }
 
+/* A table is called "NODE/STORE", and neither name has a blank. */
+static void warn_unused(struct restore *restore, const char *table)
+{
+    const struct task *task = restore->assigned->task;
+    AUTO_FREE char *word = memory_format(" %s ", table);
+    if (strstr(buffer_text(&restore->unused), word) == NULL) {
+        buffer_append_text(&restore->unused, word);
+        log_warn(
+            "recovery",
+            "changelog %s has state of node \"%.*s\" that the file does not use store=%s task=%s",
+            task->sub->changelog, (int)strcspn(table, "/"), table, table, task->name);
+    }
+}
+
 static enum status replay_change(struct restore *restore, const struct broker_record *record,
                                  struct error *error)
 {
@@ -413,6 +429,9 @@ static enum status replay_change(struct restore *restore, const struct broker_re
     /* The node was removed, so only the changelog keeps its data. If the node comes back, the store
        is rebuilt (local_store.c). */
     restore->incomplete = true;
+    if (record->value.data != NULL) {
+        warn_unused(restore, table);
+    }
     return STATUS_OK;
 }
 

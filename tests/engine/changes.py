@@ -1,0 +1,179 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A table of changes to a topology file: the dry run agrees with the run, and a refused file leaves no trace.
+
+Each change is tried with the state directory kept and lost. LEAT_EVERY=N tries only every Nth change, in one of the two ways.
+"""
+import collections
+import json
+import os
+import shutil
+import unittest
+
+import harness
+
+EVERY = int(os.environ.get("LEAT_EVERY", "1"))
+KEYS = ["ann", "bob", "cy", "di"]
+COUNT = {"columns": ["count(*) AS n"]}
+WIDER = {"columns": ["count(*) AS n", "sum(amount) AS total"]}
+HOURLY = {**COUNT, "window": "tumbling", "size": "1h", "emit": "update", "window_key": False}
+PARAMETERS = "its parameters changed; restore them, or give the node a new name to start it empty"
+
+
+def job(params=COUNT, name="totals", source="orders", topic="orders", table=None, regroup=None, beside=None, **keys):
+    """A count of `source` into "out". `table` adds a lookup, `regroup` a repartition before the count, `beside` another node."""
+    made = {"application": "shop", "sources": {source: {"topic": topic}}, "repartitions": {}, "sinks": {},
+            "operators": {name: {"use": "aggregate", "from": source, "params": params, **keys}}}
+    if regroup:
+        made["repartitions"][regroup["name"]] = {"from": source, **regroup.get("keys", {})}
+        made["operators"][name]["from"] = regroup["name"]
+    made["sinks"]["results"] = {"topic": "out", "from": name}
+    if table:
+        made["sources"][table] = {"topic": "people"}
+        beside = {"use": "join_table", "from": {"left": source, "right": table}}
+    if beside:
+        made["operators"]["other"] = {"from": source, **beside}
+        made["sinks"]["others"] = {"topic": "side", "from": "other"}
+    return made
+
+
+def recipe(**keys):
+    return job(source="orders_in", regroup={"name": "orders", "keys": {"partitions": 2, **keys}})
+
+
+COPY = job({"select": "SELECT 0 AS n FROM record"}, name="copy", use="sql")
+SECOND = {"use": "aggregate", "params": COUNT}
+
+# `count` is the last count of each key after one record under each file; None: it is not compared.
+# `said` is a part of the log or of the refusal.
+Change = collections.namedtuple("Change", "what old new verdicts count said code same_shape", defaults=(2, "", 0, False))
+
+
+def refused(what, old, new, said, code=2, verdicts=None, same_shape=False):
+    return Change(what, old, new, verdicts or {"totals": "refused"}, 2, said, code, same_shape)
+
+
+KEPT = {"totals": "kept"}
+CHANGES = [
+    refused("a column is renamed", job(), job({"columns": ["count(*) AS orders"]}), PARAMETERS),
+    Change("a column is appended behind by", job(by="customer"), job(WIDER, by="customer"), {"totals": "extended"},
+           said="new columns count from now on"),
+    refused("a column is removed behind by", job(WIDER, by="customer"), job(by="customer"), PARAMETERS),
+    Change("nothing", job(), job(), KEPT, same_shape=True),
+    Change("a table is added", job(), job(table="users"), {**KEPT, "other": "new"}),
+    Change("where is added", job(), job(where="amount > 0"), KEPT, same_shape=True),
+    refused("a table is added whose name sorts first", job(), job(table="customers"),
+            'its state is named after "orders"; give source "customers" a name that sorts after it',
+            verdicts={"totals": "refused", "other": "new"}),
+    Change("select is added", job(), job(select=["n"]), KEPT, same_shape=True),
+    Change("a stateless node is added", job(), job(beside={"use": "sql", "params": {"select": "SELECT * FROM record"}}), KEPT,
+           same_shape=True),
+    Change("the source gets a repartition with its name", job(), recipe(), KEPT),
+    Change("a column is appended", job(), job(WIDER), {"totals": "extended"}, said="the old file cannot read this state"),
+    refused("a column is put in front", job(), job({"columns": WIDER["columns"][::-1]}), PARAMETERS),
+    Change("the node is renamed", job(), job(name="sums"), {"sums": "new", None: "unused"}, 1, "shop-orders-changelog"),
+    refused("the running count gets columns", job({}), job(), PARAMETERS),
+    refused("the running count becomes a sum", job({}), job({"function": "sum"}), PARAMETERS),
+    Change("the first stateful node is added", COPY, job(), {"totals": "new"}, 1),
+    refused("the window gets another size", job(HOURLY), job({**HOURLY, "size": "2h"}), PARAMETERS),
+    refused("the node gets another operator", job(), job({}, use="distinct"), PARAMETERS),
+    Change("a table is removed", job(table="users"), job(), {**KEPT, None: "unused"}, said="shop-orders-changelog"),
+    Change("a stateful node is added", job(), job(beside=SECOND), {**KEPT, "other": "new"}),
+    Change("a stateful node is removed", job(beside=SECOND), job(), {**KEPT, None: "unused"}, said="shop-orders-changelog"),
+    refused("by is added", job(), job(by="customer"), '"by" or "table" was added', 1),
+    Change("the last stateful node is removed", job(), COPY, {None: "unused"}, 0, "shop-orders-changelog"),
+    refused("the source is renamed", job(), job(source="sales"), 'its state is named after "orders"; give source "sales" that name'),
+    refused("a repartition is put in front", job(), job(regroup={"name": "keyed"}),
+            "its state is in shop-orders-changelog; undo the change, or give the node a new name"),
+    Change("source and node are renamed", job(), job(source="sales", name="sums"), {"sums": "new", None: "unused"}, 1,
+           "shop-orders-changelog"),
+    refused("by is changed", job(by="customer"), job(by="amount"), '"by" or "table" was added', 1, same_shape=True),
+    refused("the source gets another topic", job(), job(topic="people"), 'which sub-topology "orders" no longer reads', 1, KEPT),
+    refused("by gets other partitions", job(by="customer"), job(by="customer", partitions=3), "has 2 partitions, but 3", 1, KEPT, True),
+    refused("the repartition of the source has another count", job(), recipe(partitions=3), "has 2 partitions, but 3", 1, KEPT),
+    refused("the repartition of the source is taken back", recipe(), job(), "holds topic shop-orders-repartition", 1, KEPT),
+    refused("the partitioner is changed", recipe(), recipe(partitioner="crc32"), "keys would move away", 1, KEPT, True),
+    Change("a node with by is renamed", job(by="customer"), job(by="customer", name="sums"), {"sums": "new", None: "unused"}, 1,
+           "-changelog, which stays unused"),
+]
+
+
+class Changes(harness.TestCase):
+    def start(self, topology):
+        self.job.write(topology)
+        self.job.create_topics("orders", "people", "out", "side", partitions=2)
+        self.job.produce("people", [{"key": key, "value": {"city": "Oslo"}, "timestamp_ms": 9} for key in KEYS])
+        return self.go_on(topology)
+
+    def feed(self):
+        order = {"amount": 5, "note": "x" * 80}  # Only a long record is worth a partial.
+        self.job.produce("orders", [{"key": key, "value": {"customer": key, **order}, "timestamp_ms": 1} for key in KEYS])
+
+    def go_on(self, topology, *words):
+        self.job.write(topology)
+        self.feed()
+        return self.job.run(*words)
+
+    def assert_counts(self, count, topic="out"):
+        values = {record["key"]: json.loads(record["value"]) for record in self.job.consume(topic)}
+        self.assertEqual({key: value["n"] if isinstance(value, dict) else value for key, value in values.items()},
+                         dict.fromkeys(KEYS, count))
+
+    def try_change(self, change, lost):
+        self.start(change.old)
+        self.feed()
+        if lost:
+            shutil.rmtree(self.job.folder / "shop.state")
+        self.job.write(change.new)
+        report = json.loads(self.job.call("check", "--online", "--json", code=change.code).stdout)
+        self.assertEqual({entry["node"]: entry["verdict"] for entry in report["changes"]}, change.verdicts)
+        self.assertEqual(report["same_shape"], change.same_shape)
+        log = self.job.run(code=change.code)
+        self.assertIn(change.said, log.replace('\\"', '"'))
+        if change.code != 0:
+            self.assertNotIn("level=info", log.replace("level=info component=topics", ""))
+            self.assertIn(change.said, report["mistakes"][0])
+            self.job.write(change.old)
+            self.assertNotIn("level=warn", self.job.run())
+        elif lost and change.what == "the node is renamed":
+            self.assertIn("store=totals/", log)
+        self.assert_counts(change.count)
+
+    def test_table(self):
+        for index, change in list(enumerate(CHANGES))[::EVERY]:
+            for lost in (False, True) if EVERY == 1 else (index % 2 == 1,):
+                with self.subTest(change.what, lost=lost), harness.Job() as self.job:
+                    self.try_change(change, lost)
+
+    def test_a_table_is_read_first_when_it_is_added_and_may_go_and_come_back(self):
+        self.start(job())
+        self.go_on(job(table="users"))
+        self.go_on(job())
+        self.job.write(job(table="users"))
+        self.assertEqual(self.job.call("check", "--online").stdout.splitlines()[1:],
+                         ["totals  kept", "other  kept", "restart: the new file waits until all old instances have stopped"])
+        self.go_on(job(table="users"))
+        self.assert_counts(4)
+        self.assertEqual([json.loads(record["value"])["right"] for record in self.job.consume("side")], [{"city": "Oslo"}] * 8)
+
+    def test_a_removed_node_is_judged_when_it_returns(self):
+        self.start(job())
+        self.go_on(COPY)
+        self.job.write(job({}))
+        self.assertTrue(self.job.run(code=2).endswith(f'node "totals": {PARAMETERS}. Nothing was processed.\n'))
+        self.assertIn("is used again", self.go_on(job()))
+        self.assert_counts(2)
+
+    def test_after_a_reset_nothing_has_state(self):
+        self.start(job({}, table="users"))
+        self.go_on(job({}))
+        self.job.write(job())
+        self.job.call("reset", "--to", "beginning", "--execute")
+        self.assertIn("totals  new\n", self.job.check("--online"))
+        self.job.run()
+        self.go_on(job(table="users"))  # The offsets of the table still have the old signature.
+        self.assert_counts(3)
+
+
+if __name__ == "__main__":
+    unittest.main()
