@@ -218,10 +218,6 @@ class TheFile(harness.TestCase):
             self.assertIn(text, said)
             self.assertFalse(TOKEN in said or "fifteen" in said, said)
 
-    def test_the_token_is_not_shown(self):
-        self.job.write(self.good)
-        self.assertNotIn(TOKEN, self.job.call("describe", "--json").stdout)
-
     def test_the_option_http_cannot_open_the_state_to_all(self):
         self.job.write({**self.good, "queries": {"nodes": ["last"]}})
         self.job.check()

@@ -16,6 +16,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import harness
 from run import free_port
+from state_port import Instance
 
 MARK = "Zq81vLw"
 BASIC = [base64.b64encode(f"ann:{place}{MARK}".encode()).decode() for place in ("user", "basic")]
@@ -103,6 +104,21 @@ class Secrets(harness.TestCase):
         for path in self.job.folder.rglob("*"):
             if path.is_file() and path.name not in (self.job.file, "secret") and path.stat().st_size < 1 << 24:
                 self.assertNotIn(MARK.encode(), path.read_bytes(), path)
+
+    def test_the_token_of_queries(self):
+        token = self.job.environment["TOKEN"] = "long-enough-" + MARK
+        self.job.write(topology({"out": {"from": "count", "topic": "out"}}, operators={"count": {"use": "aggregate", "from": "in"}},
+                                http=8080, queries={"nodes": ["count"], "token": {"env": "TOKEN"}}))
+        self.shown("topics create", "check", "describe", "describe --json", code=0)
+        instance = Instance(self.job)
+        instance.wait(lambda: instance.ask("/state/count", token=token)[0] == 200)
+        for path, sent in (("/state", token + "x"), ("/state/none", token), ("/status.json", token), ("/metrics", token)):
+            instance.ask(path, token=sent)
+            self.expect_hidden(instance.text)
+        instance.stop()
+        self.expect_hidden(instance.log())
+        self.job.environment["TOKEN"] = MARK
+        self.shown("check", code=2)
 
     def test_the_settings_of_kafka(self):
         self.job.write(topology({"out": {"from": "in", "topic": "out"}}, registry={"url": "https://localhost", "token": {"file": "secret"}},

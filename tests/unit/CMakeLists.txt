@@ -16,6 +16,7 @@ endif()
 leat_add_test(store_lmdb_model SOURCES store_steps.c store_model.c LINK test_support leat_state TIMEOUT 300)
 leat_add_test(sorted_load SOURCES store_model.c LINK test_support leat_state)
 
+add_subdirectory(engine)
 add_subdirectory(record)
 add_subdirectory(testing)
 add_subdirectory(topology)
