@@ -9,6 +9,7 @@ foreach(example word_count earthquakes jumps payments orders sensors payments_ho
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${example} --install)
     leat_prove_only(example_${example}) # The installed one runs the same commands.
 endforeach()
+leat_add_script_test(example_live_totals LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" live_totals)
 leat_add_script_test(example_jumps_kills LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/jumps.py")
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # a project of one's own cannot link an instrumented test driver
     set(operators fraud cpp_operator file_outlet rust_operator)

@@ -397,7 +397,7 @@ def main():
             check_write_an_operator(work, binary)
         elif name == "writing-sinks":
             check_write_an_outlet(work, binary)
-        elif name.endswith("_outlet") or name in ("earthquakes", "jumps"):
+        elif name.endswith("_outlet") or name in ("earthquakes", "live_totals", "jumps"):
             shutil.copytree(ROOT / "examples" / name, work / name)
             follow((work / name / "README.md").read_text(encoding="utf-8"), work / name, binary)
         elif name.endswith("_operator"):
