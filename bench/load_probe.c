@@ -4,7 +4,7 @@
  *
  * probe: an open loop. Records are sent at a fixed rate whatever comes back; each carries the time
  * at which it was meant to be sent, so a stall counts for every record that it delays. A
- * read_committed reader of the output takes the time of arrival.
+ * read_committed reader of the output takes the time of arrival. SIGTERM ends the sending early.
  *
  * watch: polls the group's committed offsets from outside, the same for everything that is
  * measured, and notes when the first and the last new one appeared. Times are those of the
@@ -14,6 +14,7 @@
 
 #include "base/hash.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -29,6 +30,14 @@ struct probe {
     uint8_t *seen;
     int64_t *latencies;
 };
+
+static volatile sig_atomic_t terminated;
+
+static void on_terminate(int number)
+{
+    (void)number;
+    terminated = 1;
+}
 
 static int64_t due_us(const struct probe *probe, uint64_t number)
 {
@@ -115,10 +124,12 @@ int load_probe(struct access *access, const struct load_options *options)
     }
     access_read(access, options->output, true);
     access_write(access, options->topic);
+    signal(SIGTERM, on_terminate);
     probe.began_us = load_now_us() + 100000;
     int64_t give_up = probe.began_us + seconds * 1000000 + LATE_US;
     while (probe.received < probe.count && load_now_us() < give_up) {
         struct access_record record;
+        probe.count = terminated ? probe.sent : probe.count;
         send_due(&probe);
         int64_t wake = load_now_us() + TICK_US;
         do {

@@ -7,12 +7,8 @@ import org.apache.kafka.streams.StreamsConfig;
 
 /** What raw_pass_through and raw_count do, in Kafka Streams, exactly once. */
 public class Streams {
-    public static void main(String[] arguments) {
-        if (arguments.length != 7) {
-            System.err.println("usage: Streams BROKERS INPUT OUTPUT APPLICATION STATE_DIRECTORY COMMIT_MS pass_through|count");
-            System.exit(2);
-        }
-        Properties properties = new Properties();
+    /** The first six arguments are those of main. */
+    static KafkaStreams create(String[] arguments, boolean count, Properties properties) {
         properties.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, arguments[0]);
         properties.put(StreamsConfig.APPLICATION_ID_CONFIG, arguments[3]);
         properties.put(StreamsConfig.STATE_DIR_CONFIG, arguments[4]);
@@ -22,15 +18,23 @@ public class Streams {
         properties.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.ByteArraySerde.class);
         properties.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.ByteArraySerde.class);
         StreamsBuilder builder = new StreamsBuilder();
-        if (arguments[6].equals("count")) {
+        if (count) {
             // Without the cache each record gives a result, as in Leat and in the loop.
             properties.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0);
             builder.stream(arguments[1]).groupByKey().count().toStream()
-                    .mapValues(count -> count.toString().getBytes()).to(arguments[2]);
+                    .mapValues(number -> number.toString().getBytes()).to(arguments[2]);
         } else {
             builder.stream(arguments[1]).to(arguments[2]);
         }
-        KafkaStreams streams = new KafkaStreams(builder.build(), properties);
+        return new KafkaStreams(builder.build(), properties);
+    }
+
+    public static void main(String[] arguments) {
+        if (arguments.length != 7) {
+            System.err.println("usage: Streams BROKERS INPUT OUTPUT APPLICATION STATE_DIRECTORY COMMIT_MS pass_through|count");
+            System.exit(2);
+        }
+        KafkaStreams streams = create(arguments, arguments[6].equals("count"), new Properties());
         Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
         streams.start();
     }
