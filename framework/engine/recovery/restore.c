@@ -116,7 +116,7 @@ static void report_progress(struct restore *restore)
     }
     gauge_set(&assigned->metrics->restore_total, total);
     gauge_set(&assigned->metrics->restored, smaller(done, total));
-    if (restore->env->now_us - restore->logged_us > LOG_US) {
+    if (!restore->caught_up && restore->env->now_us - restore->logged_us > LOG_US) {
         restore->logged_us = restore->env->now_us;
         log_info("recovery",
                  "restoring records=%" PRIu64 " offset=%" PRId64 " of=%" PRId64 " task=%s",
