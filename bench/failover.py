@@ -2,6 +2,7 @@
 """`bench/run failover`: how long partitions pause when instances with standby copies come and go."""
 
 import http.client
+import itertools
 import json
 import re
 import shutil
@@ -18,6 +19,7 @@ SESSION_S = 10
 PAUSE_AIM_S, KILL_AIM_S, REPLAY_AIM_S, LATENCY_AIM, FOLLOWER_AIM = 1.0, SESSION_S + 1.5, 2.0, 1.1, 0.35
 KEY_RETURNS_S, WARM_UP_S, CALM_S = 5, 2, 3
 LIMIT_S = 1800
+COLUMNS = ("pause s", "replayed s", "p99 ms", "cores", "took s", "exact")
 
 
 class Group:
@@ -140,9 +142,10 @@ def observe(group: Group, title: str, event: Callable[[], object]) -> dict[str, 
     probe.child.terminate()
     probe.wait(LIMIT_S)
     found = json.loads(log.read_text().strip().splitlines()[-1])
-    replays = [count for at, counts in enumerate(group.replays()) for count in counts[len(known[at]) if at < len(known) else 0:]]
-    row = {"pause_s": found["max_ms"] / 1e3, "replayed_s": max(replays, default=0) / (rate / PARTITIONS), "p99_ms": found["p99_ms"],
-           "cores": cores, "seconds": seconds - CALM_S, "exact": found["exact"]}
+    replays = [count for before, counts in itertools.zip_longest(known, group.replays(), fillvalue=list[int]())
+               for count in counts[len(before):]]
+    row = {"pause_s": found["max_ms"] / 1e3, "replayed_s": max(replays, default=0) / (rate / PARTITIONS),
+           "p99_ms": found["p99_ms"], "cores": cores, "seconds": seconds - CALM_S, "exact": found["exact"]}
     bench.exact = bench.exact and found["exact"]
     print(f"# {group.name}, {title}: {row}", flush=True)
     return row
@@ -188,11 +191,12 @@ def print_aims(rows: dict[str, dict[str, Any]]) -> None:
     plain, standby = rows["no event, without standby"], rows["no event"]
     orderly = max(row["pause_s"] for title, row in moves.items() if "SIGKILL" not in title)
     killed = max(row["pause_s"] for title, row in moves.items() if "SIGKILL" in title)
+    share = (standby["cores"] / plain["cores"] - 1) / (len(NAMES) - 1)
     print(f"Leat's longest pause without a kill, s: {verdict(orderly, PAUSE_AIM_S)}\n"
           f"after a kill, s: {verdict(killed, KILL_AIM_S)}\n"
           f"replayed for one move, s of input: {verdict(max(row['replayed_s'] for row in moves.values()), REPLAY_AIM_S)}\n"
           f"p99 with standby / without: {verdict(standby['p99_ms'] / plain['p99_ms'], LATENCY_AIM)}\n"
-          f"CPU of a follower / of the owner: {verdict((standby['cores'] / plain['cores'] - 1) / (len(NAMES) - 1), FOLLOWER_AIM)}")
+          f"CPU of a follower / of the owner: {verdict(share, FOLLOWER_AIM)}")
 
 
 def measure(bench: Any, place: str) -> None:
@@ -201,9 +205,10 @@ def measure(bench: Any, place: str) -> None:
     results = {system: run_events(kind(bench, broker, system)) for system, kind in kinds.items()
                if not options.only or system in options.only}
     bench.results[f"failover {place}"] = results
-    print(f"\nfailover on {place}: {options.keys} keys, {PARTITIONS} partitions, {len(NAMES)} instances, {options.rate} records/s")
+    print(f"\nfailover on {place}: {options.keys} keys, {PARTITIONS} partitions, {len(NAMES)} instances, "
+          f"{options.rate} records/s")
     for system, rows in results.items():
-        print(f"{system:34}" + "".join(f"{title:>12}" for title in ("pause s", "replayed s", "p99 ms", "cores", "took s", "exact")))
+        print(f"{system:34}" + "".join(f"{title:>12}" for title in COLUMNS))
         for title, row in rows.items():
             print(f"  {title:32}{row['pause_s']:12.2f}{row['replayed_s']:12.2f}{row['p99_ms']:12.0f}{row['cores']:12.2f}"
                   f"{row['seconds']:12.0f}{'yes' if row['exact'] else 'NO':>12}")

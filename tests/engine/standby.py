@@ -93,8 +93,9 @@ class Standby(harness.TestCase):
 
     def settle(self, *instances):
         """Waits until they share the tasks evenly."""
+        share = ["running"] * (PARTITIONS // len(instances))
         for instance in instances:
-            instance.wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * (PARTITIONS // len(instances)))
+            instance.wait(lambda status: [task["state"] for task in status["tasks"]] == share)
 
     def await_copies(self, instance):
         """Waits until each copy is newer than this call."""
