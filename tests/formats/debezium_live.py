@@ -69,7 +69,7 @@ def topology(name, kafka, connection):
     def totals(by, *columns):
         return {"use": "aggregate", "from": "orders", "table": True, "by": by, "params": {"columns": [*columns, "sum(cents) AS cents"]}}
     return {
-        "application": name, "broker": {"properties": {"bootstrap.servers": kafka}, "session_timeout": "6s"},
+        "application": name, "broker": {"kind": "kafka", "properties": {"bootstrap.servers": kafka}, "session_timeout": "6s"},
         "sources": {table: {"topic": f"{name}.shop.{table}", "key_format": "connect_json",
                             "format": {"type": "connect_json", "unwrap": "debezium"}} for table in TABLES},
         "operators": {
