@@ -216,7 +216,7 @@ enum status codec_decode(struct codec *codec, struct formats formats, struct wri
     }
     record->key = key;
     record->value = value;
-    if (codec->change.keyless) {
+    if (codec->change.operation != 0 && codec->change.keyless) {
         warn_of_keyless(codec, record->topic);
     }
     codec_edit_headers(codec, formats, record);
