@@ -44,20 +44,28 @@ static leat_bytes written_from(const struct walk *walk, size_t start)
     return (leat_bytes){walk->out.data + start, walk->out.size - start};
 }
 
+static leat_json_field member_of(const leat_json_field *object, const leat_json_field *wanted)
+{
+    leat_json_field name;
+    leat_json_field value;
+    for (size_t at = 0;
+         object->kind == LEAT_JSON_OBJECT && leat_json_next(object->text, &at, &name, &value);) {
+        if (leat_json_same(name.text, name.escaped, wanted->text, wanted->escaped)) {
+            return value;
+        }
+    }
+    return (leat_json_field){0};
+}
+
 /* Writes what the old row has for this column, and returns whether that can be a large value.
    Without REPLICA IDENTITY FULL, the old row has null or an empty value outside the key. */
 static bool put_old_value(struct walk *walk, const leat_json_field *before,
                           const leat_json_field *column)
 {
-    leat_json_field name;
-    leat_json_field value;
+    leat_json_field value = member_of(before, column);
     size_t start = walk->out.size;
-    for (size_t at = 0;
-         before->kind == LEAT_JSON_OBJECT && leat_json_next(before->text, &at, &name, &value);) {
-        if (leat_json_same(name.text, name.escaped, column->text, column->escaped)) {
-            json_compact(&walk->out, &value);
-            break;
-        }
+    if (value.kind != LEAT_JSON_ABSENT) {
+        json_compact(&walk->out, &value);
     }
     leat_bytes old = written_from(walk, start);
     return old.size > strlen("null") && !is_placeholder(old);
@@ -157,5 +165,44 @@ bool debezium_unwrap(struct walk *walk, leat_bytes event, struct change *change)
                              : "");
     }
     put_row(walk, &members[AFTER], &members[TYPE], &members[BEFORE], &change->unchanged);
+    return true;
+}
+
+/* ---- Encoding ---- */
+
+bool debezium_check_row(struct walk *walk, const struct type *type, const leat_json_field *row,
+                        const leat_json_field *unchanged)
+{
+    if (type->kind == TYPE_UNION) {
+        bool whole = true;
+        for (size_t i = 0; i < type->count && whole; i++) {
+            whole = debezium_check_row(walk, type->fields[i].type, row, unchanged);
+        }
+        return whole;
+    }
+    if (type->kind != TYPE_RECORD || row->kind != LEAT_JSON_OBJECT ||
+        unchanged->kind != LEAT_JSON_OBJECT) {
+        return true;
+    }
+    leat_json_field name;
+    leat_json_field entry;
+    for (size_t at = 0; leat_json_next(unchanged->text, &at, &name, &entry);) {
+        leat_bytes text;
+        const struct type_field *field =
+            parse_string(walk, &name, &text) ? type_find_name(type, text) : NULL;
+        if (field == NULL) {
+            continue;
+        }
+        leat_json_field value = member_of(row, &name);
+        if (value.kind == LEAT_JSON_ABSENT &&
+            (entry.kind == LEAT_JSON_TRUE || entry.kind == LEAT_JSON_FALSE)) {
+            (void)walk_fail(walk, "Debezium left out this unchanged large value (TOAST), and it is "
+                                  "not null; set REPLICA IDENTITY FULL on the source table");
+            return walk_in_field(walk, field->name);
+        }
+        if (field->type != NULL && !debezium_check_row(walk, field->type, &value, &entry)) {
+            return walk_in_field(walk, field->name);
+        }
+    }
     return true;
 }

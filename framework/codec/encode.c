@@ -123,11 +123,34 @@ static enum status encode_part(struct codec *codec, struct format *format, const
     return STATUS_OK;
 }
 
+/* A schema would write null or a default for a large value that Debezium has left out. */
+static bool lacks_column(struct codec *codec, const struct format *format,
+                         const leat_record *record)
+{
+    leat_json_field row;
+    leat_json_field unchanged;
+    size_t at = 0;
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        const leat_header *header = &record->headers[i];
+        if (strcmp(header->name, "leat.unchanged") == 0 && format != NULL && format->type != NULL &&
+            header->value.data != NULL && record->value.data != NULL &&
+            leat_json_check(header->value, &unchanged, &at) == NULL &&
+            leat_json_check(record->value, &row, &at) == NULL) {
+            walk_begin(&codec->walk, record->value.size);
+            return !debezium_check_row(&codec->walk, format->type, &row, &unchanged);
+        }
+    }
+    return false;
+}
+
 enum status codec_encode(struct codec *codec, struct formats formats, const char *node,
                          leat_record *record, struct error *error)
 {
     leat_bytes key = record->key;
     leat_bytes value = record->value;
+    if (record->header_count > 0 && lacks_column(codec, formats.value, record)) {
+        return codec_error(codec, formats.value, false, "encoded", error);
+    }
     if (encode_part(codec, formats.key, node, true, &key, error) != STATUS_OK ||
         encode_part(codec, formats.value, node, false, &value, error) != STATUS_OK) {
         return STATUS_BAD_RECORD;

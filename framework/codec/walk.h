@@ -241,5 +241,8 @@ struct change {
 
 /** Writes the row of a change event, or null for a delete. */
 bool debezium_unwrap(struct walk *walk, leat_bytes event, struct change *change);
+/** Fails if the type has a field that the row lacks and its header leat.unchanged names. */
+bool debezium_check_row(struct walk *walk, const struct type *type, const leat_json_field *row,
+                        const leat_json_field *unchanged);
 
 #endif

@@ -120,7 +120,8 @@ class Unchanged(Case):
 
     def test_a_state_that_falls_back_keeps_the_value(self):
         def keyed(notes):
-            return node("sql_keyed", params={"state": f"json_object('notes', {notes})", "select": "SELECT state AS value FROM record"})
+            return node("sql_keyed", params={"state": f"json_object('notes', {notes})",
+                                             "select": "SELECT state AS value FROM record"})
         self.run_job({"in": HISTORY[:2]}, {"kept": keyed("coalesce(notes, state.notes)"), "lost": keyed("notes"),
                                            "arrows": keyed("coalesce(value->>'notes', state->>'notes')")})
         self.assert_failures(lost=1)
@@ -136,7 +137,8 @@ class Unchanged(Case):
         self.assert_failures(reader=1)
         for name in ("tables", "lookup", "versions"):
             results = {record["key"]: record for record in self.job.consume(name)}
-            self.assertEqual([(json.loads(record["value"])["right"], header(record, "leat.unchanged")) for record in results.values()],
+            self.assertEqual([(json.loads(record["value"])["right"], header(record, "leat.unchanged"))
+                              for record in results.values()],
                              [({"id": 1, "n": 2, "notes": "long"}, None),
                               ({"id": 9, "n": 3}, '{"left":null,"right":{"notes":false}}')], name)
         self.assertEqual(self.last("reader"), {'{"id":1}': {"size": 4}})
@@ -150,7 +152,8 @@ class Unchanged(Case):
         self.assert_failures(lookup=1, foreign=1, streams=1)
 
     def test_sinks(self):
-        replace = "INSERT INTO {0} VALUES (:value.id, :value.n, :value.notes) ON CONFLICT DO UPDATE SET n = excluded.n, notes = {1}"
+        replace = ("INSERT INTO {0} VALUES (:value.id, :value.n, :value.notes) "
+                   "ON CONFLICT DO UPDATE SET n = excluded.n, notes = {1}")
         sinks = {"direct": sqlite(upsert="direct"), "selected": sqlite("renamed", upsert="selected"),
                  "narrow": sqlite(upsert="narrow"), "plain": sqlite(write=replace.format("plain", "excluded.notes")),
                  "careful": sqlite(write=replace.format("careful", "coalesce(excluded.notes, careful.notes)"))}
@@ -163,6 +166,16 @@ class Unchanged(Case):
         self.assertEqual({name: self.ask(f"SELECT * FROM {name}") for name in sinks},
                          {"direct": [(1, 2, "long")], "selected": [(1, 2, "long")], "narrow": [(1, 2, None), (9, 3, None)],
                           "plain": [(1, 1, "long")], "careful": [(1, 2, "long"), (9, 3, None)]})
+
+    def test_a_schema_does_not_make_it_null(self):
+        self.job.write_file("row.avsc", json.dumps({"type": "record", "name": "Row",
+                                                    "fields": [{"name": "notes", "type": ["null", "string"]}]}))
+        formats = {"avro": {"type": "avro", "framing": "none", "schema": "row.avsc"},
+                   "csv": {"type": "csv", "columns": ["id", "notes"]}, "narrow": {"type": "csv", "columns": ["id"]}}
+        self.run_job({"in": HISTORY}, dict.fromkeys(formats, sql("id, notes FROM record")),
+                     {f"{name}_out": {"topic": name, "from": name, "format": kind} for name, kind in formats.items()} |
+                     {"out": {"topic": "out", "from": "in"}})
+        self.assert_failures(avro_out=2, csv_out=2)
 
     def test_the_old_row_has_the_value_only_if_it_is_whole(self):
         dates = [str(datetime.date(1970, 1, 1) + datetime.timedelta(days)) for days in LARGE.encode()]
