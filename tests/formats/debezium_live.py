@@ -46,7 +46,8 @@ TABLES = {
 EXPECTED = {
     **{name: f"TABLE shop.{name}" for name in TABLES},
     "channels": "SELECT detail->>'channel', count(*), sum(cents) FROM shop.orders GROUP BY 1",
-    "buyers": "SELECT c.id, name, length(notes), sum(cents) FROM shop.customers c JOIN shop.orders o ON c.id = customer GROUP BY c.id",
+    "buyers": "SELECT c.id, name, length(notes), sum(cents) "
+              "FROM shop.customers c JOIN shop.orders o ON c.id = customer GROUP BY c.id",
 }
 # Only `kinds` changes its keys, which needs the whole old row. The other tables send placeholders.
 SCHEMA = f"""
@@ -67,7 +68,8 @@ def topology(name, kafka, connection):
                 "params": {"connection": connection, "password": {"env": "PGPASSWORD"}, "upsert": f"mirror.{table}"}}
 
     def totals(by, *columns):
-        return {"use": "aggregate", "from": "orders", "table": True, "by": by, "params": {"columns": [*columns, "sum(cents) AS cents"]}}
+        return {"use": "aggregate", "from": "orders", "table": True, "by": by,
+                "params": {"columns": [*columns, "sum(cents) AS cents"]}}
     return {
         "application": name, "broker": {"kind": "kafka", "properties": {"bootstrap.servers": kafka}, "session_timeout": "6s"},
         "sources": {table: {"topic": f"{name}.shop.{table}", "key_format": "connect_json",
@@ -83,7 +85,8 @@ def topology(name, kafka, connection):
 def connector(name, port):
     return "\n".join([
         f"name={name}", "connector.class=io.debezium.connector.postgresql.PostgresConnector", "database.hostname=127.0.0.1",
-        f"database.port={port}", "database.user=leat", "database.password=leat-secret", "database.dbname=leat", "plugin.name=pgoutput",
+        f"database.port={port}", "database.user=leat", "database.password=leat-secret", "database.dbname=leat",
+        "plugin.name=pgoutput",
         "publication.name=shop", "publication.autocreate.mode=disabled", "schema.include.list=shop", f"topic.prefix={name}",
         "skipped.operations=none"])
 
@@ -110,7 +113,8 @@ def change(rng):
 
 
 def psql(connection, statements):
-    return subprocess.run(["psql", "-qAtX", "-v", "ON_ERROR_STOP=1", connection], input=statements, stdout=subprocess.PIPE, text=True,
+    return subprocess.run(["psql", "-qAtX", "-v", "ON_ERROR_STOP=1", connection], input=statements,
+                          stdout=subprocess.PIPE, text=True,
                           check=True).stdout
 
 
@@ -128,7 +132,8 @@ def differences(connection):
 def server(script, names, *options):
     program = harness.ROOT / "scripts" / script
     try:
-        yield subprocess.run([program, "up", *names, *map(str, options)], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+        yield subprocess.run([program, "up", *names, *map(str, options)],
+                             stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
     finally:
         subprocess.run([program, "down", *names, *map(str, options)], check=True)
 
@@ -155,7 +160,8 @@ def main(kafka, changes="1500", seed=None):
         job = stack.enter_context(harness.Job(topology(name, kafka, connection)))
         job.create_topics(partitions=2)
         (folder / "shop.properties").write_text(connector(name, port))
-        stack.enter_context(server("connect", [folder / "shop.properties"], "--kafka", kafka, "--port", port + 1, "--directory", folder))
+        stack.enter_context(server("connect", [folder / "shop.properties"], "--kafka", kafka,
+                                   "--port", port + 1, "--directory", folder))
         process = job.start("run")
         await_equality(connection, process)  # The snapshot has arrived, so what follows comes from the log.
         for _ in range(KILLS):

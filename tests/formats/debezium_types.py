@@ -72,7 +72,8 @@ VALUES = [
           ("timestamp", SHOWN + ".000001"), ("datetime(6)", SHOWN + ".000001")),
     Value(TIME + "MicroTimestamp", "int64", 2**63 - 1, "infinity", ("timestamp", "infinity"), written=9223372036825200000),
     Value(TIME + "MicroTimestamp", "int64", -2**63, "-infinity", ("timestamp", "-infinity"), written=-9223372036832400000),
-    Value(TIME + "NanoTimestamp", "int64", MOMENT * 10**9, "2024-05-01T12:00:00.000000000Z", ("timestamp", SHOWN), ("datetime", SHOWN)),
+    Value(TIME + "NanoTimestamp", "int64", MOMENT * 10**9, "2024-05-01T12:00:00.000000000Z",
+          ("timestamp", SHOWN), ("datetime", SHOWN)),
     Value(TIME + "NanoTimestamp", "int64", 9223372036825200000, "infinity", ("timestamp", "infinity")),
     Value(TIME + "MicroDuration", "int64", 2700 * 10**6, "00:45:00.000000", ("interval", "00:45:00"), ("time", "00:45:00")),
     Value(TIME + "MicroDuration", "int64", -(36 * 10**12 + 1), "-10000:00:00.000001", ("interval", "-10000:00:00.000001"),
@@ -86,7 +87,8 @@ VALUES = [
     Value(TIME + "IsoTimestamp", "string", "2024-05-01T12:00:00Z", SAME, ("timestamp", SHOWN), ("datetime", SHOWN)),
     Value(TIME + "ZonedTime", "string", "06:13:16Z", SAME, ("timetz", "06:13:16+00"), ("time", "06:13:16")),
     Value(TIME + "ZonedTimestamp", "string", "2024-05-01T12:00:00Z", SAME, ("timestamptz", SHOWN + "+00"), ("datetime", SHOWN)),
-    *(Value(TIME + "Structured" + name, struct_of(**{part: "int32"}), {part: 5}, SAME, (column, REFUSED)) for name, part, column in [
+    *(Value(TIME + "Structured" + name, struct_of(**{part: "int32"}), {part: 5}, SAME, (column, REFUSED))
+      for name, part, column in [
         ("Date", "year", "date"), ("Duration", "hours", "interval"), ("Time", "hour", "time"), ("Timestamp", "year", "timestamp"),
         ("ZonedTime", "hour", "timetz"), ("ZonedTimestamp", "year", "timestamptz")]),
     Value(DATA + "VariableScaleDecimal", struct_of(scale="int32", value="bytes"), {"scale": 1, "value": "/w=="}, -0.1,
@@ -167,7 +169,8 @@ class Codec(unittest.TestCase):
                 self.assertEqual(self.probe.decode(self.probe.encode(text)), text)
 
     def test_a_sink_still_takes_the_plain_values(self):
-        for schema, given in [({"type": "int64", "name": TIME + "MicroDuration"}, 7), ({"type": "int64", "name": TIME + "NanoTime"}, 7),
+        for schema, given in [({"type": "int64", "name": TIME + "MicroDuration"}, 7),
+                              ({"type": "int64", "name": TIME + "NanoTime"}, 7),
                               ({**bits(9), "name": DATA + "Bits"}, "BgA=")]:
             self.probe.schema("connect_json", schema)
             self.assertEqual(json.loads(self.probe.encode(str(given)))["payload"], given)
@@ -198,13 +201,15 @@ def shown_by_mariadb(column, kind):
 def event(number, operation="c", **columns):
     row = struct_of(id="int32", **{name: schema for name, (schema, _) in columns.items()})
     after = {"id": number, **{name: sent for name, (_, sent) in columns.items()}}
-    return {"key": {"id": number}, "value": {"schema": struct_of(after=row, op="string"), "payload": {"after": after, "op": operation}}}
+    return {"key": {"id": number},
+            "value": {"schema": struct_of(after=row, op="string"), "payload": {"after": after, "op": operation}}}
 
 
 class Sinks(harness.TestCase):
     def mirror(self, use, port, ask, columns, shown):
         """Each value gets a row and a column of its own. The last three rows are about unchanged large values."""
-        ask("DROP TABLE IF EXISTS debezium_types, debezium_position; CREATE TABLE debezium_types (id int PRIMARY KEY, notes text, "
+        ask("DROP TABLE IF EXISTS debezium_types, debezium_position;"
+            "CREATE TABLE debezium_types (id int PRIMARY KEY, notes text, "
             + ", ".join(f"v{i}_ {kind}" for i, (kind, _) in columns.items()) + ")")
         connection = f"host=127.0.0.1 port={port} user=leat dbname=leat"
         self.job.write({
@@ -215,12 +220,14 @@ class Sinks(harness.TestCase):
         self.job.create_topics()
         large = ("string", "__debezium_unavailable_value")
         self.job.produce("in", [*(event(i, **{f"v{i}_": (schema_of(VALUES[i]), VALUES[i].sent)}) for i in columns),
-                                event(-1, notes=("string", "long")), event(-1, "u", notes=large), event(-2, notes=large)], "--raw")
+                                event(-1, notes=("string", "long")), event(-1, "u", notes=large),
+                                event(-2, notes=large)], "--raw")
         self.job.run()
         errors = {json.loads(letter["key"])["id"]: header["value"] for letter in self.job.consume("dead", "--raw")
                   for header in letter["headers"] if header["name"] == "leat.error.text"}
         rows = dict(line.split("\t") for line in ask(" ".join(
-            f"SELECT id, {shown(f'v{i}_', kind)} FROM debezium_types WHERE id = {i};" for i, (kind, _) in columns.items())).splitlines())
+            f"SELECT id, {shown(f'v{i}_', kind)} FROM debezium_types WHERE id = {i};"
+            for i, (kind, _) in columns.items())).splitlines())
         for i, (_, expected) in columns.items():
             with self.subTest(VALUES[i]):
                 if expected is REFUSED:
@@ -237,7 +244,8 @@ class Sinks(harness.TestCase):
                     lambda column, _: column)
 
     def test_mariadb(self):
-        self.mirror("mysql", PORT + 1, mariadb, {i: value.mariadb for i, value in enumerate(VALUES) if value.mariadb}, shown_by_mariadb)
+        self.mirror("mysql", PORT + 1, mariadb, {i: value.mariadb for i, value in enumerate(VALUES) if value.mariadb},
+                    shown_by_mariadb)
 
 
 if __name__ == "__main__":
