@@ -48,7 +48,7 @@ def topology(sinks, **more):
 class Secrets(harness.TestCase):
     def setUp(self):
         super().setUp()
-        self.job.environment.update(SECRET="variable" + MARK, no_proxy="*")
+        self.job.environment.update(SECRET="variable" + MARK, TOKEN="token-of-queries" + MARK, no_proxy="*")
         (self.job.folder / self.job.write_file("secret", "file" + MARK)).chmod(0o600)
 
     def expect_hidden(self, text):
@@ -73,8 +73,10 @@ class Secrets(harness.TestCase):
             "named": sink("http", url=f"http://{host}/in", secret_header="X-Key:", password={"file": "secret"}),
             "postgresql": sink("postgresql", connection=f"host=127.0.0.1 port={closed}", password={"env": "SECRET"}, upsert="t"),
             "mysql": sink("mysql", connection=f"host=127.0.0.1 port={closed} dbname=d", password=f"mysql{MARK}", upsert="t"),
+            "counts": {"from": "count", "topic": "counts"},
             "redis": sink("redis", connection=f"redis://127.0.0.1:{closed}", password=f"redis{MARK}", write="return"),
-        }, on_error="dead_letter", dead_letter="failed",
+        }, on_error="dead_letter", dead_letter="failed", queries={"nodes": ["count"], "token": {"env": "TOKEN"}},
+            operators={"count": {"use": "aggregate", "from": "in", "params": {"function": "count"}}},
             registry={"url": f"http://{host}", "user": "ann", "password": {"env": "SECRET"}}))
         self.shown("topics create")
         self.job.produce("in", [{"key": "a", "value": "422"}, {"key": "a", "value": "503"}])
@@ -88,7 +90,8 @@ class Secrets(harness.TestCase):
 
         harness.wait_until(lambda: len(set(re.findall(r"tried again: sink \"(\w+)\"", log_text()))) == 8, log_text)
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        pages = "".join(opener.open(f"http://127.0.0.1:{port}{path}").read().decode() for path in ("/status.json", "/metrics", "/"))
+        paths = "/status.json", "/metrics", "/"
+        pages = "".join(opener.open(f"http://127.0.0.1:{port}{path}").read().decode() for path in paths)
         self.assertIn("HTTP status 503", pages)
         self.expect_hidden(pages)
         process.terminate()
@@ -121,7 +124,8 @@ class Secrets(harness.TestCase):
         self.shown("check", code=2)
 
     def test_the_settings_of_kafka(self):
-        self.job.write(topology({"out": {"from": "in", "topic": "out"}}, registry={"url": "https://localhost", "token": {"file": "secret"}},
+        self.job.write(topology({"out": {"from": "in", "topic": "out"}},
+                                registry={"url": "https://localhost", "token": {"file": "secret"}},
                                 broker={"kind": "kafka", "token_command": f"fetch-token --secret command{MARK}", "properties": {
                                     "bootstrap.servers": "127.0.0.1:1", "sasl.password": f"sasl{MARK}",
                                     "ssl.key.password": "${SECRET}", "ssl.key.pem": {"file": "secret"},

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The http sink with at_most_once in front of servers on loopback. A fault of TLS stops the run, and no record is given up unsent."""
+"""The http sink with at_most_once in front of servers on loopback. A fault of TLS stops the run, and nothing is lost."""
 import http.server
 import pathlib
 import ssl

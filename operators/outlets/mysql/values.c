@@ -304,19 +304,21 @@ leat_status values_convert(leat_context *ctx, struct place place, const char *na
     if (check_fraction(ctx, place, name, bytes) != LEAT_OK) {
         return LEAT_ERR_RECORD;
     }
-    if (place.time != TIME_NONE &&
-        (place.role == USAGE_STORED || (place.role == USAGE_COMPARED && place.bare)) &&
-        times_check_number(ctx, (struct time_place){place.time, SQL_MYSQL, name}, value) !=
-            LEAT_OK) {
-        return LEAT_ERR_RECORD;
-    }
     if (place.role == USAGE_COMPARED && values_check_compared(ctx, place, name, value) != LEAT_OK) {
         return LEAT_ERR_RECORD;
     }
-    if (value->kind == QUERY_TEXT && stored &&
-        ((place.column == COLUMN_BITS && pack_bits(ctx, bytes, cell)) ||
-         (place.column == COLUMN_GEOMETRY && pack_geometry(ctx, bytes, cell)))) {
-        return LEAT_OK;
+    if (place.column >= COLUMN_BITS) { /* One test spares the usual columns the three below. */
+        bool as_time = place.time != TIME_NONE &&
+                       (place.role == USAGE_STORED || (place.role == USAGE_COMPARED && place.bare));
+        if (as_time && times_check_number(ctx, (struct time_place){place.time, SQL_MYSQL, name},
+                                          value) != LEAT_OK) {
+            return LEAT_ERR_RECORD;
+        }
+        if (value->kind == QUERY_TEXT && stored &&
+            ((place.column == COLUMN_BITS && pack_bits(ctx, bytes, cell)) ||
+             (place.column == COLUMN_GEOMETRY && pack_geometry(ctx, bytes, cell)))) {
+            return LEAT_OK;
+        }
     }
     if (value->kind == QUERY_NULL) {
         *cell = (struct cell){.type = MYSQL_TYPE_NULL};

@@ -79,9 +79,6 @@ static leat_bytes encode_hstore(leat_context *ctx, leat_bytes object)
 
 leat_bytes objects_encode(const struct type *type, leat_context *ctx, leat_bytes text)
 {
-    if (text.size == 0 || *(const char *)text.data != '{') {
-        return text;
-    }
     for (size_t i = 0; i < sizeof shapes / sizeof *shapes; i++) {
         if (type->base == shapes[i].oid) {
             return encode_shape(&shapes[i], ctx, text);

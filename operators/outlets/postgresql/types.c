@@ -203,7 +203,8 @@ static leat_bytes scalar(const struct type *type, struct encoding encoding, leat
     if (value->kind == QUERY_BOOLEAN && (base == TYPE_BIT || base == TYPE_VARBIT)) {
         return (leat_bytes){query_is_json(value, 't') ? "1" : "0", 1};
     }
-    return objects_encode(type, ctx, value->bytes);
+    bool object = value->bytes.size > 0 && *(const char *)value->bytes.data == '{';
+    return object ? objects_encode(type, ctx, value->bytes) : value->bytes;
 }
 
 static leat_status settle_time(Oid base, leat_context *ctx, const char *name,

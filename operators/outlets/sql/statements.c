@@ -203,7 +203,7 @@ leat_status statement_bind(const struct statement *statement, leat_context *ctx,
                            const leat_record *record, struct query_value *values)
 {
     leat_status status = query_bind(&statement->query, ctx, record, values);
-    leat_bytes row = changes_deleted_row(record);
+    leat_bytes row = record->value.data == NULL ? changes_deleted_row(record) : (leat_bytes){0};
     if (status == LEAT_OK && row.data != NULL && strcmp(statement->name, "delete") == 0) {
         status = bind_deleted_row(&statement->query, ctx, row, values);
     }

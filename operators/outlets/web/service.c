@@ -223,7 +223,7 @@ static leat_status read_files(struct web_service *service, leat_context *ctx, co
         }
         bool whole = *path == '/' || directory == NULL;
         leat_status status = join(ctx, paths[i], whole ? "" : directory, whole ? "" : "/", path);
-        if (status != LEAT_OK) {
+        if (*paths[i] == NULL) {
             return status;
         }
         if (access(*paths[i], R_OK) != 0) {
