@@ -9,6 +9,7 @@ tests:
       - {series: 'up{job="leat", instance="a"}', values: '1x4 0x60'}
       - {series: 'process_start_time_seconds{job="leat", instance="a"}', values: '100x4 200x4 300x4 400x4 500x40'}
       - {series: 'leat_ready{application="orders", instance="a"}', values: '0x60'}
+      - {series: 'leat_waiting_for_instances{application="orders", instance="a"}', values: '2x60'}
       - {series: 'leat_lag_seconds{application="orders", instance="a", node="paid"}', values: '301x60'}
       - {series: 'leat_standby_age_seconds{application="orders", instance="a"}', values: '61x60'}
       - {series: 'leat_stopped_seconds{application="orders", instance="a", node="rows"}', values: '0+60x60'}
@@ -23,6 +24,7 @@ tests:
           - {labels: '{alertname="LeatDown"}', value: 1}
           - {labels: '{alertname="LeatRestarts"}', value: 1}
           - {labels: '{alertname="LeatNotReady"}', value: 1}
+          - {labels: '{alertname="LeatTwoVersions"}', value: 1}
           - {labels: '{alertname="LeatLate"}', value: 1}
           - {labels: '{alertname="LeatStandbyBehind"}', value: 1}
           - {labels: '{alertname="LeatStopped"}', value: 1}
@@ -35,6 +37,7 @@ tests:
       - {series: 'up{job="leat", instance="a"}', values: '1x9 0 1x50'}
       - {series: 'process_start_time_seconds{job="leat", instance="a"}', values: '100x9 200x50'}
       - {series: 'leat_ready{application="orders", instance="a"}', values: '0x8 1x50'}
+      - {series: 'leat_waiting_for_instances{application="orders", instance="a"}', values: '1x8 0x50'}
       - {series: 'leat_lag_seconds{application="orders", instance="a", node="paid"}', values: '0x9 400x3 0x50'}
       - {series: 'leat_standby_age_seconds{application="orders", instance="a"}', values: '1x9 50 1x50'}
       - {series: 'leat_stopped_seconds{application="orders", instance="a", node="rows"}', values: '0x9 50 0x50'}

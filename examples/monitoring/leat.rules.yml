@@ -35,6 +35,16 @@ groups:
             Its /ready says in one sentence what it waits for. Restoring ends by itself: do not restart it, that begins anew.
             If it waits for the broker, look at the broker. If it waits for tasks that another instance still has, look
             at the log of that instance.
+      - alert: LeatTwoVersions
+        expr: leat_waiting_for_instances > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.application }} at {{ $labels.instance }} has waited 10 minutes for instances with another file.'
+          description: >-
+            The instances with the other version of the topology file do all the work until the last one stops. The log of
+            this one names them. Restart them with the new file, or give this one the old file again.
       - alert: LeatLate
         expr: leat_lag_seconds > 300
         for: 5m
