@@ -36,6 +36,22 @@ enum status growth_refuse(const struct graph *graph, const struct graph_topic *t
         topic->name, from, to, source, topic->name, source, source, from);
 }
 
+enum status growth_find(const struct environment *env, const struct graph_sub_topology *sub,
+                        struct error *error)
+{
+    for (uint32_t i = 0; i < sub->input_count; i++) {
+        const struct graph_topic *topic = &env->graph->topics[sub->inputs[i]];
+        int32_t known = env->options.topics[sub->inputs[i]].partition_count;
+        struct broker_topic found = {0};
+        enum status status = broker_topic_get(env->broker, topic->name, &found, error);
+        TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+        if (found.partition_count > known) {
+            return growth_refuse(env->graph, topic, known, found.partition_count, error);
+        }
+    }
+    return STATUS_OK;
+}
+
 bool growth_regroups(const struct graph *graph, uint32_t topic, uint32_t repartition)
 {
     return topic != GRAPH_NONE && topic != repartition &&

@@ -15,6 +15,9 @@
 /** STATUS_FATAL/ERROR_MISMATCH, with the cure. */
 enum status growth_refuse(const struct graph *graph, const struct graph_topic *topic, int32_t from,
                           int32_t to, struct error *error);
+/** Asks the broker now whether an input of the sub-topology has grown, and refuses that. */
+enum status growth_find(const struct environment *env, const struct graph_sub_topology *sub,
+                        struct error *error);
 /** Whether the records of the input `topic` are regrouped into `repartition`. */
 bool growth_regroups(const struct graph *graph, uint32_t topic, uint32_t repartition);
 

@@ -2,6 +2,7 @@
 #include "engine/task_shape.h"
 
 #include "engine/checkpoint.h"
+#include "engine/growth.h"
 #include "engine/shape.h"
 
 #include <stdlib.h>
@@ -35,7 +36,7 @@ void task_shape_destroy(struct task_shape *shape)
 
 /* ---- R4 ---- */
 
-/* With equal subscriptions, the range assignor gives a task all of its inputs or none. */
+/* With equal subscriptions and partition counts, the range assignor gives a task all of its inputs. */
 static enum status check_inputs(const struct assigned_task *assigned, struct error *error)
 {
     const struct task *task = assigned->task;
@@ -45,6 +46,7 @@ static enum status check_inputs(const struct assigned_task *assigned, struct err
             found = found || input->position == i;
         }
         if (!found) {
+            TRY(growth_find(assigned->shape->env, task->sub, error));
             return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                              "task %s was not assigned its partition of topic %s: " OTHER_VERSION
                              ", or that topic was deleted. " START_AGAIN,
@@ -123,7 +125,7 @@ enum status task_shape_take(struct assigned_task *assigned, const struct broker_
         check_signatures(assigned, error) == STATUS_OK) {
         return STATUS_OK;
     }
-    if (assigned->shape->env->options.leaves != NULL) {
+    if (error->code == ERROR_MISMATCH && assigned->shape->env->options.leaves != NULL) {
         atomic_store(assigned->shape->env->options.leaves, true);
     }
     return error->status;

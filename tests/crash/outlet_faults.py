@@ -6,8 +6,6 @@ in the end.
     tests/crash/outlet_faults.py [--broker local|kafka|kafka:HOST:PORT] [--list] [--keep] NAME...|all
 """
 import contextlib
-import socket
-import struct
 import subprocess
 import sys
 import threading
@@ -18,6 +16,7 @@ import faults
 from application import expect, wait_until
 from databases import Mysql, Postgresql, Redis, Sqlite
 from faults import expect_text, fault
+from partitions import add_partitions
 
 faults.FAULTS.clear()  # those of this file alone
 
@@ -86,19 +85,6 @@ def a_topic_made_anew_and_longer_is_told(test):
                       "UPDATE leat_position SET next_offset = 0, last_hash = 0; COMMIT")
     shop.application.drain()
     shop.check()
-
-
-def add_partitions(address, topic, count):
-    """A CreatePartitions request, version 0: no tool that is here has it."""
-    host, port = address.rsplit(":", 1)
-    name = topic.encode()
-    body = (struct.pack(">hhih", 37, 0, 0, -1) + struct.pack(">ih", 1, len(name)) + name + struct.pack(">ii", count, -1)
-            + struct.pack(">i?", 10000, False))
-    with socket.create_connection((host, int(port)), 10) as node:
-        node.sendall(struct.pack(">i", len(body)) + body)
-        answer = node.makefile("rb").read(4 + 4 + 4 + 4 + 2 + len(name) + 2)
-    code, = struct.unpack(">h", answer[-2:])
-    expect(code == 0, f"Kafka adds no partitions: error {code}")
 
 
 @fault("kafka")

@@ -323,6 +323,32 @@ Test(engine_restart, stops_where_the_source_of_a_stateful_part_has_other_partiti
     run_expect_log(&run, "internal topic t-s-changelog has 1 partitions, but 2 are needed");
 }
 
+Test(engine_restart, commits_nothing_once_its_source_has_grown_and_goes_on_behind_a_repartition)
+{
+    const char *grown = "topic in has grown from 1 to 2 partitions; nothing was processed since";
+    struct error error;
+    say("put a x 1;fwd one");
+    run_start(&run, NULL);
+    run_await(&run, "out", 1);
+    cr_assert_eq(broker_local_grow(run.broker, "in", 2, &error), STATUS_OK, "%s", error.text);
+    say("fwd two");
+    run_send(&run, "in", 1, 100, "k", "get a x");
+    cr_assert_eq(run_wait(&run), 1);
+    run_expect_log(&run, grown);
+    cr_assert_eq(run_to_end(&run, NULL), 1);
+    run_expect_log(&run, grown);
+    run_expect(&run, "out", "k=one\n");
+    run_topology(&run, "'sources': {'all': {'topic': 'in'}},"
+                       "'repartitions': {'s': {'from': 'all', 'partitions': 1}},"
+                       "'operators': {'n': {'use': 'script', 'from': 's'}},"
+                       "'sinks': {'k': {'topic': 'out', 'from': 'n'}}");
+    run_all(&run, NULL);
+    const char *results = run_output(&run, "out");
+    cr_assert(strcmp(results, "k=one\nk=two\nk=x=1\n") == 0 ||
+                  strcmp(results, "k=one\nk=x=1\nk=two\n") == 0,
+              "%s", results);
+}
+
 /* ---- The self-check ---- */
 
 /* State that holds three records, and a committed offset of 1. */

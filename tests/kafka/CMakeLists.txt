@@ -68,6 +68,13 @@ leat_add_script_test(kafka_queries LABEL kafka prove TIMEOUT 600
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/serve/queries_kills.py")
 leat_needs_fixture(kafka_queries kafka)
 
+leat_add_script_test(kafka_rollout LABEL kafka
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/engine/rollout.py" -k within -k grows)
+leat_add_script_test(kafka_rollout_more LABEL kafka prove TIMEOUT 900
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" LEAT_ROUNDS=20 "${PROJECT_SOURCE_DIR}/tests/engine/rollout.py")
+leat_needs_fixture(kafka_rollout kafka)
+leat_needs_fixture(kafka_rollout_more kafka)
+
 leat_add_script_test(kafka_example_jumps LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/examples/jumps.py" --kafka "127.0.0.1:${kafka_port}")
 leat_needs_fixture(kafka_example_jumps kafka)

@@ -80,3 +80,14 @@ Test(owner, tells_instances_apart)
     cr_assert_not(is_same_instance("app/a/0", "app/b/0"));
     cr_assert_not(is_same_instance("app/a/0", "app/a0/0"));
 }
+
+Test(owner, names_the_shape_and_the_task)
+{
+    cr_assert(read_of("app/a/0 3 - - p0000000f=7 f0000002a=2 t000000ff=1 partitioner=crc32"));
+    cr_assert(owner.shape.hash == 42 && owner.shape.version == 2 && !owner.stateless);
+    cr_assert(owner.has_task && owner.task_hash == 255 && owner.has_all_nodes);
+    cr_assert(read_of("app/a/0 - - - f0000002a=2 t000000ff=0"));
+    cr_assert(owner.stateless && owner.has_task && !owner.has_all_nodes);
+    cr_assert(read_of("app/a/0")); /* The first release wrote this with state too. */
+    cr_assert(owner.shape.version == 0 && !owner.has_task && !owner.stateless);
+}

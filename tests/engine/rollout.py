@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A changed file is rolled out to running instances, and a source gets more partitions.
+
+LEAT_TEST_KAFKA=HOST:PORT runs the tests on that Kafka; LEAT_ROUNDS repeats the growth. LEAT_OLD_BUILD adds an upgrade from that build.
+"""
+import collections
+import json
+import os
+import subprocess
+import sys
+import threading
+import time
+import unittest
+import uuid
+
+import harness
+from standby import KAFKA, OLD_BUILD, Instance
+
+sys.path.append(str(harness.ROOT / "tests" / "crash"))
+from partitions import add_partitions  # noqa: E402
+
+PARTITIONS = 4
+KEYS = [f"k{key}" for key in range(50)]
+
+
+class Rollout(harness.TestCase):
+    def setUp(self):
+        super().setUp()
+        self.create()
+
+    def create(self):
+        self.name, self.rounds = f"rollout-{uuid.uuid4().hex[:8]}", 0
+        self.job.write(self.topology(table=True))
+        self.job.create_topics(partitions=PARTITIONS)
+
+    def topology(self, table=False, function="count", **broker):
+        """A test that waited for this session timeout would count as hung."""
+        place = {"kind": "kafka", "properties": {"bootstrap.servers": KAFKA}} if KAFKA else {"directory": "data"}
+        made = {"application": self.name, "broker": {**place, "session_timeout": "5m", **broker}, "callback_timeout": "10m",
+                "sources": {"orders": {"topic": f"{self.name}-orders"}},
+                "operators": {"count": {"use": "aggregate", "from": "orders", "params": {"function": function}}},
+                "sinks": {"out": {"topic": f"{self.name}-out", "from": "count"}}}
+        if table:
+            made["sources"]["users"] = {"topic": f"{self.name}-users"}
+            made["operators"]["named"] = {"use": "join_table", "from": {"left": "orders", "right": "users"},
+                                          "params": {"type": "left"}}
+            made["sinks"]["joined"] = {"topic": f"{self.name}-joined", "from": "named"}
+        return made
+
+    def feed(self, topic="orders"):
+        self.rounds += topic == "orders"
+        self.job.produce(f"{self.name}-{topic}", [{"key": key, "value": "1"} for key in KEYS])
+
+    def counts(self, *words):
+        found = collections.defaultdict(list)
+        for record in harness.objects(self.job.call("consume", f"{self.name}-out", "--format", "json", *words).stdout):
+            found[record["key"]].append(int(record["value"]))
+        return found
+
+    def assert_exact(self):
+        self.assertEqual(self.counts("--count", self.rounds * len(KEYS)), {key: list(range(1, self.rounds + 1)) for key in KEYS})
+
+    def start(self, *names, **options):
+        instances = [Instance(self.job, name, **options) for name in names]
+        for instance in instances:
+            instance.wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * (PARTITIONS // len(names)))
+        return instances
+
+    def test_a_table_that_is_added_within_the_session_timeout_is_read(self):
+        self.job.write({**self.topology(), "workers": 2})
+        self.feed()
+        self.job.run()
+        self.feed("users")
+        self.feed()
+        self.job.write({**self.topology(table=True), "workers": 2})
+        self.job.run()
+        self.assert_exact()
+        self.assertEqual([json.loads(record["value"])["right"] for record in self.job.consume(f"{self.name}-joined")], [1] * len(KEYS))
+
+    def test_a_changed_file_waits_for_the_old_instances(self):
+        self.job.write(self.topology(membership="dynamic"))
+        a, b = self.start("a", "b")
+        self.feed()
+        self.assert_exact()
+        self.job.write(self.topology(function="sum"))
+        rebalances = a.metric("leat_rebalances_total")
+        self.assertIn("its parameters changed", self.job.run("--set", "instance=c", code=2))
+        self.assertEqual(a.metric("leat_rebalances_total"), rebalances)
+
+        self.job.write(self.topology(table=True, membership="dynamic"))
+        b.stop()
+        b, c = Instance(self.job, "b"), Instance(self.job, "c")
+        for instance in b, c:
+            instance.wait(lambda status: "another version" in status["summary"])
+        self.assertEqual(b.get("/ready"), (200, "Waiting for 1 instance that runs another version of the file.\n"))
+        self.assertEqual(b.metric("leat_waiting_for_instances"), 1)
+        c.stop()
+        self.feed()
+        self.assert_exact()
+        a.stop()
+        self.feed()
+        self.assert_exact()
+        self.assertEqual(b.metric("leat_waiting_for_instances"), 0)
+
+    @unittest.skipUnless(KAFKA, "it takes a session timeout and 5 s")
+    def test_a_run_to_the_end_does_not_wait_for_ever(self):
+        self.job.write(self.topology(session_timeout="6s"))
+        self.start("a")
+        self.job.write(self.topology(table=True, session_timeout="6s"))
+        self.assertIn("another version of the file runs as instance a", self.job.run("--set", "instance=b", code=1))
+
+    def produce_through_growth(self, topic):
+        """About 5,000 records a second. The second writer knows the new partitions from its start."""
+        batch = "".join(f"{key}\t1\n" for key in KEYS).encode()
+        for grown in False, True:
+            writer = self.job.start("produce", topic, "--format", "key-value", stdin=subprocess.PIPE)
+            growth = threading.Timer(0.4, add_partitions, (KAFKA, topic, PARTITIONS + 3))
+            if not grown:
+                growth.start()
+            for _ in range(50):
+                writer.stdin.write(batch)
+                writer.stdin.flush()
+                self.rounds += 1
+                time.sleep(0.01)
+            writer.stdin.close()
+            self.assertEqual(writer.wait(harness.HANG_SECONDS), 0)
+            if not grown:
+                growth.join()
+
+    @unittest.skipUnless(KAFKA, "test_engine_restart.c does this on the embedded broker")
+    def test_a_source_that_grows_gives_no_wrong_result(self):
+        for _ in range(int(os.environ.get("LEAT_ROUNDS", "1"))):
+            self.create()
+            topic, job = f"{self.name}-orders", self.topology()
+            self.job.write(job)
+            a, = self.start("a")
+            self.produce_through_growth(topic)
+            self.assertEqual(a.process.wait(harness.HANG_SECONDS), 1)
+            for log in a.log(), self.job.run("--set", "instance=a", code=1):
+                self.assertIn(f"topic {topic} has grown from 4 to 7 partitions; nothing was processed since. To go on: ", log)
+            for counts in self.counts("--until-end").values():
+                self.assertEqual(counts, list(range(1, len(counts) + 1)))
+            self.job.write({**job, "sources": {"orders_in": {"topic": topic, "start": "earliest"}},
+                            "repartitions": {"orders": {"from": "orders_in", "partitions": PARTITIONS}}})
+            self.job.run("--set", "instance=a")
+            self.assert_exact()
+
+    @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
+    def test_an_unchanged_file_rolls_from_a_release_and_back(self):
+        self.job.write(self.topology(membership="dynamic"))
+        instances = dict(zip("ab", self.start("a", "b", build=OLD_BUILD), strict=True))
+        self.assertIn("count  unknown\nrestart: one at a time\n", self.job.call("check", "--online").stdout)
+        for build in harness.BUILD, OLD_BUILD:
+            for name in "ba":
+                instances[name].stop()
+                instances[name] = Instance(self.job, name, build=build)
+                instances[name].wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * 2)
+                self.feed()
+                self.assert_exact()
+
+
+if __name__ == "__main__":
+    unittest.main()
