@@ -132,3 +132,17 @@ Test(aggregate, keeps_headers_and_timestamp)
     cr_assert_eq(out.header_count, 1);
     leat_driver_destroy(driver);
 }
+
+Test(aggregate, expires_keys_alike_through_aborts_and_crashes)
+{
+    leat_driver *driver = open_driver(PARAMS("ttl", "8ms"));
+    cr_assert_eq(leat_driver_send_text(driver, NULL, "a", "", -1), LEAT_ERR_RECORD);
+    cr_assert_not_null(strstr(leat_driver_error(driver), "no timestamp; a ttl needs one"));
+    for (int i = 1; i <= 40; i++) {
+        const char key[] = {(char)('a' + i * i % 7), 0};
+        cr_assert_eq(leat_driver_send_text(driver, NULL, key, "", i / 2 * 3 + 1), LEAT_OK);
+        cr_assert_eq(leat_driver_timer_count(driver), leat_driver_count(driver, "state"));
+    }
+    expect_proved(driver, 1);
+    leat_driver_destroy(driver);
+}

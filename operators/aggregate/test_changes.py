@@ -42,6 +42,9 @@ class Changes(harness.TestCase):
     def results(self, topic):
         return [(record["key"], json.loads(record["value"])) for record in self.job.consume(topic)]
 
+    def read(self, *words):
+        return [(row["key"], json.loads(row["value"])) for row in harness.objects(self.job.call("state", *words, "--json").stdout)]
+
     def run_in_stages(self, dice, shapes, records):
         """Columns are appended twice. Returns the records with the number of columns that each has met."""
         records = [record._replace(key=dice.choice(KEYS), value=record.value | {"width": (1, 8, 99)[i * 3 // len(records)]})
@@ -68,6 +71,12 @@ class Changes(harness.TestCase):
     def test_a_window_with_an_older_record_shows_null_and_a_running_key_begins_empty(self):
         dice = random.Random(1)
         records = self.run_in_stages(dice, SHAPES, random_records(dice, 150, 4, disorder=60))
+        now = max(record.time for record in records)
+        for name, (params, _) in SHAPES.items():
+            rows = [(key, row) for key in KEYS for row in self.rows_of(name, key, of_key(records, key))
+                    if name == "running" or row["window_end"] + params.get("gap", 0) + params["grace"] > now]
+            self.assertEqual(self.read("scan", name), rows, name)
+        self.assertEqual(self.read("scan", name, "--from", "hex:6100", "--to", "hex:610062"), [row for row in rows if row[0] == "a\0"])
         self.feed([records[0]._replace(key="end", time=END // 10, value={})])
         for name in SHAPES:
             results = self.results(name)
@@ -89,6 +98,28 @@ class Changes(harness.TestCase):
             one for one in of_key(records[:i + 1], record.key) if one.time > record.time - SLIDING["size"]]))
                   for i, record in enumerate(records)]
         self.assertEqual(self.results("sliding"), wanted)
+        recent = {record.key for record in records if record.time + SLIDING["size"] >= records[-1].time}
+        self.assertEqual(self.read("scan", "sliding"), sorted(row for row in dict(wanted).items() if row[0] in recent))
+
+    def test_a_reader_sees_results_before_having_and_without_window_key(self):
+        nodes = {"text": {"having": "value > 9"}, "table": {"table": True, "by": "g", "params": {"columns": ["max(x) AS x"]}},
+                 "ranks": {"params": {"columns": ["row_number(x, 2) AS x"]}},
+                 "month": {"having": "count > 9", "params": {"window": "tumbling", "size": "1mo", "offset": "1d", "grace": "9d",
+                                                             "emit": "update", "window_key": True}}}
+        self.job.write({"application": "changes", "sources": {"in": {"topic": "in"}},
+                        "operators": {name: {"use": "aggregate", "from": "in", **node} for name, node in nodes.items()},
+                        "sinks": {"out": {"topic": "out", "from": list(nodes)}}})
+        self.job.create_topics()
+        day, long = 86400000, "k" * 65000
+        self.job.produce("in", [{"key": key, "value": {"g": "all", "x": x}, "timestamp_ms": time}
+                                for key, x, time in (("a", 5, 1), ("a", 3, 2 * day), (long, 4, 2 * day))])
+        self.job.run()
+        self.assertEqual(self.read("scan", "text"), [("a", 2), (long, 1)])
+        self.assertEqual(self.read("get", "table", "all"), [("all", {"x": 4})])
+        self.assertEqual(self.read("get", "ranks", "a"), [("a", {"x": 5, "rank": 1}), ("a", {"x": 3, "rank": 2})])
+        self.assertEqual([(key, row["window_start"] // day, row["window_end"] // day) for key, row in self.read("scan", "month")],
+                         [("a", -30, 1), ("a", 1, 32), (long, 1, 32)])
+        self.assertEqual(len(self.read("get", "month", long)), 1)
 
     def test_partials_from_before_the_change_count_also_where_it_adds_a_sorter(self):
         def write(*more):

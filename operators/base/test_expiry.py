@@ -170,6 +170,23 @@ class Changes(Case):
         self.assertEqual([value["right"] is None for _, value in self.results("join")["a"]], [False, False, True])
         self.assertEqual(self.size("join/table"), 0)
 
+    def test_a_reader_leaves_out_what_has_expired_although_its_timer_has_not_fired(self):
+        def write(ttl_ms):
+            self.write(n=aggregate(ttl_ms), columns=aggregate(ttl_ms, columns=["count(*) AS n"]), join=join(ttl_ms),
+                       keyed={"use": "sql_keyed", "from": "in", "params": {"state": "timestamp", "until": f"state + {ttl_ms}"}})
+
+        def keys():
+            return [[row["key"] for row in harness.objects(self.job.call("state", "scan", node, "--json").stdout)]
+                    for node in ("n", "columns", "join", "keyed")]
+
+        write(800)
+        self.job.create_topics()
+        self.job.produce("rows", [{"key": key, "value": 7, "timestamp_ms": time} for key, time in (("a", 100), ("b", 500))])
+        self.feed([("a", 100), ("b", 500)])
+        self.assertEqual(keys(), [["a", "b"]] * 4)
+        write(TTL_MS)
+        self.assertEqual(keys(), [["b"]] * 4)
+
     def test_distinct_warns_once_that_it_forgets(self):
         for i, (ttl, warns) in enumerate((("0ms", False), ("1h", True), ("1h", False), ("2h", True), ("0ms", True), ("0ms", False))):
             self.write(n={"use": "distinct", "from": "in", "params": {"ttl": ttl}})

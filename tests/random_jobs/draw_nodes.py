@@ -216,12 +216,18 @@ def running_totals(drawing):
 
 
 def totals_with_ttl(drawing):
-    """The last tombstones depend on how far time gets in each partition. So a second node drops them all."""
+    """The last tombstones depend on how far time gets in each partition. So a second node drops them all.
+
+    The oracle takes a record's timestamp for the stream time, which holds only for a source that is in order.
+    """
+    if drawing.data.disorder_ms:
+        return running_totals(drawing)
+    keyed = drawing.chance(0.4)
+    flow = drawing.source(drawing.data.stream(keyed), placement="hashed" if keyed else "scattered", in_time_order=True)
     params = {"ttl": ms(drawing.data.duration_ms(3, 8, 40))}
-    node, flow = keyed_node(drawing, "aggregate", drawing.streams(), params)
-    flow = ordered(drawing, node, flow, has_timers=True)
+    node, flow = keyed_node(drawing, "aggregate", flow, params)
     fields = add_columns(drawing, node, flow, SUMS + EXTREMES + LISTS + BY_ARRIVAL)
-    statement = "SELECT * FROM record WHERE record.value IS NOT NULL"
+    statement = "SELECT * FROM record WHERE records > 0"
     reader = {"use": "sql", "from": drawing.add("operators", node), "params": {"select": statement, "table": False}}
     return reader, replace(flow, fields=fields, is_last=True)
 
