@@ -32,7 +32,8 @@ class Changes(harness.TestCase):
     def write(self, nodes, **keys):
         self.job.write({
             "application": "changes", "sources": {"in": {"topic": "in"}},
-            "operators": {name: {"use": "aggregate", "from": "in", "params": in_ms(params), **keys} for name, params in nodes.items()},
+            "operators": {name: {"use": "aggregate", "from": "in", "params": in_ms(params), **keys}
+                          for name, params in nodes.items()},
             "sinks": {f"{name}_out": {"topic": name, "from": name} for name in nodes}})
 
     def feed(self, records):
@@ -76,7 +77,8 @@ class Changes(harness.TestCase):
             rows = [(key, row) for key in KEYS for row in self.rows_of(name, key, of_key(records, key))
                     if name == "running" or row["window_end"] + params.get("gap", 0) + params["grace"] > now]
             self.assertEqual(self.read("scan", name), rows, name)
-        self.assertEqual(self.read("scan", name, "--from", "hex:6100", "--to", "hex:610062"), [row for row in rows if row[0] == "a\0"])
+        self.assertEqual(self.read("scan", name, "--from", "hex:6100", "--to", "hex:610062"),
+                         [row for row in rows if row[0] == "a\0"])
         self.feed([records[0]._replace(key="end", time=END // 10, value={})])
         for name in SHAPES:
             results = self.results(name)
@@ -139,7 +141,8 @@ class Changes(harness.TestCase):
             self.job.produce(topic, [{name: partials[name] for name in ("key", "value_base64", "timestamp_ms")}])
         write("count(DISTINCT x) AS n", "list(x) AS all")
         feed(12, 21, 30)
-        self.assertEqual([(value["s"], value["n"], value["all"]) for _, value in self.results("closes")], [(34, None, None), (21, 1, [21])])
+        self.assertEqual([(value["s"], value["n"], value["all"]) for _, value in self.results("closes")],
+                         [(34, None, None), (21, 1, [21])])
         self.assertEqual(self.results("runs")[-1], ("a", {"s": 85, "n": 3, "all": [12, 21, 30]}))
 
     def test_a_window_from_before_a_ranking_column_keeps_its_result(self):
@@ -149,7 +152,39 @@ class Changes(harness.TestCase):
                 self.job.create_topics()
             self.job.produce("in", [{"key": "a", "value": {"x": time}, "timestamp_ms": time} for time in times])
             self.job.run()
-        self.assertEqual([(value["n"], value["best"], value["rank"]) for _, value in self.results("n")], [(2, None, None), (1, 11, 1)])
+        self.assertEqual([(value["n"], value["best"], value["rank"]) for _, value in self.results("n")],
+                         [(2, None, None), (1, 11, 1)])
+
+    def test_a_signature_changes_only_where_state_would_be_misread(self):
+        count, both = ["count(*) AS n"], {"left": "in", "right": "rows"}
+        changes = [("aggregate", {}, {"columns": count}, "refused"), ("aggregate", {"columns": count}, {}, "refused"),
+                   ("aggregate", {}, {"function": "sum"}, "refused"), ("aggregate", {}, {"ttl": "1h", "places": 3}, "kept"),
+                   ("aggregate", {"columns": count}, {"columns": [*count, "max(x) AS x"]}, "extended"),
+                   ("aggregate", {"columns": count}, {"columns": ["max(x) AS x", *count]}, "refused"),
+                   ("aggregate", {"columns": count, "table": True}, {"columns": [*count, "max(x) AS x"], "table": True}, "refused"),
+                   ("distinct", {"field": "x"}, {"field": "y", "ttl": "1h"}, "kept"),
+                   ("sql_keyed", {"state": "1"}, {"state": "2"}, "kept"),
+                   ("join_table", {}, {"type": "left", "ttl": "1h"}, "kept"), ("join_table", {"history": "1h"}, {}, "refused"),
+                   ("join_tables", {"key": "x"}, {"key": "value.x"}, "kept"), ("join_tables", {"key": "x"}, {"key": "y"}, "refused"),
+                   ("join_streams", {"before": "1h", "after": "1h"}, {"before": "2h", "after": "2h"}, "kept")]
+
+        def write(stage):
+            nodes = {f"n{i}": {"use": use, "from": both if "join" in use else "in", "params": params[stage]}
+                     for i, (use, *params) in enumerate(changes)}
+            for node in nodes.values():
+                node |= {"table": node["params"].pop("table")} if "table" in node["params"] else {}
+            self.job.write({"application": "changes", "sources": {name: {"topic": name} for name in both.values()},
+                            "operators": nodes, "sinks": {"out": {"topic": "out", "from": list(nodes)}}})
+
+        write(0)
+        self.job.create_topics()
+        for topic in both.values():
+            self.job.produce(topic, [{"key": "a", "value": {"x": "a"}, "timestamp_ms": 1}])
+        self.job.run()
+        write(1)
+        found = json.loads(self.job.call("check", "--online", "--json", code=2).stdout)["changes"]
+        self.assertEqual({change["node"]: change["verdict"] for change in found},
+                         {f"n{i}": verdict for i, (*_, verdict) in enumerate(changes)})
 
 
 if __name__ == "__main__":

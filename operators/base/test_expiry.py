@@ -61,7 +61,8 @@ def aggregate(ttl_ms=TTL_MS, keys=None, **params):
 
 
 def join(ttl_ms=TTL_MS, **params):
-    return {"use": "join_table", "from": {"left": "in", "right": "rows"}, "params": {"type": "left", "ttl": f"{ttl_ms}ms", **params}}
+    return {"use": "join_table", "from": {"left": "in", "right": "rows"},
+            "params": {"type": "left", "ttl": f"{ttl_ms}ms", **params}}
 
 
 class Results(Case):
@@ -79,11 +80,12 @@ class Results(Case):
         self.feed(records[200:], "--set", "state.directory=other")
         wanted = counts(records)
         self.assertEqual(self.results(), wanted)
-        self.assertEqual({key: [(time, value and value["n"]) for time, value in found] for key, found in self.results("columns").items()},
-                         wanted)
+        self.assertEqual({key: [(time, value and value["n"]) for time, value in found]
+                          for key, found in self.results("columns").items()}, wanted)
         having, ranks = self.results("having"), self.results("ranks")
         for key in "abcdefg":
-            steps = [(time, count, before) for (time, count), (_, before) in zip(wanted[key], [(0, None), *wanted[key]], strict=False)]
+            pairs = zip(wanted[key], [(0, None), *wanted[key]], strict=False)
+            steps = [(time, count, before) for (time, count), (_, before) in pairs]
             self.assertEqual(having[key], [(time, count if (count or 0) % 3 == 2 else None) for time, count, before in steps
                                            if 2 in ((count or 0) % 3, (before or 0) % 3)])
             for rank in (1, 2):
@@ -93,15 +95,17 @@ class Results(Case):
         self.assertEqual({row["count"] for row in harness.objects(listed) if "/" in row["store"]}, {0, 1})
 
     def test_a_rejected_tombstone_does_not_keep_its_key(self):
-        self.write(n=aggregate(), sum={"use": "aggregate", "from": "n", "on_error": "skip", "params": {"function": "sum", "table": False}})
+        self.write(n=aggregate(),
+                   sum={"use": "aggregate", "from": "n", "on_error": "skip", "params": {"function": "sum", "table": False}})
         self.job.create_topics()
         self.feed([("a", 10), ("b", 100), ("a", 110)])
         self.assertEqual(self.results()["a"], [(10, 1), (110, 1)])
 
     def test_a_record_that_is_undone_does_not_extend_its_key(self):
         """Its three parts each touch the key, and the last one fails."""
+        statement = "SELECT item.value AS value FROM record, json_each(record.value) AS item"
         self.write(n=aggregate(keys={"from": "parts", "on_error": "skip"}, function="sum"),
-                   parts={"use": "sql", "from": "in", "params": {"select": "SELECT item.value AS value FROM record, json_each(record.value) AS item"}})
+                   parts={"use": "sql", "from": "in", "params": {"select": statement}})
         self.job.create_topics()
         self.job.produce("in", [{"key": key, "value": value, "timestamp_ms": time} for key, value, time in (
             ("a", [1], 10), ("a", [1, 1, "x"], 51), ("a", [1], 52), ("b", [1], 200))])
@@ -111,7 +115,8 @@ class Results(Case):
     def test_a_lookup_changes_no_row_and_closing_expires_none(self):
         self.write(join=join(wait="5ms"))
         self.job.create_topics()
-        self.job.produce("rows", [{"key": key, "value": 7, "timestamp_ms": time} for key, time in (("a", 1), ("b", 1), ("b", 51))])
+        self.job.produce("rows", [{"key": key, "value": 7, "timestamp_ms": time}
+                                  for key, time in (("a", 1), ("b", 1), ("b", 51))])
         self.feed([("a", 84), ("a", 86), ("b", 100)], "--close-windows")
         self.assertEqual({key: [value["right"] for _, value in found] for key, found in self.results("join").items()},
                          {"a": [7, None], "b": [7]})
@@ -188,7 +193,8 @@ class Changes(Case):
         self.assertEqual(keys(), [["b"]] * 4)
 
     def test_distinct_warns_once_that_it_forgets(self):
-        for i, (ttl, warns) in enumerate((("0ms", False), ("1h", True), ("1h", False), ("2h", True), ("0ms", True), ("0ms", False))):
+        stages = (("0ms", False), ("1h", True), ("1h", False), ("2h", True), ("0ms", True), ("0ms", False))
+        for i, (ttl, warns) in enumerate(stages):
             self.write(n={"use": "distinct", "from": "in", "params": {"ttl": ttl}})
             if i == 0:
                 self.job.create_topics()
