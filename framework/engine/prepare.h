@@ -10,7 +10,7 @@
 #include "engine/judgement.h"
 #include "engine/worker.h"
 
-/** segment.bytes of a changelog. Kafka never compacts the open segment, so a restore reads it all. */
+/** segment.bytes of a changelog. Kafka never compacts the open segment, so a restore reads it. */
 #define PREPARE_SEGMENT_SIZE "67108864"
 
 struct prepared_topics {

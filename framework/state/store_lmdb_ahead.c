@@ -37,7 +37,7 @@ static int64_t number_in(const char *path, const char *label, int64_t otherwise)
     return found;
 }
 
-/* In a container the cache counts towards its limit, of which the machine's figure knows nothing. */
+/* In a container the cache counts towards its limit, which the machine's figure ignores. */
 static int64_t free_memory_size(void)
 {
     int64_t limit = number_in("/sys/fs/cgroup/memory.max", "", INT64_MAX);

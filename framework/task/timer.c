@@ -362,8 +362,8 @@ void task_note_fired(struct task *task)
 
 /* ---- Closing ---- */
 
-/* Moves `*time_ms` on to the first timer of the instance that is not one of a `ttl`. Those come last
-   among the timers of their time, so one search passes them all. */
+/* Moves `*time_ms` on to the first timer of the instance that is not one of a `ttl`. Those come
+   last among the timers of their time, so one search passes them all. */
 static enum status skip_expiry(struct instance *instance, int64_t *time_ms, struct error *error)
 {
     enum status status = STATUS_OK;

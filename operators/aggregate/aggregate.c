@@ -259,7 +259,8 @@ static const leat_store_spec stores[] = {
     {"windows", "the record key and a time -> what the columns have so far", 0},
     {"entries", "counted values, the last windows for `fill`, and the results that failed `having`",
      0},
-    EXPIRY_STORES,
+    {"touched", EXPIRY_TOUCHED, 0},
+    {"settings", EXPIRY_SETTINGS, 0},
     {0},
 };
 

@@ -9,7 +9,7 @@ struct columns {
     struct column *column;
     size_t count;
     size_t shown; /* A table has one more column than it shows: the number of rows in the group. */
-    /* Item i is the hash of the parameters with the first i + 1 columns alone. windows.c fills it. */
+    /* Item i is the hash of the parameters with only i + 1 columns. windows.c fills it. */
     uint32_t *hashes;
     struct arguments *arguments;
     unsigned traits;        /* Each trait that one of the columns has. */

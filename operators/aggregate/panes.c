@@ -421,7 +421,7 @@ leat_status pane_timer(const struct windows *windows, leat_context *ctx, const l
 
 /* ---- Reading ---- */
 
-/* All panes of a key, and the window that moves over them: it has those from `first` to before `end`.
+/* All panes of a key, and a window that moves over them, with those from `first` to before `end`.
  * Each pane before `split` holds the total from itself up to there, and `rest` has the others. So a
  * pane is added twice, however many windows overlap. */
 struct reading {

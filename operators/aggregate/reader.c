@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* K sorts as the record keys do, and all entries of a key begin with it. So the reader goes from key
- * to key with one search each, however many panes or records lie between. */
+/* K sorts as the record keys do, and all entries of a key begin with it. So the reader goes from
+ * key to key with one search each, however many panes or records lie between. */
 #include "reader.h"
 
 #include "base/stored.h"

@@ -44,7 +44,8 @@ class Changes(harness.TestCase):
         return [(record["key"], json.loads(record["value"])) for record in self.job.consume(topic)]
 
     def read(self, *words):
-        return [(row["key"], json.loads(row["value"])) for row in harness.objects(self.job.call("state", *words, "--json").stdout)]
+        rows = harness.objects(self.job.call("state", *words, "--json").stdout)
+        return [(row["key"], json.loads(row["value"])) for row in rows]
 
     def run_in_stages(self, dice, shapes, records):
         """Columns are appended twice. Returns the records with the number of columns that each has met."""
@@ -161,11 +162,13 @@ class Changes(harness.TestCase):
                    ("aggregate", {}, {"function": "sum"}, "refused"), ("aggregate", {}, {"ttl": "1h", "places": 3}, "kept"),
                    ("aggregate", {"columns": count}, {"columns": [*count, "max(x) AS x"]}, "extended"),
                    ("aggregate", {"columns": count}, {"columns": ["max(x) AS x", *count]}, "refused"),
-                   ("aggregate", {"columns": count, "table": True}, {"columns": [*count, "max(x) AS x"], "table": True}, "refused"),
+                   ("aggregate", {"columns": count, "table": True}, {"columns": [*count, "max(x) AS x"], "table": True},
+                    "refused"),
                    ("distinct", {"field": "x"}, {"field": "y", "ttl": "1h"}, "kept"),
                    ("sql_keyed", {"state": "1"}, {"state": "2"}, "kept"),
                    ("join_table", {}, {"type": "left", "ttl": "1h"}, "kept"), ("join_table", {"history": "1h"}, {}, "refused"),
-                   ("join_tables", {"key": "x"}, {"key": "value.x"}, "kept"), ("join_tables", {"key": "x"}, {"key": "y"}, "refused"),
+                   ("join_tables", {"key": "x"}, {"key": "value.x"}, "kept"),
+                   ("join_tables", {"key": "x"}, {"key": "y"}, "refused"),
                    ("join_streams", {"before": "1h", "after": "1h"}, {"before": "2h", "after": "2h"}, "kept")]
 
         def write(stage):

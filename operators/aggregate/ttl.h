@@ -3,8 +3,8 @@
  * Ttl: what happens to a key without a window when it expires (base/expiry.h).
  * For a running count or sum, `windows` has only `results`.
  *
- * The timer that removes a key leaves the tombstone to a second one. So if a node downstream rejects
- * the tombstone, the key is gone all the same.
+ * The timer that removes a key leaves the tombstone to a second one. So if a node downstream
+ * rejects the tombstone, the key is gone all the same.
  */
 #ifndef LEAT_AGGREGATE_TTL_H
 #define LEAT_AGGREGATE_TTL_H

@@ -5,8 +5,8 @@
  * share, also with sliding windows (sliding.h) and tables (tables.h).
  *
  * Invariants
- *  - Each stored value has the hash of the parameters that wrote it. These differ at most by appended
- *    columns, so the hash tells how many columns the value has.
+ *  - Each stored value has the hash of the parameters that wrote it. These differ at most by
+ *    appended columns, so the hash tells how many columns the value has.
  *  - A pane or session is stored with the columns that all its records had, and no others.
  *  - What a callback needs is in the store or in the timer's key, never in memory.
  *  - A timer forwards one result, and what comes after does not hang on it: it may be undone.
@@ -72,8 +72,8 @@ leat_bytes windows_value(const struct windows *windows, leat_context *ctx, int64
 /** Puts that value under K T. */
 leat_status windows_put(const struct windows *windows, leat_context *ctx, leat_bytes stored_key,
                         int64_t last, const struct total *totals);
-/** Takes the hash from the begin of a stored value, behind the last time of a session. Sets `*count`
- *  to the number of columns that follow. LEAT_ERR_FATAL: other parameters wrote it. */
+/** Takes the hash from the begin of a stored value, behind the last time of a session. Sets
+ *  `*count` to the number of columns that follow. LEAT_ERR_FATAL: other parameters wrote it. */
 leat_status windows_take_hash(const struct windows *windows, leat_context *ctx, leat_bytes *value,
                               size_t *count);
 /** Adds the totals of a stored value to `totals`. LEAT_ERR_FATAL: other parameters wrote it. */

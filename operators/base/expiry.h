@@ -2,30 +2,27 @@
 /*
  * Expiry: the parameter `ttl` of an operator that keeps one entry for each key in a store.
  *
- * The *start* is the stream time of the node's first record with a ttl. A key's *time* is the largest
- * stream time at which it was touched, and at least the start. Both are rounded up to an eighth of
- * the ttl, so a busy key costs eight writes in each ttl. A key *expires* at its time plus the ttl.
+ * The *start* is the stream time of the node's first record with a ttl. A key's *time* is the
+ * largest stream time at which it was touched, and at least the start. Both are rounded up to an
+ * eighth of the ttl, so a busy key is seldom written. A key *expires* at its time plus the ttl.
  *
  * Invariants
  *  - Each entry of the store `touched` has one timer, whose time it holds. The timer may be early.
  *  - While the store `settings` has a start, each key has an entry, or a timer will give it one.
- *    Without a start nothing expires. So a node without ttl removes the start before it does anything.
+ *    Without a start nothing expires. So a node without ttl removes the start before all else.
  *  - These timers forward nothing, so no failure downstream can drop one.
- *  - Memory holds only what no undo can take back, so the node may declare LEAT_NODE_NO_CACHE. A write
- *    is undone if its record fails, even after the callback. It is safe once a record with another
- *    offset has come, since all that one input record causes has that record's offset.
+ *  - Memory holds only what no undo can take back, so the node may declare LEAT_NODE_NO_CACHE. A
+ *    write is undone if its record fails, even after the callback. It is safe once a record with
+ *    another offset has come, since all that one input record causes has that record's offset.
  */
 #ifndef LEAT_OPERATORS_EXPIRY_H
 #define LEAT_OPERATORS_EXPIRY_H
 
 #include "record/parts.h"
 
-/** The rows of the operator's descriptor. */
-#define EXPIRY_STORES                                                                              \
-    {"touched", "with ttl: a key -> when it was last changed, and when its timer fires", 0},       \
-    {                                                                                              \
-        "settings", "with ttl: \"start\" -> the time from which keys expire", 0                    \
-    }
+/** The summaries of the two stores that the operator's descriptor needs. */
+#define EXPIRY_TOUCHED "with ttl: a key -> when it was last changed, and when its timer fires"
+#define EXPIRY_SETTINGS "with ttl: \"start\" -> the time from which keys expire"
 
 enum { EXPIRY_ALIVE = -1 /* in place of the time at which a key has expired */ };
 
@@ -48,7 +45,7 @@ leat_status expiry_take_record(struct expiry *expiry, leat_context *ctx, const l
 
 /* The next four need a ttl. `*expired_ms` is when the key has expired, or EXPIRY_ALIVE. */
 
-/** Before a record changes a key, which need not exist. If it has expired, the caller removes it. */
+/** Before a record changes a key, which need not exist. The caller removes an expired one. */
 leat_status expiry_touch(struct expiry *expiry, leat_context *ctx, leat_bytes key,
                          int64_t *expired_ms);
 /** For a key that a record reads. If it has expired, the caller removes it. */

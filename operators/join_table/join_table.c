@@ -345,7 +345,8 @@ static const leat_store_spec stores[] = {
     {"table", "the record key -> the newest row", 0},
     {"waiting", "key, time, number -> a left record that waits for late rows", 0},
     {"versions", "key, time -> with history, the row from that time on", 0},
-    EXPIRY_STORES,
+    {"touched", EXPIRY_TOUCHED, 0},
+    {"settings", EXPIRY_SETTINGS, 0},
     {0},
 };
 
