@@ -673,6 +673,14 @@ static void host_report_late(leat_context *context, uint32_t output, int64_t gra
     }
 }
 
+static leat_status host_outlet_reject(leat_context *context, size_t index, const char *text)
+{
+    (void)index;
+    (void)text;
+    return host_fail(context, LEAT_ERR_FATAL,
+                     "leat_outlet_reject is for sink plugins; an operator calls leat_reject");
+}
+
 const leat_host context_host = {
     .struct_size = sizeof(leat_host),
     .abi_version = LEAT_ABI_VERSION,
@@ -724,4 +732,5 @@ const leat_host context_host = {
     .declare_state = declare_state,
     .prepare = answers_declare,
     .prepared = answers_prepared,
+    .outlet_reject = host_outlet_reject,
 };

@@ -236,6 +236,7 @@ typedef struct leat_host {
     void *(*shared)(leat_context *, void *(*make)(leat_context *), void (*end)(void *));
     leat_status (*prepare)(leat_context *, leat_prepare_fn *prepare, size_t most);
     leat_bytes (*prepared)(leat_context *);
+    leat_status (*outlet_reject)(leat_context *, size_t index, const char *text);
 } leat_host;
 
 /** The public beginning of every leat_context, leat_store and leat_cursor. */
@@ -773,6 +774,7 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        LEAT_PARAM_PERIOD. leat_prepare, leat_prepared.
  *        leat_declare_reader, leat_declare_flags, leat_shared, leat_param_path, leat_reject,
  *        leat_load, leat_save, leat_timer_move, LEAT_OPERATOR_HEAD. LEAT_PARAM_SECRET for operators.
+ *        LEAT_OUTLET_INTENTS, leat_outlet_reject, an outlet's defaults of `commit`.
  *        An instance is closed and initialised after a failed record or timer for which it wrote
  *        to a store, unless it declares LEAT_NODE_NO_CACHE.
  */

@@ -7,8 +7,16 @@
  * **Exactly once.** An outlet keeps the *position* of each partition where it writes: how far the
  * records of this partition are written. `write` moves the position from A to B, if it still is A,
  * and writes the records between, all in one transaction. So it does not matter who sends a
- * batch, how often, or when it arrives. An outlet that cannot do that has no
- * LEAT_OUTLET_POSITIONS, and a sink that uses it must say "delivery".
+ * batch, how often, or when it arrives. That is LEAT_OUTLET_POSITIONS.
+ *
+ * **Exactly once without transactions** is LEAT_OUTLET_INTENTS. The host keeps the position, and
+ * before each write it commits a *batch intent* to the sink's consumer group: the batch's end B
+ * (`to.offset`) and its `version` V. Until the batch is written, every writer sends it again with
+ * the same B and V. The outlet makes the effect of a batch depend only on its records, B and V, and
+ * lets a record under a higher V win over one under a lower V. A repetition may lack records that
+ * the log has lost, so nothing may depend on where a batch begins.
+ *
+ * With neither flag, a sink that uses the outlet must say "delivery".
  *
  * **What an outlet need not do.** It neither begins, commits nor aborts for the host, keeps no
  * record for later, and asks for no lock of its own: two writers of one partition may live at once.
@@ -48,6 +56,9 @@ enum { LEAT_OUTLET_POSITIONS = 1 };
 /** A flag, since ABI 0.3: `topology check` and `run` first call `open` with NULL for `self`. It
  *  then only refuses parameters that cannot work, without connecting, and no `close` follows. */
 enum { LEAT_OUTLET_CHECKS = 2 };
+/** A flag, since ABI 0.4: the outlet writes under batch intents, and has no `position`. `delivery`
+ *  is exactly_once, unless `open` refuses that, or at_least_once; the host does the same for both. */
+enum { LEAT_OUTLET_INTENTS = 4 };
 /** The offset in `from` of a batch whose position the host keeps itself: store none. */
 enum { LEAT_NOT_KEPT = -2 };
 
@@ -80,7 +91,27 @@ typedef struct leat_batch {
     /** Out, with LEAT_ERR_RETRY while no position is kept: no byte has left of the records from
      *  `written` on. So at_most_once tries them again. Since ABI 0.4. */
     bool unsent;
+
+    /* Since ABI 0.4, for LEAT_OUTLET_INTENTS. There `from.offset` is LEAT_NOT_KEPT, `to.offset` is
+     * B, `count` is not 0, no record lies below B - 2^20, and `written` and `unsent` are unused. */
+
+    /** V: the wall clock in ms, or the partition's last V plus 2 if that is more. */
+    int64_t version;
+    /** Whether any writer may have tried this batch before. */
+    bool repeated;
+    /** In and out, 0 at first: the outlet's note of how far it got. The next try of this writer gets
+     *  it back, unless the broker then gives fewer records. If it has risen, the try after
+     *  LEAT_ERR_RETRY follows without a backoff, so a batch may take longer than `timeout`. */
+    int64_t progress;
 } leat_batch;
+
+/** In `write`, with LEAT_OUTLET_INTENTS: applies `on_error` to `records[index]` now, dead letter
+ *  included. After LEAT_OK go on without the record; return any other answer from `write`. `records`
+ *  stays as it is in this call, and later tries of this writer lack the record. Since ABI 0.4. */
+static inline leat_status leat_outlet_reject(leat_context *ctx, size_t index, const char *text)
+{
+    return LEAT_HOST(ctx)->outlet_reject(ctx, index, text);
+}
 
 /** The descriptor. Static: it and all it points to live as long as the plugin is loaded. */
 typedef struct leat_outlet {
@@ -94,10 +125,14 @@ typedef struct leat_outlet {
     leat_status (*position)(void *self, leat_context *, leat_position *);
     /** Writes the records and stores `to`, or does nothing. LEAT_ERR_RECORD: a record is bad, and
      *  neither it nor anything behind it was written. An outlet that cannot undo may have written
-     *  those before it: then its position tells, or `written`. */
+     *  those before it: then its position tells, or `written`. Under an intent LEAT_ERR_RECORD says
+     *  that nothing was written: the host drops the intent, and writes the records in smaller
+     *  batches, each with a new V. */
     leat_status (*write)(void *self, leat_context *, leat_batch *);
     /** Frees what open made. NULL = nothing to do. */
     void (*close)(void *self);
+    /** Defaults of the sink's `commit`; 0 keeps those of the host. Since ABI 0.4. */
+    int64_t commit_interval_ms, commit_records, commit_size;
 } leat_outlet;
 
 /** Fills the first three members of a leat_outlet, as positional initialisers, in C and C++. */
