@@ -213,7 +213,7 @@ class Backlog(ApplicationCase):
     def test_other_columns_stop_the_run_and_other_emit_does_not(self):
         self.stop_with_backlog(2)
         self.params["columns"] = ["max(price) AS total"]
-        self.assertRegex(self.go_on(code=1, on_error="skip"), "changed while records were in its repartition.*topology reset")
+        self.assertRegex(self.go_on(code=2, on_error="skip"), "its parameters changed.*Nothing was processed")
         self.params.update(columns=["sum(price) AS total"], emit="update")
         self.go_on()
         self.assertEqual([(json.loads(result["value"])["total"], result["timestamp_ms"]) for result in self.results()],
