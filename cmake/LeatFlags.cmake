@@ -18,13 +18,16 @@ if(NOT LEAT_SANITIZE STREQUAL "address")
     check_pie_supported(LANGUAGES C)
 endif()
 if(NOT LEAT_SANITIZE)
-    if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
-        set(leat_branch_protection -fcf-protection=full)
-    elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
-        set(leat_branch_protection -mbranch-protection=standard)
-    endif()
+    # Some are for one kind of processor. clang only warns of a flag that it ignores.
+    include(CheckCCompilerFlag)
+    foreach(flag -fstack-protector-strong -fstack-clash-protection -fcf-protection=full -mbranch-protection=standard)
+        string(MAKE_C_IDENTIFIER "LEAT_HAS${flag}" taken)
+        check_c_compiler_flag("-Werror ${flag}" ${taken})
+        if(${taken})
+            target_compile_options(leat_flags INTERFACE ${flag})
+        endif()
+    endforeach()
     target_compile_options(leat_flags INTERFACE
-        -fstack-protector-strong -fstack-clash-protection ${leat_branch_protection}
         $<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE>
         $<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=3>)
 endif()

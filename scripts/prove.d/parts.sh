@@ -40,6 +40,7 @@ suite valgrind 'the engine under Valgrind' -j "$cores" -L '^valgrind$'
 suite timed 'bounds on elapsed time, and races' -L '^timed$'
 suite browser 'the page in Chromium' -L '^browser$'
 suite packages 'the Debian packages' -L '^package$'
+part arm64 dev 'a build for arm64, and a job under qemu-user' tests/package/cross-arm64
 each_test kafka 'on a real Kafka'
 each_test crash 'kills, cut cables, full disks or single faults'
 
