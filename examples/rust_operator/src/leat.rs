@@ -1,99 +1,226 @@
 // SPDX-License-Identifier: Apache-2.0
-//! leat/operator.h in Rust, as far as `smooth` needs it. An operator that needs more adds the lines from the
-//! header: the host's table must have them all in order, up to the last one that is called.
-use std::ffi::{c_void, CString};
+//! leat/operator.h in Rust; the header says what each call does. `Host` is the whole table. The methods of
+//! `Context` and `Store` are safe, and `Context::host` serves for calls that have none.
+#![allow(dead_code)]
+use std::ffi::{c_void, CStr, CString};
 use std::mem::size_of;
 use std::os::raw::c_char;
 use std::ptr;
 
+const ABI_VERSION: u32 = 4; // 0.4
+
 pub type Status = i32;
-const OK: Status = 0;
-const NOT_FOUND: Status = 1;
+pub const OK: Status = 0;
+pub const NOT_FOUND: Status = 1;
 pub const ERR_RECORD: Status = -1;
+pub const ERR_RETRY: Status = -2;
 pub const ERR_FATAL: Status = -3;
+
+pub const LOG_ERROR: i32 = 0;
+pub const LOG_WARN: i32 = 1;
+pub const LOG_INFO: i32 = 2;
+pub const LOG_DEBUG: i32 = 3;
+
+pub const STREAM_TIME: i32 = 0;
+pub const WALL_TIME: i32 = 1;
+
+pub const REVERSE: u32 = 1;
+pub const PREFIX: u32 = 2;
+
+pub const TIME_UNUSED: i32 = 0;
+pub const TIME_EXPIRES: i32 = 1;
+pub const TIME_RELEASES: i32 = 2;
+pub const TIME_LOOKUP: i32 = 3;
+pub const TIME_ASSIGNS: i32 = 4;
+
+pub const PORT_TABLE: u32 = 1;
+pub const PORT_NEEDS_ORDER: u32 = 2;
+pub const PORT_ADDS_UP: u32 = 4;
+pub const PORT_KEEPS_KEY: u32 = 8;
+pub const PORT_AT_CLOSE: u32 = 16;
+
+pub const NODE_SHORT_VIEWS: u32 = 1;
+pub const NODE_NO_CACHE: u32 = 2;
+pub const NODE_PURE: u32 = 4;
+
+pub const KEY_STATE: i32 = 0;
+pub const KEY_ROW: i32 = 1;
+pub const KEY_ROW_REMOVED: i32 = 2;
+pub const KEY_MISSED: i32 = 3;
+
+pub const PARAM_STRING: i32 = 0;
+pub const PARAM_INT: i32 = 1;
 pub const PARAM_DOUBLE: i32 = 2;
+pub const PARAM_BOOL: i32 = 3;
+pub const PARAM_DURATION: i32 = 4;
+pub const PARAM_SIZE: i32 = 5;
+pub const PARAM_LIST: i32 = 6;
+pub const PARAM_ENUM: i32 = 7;
+pub const PARAM_SECRET: i32 = 8;
+pub const PARAM_PERIOD: i32 = 9;
+
+pub const LATE_IN_PART: u32 = u32::MAX;
+pub const LATE_BUT_KEPT: u32 = u32::MAX - 1;
 
 /// A view; `data` null = null.
 #[repr(C)]
 #[derive(Clone, Copy)]
-struct Bytes {
+pub struct Bytes {
     data: *const u8,
     size: usize,
 }
 
 impl Bytes {
-    fn of(slice: &[u8]) -> Bytes {
+    const NULL: Bytes = Bytes { data: ptr::null(), size: 0 };
+
+    pub fn of(slice: &[u8]) -> Bytes {
         Bytes { data: slice.as_ptr(), size: slice.len() }
     }
 
-    fn slice(&self) -> &[u8] {
-        if self.data.is_null() {
-            return &[];
-        }
-        unsafe { std::slice::from_raw_parts(self.data, self.size) }
+    fn or_null(slice: Option<&[u8]>) -> Bytes {
+        slice.map_or(Bytes::NULL, Bytes::of)
+    }
+
+    /// The caller says how long the view lives.
+    pub unsafe fn get<'a>(self) -> Option<&'a [u8]> {
+        (!self.data.is_null()).then(|| std::slice::from_raw_parts(self.data, self.size))
     }
 }
 
 #[repr(C)]
-#[derive(Clone, Copy)]
+struct Header {
+    name: *const c_char,
+    value: Bytes,
+}
+
+#[repr(C)]
 pub struct Record {
     key: Bytes,
     value: Bytes,
-    headers: *const c_void,
+    headers: *const Header,
     header_count: u32,
     pub input: u32,
     pub timestamp_ms: i64,
     topic: *const c_char,
-    partition: i32,
+    pub partition: i32,
     flags: u32,
-    offset: i64,
+    pub offset: i64,
 }
 
 impl Record {
+    /// A null key is empty here.
     pub fn key(&self) -> &[u8] {
-        self.key.slice()
+        unsafe { self.key.get() }.unwrap_or_default()
     }
 
+    /// So is a null value.
     pub fn value(&self) -> &[u8] {
-        self.value.slice()
+        unsafe { self.value.get() }.unwrap_or_default()
+    }
+
+    pub fn is_tombstone(&self) -> bool {
+        self.value.data.is_null()
+    }
+
+    pub fn headers(&self) -> impl Iterator<Item = (&CStr, Option<&[u8]>)> {
+        (0..self.header_count as usize).map(|i| unsafe {
+            let header = &*self.headers.add(i);
+            (CStr::from_ptr(header.name), header.value.get())
+        })
     }
 }
 
-/// leat_host, up to `fail`.
 #[repr(C)]
-struct Host {
-    struct_size: u32,
-    abi_version: u32,
-    param_string: extern "C" fn(*mut Context, *const c_char) -> *const c_char,
-    param_int: extern "C" fn(*mut Context, *const c_char) -> i64,
-    param_double: extern "C" fn(*mut Context, *const c_char) -> f64,
-    param_bool: extern "C" fn(*mut Context, *const c_char) -> bool,
-    param_count: extern "C" fn(*mut Context, *const c_char) -> usize,
-    param_item: extern "C" fn(*mut Context, *const c_char, usize) -> *const c_char,
-    store_open: extern "C" fn(*mut Context, *const c_char, *mut *mut StoreObject) -> Status,
-    schedule: extern "C" fn(*mut Context, i32, i64, u32) -> Status,
-    forward: extern "C" fn(*mut Context, u32, *const Record) -> Status,
-    get: extern "C" fn(*mut StoreObject, Bytes, *mut Bytes) -> Status,
-    put: extern "C" fn(*mut StoreObject, Bytes, Bytes) -> Status,
-    remove: extern "C" fn(*mut StoreObject, Bytes) -> Status,
-    scan: extern "C" fn(*mut StoreObject, Bytes, Bytes, u32, *mut *mut c_void) -> Status,
-    next: extern "C" fn(*mut c_void, *mut Bytes, *mut Bytes) -> Status,
-    cursor_close: extern "C" fn(*mut c_void),
-    timer_set: extern "C" fn(*mut Context, i32, u32, i64, Bytes) -> Status,
-    timer_cancel: extern "C" fn(*mut Context, i32, u32, i64, Bytes) -> Status,
-    stream_time: extern "C" fn(*mut Context) -> i64,
-    wall_time: extern "C" fn(*mut Context) -> i64,
-    scratch: extern "C" fn(*mut Context, usize) -> *mut c_void,
-    fail: extern "C" fn(*mut Context, Status, *const c_char) -> Status,
+pub struct Timer {
+    pub kind: i32,
+    pub id: u32,
+    pub time_ms: i64,
+    key: Bytes,
+}
+
+impl Timer {
+    pub fn key(&self) -> &[u8] {
+        unsafe { self.key.get() }.unwrap_or_default()
+    }
+}
+
+#[repr(C)]
+pub struct Answer {
+    pub status: Status,
+    pub bytes: Bytes,
+}
+
+pub type Prepare = extern "C" fn(*mut c_void, *mut Context, *const Record, *mut Answer, usize) -> Status;
+pub type Read = extern "C" fn(*mut c_void, *mut Context, Bytes, Bytes) -> Status;
+pub type Make = extern "C" fn(*mut Context) -> *mut c_void;
+pub type End = Option<extern "C" fn(*mut c_void)>;
+
+#[repr(C)]
+pub struct Host {
+    pub struct_size: u32,
+    pub abi_version: u32,
+    pub param_string: unsafe extern "C" fn(*mut Context, *const c_char) -> *const c_char,
+    pub param_int: unsafe extern "C" fn(*mut Context, *const c_char) -> i64,
+    pub param_double: unsafe extern "C" fn(*mut Context, *const c_char) -> f64,
+    pub param_bool: unsafe extern "C" fn(*mut Context, *const c_char) -> bool,
+    pub param_count: unsafe extern "C" fn(*mut Context, *const c_char) -> usize,
+    pub param_item: unsafe extern "C" fn(*mut Context, *const c_char, usize) -> *const c_char,
+    pub store_open: unsafe extern "C" fn(*mut Context, *const c_char, *mut *mut StoreObject) -> Status,
+    pub schedule: unsafe extern "C" fn(*mut Context, i32, i64, u32) -> Status,
+    pub forward: unsafe extern "C" fn(*mut Context, u32, *const Record) -> Status,
+    pub get: unsafe extern "C" fn(*mut StoreObject, Bytes, *mut Bytes) -> Status,
+    pub put: unsafe extern "C" fn(*mut StoreObject, Bytes, Bytes) -> Status,
+    pub remove: unsafe extern "C" fn(*mut StoreObject, Bytes) -> Status,
+    pub scan: unsafe extern "C" fn(*mut StoreObject, Bytes, Bytes, u32, *mut *mut Cursor) -> Status,
+    pub next: unsafe extern "C" fn(*mut Cursor, *mut Bytes, *mut Bytes) -> Status,
+    pub cursor_close: unsafe extern "C" fn(*mut Cursor),
+    pub timer_set: unsafe extern "C" fn(*mut Context, i32, u32, i64, Bytes) -> Status,
+    pub timer_cancel: unsafe extern "C" fn(*mut Context, i32, u32, i64, Bytes) -> Status,
+    pub stream_time: unsafe extern "C" fn(*mut Context) -> i64,
+    pub wall_time: unsafe extern "C" fn(*mut Context) -> i64,
+    pub scratch: unsafe extern "C" fn(*mut Context, usize) -> *mut c_void,
+    pub fail: unsafe extern "C" fn(*mut Context, Status, *const c_char) -> Status,
+    pub log: unsafe extern "C" fn(*mut Context, i32, *const c_char),
+    pub count: unsafe extern "C" fn(*mut Context, *const c_char, i64),
+    pub request_commit: unsafe extern "C" fn(*mut Context),
+    pub partition: unsafe extern "C" fn(*mut Context) -> i32,
+    pub node: unsafe extern "C" fn(*mut Context) -> *const c_char,
+    pub extension: unsafe extern "C" fn(*mut Context, *const c_char) -> *const c_void,
+    pub warn_once: unsafe extern "C" fn(*mut Context, *const c_char, *const c_char),
+    pub expect: unsafe extern "C" fn(*mut Context, *const c_char, bool) -> bool,
+    pub expect_text: unsafe extern "C" fn(*mut Context, *const c_char, *const c_char),
+    pub declare_keys: unsafe extern "C" fn(*mut Context, i64),
+    pub report_key: unsafe extern "C" fn(*mut Context, Bytes, i32),
+    pub param_given: unsafe extern "C" fn(*mut Context, *const c_char) -> bool,
+    pub declare_time: unsafe extern "C" fn(*mut Context, i32, u32),
+    pub report_late: unsafe extern "C" fn(*mut Context, u32, i64),
+    pub declare_input: unsafe extern "C" fn(*mut Context, u32, u32, i64),
+    pub declare_output: unsafe extern "C" fn(*mut Context, u32, u32, i64),
+    pub declare_note: unsafe extern "C" fn(*mut Context, *const c_char),
+    pub declare_state: unsafe extern "C" fn(*mut Context, u32, *const u32, u32),
+    pub declare_reader: unsafe extern "C" fn(*mut Context, Read),
+    pub declare_flags: unsafe extern "C" fn(*mut Context, u32),
+    pub reject: unsafe extern "C" fn(*mut Context, Status, *const c_char),
+    pub load: unsafe extern "C" fn(*mut StoreObject, Bytes, *mut c_void, usize) -> bool,
+    pub save: unsafe extern "C" fn(*mut StoreObject, Bytes, *const c_void, usize),
+    pub param_path: unsafe extern "C" fn(*mut Context, *const c_char) -> *const c_char,
+    pub shared: unsafe extern "C" fn(*mut Context, Make, End) -> *mut c_void,
+    pub prepare: unsafe extern "C" fn(*mut Context, Prepare, usize) -> Status,
+    pub prepared: unsafe extern "C" fn(*mut Context) -> Bytes,
 }
 
 #[repr(C)]
 pub struct Context {
+    pub host: &'static Host,
+}
+
+#[repr(C)]
+pub struct StoreObject {
     host: &'static Host,
 }
 
 #[repr(C)]
-struct StoreObject {
+pub struct Cursor {
     host: &'static Host,
 }
 
@@ -105,53 +232,161 @@ fn c_text(text: &str) -> CString {
     CString::new(text.replace('\0', " ")).unwrap()
 }
 
+unsafe fn owned(text: *const c_char) -> String {
+    CStr::from_ptr(text).to_string_lossy().into_owned()
+}
+
+// The host checks when each call is allowed, and copies the texts and bytes that it is given.
 impl Context {
+    pub fn param_string(&mut self, name: &str) -> String {
+        unsafe { owned((self.host.param_string)(self, c_text(name).as_ptr())) }
+    }
+
+    pub fn param_path(&mut self, name: &str) -> String {
+        unsafe { owned((self.host.param_path)(self, c_text(name).as_ptr())) }
+    }
+
+    pub fn param_int(&mut self, name: &str) -> i64 {
+        unsafe { (self.host.param_int)(self, c_text(name).as_ptr()) }
+    }
+
     pub fn param_double(&mut self, name: &str) -> f64 {
-        (self.host.param_double)(self, c_text(name).as_ptr())
+        unsafe { (self.host.param_double)(self, c_text(name).as_ptr()) }
+    }
+
+    pub fn param_bool(&mut self, name: &str) -> bool {
+        unsafe { (self.host.param_bool)(self, c_text(name).as_ptr()) }
+    }
+
+    pub fn param_list(&mut self, name: &str) -> Vec<String> {
+        let name = c_text(name);
+        let count = unsafe { (self.host.param_count)(self, name.as_ptr()) };
+        (0..count).map(|i| unsafe { owned((self.host.param_item)(self, name.as_ptr(), i)) }).collect()
     }
 
     pub fn store(&mut self, name: &str) -> Result<Store, Status> {
         let mut object = ptr::null_mut();
-        answer((self.host.store_open)(self, c_text(name).as_ptr(), &mut object))?;
-        Ok(Store { object })
+        answer(unsafe { (self.host.store_open)(self, c_text(name).as_ptr(), &mut object) })?;
+        Ok(Store { host: self.host, object })
+    }
+
+    pub fn declare_flags(&mut self, flags: u32) {
+        unsafe { (self.host.declare_flags)(self, flags) }
+    }
+
+    pub fn declare_time(&mut self, time_use: i32, port: u32) {
+        unsafe { (self.host.declare_time)(self, time_use, port) }
+    }
+
+    pub fn declare_input(&mut self, input: u32, flags: u32, grace_ms: i64) {
+        unsafe { (self.host.declare_input)(self, input, flags, grace_ms) }
+    }
+
+    pub fn declare_output(&mut self, output: u32, flags: u32, delay_ms: i64) {
+        unsafe { (self.host.declare_output)(self, output, flags, delay_ms) }
+    }
+
+    pub fn schedule(&mut self, kind: i32, interval_ms: i64, id: u32) -> Result<(), Status> {
+        answer(unsafe { (self.host.schedule)(self, kind, interval_ms, id) })
     }
 
     /// Forwards `record` with another value; key, headers and timestamp stay.
     pub fn forward(&mut self, output: u32, record: &Record, value: &[u8]) -> Result<(), Status> {
         let out = Record { value: Bytes::of(value), ..*record };
-        answer((self.host.forward)(self, output, &out))
+        answer(unsafe { (self.host.forward)(self, output, &out) })
+    }
+
+    /// Forwards a new record, with the time of the record or timer that is being processed.
+    pub fn emit(&mut self, output: u32, key: Option<&[u8]>, value: Option<&[u8]>) -> Result<(), Status> {
+        let out = Record { key: Bytes::or_null(key), value: Bytes::or_null(value), ..unsafe { std::mem::zeroed() } };
+        answer(unsafe { (self.host.forward)(self, output, &out) })
+    }
+
+    pub fn timer_set(&mut self, kind: i32, id: u32, time_ms: i64, key: &[u8]) -> Result<(), Status> {
+        answer(unsafe { (self.host.timer_set)(self, kind, id, time_ms, Bytes::of(key)) })
+    }
+
+    pub fn timer_cancel(&mut self, kind: i32, id: u32, time_ms: i64, key: &[u8]) -> Result<(), Status> {
+        answer(unsafe { (self.host.timer_cancel)(self, kind, id, time_ms, Bytes::of(key)) })
+    }
+
+    pub fn stream_time(&mut self) -> i64 {
+        unsafe { (self.host.stream_time)(self) }
+    }
+
+    pub fn wall_time(&mut self) -> i64 {
+        unsafe { (self.host.wall_time)(self) }
+    }
+
+    pub fn log(&mut self, level: i32, text: &str) {
+        unsafe { (self.host.log)(self, level, c_text(text).as_ptr()) }
+    }
+
+    pub fn count(&mut self, name: &str, delta: i64) {
+        unsafe { (self.host.count)(self, c_text(name).as_ptr(), delta) }
     }
 
     /// For `return Err(ctx.fail(...))`.
     pub fn fail(&mut self, status: Status, text: &str) -> Status {
-        (self.host.fail)(self, status, c_text(text).as_ptr())
+        unsafe { (self.host.fail)(self, status, c_text(text).as_ptr()) }
     }
 }
 
 pub struct Store {
+    host: &'static Host,
     object: *mut StoreObject,
 }
 
 impl Store {
-    /// The value lives until the next write: the borrow says so.
+    /// The borrow ends before the next write, so this is right with NODE_SHORT_VIEWS too.
     pub fn get(&self, key: &[u8]) -> Result<Option<&[u8]>, Status> {
-        let mut value = Bytes { data: ptr::null(), size: 0 };
-        match (unsafe { &*self.object }.host.get)(self.object, Bytes::of(key), &mut value) {
-            OK => Ok(Some(unsafe { std::slice::from_raw_parts(value.data, value.size) })),
+        let mut value = Bytes::NULL;
+        match unsafe { (self.host.get)(self.object, Bytes::of(key), &mut value) } {
+            OK => Ok(unsafe { value.get() }),
             NOT_FOUND => Ok(None),
             failed => Err(failed),
         }
     }
 
     pub fn put(&mut self, key: &[u8], value: &[u8]) -> Result<(), Status> {
-        answer((unsafe { &*self.object }.host.put)(self.object, Bytes::of(key), Bytes::of(value)))
+        answer(unsafe { (self.host.put)(self.object, Bytes::of(key), Bytes::of(value)) })
+    }
+
+    pub fn remove(&mut self, key: &[u8]) -> Result<(), Status> {
+        answer(unsafe { (self.host.remove)(self.object, Bytes::of(key)) })
+    }
+
+    /// Calls `visit` with each key and value from `from` to before `to`, until it returns false.
+    pub fn scan(
+        &self,
+        from: Option<&[u8]>,
+        to: Option<&[u8]>,
+        flags: u32,
+        mut visit: impl FnMut(&[u8], &[u8]) -> bool,
+    ) -> Result<(), Status> {
+        let (mut cursor, mut key, mut value) = (ptr::null_mut(), Bytes::NULL, Bytes::NULL);
+        unsafe {
+            answer((self.host.scan)(self.object, Bytes::or_null(from), Bytes::or_null(to), flags, &mut cursor))?;
+            let mut status = (self.host.next)(cursor, &mut key, &mut value);
+            while status == OK && visit(key.get().unwrap_or_default(), value.get().unwrap_or_default()) {
+                status = (self.host.next)(cursor, &mut key, &mut value);
+            }
+            (self.host.cursor_close)(cursor);
+            answer(if status == NOT_FOUND { OK } else { status })
+        }
     }
 }
 
 /// What an operator does; it may forget itself at any time, but for what is in its stores.
 pub trait Operator: Sized {
+    /// Set it if `timer` is to be called.
+    const HAS_TIMERS: bool = false;
+
     fn init(ctx: &mut Context) -> Result<Self, Status>;
     fn process(&mut self, ctx: &mut Context, record: &Record) -> Result<(), Status>;
+    fn timer(&mut self, _ctx: &mut Context, _timer: &Timer) -> Result<(), Status> {
+        Ok(())
+    }
 }
 
 // The host gives pointers that are valid until the callback returns, and calls an instance from one thread.
@@ -168,6 +403,11 @@ extern "C" fn init<T: Operator>(ctx: *mut Context, made: *mut *mut T) -> Status 
 extern "C" fn process<T: Operator>(made: *mut T, ctx: *mut Context, record: *const Record) -> Status {
     let (operator, ctx, record) = unsafe { (&mut *made, &mut *ctx, &*record) };
     operator.process(ctx, record).err().unwrap_or(OK)
+}
+
+extern "C" fn timer<T: Operator>(made: *mut T, ctx: *mut Context, timer: *const Timer) -> Status {
+    let (operator, ctx, timer) = unsafe { (&mut *made, &mut *ctx, &*timer) };
+    operator.timer(ctx, timer).err().unwrap_or(OK)
 }
 
 extern "C" fn close<T: Operator>(made: *mut T) {
@@ -192,6 +432,13 @@ pub struct Param {
 }
 
 #[repr(C)]
+pub struct Port {
+    pub name: *const c_char,
+    pub summary: *const c_char,
+    pub first: bool,
+}
+
+#[repr(C)]
 pub struct StoreSpec {
     pub name: *const c_char,
     pub summary: *const c_char,
@@ -200,18 +447,17 @@ pub struct StoreSpec {
 
 /// The element behind the last one of a list.
 pub const NO_PARAM: Param = Param { name: ptr::null(), kind: 0, default: ptr::null(), summary: ptr::null() };
+pub const NO_PORT: Port = Port { name: ptr::null(), summary: ptr::null(), first: false };
 pub const NO_STORE: StoreSpec = StoreSpec { name: ptr::null(), summary: ptr::null(), format: 0 };
 
 #[repr(C)]
-struct Port {
-    name: *const c_char,
-    summary: *const c_char,
-    first: bool,
-}
-
-#[repr(C)]
 pub struct Description<T: Operator> {
-    sizes: [u32; 6],
+    struct_size: u32,
+    abi_version: u32,
+    param_size: u32,
+    port_size: u32,
+    store_size: u32,
+    reserved: u32,
     name: *const c_char,
     version: *const c_char,
     summary: *const c_char,
@@ -221,16 +467,15 @@ pub struct Description<T: Operator> {
     stores: *const StoreSpec,
     init: extern "C" fn(*mut Context, *mut *mut T) -> Status,
     process: extern "C" fn(*mut T, *mut Context, *const Record) -> Status,
-    timer: *const c_void,
+    timer: Option<extern "C" fn(*mut T, *mut Context, *const Timer) -> Status>,
     close: extern "C" fn(*mut T),
 }
 
 // All that they point to is constant.
 unsafe impl Sync for Param {}
+unsafe impl Sync for Port {}
 unsafe impl Sync for StoreSpec {}
 unsafe impl<T: Operator> Sync for Description<T> {}
-
-const ABI_VERSION: u32 = 2; // 0.2
 
 impl<T: Operator> Description<T> {
     /// One input "in", one output "out".
@@ -240,14 +485,12 @@ impl<T: Operator> Description<T> {
         stores: &'static [StoreSpec],
     ) -> Self {
         Description {
-            sizes: [
-                size_of::<Self>() as u32,
-                ABI_VERSION,
-                size_of::<Param>() as u32,
-                size_of::<Port>() as u32,
-                size_of::<StoreSpec>() as u32,
-                0,
-            ],
+            struct_size: size_of::<Self>() as u32,
+            abi_version: ABI_VERSION,
+            param_size: size_of::<Param>() as u32,
+            port_size: size_of::<Port>() as u32,
+            store_size: size_of::<StoreSpec>() as u32,
+            reserved: 0,
             name,
             version,
             summary,
@@ -257,8 +500,12 @@ impl<T: Operator> Description<T> {
             stores: stores.as_ptr(),
             init: init::<T>,
             process: process::<T>,
-            timer: ptr::null(),
+            timer: if T::HAS_TIMERS { Some(timer::<T>) } else { None },
             close: close::<T>,
         }
+    }
+
+    pub const fn with_ports(self, inputs: &'static [Port], outputs: &'static [Port]) -> Self {
+        Description { inputs: inputs.as_ptr(), outputs: outputs.as_ptr(), ..self }
     }
 }

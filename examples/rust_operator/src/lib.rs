@@ -15,6 +15,8 @@ fn number(text: &[u8]) -> Option<f64> {
 
 impl Operator for Smooth {
     fn init(ctx: &mut Context) -> Result<Smooth, Status> {
+        ctx.declare_input(0, leat::PORT_NEEDS_ORDER, i64::MAX);
+        ctx.declare_output(0, leat::PORT_KEEPS_KEY, 0);
         let weight = ctx.param_double("weight");
         if !(weight > 0.0 && weight <= 1.0) {
             return Err(ctx.fail(leat::ERR_FATAL, "\"weight\" must be above 0, and at most 1"));
