@@ -2,10 +2,11 @@
 # podman build -t leat .
 FROM debian:12 AS build
 COPY . /leat
-RUN /leat/scripts/package && rm /leat/build/package/leat-dev_*.deb
+# This stage keeps leat-dev, for images that add a plugin (docs/writing-operators.md).
+RUN /leat/scripts/package && mkdir /runtime && cp /leat/build/package/*.deb /runtime && rm /runtime/leat-dev_*.deb
 
 FROM debian:12-slim
-COPY --from=build /leat/build/package/*.deb /tmp/
+COPY --from=build /runtime/*.deb /tmp/
 RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates && rm -rf /tmp/* /var/lib/apt/lists/*
 RUN install -d -o 65532 -g 65532 -m 700 /var/lib/leat
 USER 65532:65532

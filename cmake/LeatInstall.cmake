@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # For those who run Leat: bin/topology, lib/leat/operators/, the unit, man page, completion, alert rules. For
-# those who write operators, component `development`: include/leat/, lib/cmake/leat/, leat.pc, new-operator.
+# those who write operators, component `development`: include/leat/, lib/cmake/leat/, leat.pc, new-operator,
+# the manual and the examples of plugins.
 include(CMakePackageConfigHelpers)
 
 if(TARGET topology)
@@ -25,13 +26,23 @@ install(TARGETS leat_operator leat_json EXPORT leat-targets ARCHIVE DESTINATION 
 install(EXPORT leat-targets NAMESPACE leat:: DESTINATION ${leat_cmake_dir})
 install(FILES cmake/LeatOperator.cmake DESTINATION ${leat_cmake_dir})
 configure_package_config_file(cmake/leat-config.cmake.in leat-config.cmake
-    INSTALL_DESTINATION ${leat_cmake_dir})
+    INSTALL_DESTINATION ${leat_cmake_dir} PATH_VARS CMAKE_INSTALL_BINDIR)
 # A project that asks for an earlier release builds with this one.
 write_basic_package_version_file(leat-config-version.cmake COMPATIBILITY AnyNewerVersion
     ARCH_INDEPENDENT)
 install(FILES "${CMAKE_CURRENT_BINARY_DIR}/leat-config.cmake"
     "${CMAKE_CURRENT_BINARY_DIR}/leat-config-version.cmake" DESTINATION ${leat_cmake_dir})
+# The paths of leat.pc begin at that file, so that they are also right after `cmake --install --prefix`.
+cmake_path(RELATIVE_PATH CMAKE_INSTALL_PREFIX BASE_DIRECTORY "${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig"
+    OUTPUT_VARIABLE leat_pc_to_prefix)
+cmake_path(APPEND leat_pc_includedir "\${prefix}" "${CMAKE_INSTALL_INCLUDEDIR}")
+cmake_path(APPEND leat_pc_libdir "\${prefix}" "${CMAKE_INSTALL_LIBDIR}")
 configure_file(cmake/leat.pc.in leat.pc @ONLY)
 install(FILES "${CMAKE_CURRENT_BINARY_DIR}/leat.pc" DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 install(PROGRAMS scripts/new-operator DESTINATION ${CMAKE_INSTALL_DATADIR}/leat)
 install(DIRECTORY scripts/new-operator.d DESTINATION ${CMAKE_INSTALL_DATADIR}/leat)
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
+foreach(example cpp_operator fraud hello_operator recipes rust_operator travel)
+    install(DIRECTORY examples/${example} DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples
+        REGEX "/examples/${example}/(build|target|[^/]*[.](data|state))$" EXCLUDE)
+endforeach()

@@ -28,9 +28,11 @@ set(CPACK_DEBIAN_LEAT_PACKAGE_CONTROL_EXTRA "${PROJECT_SOURCE_DIR}/cmake/package
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME leat-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION
-"Headers, CMake files and testing library for operators of one's own.")
+"Headers, CMake files, testing library, manual and examples for operators of
+one's own.")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
     "leat (= ${leat_package_version}), liblmdb-dev, libjansson-dev")
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_RECOMMENDS "cmake, gcc, libc6-dev, make")
 
 # What Debian wants to find in /usr/share/doc. No other way of installing brings it.
 set(documents "${CMAKE_BINARY_DIR}/package-documents")

@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 project(top LANGUAGES C CXX) # C: leat::json, which each operator may use
-set(CMAKE_CXX_STANDARD 17)
+set(CMAKE_CXX_STANDARD 20)
 find_package(leat REQUIRED COMPONENTS testing)
 leat_add_operator(top top.cpp)
 

@@ -143,18 +143,11 @@ const leat_store_spec stores[] = {
 };
 
 const leat_operator description = {
-    LEAT_OPERATOR_SIZES,
-    "top",
-    "1.0.0",
-    "keeps the largest numbers of each key",
-    params,
-    nullptr,
-    nullptr,
-    stores, // nullptr: one input "in", one output "out"
-    init,
-    process,
-    nullptr,
-    close,
+    LEAT_OPERATOR_HEAD, .name = "top",
+    .version = "1.0.0", .summary = "keeps the largest numbers of each key",
+    .params = params,   .stores = stores,
+    .init = init,       .process = process,
+    .close = close,
 };
 
 } // namespace

@@ -1,10 +1,4 @@
 cmake_minimum_required(VERSION 3.25)
 project(fraud LANGUAGES C)
-find_package(leat REQUIRED COMPONENTS testing)
-leat_add_operator(travel travel.c)
-target_link_libraries(travel PRIVATE m)
-
-enable_testing()
-add_executable(test_travel test_travel.c)
-target_link_libraries(test_travel PRIVATE leat::testing)
-add_test(NAME test_travel COMMAND test_travel WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+find_package(leat REQUIRED)
+leat_add_operator(fraud fraud.c)

@@ -9,13 +9,20 @@ target_compile_definitions(leat_testing
 
 # What is installed as leat::testing: the rooms that the driver needs, in one archive.
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE)
-    set(objects)
-    foreach(room base codec topology plugin state metrics policy task testing)
-        list(APPEND objects $<TARGET_OBJECTS:leat_${room}>)
+    set(archives)
+    foreach(room outlet task policy metrics state plugin topology codec base)
+        list(APPEND archives $<TARGET_FILE:leat_${room}>)
     endforeach()
-    # Of the room outlet the plugin's caller alone: the rest needs a broker.
-    list(APPEND objects "$<FILTER:$<TARGET_OBJECTS:leat_outlet>,INCLUDE,/outlet\\.c\\.[^/]*$>")
-    add_library(leat_testing_bundle STATIC ${objects} $<TARGET_OBJECTS:leat_json>)
+    # They are linked into one object, so that all names without leat_ can be made local and leave a user's own
+    # names alone. The objects of leat::json stay apart, since a test may link that library too.
+    set(bundle "${CMAKE_CURRENT_BINARY_DIR}/bundle.o")
+    add_custom_command(OUTPUT "${bundle}" DEPENDS leat_testing ${archives}
+        COMMAND ${CMAKE_C_COMPILER} -r -nostdlib -fno-lto -o "${bundle}" $<TARGET_OBJECTS:leat_testing>
+            -Wl,--start-group ${archives} -Wl,--end-group
+        COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=leat_* --remove-section=.gnu.lto_*
+            --remove-section=.gnu.debuglto_* "${bundle}"
+        COMMAND_EXPAND_LISTS VERBATIM)
+    add_library(leat_testing_bundle STATIC "${bundle}" $<TARGET_OBJECTS:leat_json>)
     target_link_libraries(leat_testing_bundle
         INTERFACE leat_operator LMDB::LMDB Jansson::Jansson Threads::Threads ${CMAKE_DL_LIBS} m)
     set(operators "$<INSTALL_PREFIX>")

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* template: passes every nth record of a key. */
+#include <leat/json.h>
 #include <leat/operator.h>
 
 #include <stdlib.h>
-#include <string.h>
 
 struct self {
     int64_t every;
@@ -12,6 +12,8 @@ struct self {
 
 static leat_status init(leat_context *ctx, void **made)
 {
+    leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, INT64_MAX); /* which is the nth? */
+    leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
     int64_t every = leat_param_int(ctx, "every");
     if (every < 1) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "\"every\" must be 1 or more");
@@ -33,24 +35,12 @@ static leat_status init(leat_context *ctx, void **made)
 static leat_status process(void *made, leat_context *ctx, const leat_record *record)
 {
     struct self *self = made;
-    int64_t count = 0;
-    leat_bytes before;
-    if (record->key.size == 0) {
-        return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no key");
-    }
-    leat_status status = leat_get(self->counts, record->key, &before);
-    if (status == LEAT_OK) {
-        if (before.size != sizeof count) { /* another version's */
-            return leat_fail(ctx, LEAT_ERR_FATAL, "a count has %zu bytes", before.size);
-        }
-        memcpy(&count, before.data, sizeof count);
-    } else if (status != LEAT_NOT_FOUND) {
-        return status;
-    }
+    int64_t count;
+    leat_load(self->counts, record->key, &count, sizeof count); /* 0 if the key is new */
     count++;
-    status = leat_put(self->counts, record->key, (leat_bytes){&count, sizeof count});
-    if (status != LEAT_OK || count % self->every != 0) {
-        return status;
+    leat_save(self->counts, record->key, &count, sizeof count); /* fails a record without a key */
+    if (count % self->every != 0) {
+        return LEAT_OK;
     }
     return leat_forward(ctx, 0, record);
 }
@@ -66,10 +56,10 @@ static const leat_store_spec stores[] = {
 };
 
 static const leat_operator description = {
-    LEAT_OPERATOR_SIZES, .name = "template",
-    .version = "1.0.0",  .summary = "passes every nth record of a key",
-    .params = params,    .stores = stores,
-    .init = init,        .process = process,
+    LEAT_OPERATOR_HEAD, .name = "template",
+    .version = "1.0.0", .summary = "passes every nth record of a key",
+    .params = params,   .stores = stores,
+    .init = init,       .process = process,
     .close = free,
 };
 

@@ -6,7 +6,7 @@ compares the result with a recomputation from its input, and with its expected.t
     tests/examples/examples.py EXAMPLE [--install | --kafka HOST:PORT]
     tests/examples/examples.py readme
     tests/examples/examples.py PAGE             a page of docs/, without its .md
-    tests/examples/examples.py fraud|cpp_operator|rust_operator|file_outlet --install
+    tests/examples/examples.py fraud|travel|cpp_operator|rust_operator|file_outlet --install
     tests/examples/examples.py deployment|upgrading-operators|writing-operators|writing-sinks --install
 
 These run the commands of README.md and of pages of the manual the same way. A page also brings the files
@@ -139,6 +139,18 @@ def inventory(text):
 
 
 def fraud(text):
+    """Large payments that directly follow a small one of their account, within a minute."""
+    last, lines = {}, []
+    for line in text.splitlines():
+        now = json.loads(line)
+        before = last.get(now["account"])
+        if before and before["amount"] < 1 and now["amount"] > 500 and seconds(now["time"]) - seconds(before["time"]) < 60:
+            lines.append(f'{now["account"]}\t{line}')
+        last[now["account"]] = now
+    return sorted(lines)
+
+
+def travel(text):
     """Payments of one card, next to each other in the order of arrival, that no aeroplane explains."""
     newest, lines = {}, []
     for line in text.splitlines():
@@ -178,6 +190,7 @@ EXAMPLES = {
     "payments_hourly": (payments_hourly, "input.jsonl", None, "hours"),
     "clickstream": (clickstream, "access.log", None, "visits"),
     "fraud": (fraud, "input.jsonl", None, "alerts"),
+    "travel": (travel, "input.jsonl", None, "alerts"),
     "inventory": (inventory, "movements.txt", None, "stock"),
     "ledger": (ledger, "input.txt", None, "sqlite3 -separator $'\\t' ledger.db 'SELECT * FROM account'"),
 }
@@ -197,6 +210,7 @@ def run_shell(commands, directory, binary=None, errors=subprocess.PIPE):
     if binary is not None:
         environment["PATH"] = f"{binary}:{environment['PATH']}"
         environment["CMAKE_PREFIX_PATH"] = str(binary.parent)
+        environment["PKG_CONFIG_PATH"] = ":".join(map(str, binary.parent.glob("lib*/pkgconfig")))
     done = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=directory,
                           env=environment, stdout=subprocess.PIPE, stderr=errors, text=True,
                           timeout=110, check=False)
@@ -299,12 +313,17 @@ def check_page(name, work, binary):
 
 def check_write_an_operator(work, binary):
     page = (ROOT / "docs" / "writing-operators.md").read_text(encoding="utf-8")
-    page = page.split("\n## Operator API\n")[0]
-    follow(page.replace("/usr/local", str(binary.parent)), work, binary)
+    follow(page.split("\n## Operator API\n")[0], work, binary)
+    # The recipes are parts of the installed example, whose cases pass.
+    recipes = shutil.copytree(binary.parent / "share" / "doc" / "leat" / "examples" / "recipes", work / "recipes")
+    blocks = re.findall(r"^```c\n(.*?)^```", page.split("\n## Recipes\n")[1].split("\n## ")[0], re.S | re.M)
+    for name, block in zip(("expiry", "list", "window", "source"), blocks, strict=True):
+        assert block in (recipes / f"{name}.c").read_text(encoding="utf-8"), f"{name}.c does not hold:\n{block}"
+    run_shell(readme_commands(recipes / "README.md"), recipes, binary)
     # What new-operator writes about itself is right too.
-    new = f"{binary.parent}/share/leat/new-operator"
-    run_shell(f"{new} some-name && ! {new} some-name && ! {new} test && ! {new} Some && ! {new}", work)
-    assert "passed" in run_shell(readme_commands(work / "some-name" / "README.md"), work / "some-name", binary)
+    new = "topology new"
+    run_shell(f"{new} some-name && ! {new} some-name && ! {new} test && ! {new} Some && ! {new}", work, binary)
+    assert "0 tests failed out of 2" in run_shell(readme_commands(work / "some-name" / "README.md"), work / "some-name", binary)
 
 
 def check_write_an_outlet(work, binary):

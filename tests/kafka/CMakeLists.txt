@@ -38,7 +38,7 @@ add_dependencies(test_kafka_expired topology engine_script engine_pure)
 
 set(examples word_count payments orders sensors payments_hourly clickstream inventory ledger)
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # It links leat::testing, which an instrumented build does not install.
-    list(APPEND examples fraud)
+    list(APPEND examples travel)
 endif()
 foreach(example ${examples})
     leat_add_script_test(kafka_example_${example} LABEL kafka

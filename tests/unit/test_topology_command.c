@@ -87,7 +87,7 @@ Test(topology_command, help_is_a_result)
     cr_expect_str_eq(here.err, "");
     static const char *const commands[] = {"run",     "check",   "describe", "operators", "topics",
                                            "produce", "consume", "state",    "lag",       "reset",
-                                           "test",    "schema",  "version"};
+                                           "test",    "new",     "schema",   "version"};
     char expected[64];
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
         (void)snprintf(expected, sizeof expected, "usage: topology %s ", commands[i]);

@@ -5,7 +5,6 @@
  */
 #include <leat/json.h>
 
-#include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,24 +44,14 @@ static leat_status travel_init(leat_context *ctx, void **self)
 static leat_status read_place(leat_context *ctx, struct payment *payment)
 {
     leat_json_field fields[] = {{.name = "lat"}, {.name = "lon"}};
-    double degrees[2];
     leat_status status = leat_json_object(ctx, payment->text, fields, 2);
-    for (int i = 0; status == LEAT_OK && i < 2; i++) {
-        if (fields[i].kind == LEAT_JSON_ABSENT) {
-            return LEAT_NOT_FOUND;
-        }
-        if (fields[i].kind != LEAT_JSON_NUMBER) {
-            return leat_fail(ctx, LEAT_ERR_RECORD, "\"%s\": expected a number, found %.*s",
-                             fields[i].name, (int)fields[i].text.size,
-                             (const char *)fields[i].text.data);
-        }
-        degrees[i] = strtod(fields[i].text.data, NULL); /* ends at the latest at the object's } */
+    if (status != LEAT_OK || fields[0].kind == LEAT_JSON_ABSENT ||
+        fields[1].kind == LEAT_JSON_ABSENT) {
+        return status != LEAT_OK ? status : LEAT_NOT_FOUND;
     }
-    if (status == LEAT_OK) {
-        payment->latitude = degrees[0];
-        payment->longitude = degrees[1];
-    }
-    return status;
+    payment->latitude = leat_field_double(ctx, &fields[0]);
+    payment->longitude = leat_field_double(ctx, &fields[1]);
+    return LEAT_OK;
 }
 
 /* On the surface of the earth (haversine). */
@@ -88,14 +77,15 @@ static leat_status keep(struct travel *travel, leat_context *ctx, leat_bytes car
 static leat_status alert(leat_context *ctx, const leat_record *record, double km, int64_t minutes,
                          leat_bytes before)
 {
-    size_t size = before.size + record->value.size + 100;
-    char *text = leat_scratch(ctx, size);
-    int length =
-        snprintf(text, size, "{\"km\":%.0f,\"minutes\":%" PRId64 ",\"before\":%.*s,\"now\":%.*s}",
-                 km, minutes, (int)before.size, (const char *)before.data, (int)record->value.size,
-                 (const char *)record->value.data);
+    leat_json_writer *json = leat_json_begin(ctx);
+    leat_json_put_double(json, "km", round(km));
+    leat_json_put_integer(json, "minutes", minutes, 0);
+    leat_json_put_field(json, "before",
+                        &(leat_json_field){.kind = LEAT_JSON_OBJECT, .text = before});
+    leat_json_put_field(json, "now",
+                        &(leat_json_field){.kind = LEAT_JSON_OBJECT, .text = record->value});
     leat_record out = *record;
-    out.value = (leat_bytes){text, (size_t)length};
+    out.value = leat_json_end(json);
     return leat_forward(ctx, 0, &out);
 }
 
