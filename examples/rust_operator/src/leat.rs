@@ -207,6 +207,7 @@ pub struct Host {
     pub shared: unsafe extern "C" fn(*mut Context, Make, End) -> *mut c_void,
     pub prepare: unsafe extern "C" fn(*mut Context, Prepare, usize) -> Status,
     pub prepared: unsafe extern "C" fn(*mut Context) -> Bytes,
+    pub outlet_reject: unsafe extern "C" fn(*mut Context, usize, *const c_char) -> Status,
 }
 
 #[repr(C)]
