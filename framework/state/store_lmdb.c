@@ -345,8 +345,8 @@ static enum status lmdb_table_open(struct store *base, const char *name, struct 
     if (table == NULL) {
         MDB_txn *txn;
         MDB_dbi dbi = 0;
-        lmdb_exclude_snapshot(store);
         int code = mdb_txn_begin(store->env, NULL, 0, &txn);
+        lmdb_exclude_snapshot(store); /* LMDB's lock of the writer always comes first. */
         if (code == 0) {
             code = mdb_dbi_open(txn, name, MDB_CREATE, &dbi);
             if (code == 0) {
