@@ -392,6 +392,10 @@ leat_status query_bind(const struct query *query, leat_context *ctx, const leat_
     for (size_t i = 0; i < query->count; i++) {
         const struct query_parameter *parameter = &query->parameters[i];
         values[i] = (struct query_value){0};
+        bool of_origin = parameter->part == QUERY_TOPIC || parameter->part == QUERY_OFFSET;
+        if (of_origin && record->topic == NULL) {
+            continue; /* A timer has made the record. */
+        }
         if (parameter->part == QUERY_HEADER) {
             values[i] = header_value(record, parameter->path);
         } else if (parameter->part == QUERY_TOPIC) {

@@ -209,12 +209,15 @@ static leat_status guard_secrets(struct web_service *service, leat_context *ctx,
     return status;
 }
 
-static leat_status read_files(struct web_service *service, leat_context *ctx, const char *directory)
+static leat_status read_files(struct web_service *service, leat_context *ctx,
+                              const struct web_options *options)
 {
+    const char *directory = options->directory;
     static const char *const names[] = {"ca", "certificate", "key"};
     char **const paths[] = {&service->ca, &service->certificate, &service->key};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        const char *path = leat_param_string(ctx, names[i]);
+        const char *path = options->for_operator ? leat_param_path(ctx, names[i])
+                                                 : leat_param_string(ctx, names[i]);
         if (*path == 0) {
             continue;
         }
@@ -249,7 +252,7 @@ leat_status web_service_init(struct web_service *service, leat_context *ctx,
         status = read_aws(service, ctx, options->aws_service);
     }
     status = status == LEAT_OK ? guard_secrets(service, ctx, options->lenient, local) : status;
-    return status == LEAT_OK ? read_files(service, ctx, options->directory) : status;
+    return status == LEAT_OK ? read_files(service, ctx, options) : status;
 }
 
 void web_service_finish(struct web_service *service)

@@ -31,6 +31,7 @@
 
 struct web_options {
     const char *directory;   /* where relative paths begin; NULL is the current directory */
+    bool for_operator;       /* The host knows that directory. */
     const char *aws_service; /* "s3" or "es"; NULL if the plugin lacks WEB_AWS_PARAMS */
     bool templates;          /* `url` and `headers` may hold :key and the other parameters. */
     /** Secrets in `url`, and in an Authorization header for http://, only cause warnings. That is

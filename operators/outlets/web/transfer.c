@@ -169,7 +169,18 @@ void web_begin(struct web_transfer *transfer, leat_context *ctx, const struct we
     (void)curl_easy_setopt(curl, CURLOPT_FRESH_CONNECT, request->once && body.size == 0 ? 1L : 0L);
 }
 
-static leat_status judge_failure(const struct web_transfer *transfer, leat_context *ctx)
+LEAT_FORMAT(4, 5)
+static leat_status fail(struct web_transfer *transfer, leat_context *ctx, leat_status status,
+                        const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(transfer->failure, sizeof transfer->failure, format, arguments);
+    va_end(arguments);
+    return leat_fail(ctx, status, "%s", transfer->failure);
+}
+
+static leat_status judge_failure(struct web_transfer *transfer, leat_context *ctx)
 {
     static const char *const cures[] = {
         [LEAT_TLS_UNTRUSTED] = "check the host in \"url\", or name the file of the certificate's "
@@ -181,19 +192,20 @@ static leat_status judge_failure(const struct web_transfer *transfer, leat_conte
     long proxy = 0;
     (void)curl_easy_getinfo(transfer->curl, CURLINFO_HTTP_CONNECTCODE, &proxy);
     if (proxy == 403 || proxy == 407) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "HTTP status %ld from the proxy", proxy);
+        return fail(transfer, ctx, LEAT_ERR_FATAL, "HTTP status %ld from the proxy", proxy);
     }
     const char *kind = curl_easy_strerror(code);
     bool explained = *transfer->reason != 0;
     enum leat_tls_fault fault = leat_tls_fault(code, transfer->reason);
     if (fault != LEAT_TLS_NO_FAULT) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "%s (%s)", explained ? transfer->reason : kind,
-                         cures[fault]);
+        return fail(transfer, ctx, LEAT_ERR_FATAL, "%s (%s)", explained ? transfer->reason : kind,
+                    cures[fault]);
     }
     if (code == CURLE_URL_MALFORMAT) { /* The reason may quote the address. */
-        return leat_fail(ctx, LEAT_ERR_FATAL, "%s", kind);
+        return fail(transfer, ctx, LEAT_ERR_FATAL, "%s", kind);
     }
-    return leat_fail(ctx, LEAT_ERR_RETRY, "%s%s%s", kind, explained ? ": " : "", transfer->reason);
+    return fail(transfer, ctx, LEAT_ERR_RETRY, "%s%s%s", kind, explained ? ": " : "",
+                transfer->reason);
 }
 
 leat_status web_end(struct web_transfer *transfer, leat_context *ctx, CURLcode code)
@@ -236,7 +248,7 @@ static CURLcode shake_hands(CURL *curl, const char *url, bool listens, int64_t d
 
 /* With TLS 1.3 a server refuses the client's certificate while the request is on its way, and the
    broken connection can hide the alert. A port with TLS also hangs up on plain HTTP. */
-static leat_status probe(struct web_transfer *transfer, leat_context *ctx, int64_t deadline_ms)
+leat_status web_probe(struct web_transfer *transfer, leat_context *ctx, int64_t deadline_ms)
 {
     const struct web_service *service = transfer->service;
     const char *slashes = strstr(service->url, "://");
@@ -263,9 +275,9 @@ static leat_status probe(struct web_transfer *transfer, leat_context *ctx, int64
     enum leat_tls_fault fault = leat_tls_fault(code, reason);
     if (service->plain &&
         (code == CURLE_OK || fault == LEAT_TLS_UNTRUSTED || fault == LEAT_TLS_CLIENT)) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "the port speaks TLS and hangs up on plain HTTP (write https:// in "
-                         "\"url\")");
+        return fail(transfer, ctx, LEAT_ERR_FATAL,
+                    "the port speaks TLS and hangs up on plain HTTP (write https:// in "
+                    "\"url\")");
     }
     if (service->plain || fault != LEAT_TLS_CLIENT) {
         return LEAT_ERR_RETRY;
@@ -282,17 +294,21 @@ static bool may_use_proxy(const struct web_service *service)
             getenv("ALL_PROXY") != NULL);
 }
 
+bool web_needs_probe(const struct web_transfer *transfer)
+{
+    CURLcode code = transfer->code;
+    bool hung_up = code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
+                   code == CURLE_GOT_NOTHING || code == CURLE_UNSUPPORTED_PROTOCOL ||
+                   code == CURLE_HTTP2;
+    return hung_up && !transfer->has_answered && !may_use_proxy(transfer->service);
+}
+
 leat_status web_send(struct web_transfer *transfer, leat_context *ctx,
                      const struct web_request *request)
 {
     web_begin(transfer, ctx, request);
-    CURLcode code = curl_easy_perform(transfer->curl);
-    leat_status status = web_end(transfer, ctx, code);
-    bool hung_up = code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
-                   code == CURLE_GOT_NOTHING || code == CURLE_UNSUPPORTED_PROTOCOL ||
-                   code == CURLE_HTTP2;
-    return status == LEAT_ERR_RETRY && hung_up && !transfer->has_answered &&
-                   !may_use_proxy(transfer->service)
-               ? probe(transfer, ctx, request->deadline_ms)
+    leat_status status = web_end(transfer, ctx, curl_easy_perform(transfer->curl));
+    return status == LEAT_ERR_RETRY && web_needs_probe(transfer)
+               ? web_probe(transfer, ctx, request->deadline_ms)
                : status;
 }

@@ -20,7 +20,8 @@ struct web_transfer {
     CURL *curl; /* for curl's multi interface; CURLINFO_PRIVATE is the transfer */
     const struct web_service *service;
     struct web_answer answer;
-    CURLcode code; /* how the last request ended, such as CURLE_OPERATION_TIMEDOUT */
+    CURLcode code;     /* how the last request ended, such as CURLE_OPERATION_TIMEDOUT */
+    char failure[512]; /* why it got no answer, as given to leat_fail */
 
     /* The rest belongs to transfer.c. */
     leat_bytes unsent; /* the rest of a body that is sent once */
@@ -46,6 +47,11 @@ leat_status web_send(struct web_transfer *transfer, leat_context *ctx,
  * added, and web_end with the result of its message. Both belong in one callback of the plugin. */
 void web_begin(struct web_transfer *transfer, leat_context *ctx, const struct web_request *request);
 leat_status web_end(struct web_transfer *transfer, leat_context *ctx, CURLcode code);
+/** Whether the last request failed as it would by a fault of TLS that only web_probe can tell. */
+bool web_needs_probe(const struct web_transfer *transfer);
+/** Opens one more connection, for a second at most. Returns LEAT_ERR_FATAL if TLS is at fault, and
+ * otherwise LEAT_ERR_RETRY with the message unchanged. web_send does this itself. */
+leat_status web_probe(struct web_transfer *transfer, leat_context *ctx, int64_t deadline_ms);
 
 /** Whether a further request should begin in a call that has `timeout_ms` in all. One that began
  * late would fail for that alone, so each gets half of the time. */

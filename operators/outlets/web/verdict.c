@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { EXCERPT_SIZE = 200, SEARCHED_SIZE = 4096 };
+enum { EXCERPT_SIZE = 200, SEARCHED_SIZE = 4096, TEXT_SIZE = 1024 };
 
 /* By RFC 9110, section 15. */
 static enum verdict usual_verdict(long status)
@@ -117,17 +117,25 @@ static const char *redirection(const struct web_transfer *transfer, leat_context
     return text;
 }
 
-leat_status verdict_fail(const struct web_transfer *transfer, leat_context *ctx, leat_status result,
-                         const char *advice)
+const char *verdict_quote(const struct web_transfer *transfer, leat_context *ctx,
+                          const char *advice)
 {
     const struct web_answer *answer = &transfer->answer;
     size_t size = answer->body.size < SEARCHED_SIZE ? answer->body.size : SEARCHED_SIZE;
     char *excerpt = leat_scratch(ctx, size + 1);
     *(char *)mempcpy(excerpt, answer->body.data, size) = 0;
     web_service_hide(transfer->service, ctx, excerpt);
-    return leat_fail(ctx, result, "HTTP status %ld%s%s%s%.*s", answer->status,
-                     redirection(transfer, ctx), advice, size == 0 ? "" : ": ", EXCERPT_SIZE,
-                     excerpt);
+    char *text = leat_scratch(ctx, TEXT_SIZE);
+    (void)snprintf(text, TEXT_SIZE, "HTTP status %ld%s%s%s%.*s", answer->status,
+                   redirection(transfer, ctx), advice, size == 0 ? "" : ": ", EXCERPT_SIZE,
+                   excerpt);
+    return text;
+}
+
+leat_status verdict_fail(const struct web_transfer *transfer, leat_context *ctx, leat_status result,
+                         const char *advice)
+{
+    return leat_fail(ctx, result, "%s", verdict_quote(transfer, ctx, advice));
 }
 
 static const char *set_up_advice(const struct web_transfer *transfer)
@@ -151,22 +159,33 @@ static const char *set_up_advice(const struct web_transfer *transfer)
     return " (check \"url\", \"password\" and \"headers\")";
 }
 
-leat_status verdict_report(const struct web_transfer *transfer, leat_context *ctx,
-                           enum verdict verdict)
+leat_status verdict_explain(const struct web_transfer *transfer, leat_context *ctx,
+                            enum verdict verdict, const char **text)
 {
-    if (verdict == VERDICT_ACCEPTED) {
-        return LEAT_OK;
-    }
     if (verdict == VERDICT_SET_UP) {
-        return verdict_fail(transfer, ctx, LEAT_ERR_FATAL, set_up_advice(transfer));
+        *text = verdict_quote(transfer, ctx, set_up_advice(transfer));
+        return LEAT_ERR_FATAL;
     }
     if (verdict == VERDICT_REJECTED) {
-        return verdict_fail(transfer, ctx, LEAT_ERR_RECORD, "");
+        *text = verdict_quote(transfer, ctx, "");
+        return LEAT_ERR_RECORD;
     }
     char advice[64] = "";
     if (transfer->answer.retry_after_ms > 0) {
         (void)snprintf(advice, sizeof advice, " (Retry-After %" PRId64 " s)",
                        transfer->answer.retry_after_ms / 1000);
     }
-    return verdict_fail(transfer, ctx, LEAT_ERR_RETRY, advice);
+    *text = verdict_quote(transfer, ctx, advice);
+    return LEAT_ERR_RETRY;
+}
+
+leat_status verdict_report(const struct web_transfer *transfer, leat_context *ctx,
+                           enum verdict verdict)
+{
+    if (verdict == VERDICT_ACCEPTED) {
+        return LEAT_OK;
+    }
+    const char *text = NULL;
+    leat_status status = verdict_explain(transfer, ctx, verdict, &text);
+    return leat_fail(ctx, status, "%s", text);
 }

@@ -35,4 +35,11 @@ leat_status verdict_report(const struct web_transfer *transfer, leat_context *ct
 leat_status verdict_fail(const struct web_transfer *transfer, leat_context *ctx, leat_status result,
                          const char *advice);
 
+/** As verdict_report for an answer that is not accepted, but it gives the message in scratch memory. */
+leat_status verdict_explain(const struct web_transfer *transfer, leat_context *ctx,
+                            enum verdict verdict, const char **text);
+/** The message of verdict_fail, in scratch memory. */
+const char *verdict_quote(const struct web_transfer *transfer, leat_context *ctx,
+                          const char *advice);
+
 #endif
