@@ -15,19 +15,30 @@ An example is a ```json block of nodes. A table of its records must follow befor
 - `final` takes the place of `out` where the output is a table, and lists the last record of each key.
 - A key or value is text in backquotes, or the word null. Values are compared as text, apart from the blanks of JSON.
 
+Two kinds of example need more:
+
+- Each ```python NAME block of the page becomes a file beside the topology.
+- A table with the head `| path | the service answers |` starts a service on loopback, which takes the place of https://example.org.
+  It answers 404 to all other paths.
+
 The run closes all windows at its end. With the names of operators as arguments, only their READMEs run.
 """
 import collections
 import concurrent.futures
+import contextlib
+import http.server
 import json
 import re
 import sys
+import threading
 
 import harness
 
 PARTITIONS = 4
 EXAMPLE = re.compile(r"^```json\n(.*?)^```\n(.*?)(?=^```json\n|^#|\Z)", re.S | re.M)
 TABLE = re.compile(r"^\| record \|( time \|)? key \| value \|\n\|[-|]+\n((?:\|.*\n)+)", re.M)
+FILE = re.compile(r"^```python (\S+)\n(.*?)^```", re.S | re.M)
+SERVED = re.compile(r"^\| `(/.*?)` \| `(.*)` \|$", re.M)
 
 Row = collections.namedtuple("Row", "kind name ms key value")
 
@@ -79,7 +90,27 @@ def compare(name, rows, records):
     assert not missing and not unlisted, f"{name} does not give {missing}, and also gives {unlisted}"
 
 
-def run(nodes, rows):
+@contextlib.contextmanager
+def service(bodies):
+    """Gives its address."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(200 if self.path in bodies else 404)
+            self.end_headers()
+            self.wfile.write(bodies.get(self.path, "").encode())
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()
+
+
+def run(nodes, rows, files):
     inputs, outputs = collections.defaultdict(list), collections.defaultdict(list)
     for row in rows:
         (inputs if row.kind == "in" else outputs)[row.name].append(row)
@@ -89,6 +120,9 @@ def run(nodes, rows):
     topology = {"application": "example", "sources": {name: {"topic": name} for name in inputs}, "operators": nodes,
                 "sinks": {f"to_{name}".replace(".", "_"): {"topic": name, "from": name} for name in outputs}}
     with harness.Job(topology) as job:
+        job.environment.pop("VIRTUAL_ENV", None)
+        for name, text in files:
+            job.write_file(name, text)
         job.create_topics(partitions=PARTITIONS)
         for name, sent in inputs.items():
             job.produce(name, [{"key": row.key, "value": row.value, "timestamp_ms": row.ms} for row in sent])
@@ -98,9 +132,12 @@ def run(nodes, rows):
 
 
 def failure(example):
-    place, block, after = example
+    place, files, block, after = example
     try:
-        run(json.loads(f"{{{block}}}"), read_rows(after))
+        with contextlib.ExitStack() as stack:
+            if "https://example.org" in block:
+                block = block.replace("https://example.org", stack.enter_context(service(dict(SERVED.findall(after)))))
+            run(json.loads(f"{{{block}}}"), read_rows(after), files)
     except (AssertionError, ValueError) as error:
         return f"{place}: {error}"
     return None
@@ -111,10 +148,12 @@ def main():
     for name in sys.argv[1:] or sorted(file.parent.name for file in harness.ROOT.glob("operators/*/README.md")):
         page = f"operators/{name}/README.md"
         text = (harness.ROOT / page).read_text(encoding="utf-8")
-        found = [(f"{page}:{len(text[:match.start()].splitlines()) + 1}", *match.groups()) for match in EXAMPLE.finditer(text)]
+        found = [(f"{page}:{len(text[:match.start()].splitlines()) + 1}", FILE.findall(text), *match.groups())
+                 for match in EXAMPLE.finditer(text)]
         if not found and (harness.ROOT / "operators" / name / f"{name}.c").exists():
             failures.append(f"{page}: an operator needs an example")
-        examples += found
+        if (harness.BUILD / "operators" / f"{name}.so").exists() or not name.startswith("python"):
+            examples += found
     # A run mostly waits for the disk, so several go side by side.
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         failures += filter(None, pool.map(failure, examples))

@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: Apache-2.0
+if(NOT TARGET outlets_web)
+    return()
+endif()
+leat_add_operator(http_lookup http_lookup.c pools.c requests.c)
+target_link_libraries(http_lookup PRIVATE outlets_web)
+if(LEAT_TESTS)
+    leat_add_script_test(http_lookup LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_http_lookup.py" Answers Batches)
+    leat_add_script_test(http_lookup_load LABEL operator prove timed COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_http_lookup.py" Load)
+    set_tests_properties(http_lookup_load PROPERTIES RUN_SERIAL TRUE)
+endif()
