@@ -2,6 +2,6 @@
 # One plugin a folder, and its test. base/ and sql_base/ are the libraries that they share.
 include_directories(.)
 foreach(folder base sql_base split filter extract aggregate distinct join_streams join_table join_tables sql
-        sql_keyed clause outlets http_lookup)
+        sql_keyed clause outlets http_lookup python python_keyed)
     add_subdirectory(${folder})
 endforeach()

@@ -14,8 +14,14 @@
 
 static const char suffix[] = ".so";
 
-/* Outlets that need the library of a server. Each is a package of its own. */
-static const char *const packaged[] = {"mysql", "postgresql", "redis"};
+/* Plugins that need a large library, and so come in the package leat-PACKAGE. */
+static const struct {
+    const char *name, *kind, *package;
+} packaged[] = {
+    {"mysql", "sink plugin", "mysql"}, {"postgresql", "sink plugin", "postgresql"},
+    {"python", "operator", "python"},  {"python_keyed", "operator", "python"},
+    {"redis", "sink plugin", "redis"},
+};
 enum { PACKAGED_COUNT = sizeof packaged / sizeof *packaged };
 
 /* Plugins that loading puts around a node. No file names them, so no list shows them. */
@@ -182,11 +188,11 @@ static enum status refuse_unknown(const char *name, const struct catalogue_direc
 {
     ensure(name != NULL && directories != NULL);
     for (size_t i = 0; i < PACKAGED_COUNT; i++) {
-        if (strcmp(name, packaged[i]) == 0) {
+        if (strcmp(name, packaged[i].name) == 0) {
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
-                             "the sink plugin \"%s\" is not installed: install the package leat-%s "
+                             "the %s \"%s\" is not installed: install the package leat-%s "
                              "(in a clone: scripts/setup, then configure and build again)",
-                             name, name);
+                             packaged[i].kind, name, packaged[i].package);
         }
     }
     struct entries entries;
@@ -196,7 +202,7 @@ static enum status refuse_unknown(const char *name, const struct catalogue_direc
         names[i] = entries.items[i].name;
     }
     for (size_t i = 0; i < PACKAGED_COUNT; i++) {
-        names[entries.count + i] = packaged[i];
+        names[entries.count + i] = packaged[i].name;
     }
     const char *nearest = value_nearest(name, names, entries.count + PACKAGED_COUNT);
     struct buffer text = {0};

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "interpreter.h"
+
+#include <dlfcn.h>
+#include <pthread.h>
+
+#define SUPPORT_NAME "_leat_support"
+
+/* CMakeLists.txt writes these. */
+extern const char python_support[], python_prefix[];
+
+/* These exist only if the process has LeakSanitizer. */
+__attribute__((weak, visibility("default"))) void __lsan_disable(void);
+__attribute__((weak, visibility("default"))) void __lsan_enable(void);
+
+static pthread_once_t once = PTHREAD_ONCE_INIT;
+static const char *failure;
+static PyObject *support;
+
+static PyStatus preinitialize(void)
+{
+    PyPreConfig config;
+    PyPreConfig_InitPythonConfig(&config);
+    config.configure_locale = 0; /* The locale belongs to the host. */
+    config.utf8_mode = 1;
+    if (__lsan_disable != NULL) {
+        /* The leak check does not search Python's arenas, and would report all they point at. */
+        config.allocator = PYMEM_ALLOCATOR_MALLOC;
+    }
+    return Py_PreInitialize(&config);
+}
+
+static PyStatus initialize(void)
+{
+    PyStatus status = preinitialize();
+    if (PyStatus_Exception(status)) {
+        return status;
+    }
+    PyConfig config;
+    PyConfig_InitPythonConfig(&config);
+    config.install_signal_handlers = 0;
+    config.configure_c_stdio = 0;
+    config.site_import = 0; /* support.py does that, once it knows of a virtual environment. */
+    /* Python finds its library from this path. By default it takes the first python3 in PATH. */
+    char program[PATH_MAX];
+    (void)snprintf(program, sizeof program, "%s/bin/python%d.%d", python_prefix, PY_MAJOR_VERSION,
+                   PY_MINOR_VERSION);
+    status = PyConfig_SetBytesString(&config, &config.program_name, program);
+    status = PyStatus_Exception(status) ? status : Py_InitializeFromConfig(&config);
+    PyConfig_Clear(&config);
+    return status;
+}
+
+static PyObject *import_support(void)
+{
+    PyObject *module = PyDict_GetItemString(PyImport_GetModuleDict(), SUPPORT_NAME);
+    if (module != NULL) {
+        return Py_NewRef(module);
+    }
+    PyObject *code = Py_CompileString(python_support, "<leat>", Py_file_input);
+    module = code == NULL ? NULL : PyImport_ExecCodeModule(SUPPORT_NAME, code);
+    Py_XDECREF(code);
+    return module;
+}
+
+static const char *start(void)
+{
+    if (!Py_IsInitialized()) {
+        /* Extension modules need Python's symbols global, but the host opens plugins locally. */
+        Dl_info library;
+        if (dladdr(Py_None, &library) == 0 ||
+            dlopen(library.dli_fname, RTLD_NOW | RTLD_NOLOAD | RTLD_GLOBAL) == NULL) {
+            return "libpython cannot be opened for extension modules";
+        }
+        PyStatus status = initialize();
+        if (PyStatus_Exception(status)) {
+            return status.err_msg != NULL ? status.err_msg : "it has asked to exit";
+        }
+        (void)PyEval_SaveThread();
+    }
+    PyGILState_STATE lock = interpreter_lock();
+    support = import_support();
+    if (support == NULL) {
+        PyErr_Print();
+    }
+    PyGILState_Release(lock);
+    return support == NULL ? "its standard library cannot be imported" : NULL;
+}
+
+/* What the interpreter allocates at its start is meant to stay. */
+static void start_once(void)
+{
+    if (__lsan_disable != NULL) {
+        __lsan_disable();
+    }
+    failure = start();
+    if (__lsan_enable != NULL) {
+        __lsan_enable();
+    }
+}
+
+const char *interpreter_start(void)
+{
+    (void)pthread_once(&once, start_once);
+    return failure;
+}
+
+PyGILState_STATE interpreter_lock(void)
+{
+    /* Without one claim that stays, each call would make and destroy the thread's state. */
+    if (PyGILState_GetThisThreadState() == NULL) {
+        (void)PyGILState_Ensure();
+        (void)PyEval_SaveThread();
+    }
+    return PyGILState_Ensure();
+}
+
+PyObject *interpreter_support(const char *name)
+{
+    return PyDict_GetItemString(PyModule_GetDict(support), name);
+}

@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The part of the operators python and python_keyed that is written in Python. It runs once in a process.
+
+All that it needs is imported before a user's folder is in sys.path, where a file such as operator.py would hide a module.
+"""
+import json
+import os
+import pickle
+import signal
+import site
+import sys
+import traceback
+import types
+from collections.abc import Callable
+from typing import Any
+
+# These flags of a code object mean a generator or a coroutine, whose body a call does not run.
+SUSPENDS = 0x20 | 0x80 | 0x200
+# The host keeps 511 bytes of a failure's text, and the place stands at its end.
+MESSAGE_SIZE = 320
+VERSION = "{}.{}".format(*sys.version_info)
+
+Function = Callable[..., Any]
+
+
+class Retry(Exception):
+    """Aborts the transaction. Its records are processed again after a pause."""
+
+    __module__ = "leat"
+
+
+class Mistake(Exception):
+    """The text is "PARAMETER: MESSAGE", which the host reports at that parameter."""
+
+
+def set_up_process() -> None:
+    # stdout carries the results of commands.
+    lines = open(2, "w", buffering=1, encoding="utf-8", errors="backslashreplace", closefd=False)
+    for name in ("stdout", "stderr", "__stdout__", "__stderr__"):
+        setattr(sys, name, lines)
+    # Importing `signal` installs this handler, though the interpreter was started without any.
+    if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+    sys.modules["leat"] = types.ModuleType("leat", "What a file for Leat's Python operators can import.")
+    vars(sys.modules["leat"])["Retry"] = Retry
+
+
+class Packages:
+    """Where the process finds installed packages."""
+
+    def __init__(self) -> None:
+        self.venv = ""
+        self.has_system = False
+
+    def use_system(self) -> None:
+        if not self.has_system and not self.venv:
+            self.has_system = True
+            site.main()
+
+    def use_venv(self, folder: str, origin: str) -> None:
+        """Only its packages are taken. Its standard library may belong to another build of Python."""
+        if os.path.realpath(folder) == self.venv:
+            return
+        if self.venv:
+            raise Mistake(f"venv: {origin} is {folder}, but another node uses {self.venv}; a process has one virtual environment")
+        try:
+            with open(os.path.join(folder, "pyvenv.cfg"), encoding="utf-8", errors="replace") as file:
+                settings = {name.strip(): value.strip() for name, _, value in (line.partition("=") for line in file)}
+        except OSError as error:
+            raise Mistake(f"venv: {origin} is no virtual environment: {error.filename}: {error.strerror}; "
+                          f"make one with {sys.executable} -m venv {folder}") from None
+        version = settings.get("version") or settings.get("version_info") or VERSION
+        if version.split(".")[:2] != VERSION.split("."):
+            raise Mistake(f"venv: {origin} is {folder}, which is for Python {version}, but Leat embeds Python {VERSION}; "
+                          f"make it with {sys.executable} -m venv")
+        self.venv = sys.prefix = sys.exec_prefix = os.path.realpath(folder)
+        before = list(sys.path)
+        site.addsitedir(os.path.join(self.venv, "lib", f"python{VERSION}", "site-packages"))
+        system = [path for path in before if path.endswith(("site-packages", "dist-packages"))]
+        sys.path[:] = [path for path in sys.path if path not in system] + system
+        if settings.get("include-system-site-packages", "").lower() == "true":
+            site.addsitepackages(None, [sys.base_prefix])
+        site.setquit()
+
+
+def read_args(items: list[str]) -> dict[str, str]:
+    args = {}
+    for item in items:
+        name, equals, text = item.partition("=")
+        if not name or not equals:
+            raise Mistake(f'args: expected "name=text", found "{item}"')
+        if name in args:
+            raise Mistake(f'args: "{name}" is given twice')
+        args[name] = text
+    return args
+
+
+class Script:
+    """The file of one node, as a module."""
+
+    def __init__(self, path: str) -> None:
+        self.path = os.path.abspath(path)
+        self.folder = os.path.dirname(self.path)
+        # pickle finds a class by the name of its module, so two nodes of one file need two names.
+        self.module = types.ModuleType(f"leat_script_{id(self):x}")
+        self.module.__file__ = self.path
+        self.process: Function | None = None
+        self.timer: Function | None = None
+        self.prepare: Function | None = None
+
+    def run(self, venv: str, items: list[str]) -> None:
+        args = read_args(items)
+        if venv or os.environ.get("VIRTUAL_ENV"):
+            packages.use_venv(venv or os.environ["VIRTUAL_ENV"], '"venv"' if venv else "$VIRTUAL_ENV")
+        packages.use_system()
+        try:
+            with open(self.path, "rb") as file:
+                source = file.read()
+        except OSError as error:
+            raise Mistake(f"file: cannot read {self.path}: {error.strerror}") from None
+        sys.path[:] = [self.folder, *(path for path in sys.path if path != self.folder)]
+        sys.modules[self.module.__name__] = self.module
+        exec(compile(source, self.path, "exec", dont_inherit=True), vars(self.module))
+        if init := self.function("init"):
+            init(args)
+        self.process, self.timer, self.prepare = map(self.function, ("process", "timer", "prepare"))
+        if self.process is None:
+            raise Mistake(f"file: {self.path} defines no function process(record, ctx)")
+
+    def function(self, name: str) -> Function | None:
+        found = vars(self.module).get(name)
+        if isinstance(found, types.FunctionType) and found.__code__.co_flags & SUSPENDS:
+            raise Mistake(f"file: {name} is async or has a yield, so a call would not run it; write a plain function, "
+                          f"and give results to ctx.emit (at {self.place(None, found)})")
+        return found if callable(found) else None
+
+    def close(self) -> None:
+        """The interpreter is never finalised, so this is what closes the files that globals hold."""
+        sys.modules.pop(self.module.__name__, None)
+        vars(self.module).clear()
+        sys.stderr.flush()
+
+    def answer(self, records: list[object]) -> list[bytes | BaseException | None]:
+        assert self.prepare
+        count, given = len(records), self.prepare(records)
+        if isinstance(given, (str, bytes, dict, set)) or not hasattr(given, "__iter__"):
+            raise TypeError(f"prepare must return a list with one answer for each record, not {type(given).__name__}")
+        answers = [item if item is None or isinstance(item, BaseException) else pickle.dumps(item, -1) for item in given]
+        if len(answers) != count:
+            raise ValueError(f"prepare returned {len(answers)} answers for {count} records")
+        return answers
+
+    def place(self, error: BaseException | None, function: object) -> str:
+        """The last line in the user's own files that led to the error, or else where the function begins."""
+        code = getattr(function, "__code__", None)
+        places = [(code.co_filename, code.co_firstlineno) if code else (self.path, 1)]
+        places += [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(error.__traceback__ if error else None)]
+        if isinstance(error, SyntaxError) and error.filename and error.lineno:
+            places.append((error.filename, error.lineno))
+        own = [place for place in places if place[0].startswith(os.path.join(self.folder, "")) and "-packages/" not in place[0]]
+        file, line = (own or places)[-1]
+        return f"{os.path.relpath(file, self.folder)}:{line}"
+
+    def describe(self, error: BaseException, function: object) -> bytes:
+        if isinstance(error, Mistake):
+            return str(error).encode(errors="backslashreplace")
+        if isinstance(error, SystemExit):
+            text = f"sys.exit({'' if error.code is None else repr(error.code)}) was called"
+        else:
+            message = error.msg if isinstance(error, SyntaxError) else str(error)
+            text = type(error).__name__ + (f": {message}" if message else "")
+        text = text.encode(errors="backslashreplace")[:MESSAGE_SIZE].decode(errors="ignore").replace("\0", " ")
+        # Without a function the file is still being run.
+        return f"{'' if function else 'file: '}{text} (at {self.place(error, function)})".encode(errors="backslashreplace")
+
+    def trace(self, error: BaseException) -> list[bytes]:
+        """The lines of the traceback without the frames of this file, or none if it would say nothing new."""
+        frames = error.__traceback__
+        while frames and frames.tb_frame.f_globals is globals():
+            frames = frames.tb_next
+        lines = "".join(traceback.format_exception(type(error), error, frames)).splitlines() if frames else []
+        return [line.encode(errors="backslashreplace") for line in lines if line.strip(" ^~")]
+
+
+# The C code calls these.
+parse_json, write_json, unpickle = json.loads, json.dumps, pickle.loads
+
+packages = Packages()
+set_up_process()

@@ -1,0 +1,227 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The operator python, and what python_keyed shares with it."""
+import json
+import pathlib
+import signal
+import subprocess
+import sys
+import textwrap
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "support"))
+import harness
+from harness import out, to
+
+DEAD = {"on_error": "dead_letter", "dead_letter": "dead"}
+
+
+class Case(harness.TestCase):
+    def setUp(self):
+        super().setUp()
+        self.job.environment.pop("VIRTUAL_ENV", None)
+        self.job.environment["PYTHONDONTWRITEBYTECODE"] = "1"
+
+    def write(self, source, settings=None, **params):
+        self.job.write_file("f.py", textwrap.dedent(source).lstrip("\n"))
+        self.job.write({"application": "t", "sources": {"in": {"topic": "in"}},
+                        "operators": {"f": {"use": "python", "from": "in", "params": {"file": "f.py", **params}}},
+                        "sinks": {"out": {"topic": "out", "from": "f"}}, **(settings or {})})
+
+    def run_on(self, values, code=0):
+        self.job.create_topics()
+        self.job.produce("in", [{"key": str(n), "value": value} for n, value in enumerate(values)])
+        return self.job.run(code=code)
+
+    def values(self):
+        return [record["value"] for record in self.job.consume("out")]
+
+    def assert_dead(self, reasons):
+        for letter, reason in zip(self.job.consume("dead"), reasons, strict=True):
+            self.assertIn(reason, json.dumps(letter))
+
+
+class Values(Case):
+    def test_json_is_read_and_written_as_the_module_json_does(self):
+        self.write("""
+            import json
+            def process(record, ctx):
+                assert repr(record.value) == repr(json.loads(record.raw))
+                ctx.emit([record.value])""")
+        values = ['{ "a" : [1, -0, 2.50, 1e3, -1E-7], "b\\n": {"": null}, "c": [true, false, [], {}] }', " 7 ", '"é\\u00e9\\"\\\\"',
+                  "999999999999999999", "-9223372036854775808", "18446744073709551616", '"\\ud83d\\ude00\\u0000"', "null",
+                  json.dumps(["long " * 2000] * 3), "[" * 127 + "]" * 127]
+        self.run_on(values)
+        self.assertEqual(self.values(), [json.dumps([json.loads(value)], separators=(",", ":"), ensure_ascii=False)
+                                         for value in values])
+
+    def test_what_emit_takes_and_refuses(self):
+        self.write("""
+            import collections
+            class Array:
+                def tolist(self):
+                    return [1.5]
+            circle, ordered = [], collections.OrderedDict(a=1, b=2)
+            circle.append(circle)
+            ordered.move_to_end("a")
+            def process(record, ctx):
+                eval(f"ctx.emit({record.raw.decode()})")""", DEAD)
+        good = {"'text'": "text", "b'bytes'": "bytes", "None": None, "''": "", "(1, Array())": "[1,[1.5]]", "True": "true",
+                "{1: 2, None: 3}": '{"1":2,"null":3}', "ordered": '{"b":2,"a":1}', "ctx.key, key=None": "8"}
+        bad = {"[float('nan')]": "ValueError: JSON cannot hold NaN", "{1}": "cannot hold a set", "circle": "contains itself",
+               "{(1,): 2}": "must be str, not tuple", "1, output='late'": "output must be", "record.value": "is not JSON",
+               "ctx.state": "python_keyed", "1) or (1 / 0": "ZeroDivisionError: division by zero (at f.py:9)"}
+        log = self.run_on([*good, *bad])
+        self.assertEqual(self.values(), list(good.values()))
+        self.assert_dead(bad.values())
+        self.assertEqual(log.count("Traceback (most recent call last)"), 1)
+        self.assertIn('eval(f', log)
+
+    def test_keys_headers_and_tombstones(self):
+        self.write("""
+            def process(record, ctx):
+                ctx.emit(repr((record.key, record.value, record.raw, record.headers, record.timestamp, ctx.time, record.answer)))
+                ctx.emit("x", key=[1])
+                print("printed", end="")""")
+        headers = [{"name": "h", "value": "v"}]
+        done = self.job.test([{**to("in", None, None, 5), "headers": headers},
+                              out(None, "(None, None, None, [('h', b'v')], 5, 5, None)", headers=headers, timestamp_ms=5),
+                              out("[1]", "x")])
+        self.assertIn("printed", done.stderr)
+        self.assertNotIn("printed", done.stdout)
+
+    def test_a_key_that_is_no_text_survives(self):
+        self.write("def process(record, ctx): ctx.emit([record.key], key=record.key + '!')")
+        self.job.create_topics()
+        self.job.call("produce", "in", "--format", "key-value", given=b"a\xff\t1\n")
+        self.job.run()
+        self.assertEqual(self.job.call("consume", "out", "--until-end", "--format", "key-value", given=b"").stdout,
+                         b'a\xff!\t["a\\udcff"]\n')
+
+
+class Calls(Case):
+    def test_ctx_is_for_its_own_call_and_thread(self):
+        self.write("""
+            import concurrent.futures
+            kept = []
+            def process(record, ctx):
+                kept.append((record, ctx))
+                if record.value == 1:
+                    kept[0][1].emit("late")
+                if record.value == 2:
+                    with concurrent.futures.ThreadPoolExecutor() as pool:
+                        pool.submit(ctx.count, "n").result()
+                ctx.count("seen", 20)
+                ctx.emit(kept[0][0].raw)
+                return 1""", DEAD)
+        log = self.run_on("0123")
+        self.assertEqual(self.values(), ["0", "0"])
+        self.assert_dead(["after its call", "another thread"])
+        self.assertIn("process has returned a value", log)
+        self.assertRegex(log, "seen=40")
+
+    def test_retry_replays_and_exit_stops(self):
+        self.write("""
+            import leat, sys
+            troubles = [leat.Retry("busy")]
+            def process(record, ctx):
+                ctx.emit(record.raw)
+                if record.value == 1 and troubles:
+                    raise troubles.pop()
+                if record.value == 2:
+                    sys.exit(0)""", {"on_error": "skip", "commit": {"records": 1}})
+        log = self.run_on("0123", code=1)
+        self.assertIn("Retry: busy (at f.py:6)", log)
+        self.assertIn("sys.exit(0) was called (at f.py:8)", log)
+        self.assertEqual(self.values(), ["0", "1"])
+
+    def test_prepare_gets_batches_and_fails_single_records(self):
+        self.write("""
+            import dataclasses
+            @dataclasses.dataclass
+            class Answer:
+                share: float
+                batch: int
+            def prepare(records):
+                return [KeyError(3) if record.value == 3 else Answer(1 / (record.value - 42), len(records))
+                        for record in records if record.value != 77]
+            def process(record, ctx):
+                ctx.emit([record.value, record.answer.share, record.answer.batch])""", DEAD, batch=10)
+        self.run_on(map(str, range(100)))
+        results = [json.loads(value) for value in self.values()]
+        self.assertEqual([result[:2] for result in results], [[n, 1 / (n - 42)] for n in range(100) if n not in (3, 42, 77)])
+        self.assertEqual(max(result[2] for result in results), 10)
+        self.assert_dead(["KeyError: 3 (at f.py:6)", "ZeroDivisionError", "0 answers for 1 records"])
+
+    def test_a_restart_in_a_test_runs_the_file_anew(self):
+        self.write("""
+            seen = []
+            def process(record, ctx):
+                seen.append(record)
+                ctx.emit(len(seen))""")
+        steps = [to("in", "k", "1"), out("k", "1"), to("in", "k", "1"), out("k", "2")]
+        self.job.test(steps)
+        self.job.test(steps, "--restart-between", code=4)
+
+    def test_a_thread_of_the_file_does_not_take_the_stop(self):
+        self.write("""
+            import signal, threading
+            masks = []
+            thread = threading.Thread(target=lambda: masks.extend(signal.pthread_sigmask(signal.SIG_BLOCK, [])))
+            thread.start()
+            thread.join()
+            assert {signal.SIGINT, signal.SIGTERM} <= set(masks)
+            print("loading")
+            threading.Event().wait()""")
+        check = self.job.start("check", stderr=subprocess.PIPE, text=True)
+        self.assertEqual(check.stderr.readline(), "loading\n")
+        check.terminate()
+        self.assertEqual(check.wait(harness.HANG_SECONDS), -signal.SIGTERM)
+
+
+class Loading(Case):
+    def test_mistakes(self):
+        good = "def process(record, ctx): pass"
+        for source, params, text in (
+                ("x = 1\ndef process(:", {}, r"job.json:\d+.*SyntaxError: .* \(at f.py:2\)"),
+                ("x = 1\nimport absent", {}, r"ModuleNotFoundError: No module named 'absent' \(at f.py:2\)"),
+                ("", {}, "defines no function process"), ("def process(record, ctx): yield", {}, "has a yield"),
+                (good, {"file": "g.py"}, "cannot read .*g.py"), (good, {"args": ["a"]}, 'expected "name=text"'),
+                (good, {"batch": 0}, "1 to 10000"), (good, {"venv": "absent"}, "is no virtual environment")):
+            self.write(source, **params)
+            self.assertRegex(self.job.check(code=2), text)
+
+    def test_two_nodes_share_one_interpreter_and_one_virtual_environment(self):
+        self.write("""
+            import _decimal, helper, os, sys
+            def init(args):
+                global name
+                name = args["name"]
+                print("init", name, "%d.%d" % sys.version_info[:2], os.path.basename(sys.executable))
+            def process(record, ctx):
+                import installed
+                ctx.emit(record.raw.decode() + name + helper.TEXT + installed.TEXT)""", args=["name=a=1"])
+        self.job.write_file("helper.py", "TEXT = 'h'")
+        version, program = self.job.check().partition("init a=1 ")[2].split()[:2]
+        self.assertEqual(program, "python" + version)
+        packages = self.job.folder / "env" / "lib" / program / "site-packages"
+        packages.mkdir(parents=True)
+        (packages / "installed.py").write_text("TEXT = 'i'")
+        self.job.write_file("env/pyvenv.cfg", "version = 3.2.1\n")
+        topology = json.loads((self.job.folder / self.job.file).read_text())
+        topology["operators"]["g"] = {"use": "python_keyed", "from": "f", "params": {"file": "f.py", "args": ["name=b"]}}
+        topology["sinks"]["out"]["from"] = "g"
+        self.job.write(topology)
+        self.job.environment["VIRTUAL_ENV"] = str(self.job.folder / "env")
+        self.assertIn(f"for Python 3.2.1, but Leat embeds Python {version}", self.job.check(code=2))
+        self.job.write_file("env/pyvenv.cfg", f"version = {version}.0\n")
+        self.job.create_topics(partitions=3)
+        self.job.produce("in", [{"key": "k", "value": "x"}])
+        self.assertEqual(self.job.run("--set", "workers=2").count("init "), 2)
+        self.assertEqual(self.values(), ["xa=1hibhi"])
+        self.assertIn("a process has one virtual environment", self.job.check("--set", "operators.g.params.venv=other", code=2))
+
+
+if __name__ == "__main__":
+    unittest.main()
