@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The Debian packages leat, leat-dev and one for each outlet of a database server; scripts/package makes them.
+# The Debian packages leat, leat-dev, leat-python and one for each outlet of a database server; scripts/package makes them.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "Leat maintainers <maintainers@leat.invalid>")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
@@ -17,7 +17,7 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_LEAT_PACKAGE_NAME leat)
 set(CPACK_DEBIAN_LEAT_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_LEAT_PACKAGE_DEPENDS tzdata)
-set(CPACK_DEBIAN_LEAT_PACKAGE_SUGGESTS "leat-mysql, leat-postgresql, leat-redis")
+set(CPACK_DEBIAN_LEAT_PACKAGE_SUGGESTS "leat-mysql, leat-postgresql, leat-python, leat-redis")
 set(CPACK_COMPONENT_LEAT_DESCRIPTION
 "The program topology runs streams of Kafka records through operators. Each
 record counts exactly once in results, state and offsets, whenever the program
@@ -64,4 +64,14 @@ endmacro()
 leat_outlet_package(mysql "MariaDB or MySQL")
 leat_outlet_package(postgresql PostgreSQL)
 leat_outlet_package(redis Redis)
+
+if(TARGET python)
+    list(APPEND CPACK_COMPONENTS_ALL python)
+    set(CPACK_DEBIAN_PYTHON_PACKAGE_SECTION python)
+    set(CPACK_DEBIAN_PYTHON_PACKAGE_DEPENDS "leat (= ${leat_package_version}), python3")
+    set(CPACK_DEBIAN_PYTHON_PACKAGE_RECOMMENDS python3-venv)
+    set(CPACK_COMPONENT_PYTHON_DESCRIPTION "The operators python and python_keyed call functions in Python.")
+    install(FILES "${documents}/link" RENAME leat-python DESTINATION ${CMAKE_INSTALL_DATADIR}/doc
+        COMPONENT python EXCLUDE_FROM_ALL)
+endif()
 include(CPack)

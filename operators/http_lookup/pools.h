@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Pools: what the instances of one node share in a process. A pool is a set of connections. A worker
- * borrows one for each batch, so there are no more pools than workers, whatever the number of tasks.
+ * Pools: what the instances of one node share in a process. A pool is a set of connections. A
+ * worker borrows one for each batch, so there are no more pools than workers, however many tasks.
  */
 #ifndef LEAT_HTTP_LOOKUP_POOLS_H
 #define LEAT_HTTP_LOOKUP_POOLS_H

@@ -17,7 +17,7 @@ struct lookup {
     bool expects_find; /* No request has found anything yet, and the node has not warned of it. */
 };
 
-/** Makes the request for a record that is no tombstone. LEAT_ERR_RECORD says why it can have none. */
+/** Makes the request for a record that is no tombstone. LEAT_ERR_RECORD says why there is none. */
 leat_status requests_make(const struct lookup *lookup, leat_context *ctx, const leat_record *record,
                           struct web_request *request);
 /** The leat_prepare_fn of a `struct lookup`. A good answer is the JSON text of `right`. It is null

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Call: runs the functions of a script for an operator. These take the interpreter's lock themselves. */
+/* Call: runs a script's functions for an operator. Each of these takes the interpreter's lock. */
 #ifndef LEAT_PYTHON_CALL_H
 #define LEAT_PYTHON_CALL_H
 

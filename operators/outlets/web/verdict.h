@@ -35,7 +35,7 @@ leat_status verdict_report(const struct web_transfer *transfer, leat_context *ct
 leat_status verdict_fail(const struct web_transfer *transfer, leat_context *ctx, leat_status result,
                          const char *advice);
 
-/** As verdict_report for an answer that is not accepted, but it gives the message in scratch memory. */
+/** As verdict_report for an answer that is not accepted, with the message in scratch memory. */
 leat_status verdict_explain(const struct web_transfer *transfer, leat_context *ctx,
                             enum verdict verdict, const char **text);
 /** The message of verdict_fail, in scratch memory. */
