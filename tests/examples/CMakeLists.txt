@@ -11,6 +11,9 @@ foreach(example word_count earthquakes jumps payments orders sensors payments_ho
 endforeach()
 leat_add_script_test(example_live_totals LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" live_totals)
 leat_add_script_test(example_jumps_kills LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/jumps.py")
+if(TARGET python AND NOT LEAT_SANITIZE) # It needs PyPI, and NumPy keeps memory that the leak check would report.
+    leat_add_script_test(example_scores LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scores.py")
+endif()
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # a project of one's own cannot link an instrumented test driver
     set(operators fraud travel cpp_operator file_outlet rust_operator)
     foreach(example ${operators})
