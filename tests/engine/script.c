@@ -474,6 +474,7 @@ static leat_status init(leat_context *ctx, void **self)
     script->record = record[0] == 0 ? NULL : strdup(record);
     script->timer = strdup(on_timer[0] == 0 ? "fired" : on_timer);
     *self = script;
+    leat_declare_flags(ctx, LEAT_NODE_NO_CACHE); /* It counts failed attempts in memory. */
 #ifndef PURE
     if (leat_store_open(ctx, "a", &script->stores[0]) != LEAT_OK ||
         leat_store_open(ctx, "b", &script->stores[1]) != LEAT_OK) {

@@ -268,5 +268,5 @@ Test(engine_stores, are_not_written_in_init)
                        "'sinks': {'k': {'topic': 'out', 'from': 'n'}}");
     cr_assert_eq(run_to_end(&run, NULL), 2);
     run_expect_log(&run, "init of node \"n\" (operator script) failed");
-    run_expect_log(&run, "leat_put and leat_remove is not allowed here");
+    run_expect_log(&run, "leat_put is not allowed here");
 }

@@ -311,7 +311,7 @@ Test(plugin, refuses_parameters_that_contradict_themselves)
         {{"p", LEAT_PARAM_DURATION, "10", ""}, NULL},
         {{"p", LEAT_PARAM_DURATION, "10 s", ""}, "is not a duration like \"10s\""},
         {{"p", LEAT_PARAM_SIZE, "1MB", ""}, "is not a size like \"64MiB\""},
-        {{"p", 8, "x", ""}, "has the unknown type 8"},
+        {{"p", 10, "x", ""}, "has the unknown type 10"},
         {{"p", -1, "x", ""}, "has the unknown type -1"},
     };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {

@@ -20,6 +20,7 @@ static leat_status probe_init(leat_context *ctx, void **self)
 {
     struct probe *probe = calloc(1, sizeof *probe);
     *self = probe;
+    leat_declare_flags(ctx, LEAT_NODE_NO_CACHE); /* `calls` shows when its memory is lost. */
     if (leat_param_int(ctx, "tick") > 0) {
         leat_status status = leat_schedule(ctx, LEAT_WALL_TIME, leat_param_int(ctx, "tick"), 9);
         if (status != LEAT_OK) {

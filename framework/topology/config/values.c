@@ -115,18 +115,20 @@ static enum status read_param(const struct config_reader *reader, const struct c
                                             [NODE_REAL] = VALUE_REAL,
                                             [NODE_BOOLEAN] = VALUE_BOOLEAN};
     struct value *value = &param->value;
-    if (node->kind == NODE_OBJECT) {
-        /* Most HTTP clients take headers as an object, which here would be a secret. */
-        if (strcmp(node->key, "headers") == 0 && node->count > 0 &&
-            strcmp(node->first->key, "env") != 0 && strcmp(node->first->key, "file") != 0) {
-            return config_node_error(reader, node, error,
-                                     "expected a list such as [\"Name: value\"], found an object");
-        }
+    bool object = node->kind == NODE_OBJECT;
+    bool secret = object && node->count > 0 &&
+                  (strcmp(node->first->key, "env") == 0 || strcmp(node->first->key, "file") == 0);
+    /* Most HTTP clients take headers as an object, which here would be a secret. */
+    if (object && !secret && node->count > 0 && strcmp(node->key, "headers") == 0) {
+        return config_node_error(reader, node, error,
+                                 "expected a list such as [\"Name: value\"], found an object");
+    }
+    if (secret || (object && node->count == 1)) { /* One other key may be a misspelt one. */
         param->secret = true;
         value->kind = VALUE_STRING;
         return config_read_secret(reader, node, &value->text, error);
     }
-    if (node->kind == NODE_NULL) {
+    if (node->kind == NODE_NULL || object) {
         return config_node_error(reader, node, error,
                                  "expected a string, a number, true, false or a list of strings, "
                                  "found %s",
