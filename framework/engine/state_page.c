@@ -31,11 +31,11 @@ static void end_before(struct state_page *page, struct bytes key)
     buffer_append(&page->next, key.data, key.size);
 }
 
-/* Counts a row that comes after `previous`. False: the page is full without it. */
+/* Counts a row that comes after `previous`, which is NULL for the first. False: the page is full without it. */
 static bool count_row(const struct state_page *page, struct tally *tally,
                       const struct state_row *previous, struct bytes key, size_t size)
 {
-    if (tally->keys == 0 || bytes_compare(previous->key, key) != 0) {
+    if (previous == NULL || bytes_compare(previous->key, key) != 0) {
         if (tally->keys == page->key_limit || tally->size > STATE_PAGE_SIZE) {
             return false;
         }
@@ -63,7 +63,8 @@ static bool take_row(void *self, struct bytes key, struct bytes value)
     struct adding *adding = self;
     struct state_page *page = adding->page;
     size_t size = key.size + value.size;
-    const struct state_row *last = page->row_count == 0 ? NULL : &page->rows[page->row_count - 1];
+    const struct state_row *last =
+        adding->tally.keys == 0 ? NULL : &page->rows[page->row_count - 1];
     if (!count_row(page, &adding->tally, last, key, size)) {
         end_before(page, key);
         return false;

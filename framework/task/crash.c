@@ -30,7 +30,8 @@ enum { SIGNAL_COUNT = sizeof signals / sizeof *signals };
 static const char *const callbacks[] = {
     [INSTANCE_INIT] = "init",        [INSTANCE_IDLE] = NULL,
     [INSTANCE_CALLBACK] = "process", [INSTANCE_PREPARING] = "prepare",
-    [INSTANCE_LOOKING] = "process",  [INSTANCE_CLOSING] = "close"};
+    [INSTANCE_LOOKING] = "process",  [INSTANCE_READING] = "read",
+    [INSTANCE_CLOSING] = "close"};
 
 struct line {
     char text[1024];

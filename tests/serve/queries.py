@@ -10,8 +10,8 @@ from state_port import READABLE, TOKEN, Instance, Port, bytes_of, new_job, topol
 
 LONG_KEY = b"long\xff" + b"\xfe" * (64 * 1024 - 5)
 ROWS = {**{b"k%02d" % i: b'{"n": %d}' % i for i in range(40)},
-        b"odd a+b&c=%": b'"},{"x', b"odd\0": b"1 2", b"odd\0\0": b"", b"odd\xff": b"\xff", b"\xff\xff": b'"\xc3"', LONG_KEY: b"null",
-        **{b"page%d" % i: b"x" * 400_000 for i in range(5)},
+        b"odd a+b&c=%": b'"},{"x', b"odd\0": b"1 2", b"odd\0\0": b"", b"odd\xff": b"\xff", b"\xff\xff": b'"\xc3"',
+        LONG_KEY: b"null", **{b"page%d" % i: b"x" * 400_000 for i in range(5)},
         b"z-fails": b"!", b"z-large": b"*" + b"x" * 70_000, b"z-order": b"<", b"z-too-large": b"*" + b"x" * 90_000,
         b"z-two": b"2", b"z-writes": b"="}
 SOUND = sorted(key for key in ROWS if key < b"z")
@@ -46,7 +46,8 @@ class OneInstance(unittest.TestCase):
         self.assertEqual(self.a.ask("/state"), (200, {"nodes": ["last"]}))
         status, body = self.a.get("last", key="k07")
         partition = next(record["partition"] for record in self.job.consume("out") if record.get("key") == "k07")
-        self.assertEqual((status, body["rows"], body["next"]), (200, [{"key": "k07", "partition": partition, "value": {"n": 7}}], None))
+        self.assertEqual((status, body["rows"], body["next"]),
+                         (200, [{"key": "k07", "partition": partition, "value": {"n": 7}}], None))
         self.assertIn('"value":{"n": 7}', self.a.text)
         self.assertEqual([list(part) for part in body["partitions"]], [["partition", "owner", "sequence", "age_ms"]] * 3)
         self.a.wait(lambda: {part["owner"] for part in self.a.get("last", key="k07")[1]["partitions"]} == {"a"})
@@ -57,7 +58,8 @@ class OneInstance(unittest.TestCase):
     def test_no_key_or_value_changes_the_structure(self):
         rows = self.a.get("last", prefix="odd")[1]["rows"] + self.a.get("last", prefix=b"\xff")[1]["rows"]
         self.assertEqual([{name: part for name, part in row.items() if name != "partition"} for row in rows],
-                         [{"key": "odd\0", "value": "1 2"}, {"key": "odd\0\0", "value": ""}, {"key": "odd a+b&c=%", "value": '"},{"x'},
+                         [{"key": "odd\0", "value": "1 2"}, {"key": "odd\0\0", "value": ""},
+                          {"key": "odd a+b&c=%", "value": '"},{"x'},
                           encoded(b"odd\xff", b"\xff"), encoded(b"\xff\xff", b'"\xc3"')])
         for key in (b"odd\0", b"odd a+b&c=%", LONG_KEY):
             self.assertEqual([found for found, _ in self.a.rows("last", key=key)], [key])
@@ -126,12 +128,13 @@ class OneInstance(unittest.TestCase):
             port.connection.close()
 
     def test_clients_that_take_nothing_hold_neither_worker_nor_probes(self):
+        request = f"GET /state/last?key=z-large HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {TOKEN}\r\n\r\n"
         slow = []
         for _ in range(10):  # Each answer has 7 MB.
             slow.append(self.enterContext(socket.socket()))
             slow[-1].setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
             slow[-1].connect(("127.0.0.1", self.a.port))
-            slow[-1].sendall(f"GET /state/last?key=z-large HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {TOKEN}\r\n\r\n".encode())
+            slow[-1].sendall(request.encode())
             self.assertEqual(slow[-1].recv(12), b"HTTP/1.1 200")
         self.assertEqual(self.refusal("/state/last?key=k07"), (503, "busy"))
         self.assertEqual(self.a.ask("/ready")[0], 200)
@@ -168,6 +171,22 @@ class ShippedOperators(unittest.TestCase):
 
 
 class TwoInstances(unittest.TestCase):
+    def test_with_standby_each_answers_for_all_keys_also_while_tasks_move(self):
+        rows = [(b"k%d" % i, i) for i in range(8)]
+        job = self.enterContext(new_job({"last": {"use": READABLE}}, partitions=2, state={"standby": "all"}))
+        job.produce("in", [{"key": key.decode(), "value": value} for key, value in rows])
+        a = Instance(job)
+        a.wait(lambda: a.rows("last") == rows)
+        b = Instance(job, "b")
+
+        def owners(instance):
+            self.assertEqual(instance.rows("last"), rows, instance.text)
+            return {part["owner"] for part in instance.get("last")[1]["partitions"]}
+        b.wait(lambda: owners(a) == {"a", "b"})
+        a.stop()
+        b.wait(lambda: owners(b) == {"b"})
+        b.stop()
+
     def test_a_task_that_has_moved_is_not_read(self):
         keys = [f"k{i}" for i in range(8)]
         job = self.enterContext(new_job({"plain": {"use": READABLE}, "each": {"use": READABLE, "per_partition": True},
@@ -177,9 +196,12 @@ class TwoInstances(unittest.TestCase):
         a.wait(lambda: all(len(a.rows(node) or ()) == 8 for node in ("plain", "grouped")))
         b = Instance(job, "b")
         job.produce("in", [{"key": key, "value": 2} for key in keys])
-        for node in ("plain", "grouped"):
-            a.wait(lambda node=node: [a.get(node)[0], b.get(node)[0]] == [421, 421] and a.get(node)[1]["partitions"][0]["owner"] == "b"
-                   and all([a.rows(node, key=key), b.rows(node, key=key)].count([(key.encode(), 2)]) == 1 for key in keys))
+
+        def is_shared(node):
+            status, body = a.get(node)
+            return (status == b.get(node)[0] == 421 and body["partitions"][0]["owner"] == "b"
+                    and all([a.rows(node, key=key), b.rows(node, key=key)].count([(key.encode(), 2)]) == 1 for key in keys))
+        a.wait(lambda: is_shared("plain") and is_shared("grouped"))
         moved = a.get("plain")[1]["partitions"][0]["partition"]
         self.assertEqual(a.get("plain")[1], {"error": "elsewhere", "text": a.get("plain")[1]["text"],
                                              "partitions": [{"partition": moved, "owner": "b"}]})
@@ -190,7 +212,8 @@ class TwoInstances(unittest.TestCase):
         self.assertEqual(sorted(port.get("grouped", key="absent")[0] for port in (a, b)), [200, 421])
 
         for name in ("plain", "plain/rows"):
-            self.assertRegex(job.call("state", "get", name, there[0].decode(), *a.words).stderr, f"old .* has moved .*: grouped_by-{moved}\n$")
+            self.assertRegex(job.call("state", "get", name, there[0].decode(), *a.words).stderr,
+                             f"old .* has moved .*: grouped_by-{moved}\n$")
         self.assertEqual(job.call("state", "get", "plain", here[0].decode(), *a.words).stderr, "")
         a.stop()
         b.stop()
@@ -207,7 +230,7 @@ class TheFile(harness.TestCase):
         other = {**self.good["operators"], "copy": {"use": "filter", "from": "last", "params": {"field": "a", "equals": "b"}}}
         for keys, text in (({"http": "off"}, '$.queries: expected the key "http"'),
                            ({"http": "*:8080", "queries": {"nodes": ["last"]}}, '$.queries: expected the key "token"'),
-                           ({"queries": {"nodes": ["last"], "token": {"env": "SHORT"}}}, "$.queries.token: expected a token of at least 16"),
+                           ({"queries": {"nodes": ["last"], "token": {"env": "SHORT"}}}, "a token of at least 16 bytes"),
                            ({"queries": {"nodes": ["last"], "token": TOKEN}}, "expected a secret"),
                            ({"queries": {}}, 'expected the key "nodes"'),
                            ({"queries": {"nodes": ["lst"]}}, 'did you mean "last"'),

@@ -67,7 +67,8 @@ class Reads(harness.TestCase):
         self.job.write(topology({"last": {"use": READABLE}}, application=self.name, workers=2, state={"standby": standby},
                                 broker={**place, "session_timeout": "6s" if KAFKA else "2s"}, commit={"interval": "50ms"},
                                 internal_topics={"properties": {"min.compaction.lag.ms": 3_600_000}} if KAFKA else {},
-                                sources={"in": {"topic": f"{self.name}-in"}}, sinks={"out": {"topic": f"{self.name}-out", "from": "last"}}))
+                                sources={"in": {"topic": f"{self.name}-in"}},
+                                sinks={"out": {"topic": f"{self.name}-out", "from": "last"}}))
         self.job.create_topics(partitions=PARTITIONS)
         self.serial = 0
         self.instances = [Instance(self.job, name) for name in "abc"]

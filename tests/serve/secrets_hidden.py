@@ -110,8 +110,9 @@ class Secrets(harness.TestCase):
 
     def test_the_token_of_queries(self):
         token = self.job.environment["TOKEN"] = "long-enough-" + MARK
-        self.job.write(topology({"out": {"from": "count", "topic": "out"}}, operators={"count": {"use": "aggregate", "from": "in"}},
-                                http=8080, queries={"nodes": ["count"], "token": {"env": "TOKEN"}}))
+        self.job.write(topology({"out": {"from": "count", "topic": "out"}}, http=8080,
+                                operators={"count": {"use": "aggregate", "from": "in"}},
+                                queries={"nodes": ["count"], "token": {"env": "TOKEN"}}))
         self.shown("topics create", "check", "describe", "describe --json", code=0)
         instance = Instance(self.job)
         instance.wait(lambda: instance.ask("/state/count", token=token)[0] == 200)

@@ -28,7 +28,9 @@ def new_job(operators, partitions, **keys):
 
 def bytes_of(row, name):
     """The key or value of a record, or the key of a row."""
-    return base64.b64decode(row[name + "_base64"]) if name + "_base64" in row else None if row[name] is None else row[name].encode()
+    if name + "_base64" in row:
+        return base64.b64decode(row[name + "_base64"])
+    return None if row[name] is None else row[name].encode()
 
 
 class Port:
