@@ -12,6 +12,7 @@ import os
 import pathlib
 import shutil
 import socket
+import time
 import unittest
 import uuid
 
@@ -66,7 +67,7 @@ class Instance:
         assert self.process.wait(harness.HANG_SECONDS) == 0, self.log()
 
 
-class Standby(harness.TestCase):
+class Count(harness.TestCase):
     def setUp(self):
         super().setUp()
         self.name = f"standby-{uuid.uuid4().hex[:8]}"
@@ -107,6 +108,16 @@ class Standby(harness.TestCase):
         """A task has about 100 keys, and each move replays its last commit marker and that of a claim."""
         self.assertLess(instance.metric("leat_restored_records_total"), 30, instance.log())
 
+    def lock_a_task(self, instance):
+        """The instance gets no copy of that task until the file is closed."""
+        directory = self.job.folder / "state" / self.name / instance / "in-3"
+        directory.mkdir(parents=True)
+        lock = (directory / "lock").open("w", encoding="utf-8")
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        return lock
+
+
+class Standby(Count):
     def test_tasks_move_to_warm_copies_and_back(self):
         a = Instance(self.job, "a")
         self.count_all_keys()
@@ -143,15 +154,12 @@ class Standby(harness.TestCase):
     def test_an_instance_joins_only_with_all_copies(self):
         a = Instance(self.job, "a")
         self.count_all_keys()
-        directory = self.job.folder / "state" / self.name / "b" / "in-3"
-        directory.mkdir(parents=True)
-        with open(directory / "lock", "w", encoding="utf-8") as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
+        with self.lock_a_task("b"):
             for stops in True, False:
                 b = Instance(self.job, "b")
                 b.wait(lambda status: [copy["age_ms"] is None for copy in status["standbys"]] == [False, False, False, True])
-                code, summary = b.get("/ready")
-                self.assertEqual((code, summary[:10]), (503, "Warming up"))
+                b.wait(lambda status: status["summary"].startswith("Warming up"))
+                self.assertEqual(b.get("/ready")[0], 503)
                 self.assertEqual(b.status()["tasks"], [])
                 if stops:
                     b.stop()
@@ -193,5 +201,20 @@ class Standby(harness.TestCase):
         self.assertEqual([record["value"] for record in self.job.consume(self.output)], ["1"])
 
 
+class Stalled(Count):
+    """It takes a minute, so it runs only if it is named."""
+
+    def test_an_instance_that_cannot_keep_up_joins_anyway(self):
+        a = Instance(self.job, "a")
+        self.count_all_keys()
+        with self.lock_a_task("b"):
+            b = Instance(self.job, "b")
+            b.wait(lambda status: time.sleep(0.5) or status["tasks"])
+            self.assertIn("the standby cannot keep up", b.log())
+            self.assertGreaterEqual(b.status()["time_ms"] - b.status()["started_ms"], 60000)
+        self.settle(a, b)
+        self.count_all_keys()
+
+
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(defaultTest="Standby")
