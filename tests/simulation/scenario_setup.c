@@ -500,35 +500,9 @@ static void attach_registry(const struct scenario *scenario)
     }
 }
 
-void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool verbose)
+static void make_topics(const struct scenario *scenario)
 {
-    choose_shape(scenario);
-    scenario->lmdb = store == STORE_LMDB || (store == STORE_CHOSEN && one_in(scenario, 32));
-    struct world_options options = choose_world(scenario, verbose);
-    scenario->compacts = options.faults.compact_ms > 0;
-    scenario->world = world_create(&options);
-    struct sim_disk_faults disk = choose_disk(scenario);
-    sim_store_attach(scenario->world->sim, &disk);
-    struct error error;
-    ensure(plugin_adopt(choose_operator(scenario), "chain", &scenario->chain, &error) == STATUS_OK);
-    if (scenario->front != FRONT_NONE) {
-        ensure(plugin_adopt(front_operator(scenario->front, scenario->combines), "front",
-                            &scenario->front_plugin, &error) == STATUS_OK);
-    }
-    if (scenario->front == FRONT_REGROUPED) {
-        ensure(plugin_adopt(front_part_operator(), "part", &scenario->part_plugin, &error) ==
-               STATUS_OK);
-    }
-    if (scenario->outlets) {
-        ensure(plugin_adopt_outlet(sim_outlet_descriptor(), "database", &scenario->database,
-                                   &error) == STATUS_OK);
-        sim_outlet_attach(scenario->world->sim, &scenario->outlet_faults, judge_commit, scenario);
-    }
-    for (uint32_t i = 0; i < options.instance_count; i++) {
-        make_program(scenario, &scenario->processes[i], scenario->world->instances[i].name);
-    }
     struct sim_cluster *cluster = scenario->world->cluster;
-    attach_registry(scenario);
     sim_topic_make(cluster, "in", scenario->partitions, false);
     sim_topic_make(cluster, "out", scenario->partitions, false);
     sim_topic_make(cluster, "dead", 2, false);
@@ -565,6 +539,37 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
     if (scenario->outlets && scenario->topology != TOPOLOGY_COPY) {
         sim_topic_make(cluster, "app-derived-repartition", scenario->partitions, false);
     }
+}
+
+void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool verbose)
+{
+    choose_shape(scenario);
+    scenario->lmdb = store == STORE_LMDB || (store == STORE_CHOSEN && one_in(scenario, 32));
+    struct world_options options = choose_world(scenario, verbose);
+    scenario->compacts = options.faults.compact_ms > 0;
+    scenario->world = world_create(&options);
+    struct sim_disk_faults disk = choose_disk(scenario);
+    sim_store_attach(scenario->world->sim, &disk);
+    struct error error;
+    ensure(plugin_adopt(choose_operator(scenario), "chain", &scenario->chain, &error) == STATUS_OK);
+    if (scenario->front != FRONT_NONE) {
+        ensure(plugin_adopt(front_operator(scenario->front, scenario->combines), "front",
+                            &scenario->front_plugin, &error) == STATUS_OK);
+    }
+    if (scenario->front == FRONT_REGROUPED) {
+        ensure(plugin_adopt(front_part_operator(), "part", &scenario->part_plugin, &error) ==
+               STATUS_OK);
+    }
+    if (scenario->outlets) {
+        ensure(plugin_adopt_outlet(sim_outlet_descriptor(), "database", &scenario->database,
+                                   &error) == STATUS_OK);
+        sim_outlet_attach(scenario->world->sim, &scenario->outlet_faults, judge_commit, scenario);
+    }
+    for (uint32_t i = 0; i < options.instance_count; i++) {
+        make_program(scenario, &scenario->processes[i], scenario->world->instances[i].name);
+    }
+    attach_registry(scenario);
+    make_topics(scenario);
     note_topics(scenario);
     scenario->slow_records = scenario->transaction_ms < CHAIN_SLOW_MS && one_in(scenario, 2);
     chain_set_sim(scenario->world->sim);
