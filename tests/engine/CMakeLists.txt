@@ -34,7 +34,7 @@ foreach(part clauses key_guard late_joins local_days long_keys look_ahead natura
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
 leat_add_script_test(engine_changes LABEL engine COMMAND env LEAT_EVERY=3 "${CMAKE_CURRENT_SOURCE_DIR}/changes.py")
-leat_add_script_test(engine_rollout LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/rollout.py")
+leat_add_script_test(engine_rollout LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/rollout.py" -k within -k waits_for)
 leat_add_script_test(engine_changes_all LABEL engine prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/changes.py")
 leat_add_script_test(engine_standby_stalled LABEL engine prove TIMEOUT 300
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/standby.py" Stalled)

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A changed file is rolled out to running instances, and a source gets more partitions.
 
-LEAT_TEST_KAFKA=HOST:PORT runs the tests on that Kafka; LEAT_ROUNDS repeats the growth. LEAT_OLD_BUILD adds an upgrade from that build.
+LEAT_TEST_KAFKA=HOST:PORT runs the tests on that Kafka; LEAT_ROUNDS repeats the growth.
+LEAT_OLD_BUILD adds an upgrade from that build.
 """
 import collections
 import json
@@ -76,7 +77,8 @@ class Rollout(harness.TestCase):
         self.job.write({**self.topology(table=True), "workers": 2})
         self.job.run()
         self.assert_exact()
-        self.assertEqual([json.loads(record["value"])["right"] for record in self.job.consume(f"{self.name}-joined")], [1] * len(KEYS))
+        joined = self.job.consume(f"{self.name}-joined")
+        self.assertEqual([json.loads(record["value"])["right"] for record in joined], [1] * len(KEYS))
 
     def test_a_changed_file_waits_for_the_old_instances(self):
         self.job.write(self.topology(membership="dynamic"))
@@ -158,6 +160,21 @@ class Rollout(harness.TestCase):
                 instances[name].wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * 2)
                 self.feed()
                 self.assert_exact()
+
+    @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
+    def test_a_file_that_changes_with_the_upgrade_does_not_lock_out_the_old_one(self):
+        def run(size, code=0):
+            job = self.topology()
+            job["operators"]["count"]["params"] = {"window": "tumbling", "size": size, "columns": ["count(*) AS n"]}
+            self.job.write(job)
+            return self.job.run(code=code)
+        self.feed()
+        program, self.job.program = self.job.program, OLD_BUILD / "topology"
+        run("1h")
+        self.job.program = program
+        self.assertIn("init of node", run("2h", code=2))
+        run("1h")
+        self.assertIn("Nothing was processed", run("2h", code=2))
 
 
 if __name__ == "__main__":

@@ -2,7 +2,6 @@
 #include "scenario.h"
 
 #include "history_writer.h"
-#include "rollout.h"
 
 #include "base/hash.h"
 #include "base/log.h"
@@ -317,10 +316,6 @@ static void take_log(void *opaque, const char *line)
 void scenario_run(uint64_t seed, const char *directory, enum scenario_store store, bool verbose,
                   const char *history, struct verdict *verdict)
 {
-    if (rollout_has_seed(seed) && history == NULL) {
-        rollout_run(seed, directory, verbose, verdict);
-        return;
-    }
     struct scenario scenario = {.seed = seed, .directory = directory};
     memset(verdict, 0, sizeof *verdict);
     verdict->seed = seed;

@@ -11,6 +11,7 @@
  *
  * Exit 0: all hold. 1: some do not; each is printed with the command that replays it.
  */
+#include "rollout.h"
 #include "scenario.h"
 
 #include <errno.h>
@@ -130,11 +131,22 @@ static void print_verdict(const struct verdict *verdict)
            verdict->failure[0] == '\0' ? "holds" : verdict->failure);
 }
 
+/* A rollout writes no history. */
+static void run_seed(uint64_t seed, const char *directory, enum scenario_store store, bool verbose,
+                     const char *history, struct verdict *verdict)
+{
+    if (rollout_has_seed(seed) && history == NULL) {
+        rollout_run(seed, directory, verbose, verdict);
+    } else {
+        scenario_run(seed, directory, store, verbose, history, verdict);
+    }
+}
+
 static int run_one(uint64_t seed, enum scenario_store store, bool verbose, const char *history)
 {
     char *directory = make_directory();
     struct verdict verdict;
-    scenario_run(seed, directory, store, verbose, history, &verdict);
+    run_seed(seed, directory, store, verbose, history, &verdict);
     print_verdict(&verdict);
     remove_directory(directory);
     free(directory);
@@ -158,7 +170,7 @@ static void start_child(struct child *child, enum scenario_store store, uint64_t
         close(ends[0]);
         alarm(SEED_SECONDS);
         struct verdict verdict;
-        scenario_run(seed, child->directory, store, false, NULL, &verdict);
+        run_seed(seed, child->directory, store, false, NULL, &verdict);
         ssize_t written = write(ends[1], &verdict, sizeof verdict);
         _exit(written == (ssize_t)sizeof verdict ? 0 : 2);
     }
