@@ -80,8 +80,11 @@ static void print_json(const struct plugin *plugin)
         json_sprintf("%u.%u", version >> 16, version & 0xffff), "file", json_string(plugin->file),
         "params", params);
     if (outlet) {
-        (void)json_object_set_new(object, "exactly_once",
-                                  json_boolean(plugin->outlet.flags & LEAT_OUTLET_POSITIONS));
+        (void)json_object_set_new(
+            object, "exactly_once",
+            json_boolean(plugin->outlet.flags & (LEAT_OUTLET_POSITIONS | LEAT_OUTLET_INTENTS)));
+        (void)json_object_set_new(object, "intents",
+                                  json_boolean(plugin->outlet.flags & LEAT_OUTLET_INTENTS));
     } else {
         add_operator(object, plugin);
     }
@@ -126,7 +129,11 @@ static void print_text(const struct plugin *plugin)
     }
     if (outlet) {
         bool exact = plugin->outlet.flags & LEAT_OUTLET_POSITIONS;
-        print_row("kind", "sink", exact ? "writes exactly once" : "its sink must say \"delivery\"");
+        bool intents = plugin->outlet.flags & LEAT_OUTLET_INTENTS;
+        print_row("kind", "sink",
+                  exact     ? "writes exactly once"
+                  : intents ? "writes under batch intents"
+                            : "its sink must say \"delivery\"");
     }
     print_row("file", plugin->file, "");
     for (uint32_t i = 0; i < plugin->input_count; i++) {

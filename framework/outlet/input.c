@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "outlet/intent.h"
 #include "registry/registry.h"
 #include "topology/source_time.h"
 
@@ -41,6 +42,7 @@ struct input {
     int64_t claimed;  /* With at_most_once, the offset that was committed ahead of the writes. */
     int64_t mark, mark_ms; /* as in struct progress */
     bool has_time;         /* as in struct source_reading */
+    struct intent intent;
 
     struct buffered *buffer; /* in order, from `first` on */
     size_t first, count, capacity, size;
@@ -80,6 +82,7 @@ void input_destroy(struct input *input)
 {
     input_clear(input);
     gauge_set(&input->metrics->assigned, 0);
+    intent_finish(&input->intent);
     free(input->buffer);
     free(input);
 }
@@ -104,11 +107,25 @@ static struct buffered *at(const struct input *input, size_t index)
 /* The number of buffered records below the offset. */
 static size_t count_below(const struct input *input, int64_t offset)
 {
-    size_t count = 0;
-    while (count < input->count && at(input, count)->record.offset < offset) {
-        count++;
+    size_t low = 0;
+    for (size_t high = input->count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (at(input, middle)->record.offset < offset) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
     }
-    return count;
+    return low;
+}
+
+/* Whether the open batch waits for more records. Its last ones may be gone from the log. */
+static bool is_gathering(const struct input *input)
+{
+    int64_t end = input->intent.end;
+    return intent_is_open(&input->intent) && input->end < end &&
+           !(input->count > 0 && at(input, input->count - 1)->record.offset >= end - 1) &&
+           !(input->waiting && input->held.offset >= end);
 }
 
 static void keep(struct input *input, const struct broker_record *record,
@@ -126,8 +143,9 @@ static void keep(struct input *input, const struct broker_record *record,
         /* A failure drops the records of all inputs, so the others go first. */
         input->since_us = now_us + (is_suspect(input) ? SUSPECT_DELAY_MS * 1000 : 0);
     }
-    *at(input, input->count++) =
-        (struct buffered){*record, record->offset < input->handled_to, schemas};
+    bool handled =
+        record->offset < input->handled_to || intent_was_rejected(&input->intent, record->offset);
+    *at(input, input->count++) = (struct buffered){*record, handled, schemas};
     input->size += record->key.size + record->value.size;
 }
 
@@ -162,20 +180,21 @@ void input_clear(struct input *input)
 
 size_t input_size(const struct input *input)
 {
-    return input->size;
+    return is_gathering(input) ? 0 : input->size;
 }
 
 int64_t input_due_us(const struct input *input, bool ending)
 {
     const struct config_sink *config = input->sink->config;
-    if (input->count == 0) {
+    bool open = intent_is_open(&input->intent);
+    if (open ? is_gathering(input) : input->count == 0) {
         return INT64_MAX;
     }
     if (is_suspect(input)) {
         int64_t ms = config->commit.interval_ms;
         return input->since_us + (ms < SUSPECT_INTERVAL_MS ? ms : SUSPECT_INTERVAL_MS) * 1000;
     }
-    bool full = input->count >= (size_t)config->commit.records ||
+    bool full = open || input->count >= (size_t)config->commit.records ||
                 input->size >= (size_t)config->commit.size || input->failed != SIZE_MAX ||
                 input->count >= input->limit || (ending && input->end >= 0);
     return full ? INT64_MIN : input->since_us + config->commit.interval_ms * 1000;
@@ -183,7 +202,7 @@ int64_t input_due_us(const struct input *input, bool ending)
 
 int64_t input_since_us(const struct input *input)
 {
-    return input->count == 0 ? INT64_MAX : input->since_us;
+    return input->count == 0 || is_gathering(input) ? INT64_MAX : input->since_us;
 }
 
 bool input_is_drained(const struct input *input)
@@ -198,7 +217,8 @@ bool input_is_waiting(const struct input *input)
 
 bool input_is_pending(const struct input *input, int64_t end)
 {
-    return input->unproved || (input->count > 0 && at(input, 0)->record.offset < end) ||
+    return input->unproved || intent_is_open(&input->intent) ||
+           (input->count > 0 && at(input, 0)->record.offset < end) ||
            (input->waiting && input->held.offset < end);
 }
 
@@ -270,6 +290,13 @@ static int64_t position_hash(const struct broker_record *record)
     return crc == 0 ? 1 : crc;
 }
 
+static enum status moved(const struct input *input, struct error *error)
+{
+    return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
+                     "the position of topic %s partition %" PRId32 " was moved",
+                     input->position.topic, input->position.partition);
+}
+
 enum status input_resume(struct input *input, bool leads, int64_t *offset, struct error *error)
 {
     int64_t start = 0;
@@ -277,7 +304,7 @@ enum status input_resume(struct input *input, bool leads, int64_t *offset, struc
     bool begun = input->position.offset > start;
     input->unproved = begun && input->position.hash != 0;
     /* Unless the group knows better, any earlier record counts as having had a time. */
-    input->has_time = input->unproved || (begun && !sink_is_exact(input->sink));
+    input->has_time = input->unproved || (begun && !sink_is_transactional(input->sink));
     input->claimed = input->position.offset;
     input->failed = SIZE_MAX;
     input->end = -1;
@@ -286,9 +313,16 @@ enum status input_resume(struct input *input, bool leads, int64_t *offset, struc
     return STATUS_OK;
 }
 
-void input_adopt(struct input *input, const struct progress *committed)
+enum status input_adopt(struct input *input, const struct progress *committed, struct error *error)
 {
     int64_t offset = input->position.offset;
+    if (sink_has_intents(input->sink)) {
+        /* An intent belongs to the position that was committed with it. */
+        if (committed->position != offset) {
+            return moved(input, error);
+        }
+        intent_adopt(&input->intent, committed);
+    }
     if (committed->offset != BROKER_NO_OFFSET && committed->position > offset) {
         log_warn("outlet",
                  "the database went back: %" PRId64 " records of topic %s partition %" PRId32
@@ -309,6 +343,7 @@ void input_adopt(struct input *input, const struct progress *committed)
     sink_count(input->sink, METER_OUT, written > 0 ? written : 0);
     input->unanswered_count = 0;
     input->handled_to = offset == input->handled_from ? input->handled_to : 0;
+    return STATUS_OK;
 }
 
 /* W2: the record before the position must be the one that the database knows. */
@@ -359,9 +394,7 @@ static enum status check_position(struct input *input, struct error *error)
         drop(input, passed);
         input->position = found;
     } else if (found.offset != input->position.offset || found.hash != input->position.hash) {
-        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
-                         "the position of topic %s partition %" PRId32 " was moved", found.topic,
-                         found.partition);
+        return moved(input, error);
     }
     return STATUS_OK;
 }
@@ -371,20 +404,26 @@ struct progress input_progress(const struct input *input)
     const leat_position *own = &input->position;
     int64_t position = input->claimed > own->offset ? input->claimed : own->offset;
     int64_t next = input->count == 0 ? input->end : at(input, 0)->record.offset;
-    return (struct progress){own->topic,     own->partition, next > position ? next : position,
-                             position,       input->mark,    input->mark_ms,
-                             input->has_time};
+    return (struct progress){
+        own->topic,      own->partition,        next > position ? next : position,
+        position,        input->mark,           input->mark_ms,
+        input->has_time, input->intent.version, input->intent.end};
 }
 
 enum status input_maintain(struct input *input, int64_t now_us, struct error *error)
 {
-    bool stale = sink_is_exact(input->sink) && now_us - input->asked_us >= ASK_US;
+    bool stale = sink_is_transactional(input->sink) && now_us - input->asked_us >= ASK_US;
     enum status status = stale ? check_position(input, error) : STATUS_OK;
     gauge_set(&input->metrics->committed, input_progress(input).offset);
     if (!is_suspect(input)) {
         gauge_set(&input->metrics->retried, -1);
     }
     TRY(status);
+    if (input->end >= 0 && is_gathering(input)) { /* input_resume applies `on_offset_lost`. */
+        return error_set(error, STATUS_ABORT, ERROR_OFFSET_LOST,
+                         "topic %s partition %" PRId32 " ends within the open batch",
+                         input->position.topic, input->position.partition);
+    }
     return input->waiting ? take_held(input, now_us, error) : STATUS_OK;
 }
 
@@ -428,11 +467,12 @@ static leat_bytes copy_bytes(struct arena *arena, leat_bytes bytes)
 }
 
 /* The codec keeps only its last record, so the result is copied. */
-static bool decode(struct input *input, size_t index, struct arena *arena, leat_record *record)
+static bool decode(const struct input *input, size_t index, struct arena *arena,
+                   leat_record *record, struct error *why)
 {
     const struct sink *sink = input->sink;
-    if (codec_decode(sink->codec, sink->formats, at(input, index)->schemas, record,
-                     &input->failure) != STATUS_OK) {
+    if (codec_decode(sink->codec, sink->formats, at(input, index)->schemas, record, why) !=
+        STATUS_OK) {
         return false;
     }
     record->key = copy_bytes(arena, record->key);
@@ -446,6 +486,32 @@ static bool decode(struct input *input, size_t index, struct arena *arena, leat_
     return true;
 }
 
+/* Makes the buffered record what the plugin gets. False: `why` says why its format or its
+   timestamp fails. */
+static inline bool convert(struct input *input, size_t index, bool dated, struct arena *arena,
+                           leat_record *record, struct error *why)
+{
+    const struct sink *sink = input->sink;
+    *record = view(input, index);
+    if (sink->codec != NULL && !decode(input, index, arena, record, why)) {
+        return false;
+    }
+    if (dated) {
+        const struct source_reading reading = {clock_wall_ms(sink->options.clock), input->has_time,
+                                               sink->options.warnings};
+        if (source_time(sink->source, reading, record, why) != STATUS_OK) {
+            return false;
+        }
+        input->has_time |= record->value.data != NULL;
+    }
+    return true;
+}
+
+static bool is_dated(const struct sink *sink)
+{
+    return sink->source != NULL && source_time_used(sink->source);
+}
+
 /* Fills `records` with those of the first `*covered` buffered ones that are to be written, and
    returns their number. It ends before a record whose format or timestamp fails, and lowers
    `*covered` when the decoded records reach the size of a batch. */
@@ -453,27 +519,17 @@ static size_t collect(struct input *input, size_t *covered, struct arena *arena,
                       leat_record *records)
 {
     const struct sink *sink = input->sink;
-    bool dated = sink->source != NULL && source_time_used(sink->source);
+    bool dated = is_dated(sink);
     size_t count = 0;
     for (size_t i = 0; i < *covered; i++) {
         if (at(input, i)->handled) {
             continue;
         }
-        records[count] = view(input, i);
-        if (sink->codec != NULL && !decode(input, i, arena, &records[count])) {
+        if (!convert(input, i, dated, arena, &records[count], &input->failure)) {
             input->failed = i;
             break;
         }
         *covered = arena->total >= (size_t)sink->config->commit.size ? i + 1 : *covered;
-        if (dated) {
-            const struct source_reading reading = {clock_wall_ms(sink->options.clock),
-                                                   input->has_time, sink->options.warnings};
-            if (source_time(sink->source, reading, &records[count], &input->failure) != STATUS_OK) {
-                input->failed = i;
-                break;
-            }
-            input->has_time |= records[count].value.data != NULL;
-        }
         count++;
     }
     return count;
@@ -503,7 +559,7 @@ static enum status probe(const struct input *input, struct error *error)
 static enum status deliver(struct input *input, leat_batch *batch, struct error *error)
 {
     const struct sink *sink = input->sink;
-    if (sink_is_exact(sink)) {
+    if (sink_is_transactional(sink)) {
         return outlet_write(sink->outlet, batch, error);
     }
     const leat_position to = batch->to;
@@ -554,7 +610,8 @@ static void note_written(struct input *input, const leat_batch *batch, size_t co
 static size_t pass_written(struct input *input, const leat_batch *batch,
                            struct write_result *result)
 {
-    if (sink_is_exact(input->sink) || batch->written == 0 || batch->written >= batch->count) {
+    if (sink_is_transactional(input->sink) || batch->written == 0 ||
+        batch->written >= batch->count) {
         return 0;
     }
     input->position.offset = batch->records[batch->written].offset;
@@ -571,7 +628,7 @@ static enum status locate_failure(struct input *input, const leat_batch *batch, 
                                   struct write_result *result, struct error *error)
 {
     const struct error why = *error;
-    if (sink_is_exact(input->sink)) {
+    if (sink_is_transactional(input->sink)) {
         /* A plugin that cannot roll back has moved the position up to the failed record. */
         TRY(check_position(input, error));
         size_t kept = 0;
@@ -611,17 +668,15 @@ static void note_unanswered(struct input *input, const leat_batch *batch, size_t
         drop(input, count_below(input, input->position.offset));
         sink_count(input->sink, METER_SKIPPED, one ? 1 : (int64_t)(batch->count - batch->written));
         result->lost = true;
-    } else if (sink_is_exact(input->sink) && batch->count > 0) {
+    } else if (sink_is_transactional(input->sink) && batch->count > 0) {
         input->unanswered_first = batch->records[0].offset;
         input->unanswered_to = batch->to.offset;
         input->unanswered_count = (int64_t)batch->count;
     }
 }
 
-/* A failure that lasts may be the fault of one record. Smaller batches find it, and `error` then
-   names it. It must be the first of its batch by then, or skipping it would skip others too. */
-static void note_retry(struct input *input, const leat_batch *batch, size_t covered, int64_t now_us,
-                       struct error *error)
+/* Counts a batch that has failed for now at this position. */
+static void count_retry(struct input *input, int64_t now_us)
 {
     if (input->retried_from != input->position.offset || input->retried_count == 0) {
         input->retried_from = input->position.offset;
@@ -630,6 +685,14 @@ static void note_retry(struct input *input, const leat_batch *batch, size_t cove
         gauge_set(&input->metrics->retried, -1);
     }
     input->retried_count++;
+}
+
+/* A failure that lasts may be the fault of one record. Smaller batches find it, and `error` then
+   names it. It must be the first of its batch by then, or skipping it would skip others too. */
+static void note_retry(struct input *input, const leat_batch *batch, size_t covered, int64_t now_us,
+                       struct error *error)
+{
+    count_retry(input, now_us);
     if (!is_suspect(input) || batch->count == 0 || batch->unsent) {
         return;
     }
@@ -643,7 +706,7 @@ static void note_retry(struct input *input, const leat_batch *batch, size_t cove
     int64_t offset = batch->records[0].offset;
     gauge_set(&input->metrics->retried, offset);
     char skip[96] = "running once with \"delivery\": \"at_most_once\"";
-    if (sink_is_exact(input->sink)) {
+    if (sink_is_transactional(input->sink)) {
         (void)snprintf(skip, sizeof skip,
                        "setting next_offset to %" PRId64 " and last_hash to 0 in its position",
                        offset + 1);
@@ -653,6 +716,14 @@ static void note_retry(struct input *input, const leat_batch *batch, size_t cove
                     "%.260s; the writer waits at topic %s partition %" PRId32 " offset %" PRId64
                     "; if that record is the cause, raise \"timeout\", or skip it by %s",
                     why.text, input->position.topic, input->position.partition, offset, skip);
+}
+
+/* The limit grows back slowly, or every second batch would time out. */
+static void raise_limit(struct input *input)
+{
+    size_t most = (size_t)input->sink->config->commit.records;
+    size_t grown = input->limit < most ? input->limit + input->limit / 8 + 1 : most;
+    input->limit = grown < most ? grown : SIZE_MAX;
 }
 
 /* Writes a batch that moves the position over the first `covered` buffered records. */
@@ -683,10 +754,7 @@ static enum status write_batch(struct input *input, leat_batch *batch, size_t co
     note_written(input, batch, batch->count, result);
     input->position = batch->to;
     input->asked_us = result->now_us;
-    /* The limit grows back slowly, or every second batch would time out. */
-    size_t most = (size_t)sink->config->commit.records;
-    size_t grown = input->limit < most ? input->limit + input->limit / 8 + 1 : most;
-    input->limit = grown < most ? grown : SIZE_MAX;
+    raise_limit(input);
     drop(input, covered);
     result->advanced = true;
     return STATUS_OK;
@@ -704,14 +772,221 @@ static enum status handle_failure(struct input *input, int64_t now_us, struct er
     return STATUS_OK;
 }
 
+/* ---- A batch under an intent ---- */
+
+/* One call of input_write. */
+struct attempt {
+    struct input *input;
+    leat_batch batch;
+    size_t covered;       /* The buffered records below the batch's end. */
+    size_t rejected;      /* by the plugin */
+    int64_t rejecting_us; /* spent on `on_error` */
+    bool interrupted;     /* That took too long. */
+};
+
+/* Applies `on_error` to a buffered record. Many dead letters take long, and the group must be
+   polled between them: STATUS_RETRY with `interrupted`. */
+static enum status reject(struct attempt *attempt, size_t index, const struct error *why,
+                          struct error *error)
+{
+    struct input *input = attempt->input;
+    const struct sink *sink = input->sink;
+    if (attempt->rejecting_us >= sink->config->timeout_ms * 1000) {
+        attempt->interrupted = true;
+        return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
+                         "sink \"%s\": the failed records of a batch outlast \"timeout\"",
+                         sink->config->name);
+    }
+    const leat_record record = view(input, index);
+    int64_t began_us = clock_monotonic_us(sink->options.clock);
+    TRY(rejects_handle(input->rejects, &record, why, began_us, error));
+    attempt->rejecting_us += clock_monotonic_us(sink->options.clock) - began_us;
+    at(input, index)->handled = true;
+    intent_note_rejected(&input->intent, record.offset);
+    return STATUS_OK;
+}
+
+static enum status reject_for_plugin(void *opaque, size_t index, const char *text,
+                                     struct error *error)
+{
+    struct attempt *attempt = opaque;
+    size_t buffered = count_below(attempt->input, attempt->batch.records[index].offset);
+    if (at(attempt->input, buffered)->handled) {
+        return STATUS_OK;
+    }
+    struct error why;
+    (void)error_set(&why, STATUS_BAD_RECORD, ERROR_OTHER, "%s", text);
+    TRY(reject(attempt, buffered, &why, error));
+    attempt->rejected++;
+    return STATUS_OK;
+}
+
+/* As collect, but a record that fails does not end the batch. Only a new batch can end early: at
+   its size, and before a record that stops the run. */
+static enum status collect_whole(struct attempt *attempt, struct arena *arena, leat_record *records,
+                                 struct error *error)
+{
+    struct input *input = attempt->input;
+    const struct config_sink *config = input->sink->config;
+    bool fixed = intent_is_open(&input->intent);
+    bool dated = is_dated(input->sink);
+    for (size_t i = 0; i < attempt->covered; i++) {
+        if (at(input, i)->handled) {
+            continue;
+        }
+        struct error why;
+        if (convert(input, i, dated, arena, &records[attempt->batch.count], &why)) {
+            attempt->batch.count++;
+            bool full = !fixed && arena->total >= (size_t)config->commit.size;
+            attempt->covered = full ? i + 1 : attempt->covered;
+            continue;
+        }
+        bool stops = config->on_error == CONFIG_ON_ERROR_FAIL || why.status == STATUS_FATAL;
+        if (stops && !fixed && i > 0) {
+            attempt->covered = i;
+            break;
+        }
+        TRY(reject(attempt, i, &why, error));
+    }
+    return STATUS_OK;
+}
+
+/* I4: moves the position to `end`, which the next commit tells the group. */
+static void pass(struct input *input, int64_t end, struct write_result *result)
+{
+    input->position.offset = end;
+    intent_close(&input->intent, end);
+    drop(input, count_below(input, end));
+    result->advanced = true;
+}
+
+/* The destination has failed for now. The batch stays as it is, so only later ones shrink. */
+static void note_open_retry(struct attempt *attempt, bool late, struct write_result *result,
+                            struct error *error)
+{
+    struct input *input = attempt->input;
+    if (late && attempt->covered > 1) {
+        input->limit = attempt->covered / 2;
+    }
+    count_retry(input, result->now_us);
+    if (!is_suspect(input) || result->now_us - input->retried_us < STUCK_US) {
+        return;
+    }
+    int64_t offset = attempt->batch.records[0].offset;
+    gauge_set(&input->metrics->retried, offset);
+    const struct error why = *error;
+    (void)error_set(error, STATUS_RETRY, why.code,
+                    "%.260s; the writer waits at topic %s partition %" PRId32 " offset %" PRId64
+                    " with a batch of %zu records; if that takes too long, raise \"timeout\"",
+                    why.text, input->position.topic, input->position.partition, offset,
+                    attempt->batch.count);
+}
+
+/* Writes the batch of the open intent. */
+static enum status try_batch(struct attempt *attempt, struct write_result *result,
+                             struct error *error)
+{
+    struct input *input = attempt->input;
+    const struct sink *sink = input->sink;
+    leat_batch *batch = &attempt->batch;
+    intent_begin_try(&input->intent, attempt->covered, batch);
+    int64_t began_us = clock_monotonic_us(sink->options.clock);
+    enum status status = outlet_write_intent(
+        sink->outlet, batch, (struct outlet_rejecter){reject_for_plugin, attempt}, error);
+    result->now_us = clock_monotonic_us(sink->options.clock);
+    recorder_add(sink->options.recorder, COUNTER_WRITE_US, result->now_us - began_us);
+    result->resumable = intent_end_try(&input->intent, batch);
+    result->retry_after_ms = status == STATUS_RETRY ? batch->retry_after_ms : 0;
+    if (status == STATUS_OK) {
+        note_written(input, batch, batch->count - attempt->rejected, result);
+        raise_limit(input);
+        pass(input, input->intent.end, result);
+    } else if (status == STATUS_BAD_RECORD) { /* Nothing was written. */
+        intent_close(&input->intent, input->position.offset);
+        batch->written = 0;
+        result->advanced = true;
+        return locate_failure(input, batch, attempt->covered, result, error);
+    } else if (status == STATUS_RETRY && (result->resumable || attempt->interrupted)) {
+        input->retried_count = 0;
+        result->accepted = result->resumable;
+    } else if (status == STATUS_RETRY) {
+        bool late = result->now_us - began_us >= sink->config->timeout_ms * 1000;
+        note_open_retry(attempt, late, result, error);
+    }
+    return status;
+}
+
+/* Fixes the collected batch if it is new, and writes it. An empty one needs neither. */
+static enum status write_collected(struct attempt *attempt, struct write_result *result,
+                                   struct error *error)
+{
+    struct input *input = attempt->input;
+    bool open = intent_is_open(&input->intent);
+    int64_t end = open ? input->intent.end : at(input, attempt->covered - 1)->record.offset + 1;
+    if (attempt->batch.count == 0) {
+        pass(input, end, result);
+        return STATUS_OK;
+    }
+    if (!open) {
+        TRY(intent_open(&input->intent, input->sink, input->positions, input_progress(input), end,
+                        error));
+    }
+    return try_batch(attempt, result, error);
+}
+
+/* The destination has refused the first buffered record. The position passes it at once, or a
+   successor would find it in the next batch. */
+static enum status pass_refused(struct attempt *attempt, struct write_result *result,
+                                struct error *error)
+{
+    struct input *input = attempt->input;
+    if (!at(input, 0)->handled) {
+        TRY(reject(attempt, 0, &input->failure, error));
+    }
+    pass(input, at(input, 0)->record.offset + 1, result);
+    input->limit = SIZE_MAX;
+    return STATUS_OK;
+}
+
+/* `most` is the number of records that a new batch may cover. */
+static enum status write_under_intent(struct input *input, size_t most, struct write_result *result,
+                                      struct error *error)
+{
+    struct attempt attempt = {input, {input->position, input->position}};
+    if (intent_is_open(&input->intent)) {
+        attempt.covered = count_below(input, input->intent.end);
+    } else if (input->failed == 0) {
+        return pass_refused(&attempt, result, error);
+    } else {
+        attempt.covered =
+            smaller(most, count_below(input, at(input, 0)->record.offset + INTENT_SPAN));
+    }
+    leat_record *records = memory_resize(NULL, (attempt.covered + 1) * sizeof *records);
+    attempt.batch.records = records;
+    struct arena decoded;
+    arena_init(&decoded, 0);
+    enum status status = collect_whole(&attempt, &decoded, records, error);
+    if (status == STATUS_OK) {
+        status = write_collected(&attempt, result, error);
+    }
+    arena_finish(&decoded);
+    free(records);
+    return attempt.interrupted ? STATUS_OK : status;
+}
+
+/* ---- Either kind of batch ---- */
+
 enum status input_write(struct input *input, struct write_result *result, struct error *error)
 {
     const struct config_sink *config = input->sink->config;
-    ensure(input->count > 0 && input->limit > 0);
+    ensure((input->count > 0 || intent_is_open(&input->intent)) && input->limit > 0);
     /* What this batch leaves over does not wait for another interval. */
     input->since_us = result->now_us - config->commit.interval_ms * 1000;
     size_t covered = smaller(smaller(input->count, (size_t)config->commit.records),
                              smaller(input->limit, input->failed));
+    if (sink_has_intents(input->sink)) {
+        return write_under_intent(input, covered, result, error);
+    }
     leat_record *records = memory_resize(NULL, (covered + 1) * sizeof *records);
     struct arena decoded;
     arena_init(&decoded, 0);

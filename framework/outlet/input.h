@@ -19,15 +19,16 @@ void input_destroy(struct input *input);
 /** Finds the position, and sets the offset from which the consumer is to read. `leads` is as in
  * positions_resume. */
 enum status input_resume(struct input *input, bool leads, int64_t *offset, struct error *error);
-/** Follows input_resume, with what the last owner of the partition has committed to the group. */
-void input_adopt(struct input *input, const struct progress *committed);
+/** Follows input_resume, with what the last owner of the partition has committed to the group.
+ * STATUS_ABORT: the position has moved since. */
+enum status input_adopt(struct input *input, const struct progress *committed, struct error *error);
 
 /** Takes a CONSUMER_RECORD, which it releases in time, or a CONSUMER_END. */
 enum status input_take(struct input *input, struct consumer_event *event, int64_t now_us,
                        struct error *error);
 /** Releases all buffered records. */
 void input_clear(struct input *input);
-/** The bytes of their keys and values. */
+/** The bytes of their keys and values. 0 while an open intent waits for more of its records. */
 size_t input_size(const struct input *input);
 /** When the next batch is due: INT64_MIN if it is full, and INT64_MAX without records. With
  * `ending`, a partition that is read to its end counts as full. */
@@ -48,6 +49,7 @@ struct write_result {
     int64_t now_us; /* in and out: the time, which is read again after the plugin's call */
     bool accepted;  /* the destination has taken records */
     bool advanced;  /* the position is ahead of what the group was told */
+    bool resumable; /* with STATUS_RETRY: the open batch has got further, and stays buffered */
     bool lost;      /* with STATUS_RETRY: `at_most_once` has given records up */
     int64_t retry_after_ms;
 };

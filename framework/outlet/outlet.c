@@ -17,6 +17,10 @@ struct leat_context {
     struct arena paths; /* of leat_param_path */
     bool rejected;      /* A call without a status has failed in the running call. */
     char text[sizeof((struct error *)NULL)->text];
+    /* Of a running write under an intent. `refusal` is the rejecter's first failure. */
+    struct outlet_rejecter rejecter;
+    size_t record_count;
+    struct error refusal;
 };
 
 struct outlet {
@@ -113,6 +117,26 @@ static void host_reject(leat_context *context, leat_status status, const char *t
     }
     context->rejected = true;
 }
+static leat_status host_outlet_reject(leat_context *context, size_t index, const char *text)
+{
+    if (context->rejecter.reject == NULL || index >= context->record_count) {
+        host_reject(context, LEAT_ERR_FATAL,
+                    "leat_outlet_reject is for a record of the batch, in the write of a plugin "
+                    "with LEAT_OUTLET_INTENTS");
+        return LEAT_ERR_FATAL;
+    }
+    if (context->refusal.status == STATUS_OK) {
+        char why[sizeof context->text];
+        text = text != NULL ? text : context->text;
+        (void)snprintf(why, sizeof why, "%s", *text != 0 ? text : "the sink plugin refused it");
+        context->text[0] = 0;
+        log_clean(why);
+        context->refusal.status =
+            context->rejecter.reject(context->rejecter.opaque, index, why, &context->refusal);
+    }
+    enum status status = context->refusal.status;
+    return status == STATUS_OK ? LEAT_OK : status == STATUS_RETRY ? LEAT_ERR_RETRY : LEAT_ERR_FATAL;
+}
 static void host_log(leat_context *context, leat_log_level level, const char *text)
 {
     log_write((enum log_level)level, "outlet", "%s sink=%s", text, context->options->sink);
@@ -177,6 +201,7 @@ static const leat_host host = {
     .param_given = host_param_given,
     .reject = host_reject,
     .param_path = host_param_path,
+    .outlet_reject = host_outlet_reject,
 };
 
 /* ---- Its calls ---- */
@@ -288,4 +313,26 @@ enum status outlet_write(struct outlet *outlet, leat_batch *batch, struct error 
     }
     const leat_record *failed = batch->bad < batch->count ? &batch->records[batch->bad] : NULL;
     return answer(outlet, status, "write", failed, error);
+}
+
+enum status outlet_write_intent(struct outlet *outlet, leat_batch *batch,
+                                struct outlet_rejecter rejecter, struct error *error)
+{
+    struct leat_context *context = &outlet->context;
+    context->rejecter = rejecter;
+    context->record_count = batch->count;
+    context->refusal.status = STATUS_OK;
+    enum status status = outlet_write(outlet, batch, error);
+    context->rejecter.reject = NULL;
+    if (context->refusal.status != STATUS_OK) {
+        *error = context->refusal;
+        return error->status;
+    }
+    if (status == STATUS_ABORT) {
+        return error_set(error, STATUS_FATAL, ERROR_OTHER,
+                         "sink \"%s\": %s: write answered LEAT_MOVED, but a plugin with "
+                         "LEAT_OUTLET_INTENTS has no position",
+                         outlet->options.sink, outlet->options.plugin->descriptor.name);
+    }
+    return status;
 }

@@ -29,6 +29,18 @@ struct outlet_options {
 
 struct outlet;
 
+static inline bool outlet_has_intents(const struct plugin *plugin)
+{
+    return (plugin->outlet.flags & LEAT_OUTLET_INTENTS) != 0;
+}
+
+/** Whether a sink with this plugin and `delivery` has its positions in its destination. */
+static inline bool outlet_keeps_positions(const struct plugin *plugin,
+                                          enum config_delivery delivery)
+{
+    return delivery == CONFIG_EXACTLY_ONCE && !outlet_has_intents(plugin);
+}
+
 /** Whether the plugin has a parameter of this name. */
 bool outlet_declares(const struct plugin *plugin, const char *name);
 /** Has the plugin check its parameters, if it can. Nothing is connected. */
@@ -46,5 +58,16 @@ enum status outlet_position(struct outlet *outlet, leat_position *position, stru
  * became of it only the position tells. The text of that and of STATUS_FATAL names the record, if
  * the plugin has set `bad`. */
 enum status outlet_write(struct outlet *outlet, leat_batch *batch, struct error *error);
+
+/** Takes the calls of leat_outlet_reject. `index` lies in the batch. Any other status than
+ * STATUS_OK ends the write with this status and error, whatever the plugin answers. */
+struct outlet_rejecter {
+    enum status (*reject)(void *opaque, size_t index, const char *text, struct error *error);
+    void *opaque;
+};
+
+/** As outlet_write, for a batch under an intent. */
+enum status outlet_write_intent(struct outlet *outlet, leat_batch *batch,
+                                struct outlet_rejecter rejecter, struct error *error);
 
 #endif

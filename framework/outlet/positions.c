@@ -33,24 +33,23 @@ enum status positions_commit(struct positions *positions, const struct progress 
                              size_t count, int64_t timeout_ms, struct error *error)
 {
     const struct sink *sink = positions->sink;
+    /* I2: the commit without an answer could arrive after this one, and undo it. */
+    if (positions->doubt && sink_has_intents(sink)) {
+        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
+                         "an earlier commit has got no answer");
+    }
     bool dated = sink->source != NULL && sink->source->timestamp != NULL;
     struct broker_offset *offsets = memory_allocate(count * sizeof *offsets);
     for (size_t i = 0; i < count; i++) {
-        const struct progress *item = &items[i];
-        offsets[i] = (struct broker_offset){item->topic, item->partition, item->offset, ""};
-        /* `topology lag` shows the instance, which must come last. */
-        (void)snprintf(offsets[i].metadata, sizeof offsets[i].metadata,
-                       "position=%" PRId64 " mark=%" PRId64 "@%" PRId64 "%s instance=%s",
-                       item->position, item->mark, item->mark_ms,
-                       !dated           ? ""
-                       : item->has_time ? " timed=1"
-                                        : " timed=0",
-                       sink->options.graph->config->instance);
+        struct progress item = items[i];
+        item.has_time = dated ? item.has_time != 0 : -1;
+        progress_write(&item, sink->options.graph->config->instance, &offsets[i]);
     }
     enum status status = consumer_commit(sink->consumer, offsets, count, timeout_ms, error);
     free(offsets);
     positions->unanswered |= status == STATUS_RETRY;
-    positions->doubt |= sink->config->delivery == CONFIG_AT_MOST_ONCE && status == STATUS_RETRY;
+    bool rejoins = sink->config->delivery == CONFIG_AT_MOST_ONCE || sink_has_intents(sink);
+    positions->doubt |= rejoins && status == STATUS_RETRY;
     return status;
 }
 
@@ -85,12 +84,7 @@ enum status positions_fetch(const struct sink *sink, struct progress *items, siz
     enum status status =
         consumer_committed(sink->consumer, offsets, count, POSITIONS_TIMEOUT_MS, error);
     for (size_t i = 0; i < count; i++) {
-        struct progress *item = &items[i];
-        item->position = item->offset = offsets[i].offset;
-        item->mark = item->has_time = -1;
-        (void)sscanf(offsets[i].metadata,
-                     "position=%" SCNd64 " mark=%" SCNd64 "@%" SCNd64 " timed=%d", &item->position,
-                     &item->mark, &item->mark_ms, &item->has_time);
+        progress_read(&items[i], &offsets[i]);
     }
     free(offsets);
     return status;
@@ -100,7 +94,7 @@ enum status positions_fetch(const struct sink *sink, struct progress *items, siz
 
 enum status positions_get(struct positions *positions, leat_position *position, struct error *error)
 {
-    if (sink_is_exact(positions->sink)) {
+    if (sink_is_transactional(positions->sink)) {
         return outlet_position(positions->sink->outlet, position, error);
     }
     struct progress found = {position->topic, position->partition};
@@ -115,17 +109,38 @@ static enum status store(struct positions *positions, const leat_position *from,
                          struct error *error)
 {
     leat_batch batch = {.from = *from, .to = {from->topic, from->partition, .offset = offset}};
-    if (!sink_is_exact(positions->sink)) {
+    if (!sink_is_transactional(positions->sink)) {
         return positions_commit_one(positions, &batch.to, from->offset > 0, error);
     }
     enum status status = outlet_write(positions->sink->outlet, &batch, error);
     return status == STATUS_ABORT ? STATUS_OK : status;
 }
 
-static enum status move(struct positions *positions, leat_position *position, int64_t offset,
-                        struct error *error)
+/* I5: V stays. An open intent stays if the position is still below its end, and the log, which ends
+   at `end`, still reaches it. Else a new V must let the records win over what is stored. */
+static enum status store_with_intent(struct positions *positions, const leat_position *from,
+                                     int64_t offset, int64_t end, struct error *error)
 {
-    TRY(store(positions, position, offset, error));
+    struct progress group = {from->topic, from->partition};
+    TRY(positions_fetch(positions->sink, &group, 1, error));
+    bool stays = offset < group.intent && group.intent <= end;
+    const struct progress moved = {from->topic,
+                                   from->partition,
+                                   offset,
+                                   offset,
+                                   .mark = -1,
+                                   .has_time = from->offset > 0,
+                                   .version = group.version,
+                                   .intent = stays ? group.intent : 0};
+    return positions_commit(positions, &moved, 1, positions->sink->config->timeout_ms, error);
+}
+
+static enum status move(struct positions *positions, leat_position *position, int64_t offset,
+                        int64_t end, struct error *error)
+{
+    TRY(sink_has_intents(positions->sink)
+            ? store_with_intent(positions, position, offset, end, error)
+            : store(positions, position, offset, error));
     return positions_get(positions, position, error);
 }
 
@@ -162,7 +177,7 @@ static enum status begin_topic(struct positions *positions, const struct progres
     const struct sink *sink = positions->sink;
     bool known = group[0].offset != BROKER_NO_OFFSET;
     enum writer_go_on go_on = *settled(positions, group->topic) ? WRITER_STOP : sink->options.go_on;
-    if (sink_is_exact(sink) && known && go_on == WRITER_STOP) {
+    if (sink_is_transactional(sink) && known && go_on == WRITER_STOP) {
         return error_set(
             error, STATUS_FATAL, ERROR_MISMATCH,
             "sink \"%s\": the database has no position of topic %s, but records of it were "
@@ -173,10 +188,10 @@ static enum status begin_topic(struct positions *positions, const struct progres
     for (int32_t p = count; p-- > 0;) {
         const leat_position none = {.topic = group->topic, .partition = p, .offset = -1};
         bool kept = group[p].offset != BROKER_NO_OFFSET &&
-                    (!sink_is_exact(sink) || (known && go_on == WRITER_FROM_OFFSETS));
+                    (!sink_is_transactional(sink) || (known && go_on == WRITER_FROM_OFFSETS));
         if (!kept) {
             TRY(store_first(positions, &none, known && go_on != WRITER_FROM_START, error));
-        } else if (sink_is_exact(sink)) {
+        } else if (sink_is_transactional(sink)) {
             TRY(store(positions, &none, group[p].position, error));
         }
     }
@@ -194,7 +209,7 @@ static enum status begin(struct positions *positions, leat_position *position, b
     if (zero.offset < 0) {
         /* The database takes a first position only where none is, but the group takes any. So only
            one writer may commit the first offsets. */
-        bool may = leads || sink_is_exact(positions->sink);
+        bool may = leads || sink_is_transactional(positions->sink);
         return may ? begin_topic(positions, group, count, error) : STATUS_OK;
     }
     /* Both partitions may have got their positions a moment ago. */
@@ -238,12 +253,12 @@ static enum status find_position(struct positions *positions, leat_position *pos
 /* The log begins behind the position. Nothing is lost if a writer has seen that only transaction
    markers and aborted records lay between the two. */
 static enum status pass_markers(struct positions *positions, leat_position *position, int64_t start,
-                                struct error *error)
+                                int64_t end, struct error *error)
 {
     struct progress group = {position->topic, position->partition};
     TRY(positions_fetch(positions->sink, &group, 1, error));
     bool seen = group.offset >= start && group.position <= position->offset;
-    return seen ? move(positions, position, start, error) : STATUS_OK;
+    return seen ? move(positions, position, start, end, error) : STATUS_OK;
 }
 
 void positions_spell_move(const struct sink *sink, const leat_position *position, bool all,
@@ -273,19 +288,26 @@ void positions_spell_move(const struct sink *sink, const leat_position *position
                    table, position->offset, partition, application, sink->config->name);
 }
 
-static enum status pass_lost(struct positions *positions, leat_position *position, int64_t start,
-                             int64_t end, struct error *error)
+/* `offset` is the one that the log lacks. */
+static enum status pass_lost(struct positions *positions, leat_position *position, int64_t offset,
+                             int64_t start, int64_t end, struct error *error)
 {
     const struct partition_reader reader = {position->topic, position->partition,
                                             positions->sink->source, positions->sink->config->name};
     char remedy[440] = "To go on without them say in the database: ";
     const leat_position wanted = {
         .topic = position->topic, .partition = position->partition, .offset = start};
-    positions_spell_move(positions->sink, &wanted, false, remedy + strlen(remedy),
-                         sizeof remedy - strlen(remedy));
-    int64_t offset = position->offset;
+    if (sink_is_transactional(positions->sink)) {
+        positions_spell_move(positions->sink, &wanted, false, remedy + strlen(remedy),
+                             sizeof remedy - strlen(remedy));
+    } else {
+        (void)snprintf(remedy, sizeof remedy,
+                       "To go on without them run: topology reset FILE --sink %s --to beginning "
+                       "--execute",
+                       positions->sink->config->name);
+    }
     TRY(start_after_loss(&reader, start, end, remedy, &offset, error));
-    return move(positions, position, offset, error);
+    return move(positions, position, offset, end, error);
 }
 
 enum status positions_resume(struct positions *positions, leat_position *position, bool leads,
@@ -295,11 +317,18 @@ enum status positions_resume(struct positions *positions, leat_position *positio
     TRY(find_position(positions, position, leads, error));
     TRY(broker_log_range(positions->sink->options.broker, position->topic, position->partition,
                          start, &end, error));
+    struct progress group = {position->topic, position->partition};
+    if (sink_has_intents(positions->sink)) {
+        TRY(positions_fetch(positions->sink, &group, 1, error));
+    }
+    if (group.intent > end) { /* The log ends within the open batch. */
+        TRY(pass_lost(positions, position, group.intent, *start, end, error));
+    }
     if (position->offset < *start) {
-        TRY(pass_markers(positions, position, *start, error));
+        TRY(pass_markers(positions, position, *start, end, error));
     }
     if (position->offset < *start || position->offset > end) {
-        TRY(pass_lost(positions, position, *start, end, error));
+        TRY(pass_lost(positions, position, position->offset, *start, end, error));
     }
     *settled(positions, position->topic) = true;
     return STATUS_OK;

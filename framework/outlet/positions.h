@@ -2,25 +2,15 @@
 /*
  * Positions: the stored answer to how far a partition is written. With `exactly_once` the database
  * holds it, and the offsets of the sink's consumer group only show it to others. With the other
- * kinds of `delivery` the group's offsets are the position.
+ * kinds of `delivery`, and with batch intents, the group's offsets are the position.
  */
 #ifndef LEAT_OUTLET_POSITIONS_H
 #define LEAT_OUTLET_POSITIONS_H
 
+#include "outlet/progress.h"
 #include "outlet/sink.h"
 
 enum { POSITIONS_TIMEOUT_MS = 5000 };
-
-/** A committed offset of the group, and what its metadata say. */
-struct progress {
-    const char *topic;
-    int32_t partition;
-    int64_t offset;   /* may lie behind transaction markers that follow `position` */
-    int64_t position; /* the next record to write */
-    /* All records below `mark` were written at the wall time `mark_ms`; -1: there is no mark. */
-    int64_t mark, mark_ms;
-    int has_time; /* as in struct source_reading; -1: the metadata do not say */
-};
 
 struct positions;
 
@@ -49,8 +39,9 @@ enum status positions_commit_one(struct positions *positions, const leat_positio
 /** Sends one OffsetFetch, and fills all but topic and partition. */
 enum status positions_fetch(const struct sink *sink, struct progress *items, size_t count,
                             struct error *error);
-/** Whether, since the last call, a commit of `at_most_once` got no answer. It may still arrive and
- * move the offset back, unless the writer joins again: then the coordinator refuses it. */
+/** Whether, since the last call, a commit of `at_most_once` or of a sink with intents got no
+ * answer. It may still arrive and move the offset back, unless the writer joins again: then the
+ * coordinator refuses it. */
 bool positions_take_doubt(struct positions *positions);
 /** Whether any commit has got no answer. It may arrive behind a newer one at any time. */
 bool positions_may_go_back(const struct positions *positions);

@@ -44,9 +44,15 @@ struct sink {
     struct codec *codec;
 };
 
-static inline bool sink_is_exact(const struct sink *sink)
+static inline bool sink_has_intents(const struct sink *sink)
 {
-    return sink->config->delivery == CONFIG_EXACTLY_ONCE;
+    return outlet_has_intents(sink->options.plugin);
+}
+
+/** Whether the destination holds the positions. Otherwise the sink's group does. */
+static inline bool sink_is_transactional(const struct sink *sink)
+{
+    return outlet_keeps_positions(sink->options.plugin, sink->config->delivery);
 }
 
 static inline void sink_count(const struct sink *sink, enum meter meter, int64_t records)

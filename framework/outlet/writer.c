@@ -257,7 +257,9 @@ static void back_off(struct writer *writer, const struct error *error)
     const struct sink *sink = &writer->sink;
     bool moved = error->status == STATUS_ABORT;
     writer->write_failed |= !moved && writer->reading;
-    if (!moved && sink->config->delivery == CONFIG_AT_MOST_ONCE) {
+    /* With intents, a batch that the group does not know to be written would be repeated. */
+    if ((!moved && sink->config->delivery == CONFIG_AT_MOST_ONCE) ||
+        (sink_has_intents(sink) && writer->uncommitted)) {
         give_back(writer);
     }
     for (size_t i = 0; i < writer->input_count; i++) {
@@ -314,7 +316,7 @@ static enum status resume_inputs(struct writer *writer, struct error *error)
         status = positions_fetch(sink, items, writer->input_count, error);
     }
     for (size_t i = 0; i < writer->input_count && status == STATUS_OK; i++) {
-        input_adopt(writer->inputs[i], &items[i]);
+        status = input_adopt(writer->inputs[i], &items[i], error);
     }
     if (status == STATUS_OK) {
         status = consumer_assign(sink->consumer, all, writer->input_count, error);
@@ -427,7 +429,7 @@ static enum status write_input(struct writer *writer, struct input *input, struc
     int64_t pause_ms =
         result.retry_after_ms < LONGEST_PAUSE_MS ? result.retry_after_ms : LONGEST_PAUSE_MS;
     writer->paused_us = pause_ms > 0 ? writer->now_us + pause_ms * 1000 : 0;
-    if (status != STATUS_RETRY || (!result.lost && !result.advanced)) {
+    if (status != STATUS_RETRY || (!result.lost && !result.advanced && !result.resumable)) {
         return status;
     }
     if (result.lost) {
@@ -436,7 +438,9 @@ static enum status write_input(struct writer *writer, struct input *input, struc
     }
     /* A part of the batch is written. The group must know, because the rest may be read again. */
     const struct error why = *error;
-    TRY(publish(writer, error));
+    if (result.advanced) {
+        TRY(publish(writer, error));
+    }
     *error = why;
     if (pause_ms > 0) {
         return STATUS_RETRY;

@@ -6,6 +6,7 @@
  *   writer     the loop: group membership, when to write, retries, the end
  *   input      one assigned partition: its buffered records, its batches and its position
  *   positions  the stored positions, in the database or in the group's offsets
+ *   intent     the batch that is fixed in the group, where the destination has no transactions
  *   rejects    `on_error` and dead letters
  *   outlet     the calls of the plugin
  *

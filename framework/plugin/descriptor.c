@@ -307,6 +307,28 @@ static enum status copy_struct(const void *from, uint32_t struct_size, size_t le
     return STATUS_OK;
 }
 
+/* What ABI 0.4 has added to leat_outlet. The limits are those of a sink's `commit`. */
+static enum status check_outlet_additions(struct plugin *plugin, struct error *error)
+{
+    leat_outlet *outlet = &plugin->outlet;
+    if (outlet->abi_version < 4) { /* The bit meant nothing then. */
+        outlet->flags &= ~(uint32_t)LEAT_OUTLET_INTENTS;
+    }
+    if ((outlet->flags & LEAT_OUTLET_INTENTS) != 0 &&
+        (outlet->flags & LEAT_OUTLET_POSITIONS) != 0) {
+        return REFUSE(plugin, error,
+                      "it has both LEAT_OUTLET_POSITIONS and LEAT_OUTLET_INTENTS; keep one");
+    }
+    if (outlet->commit_interval_ms < 0 || outlet->commit_interval_ms > 3600000 ||
+        outlet->commit_records < 0 || outlet->commit_records > 1000000 || outlet->commit_size < 0 ||
+        outlet->commit_size > 1 << 30) {
+        return REFUSE(plugin, error,
+                      "\"commit_interval_ms\", \"commit_records\" and \"commit_size\" must lie "
+                      "between 0 and 1 hour, 1000000 and 1 GiB");
+    }
+    return STATUS_OK;
+}
+
 enum status descriptor_take_outlet(const leat_outlet *from, struct plugin *plugin,
                                    struct error *error)
 {
@@ -328,6 +350,10 @@ enum status descriptor_take_outlet(const leat_outlet *from, struct plugin *plugi
         return REFUSE(plugin, error,
                       "\"open\", \"write\" or \"position\" is NULL; a sink plugin needs the first "
                       "two, and all three with LEAT_OUTLET_POSITIONS");
+    }
+    status = check_outlet_additions(plugin, error);
+    if (status != STATUS_OK) {
+        return status;
     }
     plugin->descriptor = (leat_operator){.abi_version = outlet->abi_version,
                                          .param_size = outlet->param_size,

@@ -59,8 +59,20 @@ static enum status check_kind(const struct config *config, size_t index,
             plugin->descriptor.name);
         return refuse_use(&user, error, text);
     }
-    if (user.kind == PLUGIN_OUTLET && (plugin->outlet.flags & LEAT_OUTLET_POSITIONS) == 0 &&
-        config->sinks[index - config->operator_count].delivery == CONFIG_EXACTLY_ONCE) {
+    if (user.kind != PLUGIN_OUTLET) {
+        return STATUS_OK;
+    }
+    enum config_delivery delivery = config->sinks[index - config->operator_count].delivery;
+    bool intents = (plugin->outlet.flags & LEAT_OUTLET_INTENTS) != 0;
+    if (intents && delivery == CONFIG_AT_MOST_ONCE) {
+        (void)snprintf(text, sizeof text,
+                       "\"%s\" repeats each batch until it is written, so \"delivery\" cannot be "
+                       "\"at_most_once\"; leave it out, or set it to \"at_least_once\"",
+                       plugin->descriptor.name);
+        return refuse_use(&user, error, text);
+    }
+    if (!intents && (plugin->outlet.flags & LEAT_OUTLET_POSITIONS) == 0 &&
+        delivery == CONFIG_EXACTLY_ONCE) {
         (void)snprintf(text, sizeof text,
                        "\"%s\" cannot write exactly once, for it keeps no positions; set "
                        "\"delivery\" to \"at_least_once\" or \"at_most_once\"",
@@ -194,6 +206,19 @@ static enum status learn(const struct loading *loading, size_t index, struct err
     return status;
 }
 
+static void take_commit_defaults(struct config_sink *sink, const leat_outlet *outlet)
+{
+    if (!sink->commit.interval_given && outlet->commit_interval_ms > 0) {
+        sink->commit.interval_ms = outlet->commit_interval_ms;
+    }
+    if (!sink->commit.records_given && outlet->commit_records > 0) {
+        sink->commit.records = outlet->commit_records;
+    }
+    if (!sink->commit.size_given && outlet->commit_size > 0) {
+        sink->commit.size = outlet->commit_size;
+    }
+}
+
 /* Loads the users from `first` to before `end`. */
 static enum status load_users(const struct loading *loading, size_t first, size_t end,
                               struct error *error)
@@ -206,6 +231,10 @@ static enum status load_users(const struct loading *loading, size_t first, size_
                                  ? load_plugin(program, i, error)
                                  : plugin_adopt(loading->descriptor, config->operators[i].use,
                                                 &program->plugins[i], error);
+        if (status == STATUS_OK && !is_operator && program->plugins[i] != NULL) {
+            take_commit_defaults(&config->sinks[i - config->operator_count],
+                                 &program->plugins[i]->outlet);
+        }
         status = status == STATUS_OK ? check_parameters(program, i, error) : status;
         status = status == STATUS_OK && is_operator ? learn(loading, i, error) : status;
         TRY(error_collect(config->mistakes, status, error));

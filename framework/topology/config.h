@@ -190,6 +190,7 @@ struct config_sink {
     int32_t partitions; /* as in config_repartition */
     struct {
         int64_t interval_ms, records, size;
+        bool interval_given, records_given, size_given; /* Else the plugin may have a default. */
     } commit;
     int64_t timeout_ms, keep_ms;
     enum config_on_error on_error; /* its own or the file's */

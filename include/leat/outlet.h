@@ -107,7 +107,8 @@ typedef struct leat_batch {
 
 /** In `write`, with LEAT_OUTLET_INTENTS: applies `on_error` to `records[index]` now, dead letter
  *  included. After LEAT_OK go on without the record; return any other answer from `write`. `records`
- *  stays as it is in this call, and later tries of this writer lack the record. Since ABI 0.4. */
+ *  stays as it is in this call, and later tries of this writer lack the record. A NULL `text` is
+ *  that of the last leat_fail. Since ABI 0.4. */
 static inline leat_status leat_outlet_reject(leat_context *ctx, size_t index, const char *text)
 {
     return LEAT_HOST(ctx)->outlet_reject(ctx, index, text);

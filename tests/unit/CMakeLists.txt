@@ -17,6 +17,7 @@ leat_add_test(store_lmdb_model SOURCES store_steps.c store_model.c LINK test_sup
 leat_add_test(sorted_load SOURCES store_model.c LINK test_support leat_state)
 
 add_subdirectory(engine)
+add_subdirectory(outlet)
 add_subdirectory(record)
 add_subdirectory(testing)
 add_subdirectory(topology)

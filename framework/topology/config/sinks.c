@@ -75,5 +75,9 @@ void config_fill_sinks(const struct config_reader *reader, struct config *config
         if (config_node_child(node, "on_error") == NULL) {
             sink->on_error = config->on_error;
         }
+        const struct config_node *commit = config_node_child(node, "commit");
+        sink->commit.interval_given = config_node_child(commit, "interval") != NULL;
+        sink->commit.records_given = config_node_child(commit, "records") != NULL;
+        sink->commit.size_given = config_node_child(commit, "size") != NULL;
     }
 }

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "outlet/progress.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+void progress_write(const struct progress *progress, const char *instance,
+                    struct broker_offset *offset)
+{
+    char version[32] = "";
+    char intent[32] = "";
+    if (progress->version > 0) {
+        (void)snprintf(version, sizeof version, " version=%" PRId64, progress->version);
+    }
+    if (progress->intent > 0) {
+        (void)snprintf(intent, sizeof intent, " intent=%" PRId64, progress->intent);
+    }
+    *offset = (struct broker_offset){progress->topic, progress->partition, progress->offset, ""};
+    /* `topology lag` shows the instance, which must come last. */
+    (void)snprintf(offset->metadata, sizeof offset->metadata,
+                   "position=%" PRId64 " mark=%" PRId64 "@%" PRId64 "%s%s%s instance=%s",
+                   progress->position, progress->mark, progress->mark_ms,
+                   progress->has_time < 0 ? ""
+                   : progress->has_time   ? " timed=1"
+                                          : " timed=0",
+                   version, intent, instance);
+}
+
+void progress_read(struct progress *progress, const struct broker_offset *committed)
+{
+    progress->position = progress->offset = committed->offset;
+    progress->mark = progress->has_time = -1;
+    progress->version = progress->intent = 0;
+    int fields =
+        sscanf(committed->metadata, "position=%" SCNd64 " mark=%" SCNd64 "@%" SCNd64 " timed=%d",
+               &progress->position, &progress->mark, &progress->mark_ms, &progress->has_time);
+    const char *version = fields >= 3 ? strstr(committed->metadata, " version=") : NULL;
+    if (version != NULL) {
+        (void)sscanf(version, " version=%" SCNd64 " intent=%" SCNd64, &progress->version,
+                     &progress->intent);
+    }
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Progress: an offset of a sink's consumer group, and its metadata (docs/stored-formats.md). */
+#ifndef LEAT_OUTLET_PROGRESS_H
+#define LEAT_OUTLET_PROGRESS_H
+
+#include "broker/broker.h"
+
+/** A committed offset of the group, and what its metadata say. */
+struct progress {
+    const char *topic;
+    int32_t partition;
+    int64_t offset;   /* may lie behind transaction markers that follow `position` */
+    int64_t position; /* the next record to write */
+    /* All records below `mark` were written at the wall time `mark_ms`; -1: there is no mark. */
+    int64_t mark, mark_ms;
+    int has_time;            /* as in struct source_reading; -1: the metadata do not say */
+    int64_t version, intent; /* as `version` and `end` of struct intent */
+};
+
+/** Fills all but topic and partition from what a sink's group has committed. */
+void progress_read(struct progress *progress, const struct broker_offset *committed);
+/** Makes the offset to commit. A `has_time` of -1 is left out. */
+void progress_write(const struct progress *progress, const char *instance,
+                    struct broker_offset *offset);
+
+#endif

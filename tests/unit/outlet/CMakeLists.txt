@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: Apache-2.0
+leat_add_test(intents LINK test_support leat_outlet)
+target_include_directories(test_intents PRIVATE ..)
