@@ -63,7 +63,7 @@ leat_position prove_position(const leat_position *at, int64_t offset)
 bool prove_open(struct proof *proof, const char *application, const char *sink,
                 struct outlet **outlet)
 {
-    const struct outlet_options options = {
+    struct outlet_options options = {
         .plugin = proof->plugin,
         .parameters = proof->parameters,
         .application = application,
@@ -74,6 +74,10 @@ bool prove_open(struct proof *proof, const char *application, const char *sink,
     };
     struct error error;
     enum status status = outlet_open(&options, outlet, &error);
+    if (status == STATUS_FATAL && outlet_has_intents(proof->plugin)) {
+        options.delivery = CONFIG_AT_LEAST_ONCE; /* It may leave repetitions to the other side. */
+        status = outlet_open(&options, outlet, &error);
+    }
     return status == STATUS_OK ||
            prove_broken(proof, "open answered %s: %s", prove_answer(status), error.text);
 }
@@ -84,7 +88,8 @@ bool prove_rows(struct proof *proof)
     struct buffer text = {0};
     rows_init(&found);
     proof->trial->read(proof->trial->opaque, &found);
-    bool same = rows_same(&proof->expected, &found, proof->trial->keyed, &text);
+    bool any_order = proof->trial->keyed || outlet_has_intents(proof->plugin);
+    bool same = rows_same(&proof->expected, &found, any_order, &text);
     if (!same) {
         (void)prove_broken(proof, "%s", buffer_text(&text));
     }
@@ -502,6 +507,9 @@ static const struct {
 
 static bool prove_all(struct proof *proof)
 {
+    if (outlet_has_intents(proof->plugin)) {
+        return prove_intents(proof);
+    }
     const leat_outlet_trial *trial = proof->trial;
     bool positions = (proof->plugin->outlet.flags & LEAT_OUTLET_POSITIONS) != 0;
     unsigned has = (positions ? POSITIONS : NO_POSITIONS) | (trial->bad != NULL ? BAD : 0U) |

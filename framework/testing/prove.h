@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Prove: what the two halves of leat_outlet_prove share. prove.c has the promises and their order,
- * prove_race.c those that need several writers.
+ * Prove: what the parts of leat_outlet_prove share. prove.c has the promises and their order,
+ * prove_race.c those that need several writers, and prove_intents.c those of LEAT_OUTLET_INTENTS.
  *
  * Invariant: between two steps the destination holds `expected`, and each seat's partition is at
  * `at`. A step that finds something else has set the text, and nothing follows it.
@@ -50,5 +50,7 @@ const char *prove_answer(enum status status);
 bool prove_race(struct proof *proof);
 /** Processes that write one partition are killed, one after the other. */
 bool prove_kill(struct proof *proof);
+/** All promises of an outlet with LEAT_OUTLET_INTENTS, in place of the others. */
+bool prove_intents(struct proof *proof);
 
 #endif

@@ -62,7 +62,8 @@ static int compare(const void *a, const void *b)
 {
     const struct row *left = a;
     const struct row *right = b;
-    return bytes_compare(bytes_in(left->key), bytes_in(right->key));
+    int order = bytes_compare(bytes_in(left->key), bytes_in(right->key));
+    return order != 0 ? order : bytes_compare(bytes_in(left->value), bytes_in(right->value));
 }
 
 static void append_row(const struct leat_rows *rows, size_t index, struct buffer *text)
@@ -84,13 +85,14 @@ static void append_row(const struct leat_rows *rows, size_t index, struct buffer
     }
 }
 
-bool rows_same(struct leat_rows *expected, struct leat_rows *found, bool keyed, struct buffer *text)
+bool rows_same(struct leat_rows *expected, struct leat_rows *found, bool any_order,
+               struct buffer *text)
 {
     size_t i = 0;
-    if (keyed && expected->count > 0) {
+    if (any_order && expected->count > 0) {
         qsort(expected->rows, expected->count, sizeof *expected->rows, compare);
     }
-    if (keyed && found->count > 0) {
+    if (any_order && found->count > 0) {
         qsort(found->rows, found->count, sizeof *found->rows, compare);
     }
     while (i < expected->count && i < found->count &&

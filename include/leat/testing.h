@@ -138,12 +138,21 @@ typedef struct leat_outlet_trial {
     bool keyed;
     /** The destination is memory of this process, so no process is killed while it writes. */
     bool in_memory;
+    /** Only with LEAT_OUTLET_INTENTS: values are `{"n":5}` in place of `5`. Since ABI 0.4. */
+    bool objects;
+    /** Only with LEAT_OUTLET_INTENTS and without `keyed`: the destination holds no keys, so `read`
+     * adds null for them. Since ABI 0.4. */
+    bool values_only;
 } leat_outlet_trial;
 
 /** Proves what leat/outlet.h promises of an outlet, by writing to the real destination: that each
  * record is there once, whoever sends it, how often and when, also with several writers at once and
  * with writers that are killed, which are forks of this process. An outlet without
  * LEAT_OUTLET_POSITIONS must write, and tell a bad record.
+ *
+ * An outlet with LEAT_OUTLET_INTENTS gets batches again, late, without some records, and from
+ * several threads at once. Its rows may be read in any order, it gets null values only with `keyed`,
+ * and no process is killed.
  *
  * Keys are one letter, values whole numbers or null, so a column of numbers does. It takes some
  * seconds. False: `text` says which promise broke, and how. */
