@@ -69,9 +69,9 @@ size_t plan_operator_limit(const struct config *config);
  *  remedy, or into config->mistakes. */
 enum status plan_add_parts(struct config *config, const struct declared *declared,
                            struct error *error);
-/** Also fills `flags`, `time_use`, `waiting` and `signature` of the nodes and `delay_ms` of their outputs,
- *  and calls graph_plan_time. No task may exist yet. A mistake in `order` is reported as above;
- *  `*plan` is made all the same. */
+/** Also fills `flags`, `time_use`, `waiting` and `signature` of the nodes and `delay_ms` of their
+ *  outputs, and calls graph_plan_time. No task may exist yet. A mistake in `order` is reported as
+ *  above; `*plan` is made all the same. */
 enum status plan_make(struct graph *graph, const struct declared *declared, struct plan **plan,
                       struct error *error);
 /** Returns whether it has added a part, so that `graph` is out of date. */

@@ -492,8 +492,8 @@ static inline leat_status leat_timer_cancel(leat_context *ctx, leat_time_kind ki
 /* When one of these fails, the record or timer has failed, whatever the callback returns. Later
  * forwards do nothing, and the first text counts. leat/json.h has more such calls. */
 
-/** Fails the record or timer with LEAT_ERR_RECORD; 1 KiB at most. In init it fails init, so no close
- *  follows. */
+/** Fails the record or timer with LEAT_ERR_RECORD; 1 KiB at most. In init it fails init, so no
+ *  close follows. */
 LEAT_FORMAT(2, 3)
 static inline void leat_reject(leat_context *ctx, const char *format, ...)
 {
@@ -773,7 +773,7 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *   0.4  leat_declare_input, leat_declare_output, leat_declare_note, leat_declare_state.
  *        LEAT_PARAM_PERIOD. leat_prepare, leat_prepared.
  *        leat_declare_reader, leat_declare_flags, leat_shared, leat_param_path, leat_reject,
- *        leat_load, leat_save, leat_timer_move, LEAT_OPERATOR_HEAD. LEAT_PARAM_SECRET for operators.
+ *        leat_load, leat_save, leat_timer_move, LEAT_OPERATOR_HEAD. Secrets for operators.
  *        LEAT_OUTLET_INTENTS, leat_outlet_reject, an outlet's defaults of `commit`.
  *        An instance is closed and initialised after a failed record or timer for which it wrote
  *        to a store, unless it declares LEAT_NODE_NO_CACHE.

@@ -78,7 +78,8 @@ class Undo(Natural):
 class Stops(Natural):
     def test_a_call_from_another_thread(self):
         log = self.run_job(topology(), [("a", "thread")], code=1)
-        self.assertEqual(log.splitlines()[-1], 'topology: node "mine" called leat_remove from a thread of its own; see leat_prepare')
+        self.assertEqual(log.splitlines()[-1],
+                         'topology: node "mine" called leat_remove from a thread of its own; see leat_prepare')
         self.assertEqual(self.results(), [])
 
     def test_exit_in_a_callback(self):
