@@ -4,7 +4,7 @@
 
 #include <leat/operator.h>
 
-/* The size of the key, the key, and a number. Without the size, "ann" would be a prefix of "anna". */
+/* The size of the key, the key, and a number. The size keeps "ann" and "anna" apart. */
 static inline leat_bytes numbered(leat_context *ctx, leat_bytes key, uint64_t number)
 {
     unsigned char *to = leat_scratch(ctx, 8 + key.size + 8);
