@@ -43,8 +43,10 @@
 #include "engine/partitioners.h"
 #include "engine/task_shape.h"
 #include "engine/watermark.h"
+#include "task/timer.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -420,15 +422,24 @@ static uint64_t tag_timer(struct transaction *transaction, const struct origin *
 /* Only the first record or timer can be alone in a transaction. */
 static void note_first(struct transaction *transaction, const struct origin *origin)
 {
-    const struct task *task = origin->assigned->task;
+    struct task *task = origin->assigned->task;
     size_t size = task->changes.arena.total;
     for (const struct task_output *output = task->outputs; output != NULL && size < LARGE_WORK_SIZE;
          output = output->next) {
         size += OUTPUT_OVERHEAD + output->record.key.size + output->record.value.size;
     }
-    if (size >= LARGE_WORK_SIZE) {
-        transaction->large = origin->input == NULL ? transaction->timers[0] : *origin;
-        (void)origin_place(origin, transaction->large_place);
+    if (size < LARGE_WORK_SIZE) {
+        return;
+    }
+    transaction->large = origin->input == NULL ? transaction->timers[0] : *origin;
+    size_t used = strlen(origin_place(origin, transaction->large_place));
+    leat_timer timer;
+    const struct instance *owner = origin->input == NULL && task->releasing == NULL
+                                       ? timer_parse(task, origin->timer, &timer)
+                                       : NULL;
+    if (owner != NULL) {
+        (void)snprintf(transaction->large_place + used, PLACE_SIZE - used, ", node \"%s\"",
+                       owner->graph_node->name);
     }
 }
 

@@ -65,8 +65,8 @@ int64_t transaction_idle_deadline(const struct transaction *transaction);
 bool transaction_may_be_too_long(const struct transaction *transaction);
 /** Whether it is open, and has been for longer than its timeout. */
 bool transaction_has_timed_out(const struct transaction *transaction);
-/** Before the abort of a transaction that may have failed by its timeout. Returns STATUS_FATAL, with
- * a new `error`, if one record or timer has written too much for it for the third time. */
+/** Before the abort of a transaction that may have failed by its timeout. Returns STATUS_FATAL,
+ * with a new `error`, if one record or timer has written too much for it for the third time. */
 enum status transaction_note_loss(struct transaction *transaction, struct error *error);
 /** Limits the next transaction to one record or timer (rule 10). */
 void transaction_shorten(struct transaction *transaction);

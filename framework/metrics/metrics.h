@@ -153,7 +153,7 @@ struct task_metrics *recorder_task(struct recorder *recorder, uint32_t sub_topol
 struct partition_metrics *recorder_partition(struct recorder *recorder, uint32_t node,
                                              const char *topic, int32_t partition,
                                              const struct task_metrics *task);
-/** Notes the timers that a task has left at the end of --until-end, as task_count_timers gives them. */
+/** Notes the timers that a task has left at the end of --until-end: see task_count_timers. */
 void recorder_open_timers(struct task_metrics *task, const int64_t *counts, bool running);
 
 /* ---- The process ---- */

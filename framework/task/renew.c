@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Renew: after a unit is undone, an instance that wrote to a store in it may remember what the store
- * has forgotten. So it is closed and initialised again, and reads the store as the undo has left it.
+ * Renew: after a unit is undone, an instance that wrote to a store in it may remember what the
+ * store has forgotten. So it is closed and initialised again, and reads what the undo has left.
  *
  * The undo list tells who wrote, so a unit that succeeds pays nothing for this.
  */
