@@ -87,10 +87,11 @@ class Stops(Natural):
         self.assertIn('node "mine" (operator natural) called exit at topic in partition 0 offset 0', log.splitlines()[-1])
 
     def test_outputs_that_outlast_the_transaction(self):
-        """No machine writes 400,000 records within 10 ms. A busy one may need that for a claim, so there is no state."""
+        """No machine writes 1,200,000 records within 10 ms. A busy one may need that for a claim, so there is no state."""
         file = topology(more={"broker": {"transaction_timeout": "10ms"}, "commit": {"interval": "5ms"}})
         file["operators"]["mine"] = {"use": "split", "from": "in"}
-        log = self.run_job(file, [("a", "x " * 400000)], code=1)
+        file["sinks"] = {f"out{i}": {"topic": f"out{i}", "from": "mine"} for i in range(6)}
+        log = self.run_job(file, [("a", "x " * 200000)], code=1)
         self.assertRegex(log.splitlines()[-1], r"topic in partition 0 offset 0: .*broker\.transaction_timeout .*three times")
 
 
