@@ -159,14 +159,14 @@ static const struct broker_member *reader_of(const struct broker_member *members
 
 enum status positions_members(struct positions *positions, struct error *error)
 {
-    const char *application = positions->config->application;
-    TRY(broker_group(positions->broker, application, &positions->arena, &positions->members,
+    TRY(broker_group(positions->broker, positions->group, &positions->arena, &positions->members,
                      &positions->member_count, error));
     const struct broker_member *members = positions->members;
     size_t count = positions->member_count;
     for (size_t i = 0; i < positions->count; i++) {
         struct position *position = &positions->items[i];
-        if (strcmp(position->group, i == 0 ? application : positions->items[i - 1].group) != 0) {
+        if (strcmp(position->group, i == 0 ? positions->group : positions->items[i - 1].group) !=
+            0) {
             TRY(broker_group(positions->broker, position->group, &positions->arena, &members,
                              &count, error));
         }
@@ -296,7 +296,8 @@ static enum status ask(struct positions *positions, unsigned with, struct error 
 enum status positions_open(const struct program *program, struct broker *broker, unsigned with,
                            struct positions *positions, struct error *error)
 {
-    *positions = (struct positions){program->config, program, broker};
+    *positions =
+        (struct positions){program->config, program, broker, .group = program->config->application};
     arena_init(&positions->arena, 0);
     int64_t until_ms = clock_monotonic_ms(clock_system()) + PATIENCE_MS;
     enum status status = ask(positions, with, error);
@@ -305,6 +306,18 @@ enum status positions_open(const struct program *program, struct broker *broker,
         status = ask(positions, with, error);
     }
     return status;
+}
+
+void positions_keep_group(struct positions *positions, const char *group)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < positions->count; i++) {
+        if (strcmp(positions->items[i].group, group) == 0) {
+            positions->items[kept++] = positions->items[i];
+        }
+    }
+    positions->count = kept;
+    positions->group = group;
 }
 
 void positions_close(struct positions *positions)

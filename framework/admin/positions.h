@@ -31,7 +31,8 @@ struct positions {
     struct arena arena;
     struct position *items; /* by group, node in the order of the file, and partition */
     size_t count;
-    const struct broker_member *members; /* of the application's group */
+    const char *group;                   /* the application's, or the one of positions_keep_group */
+    const struct broker_member *members; /* of that group */
     size_t member_count;
 };
 
@@ -42,6 +43,8 @@ enum { POSITIONS_SINKS = 1, POSITIONS_MEMBERS = 2 };
 enum status positions_open(const struct program *program, struct broker *broker, unsigned with,
                            struct positions *positions, struct error *error);
 void positions_close(struct positions *positions);
+/** Drops the items of all other groups. The name outlives the positions. */
+void positions_keep_group(struct positions *positions, const char *group);
 /** Fetches the members of the groups (DescribeGroups). */
 enum status positions_members(struct positions *positions, struct error *error);
 /** Lists the instances in the group, as in "a, b". */

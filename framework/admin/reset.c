@@ -5,6 +5,8 @@
 #include "base/log.h"
 #include "base/try.h"
 #include "engine/offset_metadata.h"
+#include "outlet/outlet.h"
+#include "outlet/progress.h"
 
 #include <fts.h>
 #include <inttypes.h>
@@ -13,6 +15,41 @@
 #include <sys/stat.h>
 
 enum { GRACE_MS = 5000, AGAIN_MS = 500, UNANSWERED_MS = 30000 };
+
+enum status reset_find_sink(const struct program *program, const char *name,
+                            const struct config_sink **sink, struct error *error)
+{
+    const struct config *config = program->config;
+    size_t i = 0;
+    while (i < config->sink_count && strcmp(config->sinks[i].name, name) != 0) {
+        i++;
+    }
+    if (i == config->sink_count) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_OTHER,
+                         "--sink: %s has no sink \"%s\"; `topology describe` lists them",
+                         config->file, name);
+    }
+    *sink = &config->sinks[i];
+    if ((*sink)->use == NULL) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_OTHER,
+                         "--sink: \"%s\" writes a topic, so it has no position of its own; reset "
+                         "the application without --sink",
+                         name);
+    }
+    if (outlet_keeps_positions(program_outlet(program, i), (*sink)->delivery)) {
+        return error_set(
+            error, STATUS_BAD_CONFIG, ERROR_OTHER,
+            "--sink: the position of \"%s\" is in its database; set next_offset there, "
+            "and last_hash to 0",
+            name);
+    }
+    return STATUS_OK;
+}
+
+static bool is_dropped(const struct reset *reset, const struct position *position)
+{
+    return reset->to.sink == NULL && position->topic->role == TOPIC_REPARTITION;
+}
 
 /* A repartition starts at its log end offset, so whatever is unread in it is dropped. */
 static enum status find_offset(const struct reset *reset, const struct position *position,
@@ -25,7 +62,7 @@ static enum status find_offset(const struct reset *reset, const struct position 
         *offset = -1;
         return STATUS_OK;
     }
-    if (position->topic->role == TOPIC_REPARTITION) {
+    if (is_dropped(reset, position)) {
         return broker_log_range(broker, topic, position->partition, &unused, offset, error);
     }
     if (reset->to.beginning) {
@@ -42,7 +79,7 @@ static enum status find_offsets(struct reset *reset, bool sources_too, struct er
 {
     for (size_t i = 0; i < reset->positions.count; i++) {
         const struct position *position = &reset->positions.items[i];
-        if (sources_too || position->topic->role == TOPIC_REPARTITION) {
+        if (sources_too || is_dropped(reset, position)) {
             TRY(find_offset(reset, position, &reset->offsets[i], error));
         }
     }
@@ -53,9 +90,29 @@ enum status reset_plan(struct reset *reset, const struct program *program, struc
                        struct reset_target to, struct error *error)
 {
     *reset = (struct reset){.to = to};
-    TRY(positions_open(program, broker, POSITIONS_MEMBERS, &reset->positions, error));
+    TRY(positions_open(program, broker, to.sink != NULL ? POSITIONS_SINKS : POSITIONS_MEMBERS,
+                       &reset->positions, error));
+    if (to.sink != NULL) {
+        positions_keep_group(&reset->positions, to.sink->group);
+    }
     reset->offsets = memory_allocate(reset->positions.count * sizeof *reset->offsets);
     return find_offsets(reset, true, error);
+}
+
+/* Gives the new offsets of a sink their metadata. */
+static enum status keep_versions(const struct positions *positions, struct broker_offset *offsets,
+                                 size_t count, struct error *error)
+{
+    AUTO_FREE struct broker_offset *old = memory_copy(offsets, count * sizeof *offsets);
+    TRY(broker_committed_unstable(positions->broker, positions->group, old, count, UNANSWERED_MS,
+                                  error));
+    for (size_t i = 0; i < count; i++) {
+        struct progress progress = {offsets[i].topic, offsets[i].partition};
+        progress_read(&progress, &old[i]);
+        progress_reset(&progress, offsets[i].offset);
+        progress_write(&progress, positions->config->instance, &offsets[i]);
+    }
+    return STATUS_OK;
 }
 
 /* The ends of the repartitions are fetched again once the group is empty: the open transactions of
@@ -81,8 +138,13 @@ static enum status commit_offsets(struct reset *reset, struct buffer *members, s
                                                       reset->offsets[i], METADATA_RESET};
         }
     }
-    return broker_set_offsets(positions->broker, positions->config->application, offsets, count,
-                              error);
+    if (reset->to.sink != NULL && count == 0) { /* Its internal topic does not exist yet. */
+        return STATUS_OK;
+    }
+    if (reset->to.sink != NULL) {
+        TRY(keep_versions(positions, offsets, count, error));
+    }
+    return broker_set_offsets(positions->broker, positions->group, offsets, count, error);
 }
 
 /* A static member (KIP-345) that has stopped, and any member that was killed, stays in the group

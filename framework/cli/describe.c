@@ -397,6 +397,20 @@ static json_t *describe_reads(const struct graph *graph, const struct graph_outl
     return reads;
 }
 
+/* Of a sink with batch intents, whose plugin may have given the values. */
+static json_t *describe_batches(const struct config_sink *sink, struct buffer *text)
+{
+    char interval[32];
+    char size[32];
+    config_key_format(KEY_DURATION, sink->commit.interval_ms, interval, sizeof interval);
+    config_key_format(KEY_SIZE, sink->commit.size, size, sizeof size);
+    buffer_format(text, "  batches      under intents, after %s, %" PRId64 " records or %s\n",
+                  interval, sink->commit.records, size);
+    return json_pack("{s:b, s:{s:I, s:I, s:I}}", "intents", 1, "commit", "interval_ms",
+                     (json_int_t)sink->commit.interval_ms, "records",
+                     (json_int_t)sink->commit.records, "size", (json_int_t)sink->commit.size);
+}
+
 static json_t *describe_outlet(const struct program *program, const struct graph_outlet *outlet,
                                struct buffer *text)
 {
@@ -417,6 +431,8 @@ static json_t *describe_outlet(const struct program *program, const struct graph
         (void)describe_formats(&program->config->sources[source].formats, formats, text);
     }
     buffer_format(text, "  group        %s\n", sink->group);
+    bool intents = (plugin->outlet.flags & LEAT_OUTLET_INTENTS) != 0;
+    json_t *batches = intents ? describe_batches(sink, text) : json_object();
     json_t *params = describe_parameters(plugin, program_outlet_parameters(program, index), text);
     json_t *object = json_pack(
         "{s:s, s:o, s:s, s:o?, s:o?, s:o, s:s, s:s, s:s, s:I, s:o}", "name", sink->name, "from",
@@ -424,6 +440,7 @@ static json_t *describe_outlet(const struct program *program, const struct graph
         "file", json_string(plugin->file), "reads", reads, "group", sink->group, "delivery",
         deliveries[sink->delivery], "on_error", policies[sink->on_error], "workers",
         (json_int_t)sink->workers, "params", params);
+    (void)json_object_update_new(object, batches);
     (void)json_object_update_new(object, formats);
     return object;
 }

@@ -18,6 +18,7 @@ static const struct option_spec options[] = {
      "where the sources begin: beginning, end, a time (2026-12-17T06:00:00Z), or a duration (2h = "
      "that long ago)",
      NULL},
+    {"sink", "NAME", "moves only this sink, whose position is in its consumer group", NULL},
     {"execute", NULL, "do it; without this, it is only told what would happen", NULL},
     {0}};
 
@@ -234,7 +235,24 @@ static void tell_outlets(struct report *report)
     (void)json_object_set_new(report->json, "outlets", outlets);
 }
 
-static void tell(struct report *report, bool executed)
+static void tell_sink(struct report *report, bool executed)
+{
+    const struct positions *positions = &report->reset->positions;
+    const char *name = report->reset->to.sink->name;
+    report->json = json_pack("{s:s, s:s, s:b, s:[]}", "application", positions->config->application,
+                             "sink", name, "executed", (int)executed, "sources");
+    if (positions->items[0].partition < 0) {
+        buffer_format(&report->text, "Sink %s has no topic yet, so it cannot move.\n", name);
+        return;
+    }
+    buffer_format(&report->text,
+                  executed ? "Sink %s goes on from there with its next start.\n"
+                           : "Sink %s would move. Nothing was changed; --execute does it.\n",
+                  name);
+    tell_source(report, 0, positions->count);
+}
+
+static void tell_application(struct report *report, bool executed)
 {
     const char *application = report->reset->positions.config->application;
     report->json = json_pack("{s:s, s:b, s:[], s:[]}", "application", application, "executed",
@@ -250,6 +268,11 @@ static void tell(struct report *report, bool executed)
     tell_inputs(report, TOPIC_REPARTITION, tell_repartition);
     tell_outputs(report);
     tell_outlets(report);
+}
+
+static void tell(struct report *report, bool executed)
+{
+    (report->reset->to.sink != NULL ? tell_sink : tell_application)(report, executed);
     if (command_json(report->line)) {
         command_print_json(report->json);
     } else {
@@ -287,6 +310,12 @@ static int run_reset(const struct command_line *line)
     }
     enum settings_use use = command_flag(line, "execute") ? SETTINGS_WRITE : SETTINGS_READ;
     enum status status = command_job_open(line, use, &job, &error);
+    const char *sink = command_option(line, "sink");
+    /* A wrong name is told even if the broker is away. */
+    if (sink != NULL && job.program != NULL &&
+        reset_find_sink(job.program, sink, &to.sink, &error) != STATUS_OK) {
+        status = error.status;
+    }
     if (status == STATUS_OK) {
         status = reset_job(line, &job, to, &error);
     }

@@ -41,3 +41,11 @@ void progress_read(struct progress *progress, const struct broker_offset *commit
                      &progress->intent);
     }
 }
+
+/* I5: under its old version, a batch could not win over what was written since. */
+void progress_reset(struct progress *progress, int64_t offset)
+{
+    *progress =
+        (struct progress){progress->topic, progress->partition,         offset, offset, .mark = -1,
+                          .has_time = -1,  .version = progress->version};
+}
