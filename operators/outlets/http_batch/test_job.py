@@ -1,0 +1,112 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Jobs with `http_batch` against a service in a thread of the test, and the commands on such a sink."""
+import collections
+import http.server
+import json
+import threading
+import unittest
+
+import harness
+
+Request = collections.namedtuple("Request", "method path headers body status")
+
+
+class Service(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        status = self.server.statuses.pop(0) if self.server.statuses else 400 if "bad" in body else 200
+        self.server.requests.append(Request(self.command, self.path, self.headers, body, status))
+        self.send_response(status)
+        self.end_headers()
+
+    do_PUT = do_POST
+
+    def log_message(self, *_):
+        pass
+
+
+class HttpBatch(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Service))
+        self.server.requests = self.requests = []
+        self.server.statuses = []
+        threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(self.server.shutdown)
+        self.job = self.enterContext(harness.Job(environment={"no_proxy": "*"}))
+
+    def write(self, path="/in", params=None, **keys):
+        sink = {"from": "in", "use": "http_batch", "delivery": "at_least_once", **keys,
+                "params": {"url": f"http://127.0.0.1:{self.server.server_port}{path}", **(params or {})}}
+        self.job.write({"application": "shop", "broker": {"membership": "dynamic"}, "sources": {"in": {"topic": "in"}},
+                        "sinks": {"out": sink}})
+
+    def fill(self, *values):
+        self.job.create_topics()
+        self.job.produce("in", [{"key": "k", "value": value} for value in values])
+
+    def ids(self):
+        return [request.headers["Idempotency-Key"] for request in self.requests]
+
+    def test_a_batch_is_one_request_under_its_id(self):
+        self.write("/v1/events:batch/:batch?token=:batch", {"headers": ["X-Batch: leat-:batch"]}, on_error="skip")
+        self.fill('{"a":\n1}', None, "1\n2", [2])
+        self.assertIn("offset 2", self.job.run())
+        (request,), (name,) = self.requests, self.ids()
+        self.assertRegex(name, r"^in-0-4-\d{13}$")
+        self.assertEqual((request.method, request.path), ("POST", f"/v1/events:batch/{name}?token={name}"))
+        self.assertEqual((request.headers["X-Batch"], request.headers["Content-Type"]), (f"leat-{name}", "application/x-ndjson"))
+        self.assertEqual(request.body, '{"a": 1}\n[2]\n')
+
+    def test_a_repetition_has_the_same_id_and_records_also_in_the_next_run(self):
+        self.write(params={"body": "array", "method": "PUT", "accepted": ["409"]})
+        self.fill({"n": 1}, {"n": 2})
+        self.server.statuses = [503, 401, 409]
+        self.assertIn("HTTP status 401", self.job.run(code=1))
+        self.job.produce("in", [{"key": "k", "value": {"n": 3}}])
+        self.job.run()
+        self.assertEqual([json.loads(request.body) for request in self.requests], [[{"n": 1}, {"n": 2}]] * 3 + [[{"n": 3}]])
+        self.assertEqual([name == self.ids()[0] for name in self.ids()], [True, True, True, False])
+        self.assertEqual((self.requests[0].method, self.requests[0].headers["Content-Type"]), ("PUT", "application/json"))
+
+    def test_a_rejected_batch_is_halved_under_new_ids(self):
+        self.write(on_error="skip")
+        self.fill(*({"n": "bad" if n == 5 else n} for n in range(8)))
+        self.assertRegex(self.job.run(), "offset 5.*HTTP status 400")
+        taken = "".join(request.body for request in self.requests if request.status == 200)
+        self.assertEqual([row["n"] for row in harness.objects(taken)], [0, 1, 2, 3, 4, 6, 7])
+        self.assertEqual(len(set(self.ids())), len(self.requests))
+
+    def test_reset_closes_the_intent_of_one_sink(self):
+        self.write()
+        self.fill({"n": 1}, {"n": 2})
+        self.job.run()
+        self.job.produce("in", [{"key": "k", "value": {"n": 3}}])
+        self.server.statuses = [401]
+        self.job.run(code=1)
+        self.job.call("reset", "--to", "beginning", "--execute")
+        self.assertIn("2 records will be read again", self.job.call("reset", "--sink", "out", "--to", "beginning").stdout)
+        self.assertEqual(json.loads(self.job.call("lag", "--json").stdout.splitlines()[-1])["committed"], 2)
+        self.job.call("reset", "--sink", "out", "--to", "beginning", "--execute")
+        self.job.run()
+        self.assertEqual([row["n"] for row in harness.objects(self.requests[-1].body)], [1, 2, 3])
+        self.assertEqual(len(set(self.ids())), 3)
+
+    def test_reset_refuses_other_sinks(self):
+        self.job.write({"application": "shop", "sources": {"in": {"topic": "in"}}, "sinks": {
+            "copy": {"from": "in", "topic": "copy"},
+            "rows": {"from": "in", "use": "sqlite", "params": {"file": "shop.db", "write": "INSERT INTO t VALUES (:key)"}}}})
+        for name, text in ("rows", "in its database"), ("copy", "writes a topic"), ("other", "no sink"):
+            self.assertIn(text, self.job.call("reset", "--sink", name, "--to", "end", "--execute", code=2).stderr)
+
+    def test_commit_has_the_defaults_of_the_plugin(self):
+        self.write(commit={"interval": "100ms"})
+        self.assertIn("under intents, after 100ms, 10000 records or 4MiB", self.job.call("describe").stdout)
+
+    def test_at_most_once_is_a_mistake(self):
+        self.write(delivery="at_most_once")
+        self.assertIn('"delivery" cannot be "at_most_once"', self.job.call("check", code=2).stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
