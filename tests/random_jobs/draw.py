@@ -12,7 +12,7 @@ import data
 import draw_nodes
 import draw_sql
 from draw_nodes import Flow
-from oracle import Oracle
+from oracle import Oracle, feeds_of
 from results import Undetermined
 
 MOST_RESULTS = 800
@@ -120,12 +120,6 @@ class Drawing:
             return None
         self.flows += [] if flow.is_last else [flow]
         return flow.name
-
-
-def feeds_of(node):
-    feeds = node.get("from", [])
-    inputs = feeds.values() if isinstance(feeds, dict) else [feeds]
-    return [feed for given in inputs for feed in ([given] if isinstance(given, str) else given)]
 
 
 def prune(job, names):

@@ -21,6 +21,9 @@ def sql_keyed(params, records):
     for key, group in by_key(records).items():
         state = end_ms = None
         for record in [*in_order(group), None]:
+            # The result of an `end` at that very time would come first, and any other record second.
+            if params.get("x-behind-end") and record is not None and end_ms == record.timestamp:
+                raise Undetermined("a record at the time of an end may be the result of another end")
             if end_ms is not None and (record is None or end_ms <= record.timestamp):
                 results += query(params.get("end"), Record(key, None, end_ms), state=state)
                 state = None
@@ -117,6 +120,12 @@ def after_clauses(node, result):
     return project(node.get("select", ["*"]), result)
 
 
+def feeds_of(node):
+    feeds = node.get("from", [])
+    inputs = feeds.values() if isinstance(feeds, dict) else [feeds]
+    return [feed for given in inputs for feed in ([given] if isinstance(given, str) else given)]
+
+
 class Oracle:
     def __init__(self, job):
         self.job = job
@@ -154,9 +163,15 @@ class Oracle:
             records = [record for record in records if holds(where, record)]
         return [regrouped(record, by, side is not None) for record in records] if by else records
 
+    def is_behind_end(self, node):
+        nodes = self.job["topology"]["operators"] | self.job["topology"]["repartitions"]
+        above = [nodes[feed] for feed in feeds_of(node) if feed in nodes]
+        return any("end" in other.get("params", {}) or self.is_behind_end(other) for other in above)
+
     def compute(self, node):
         sides = ("left", "right") if isinstance(node["from"], dict) else (None,)
-        results = OPERATORS[node["use"]](node["params"], *(self.input(node, side) for side in sides))
+        params = node["params"] | {"x-behind-end": self.is_behind_end(node)}
+        results = OPERATORS[node["use"]](params, *(self.input(node, side) for side in sides))
         kept = [after_clauses(node, result) for result in results]
         self.dead_letters += kept.count(FAILED) if node.get("on_error") == "dead_letter" else 0
         kept = [result for result in kept if result not in (None, FAILED)]
