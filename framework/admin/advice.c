@@ -65,6 +65,9 @@ static enum status gather(struct advice *advice, struct positions *positions, st
     const struct graph *graph = advice->program->graph;
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         advice->unread_ms[t] = INT64_MAX;
+        if (graph->topics[t].role == TOPIC_CHOSEN) {
+            continue;
+        }
         enum status status =
             broker_topic_get(advice->broker, graph->topics[t].name, &advice->facts[t], error);
         TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);

@@ -47,7 +47,8 @@ enum error_code {
     ERROR_OPERATOR, /* an operator's callback failed */
     ERROR_SLOW,     /* a callback took longer than callback_timeout */
     ERROR_MEMORY,
-    ERROR_STOPPED, /* given up because a stop was asked for */
+    ERROR_STOPPED,  /* given up because a stop was asked for */
+    ERROR_OUTDATED, /* the topics of a pattern have changed, so the run must begin again */
     ERROR_OTHER
 };
 

@@ -12,7 +12,7 @@ add_executable(topology
     command_config.c command_help.c command_line.c commands.c main.c stop.c
     case_run.c case_steps.c
     check.c consume.c csv_output.c describe.c lag.c new.c operators.c outlets.c
-    produce.c produce_input.c reset.c run.c schema.c state.c state_save.c state_tasks.c test.c topic_format.c topics.c verify.c
+    produce.c produce_input.c reset.c run.c schema.c state.c state_save.c state_tasks.c test.c topic_format.c topic_lists.c topics.c verify.c
     version.c)
 target_link_libraries(topology PRIVATE leat_flags leat_admin leat_input leat_registry leat_testing leat_json leat_serve leat_outlet leat_engine leat_plugin leat_broker leat_state
     leat_topology leat_base Jansson::Jansson)

@@ -4,6 +4,7 @@
 #include "base/value.h"
 #include "cli/json_text.h"
 #include "cli/text.h"
+#include "topology/patterns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -65,6 +66,11 @@ static bool find_name(const struct graph *graph, enum case_kind kind, const char
     bool found = false;
     for (size_t i = 0; i < count; i++) {
         found = found || strcmp(names[i], name) == 0;
+    }
+    const struct config *config = graph->config;
+    for (size_t i = 0; i < (kind == CASE_TO ? config->source_count : config->sink_count); i++) {
+        found = found || (kind == CASE_TO ? patterns_source_reads(config, &config->sources[i], name)
+                                          : patterns_sink_writes(config, &config->sinks[i], name));
     }
     *hint = value_hint(name, names, count);
     free(names);

@@ -10,6 +10,8 @@
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/describe.h"
+#include "cli/topic_lists.h"
+#include "topology/patterns.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -209,6 +211,19 @@ static void raise_warnings(const struct program *program)
     }
 }
 
+static enum status list_topics(struct config **config, struct program **program,
+                               struct error *error)
+{
+    if (!patterns_in_sources(*config)) {
+        return STATUS_OK;
+    }
+    struct broker *broker = NULL;
+    TRY(command_broker(*config, SETTINGS_READ, &broker, error));
+    enum status status = topic_lists_load(broker, config, program, error);
+    broker_close(broker);
+    return status == STATUS_OK ? program_check(*program, error) : status;
+}
+
 static int run_check(const struct command_line *line)
 {
     struct error_list mistakes = {0};
@@ -234,6 +249,10 @@ static int run_check(const struct command_line *line)
     }
     if (status == STATUS_OK && mistakes.count == 0) { /* A refused secret has no value. */
         status = online_check_parameters(program, &error);
+    }
+    if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
+        status = list_topics(&config, &program, &error);
+        config->mistakes = &mistakes;
     }
     if (status == STATUS_OK && mistakes.count == 0) {
         raise_warnings(program);

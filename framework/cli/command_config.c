@@ -2,6 +2,7 @@
 /* Command config: the topology file, the broker, the options and the failures that commands share.
  * See cli.h. */
 #include "cli/command_line.h"
+#include "cli/topic_lists.h"
 #include "task/program.h"
 
 #include <stdio.h>
@@ -56,7 +57,11 @@ enum status command_job_open(const struct command_line *line, enum settings_use 
     if (status == STATUS_OK) {
         status = program_load(job->config, &job->program, error);
     }
-    return status == STATUS_OK ? command_broker(job->config, use, &job->broker, error) : status;
+    if (status == STATUS_OK) {
+        status = command_broker(job->config, use, &job->broker, error);
+    }
+    return status == STATUS_OK ? topic_lists_load(job->broker, &job->config, &job->program, error)
+                               : status;
 }
 
 void command_job_close(struct command_job *job)

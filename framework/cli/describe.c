@@ -284,7 +284,8 @@ static json_t *describe_formats(const struct config_formats *formats, json_t *no
 static json_t *describe_sink(const struct config_sink *sink, struct buffer *text)
 {
     json_t *from = json_array();
-    buffer_format(text, "  sink         %s: topic %s, from ", sink->name, sink->topic);
+    buffer_format(text, "  sink         %s: %s %s, from ", sink->name,
+                  sink->topic_by != NULL ? "topics that match" : "topic", sink->topic);
     describe_feeds(&sink->from, from, text);
     buffer_append_text(text, sink->use != NULL ? ", where its plugin reads it\n"
                              : sink->partition == CONFIG_PARTITION_SOURCE
@@ -293,6 +294,10 @@ static json_t *describe_sink(const struct config_sink *sink, struct buffer *text
     json_t *node = json_pack("{s:s, s:s, s:o, s:s, s:s}", "name", sink->name, "kind", "sink",
                              "from", from, "topic", sink->topic, "partition",
                              sink->partition == CONFIG_PARTITION_SOURCE ? "source" : "key");
+    if (sink->topic_by != NULL) {
+        (void)json_object_set_new(node, "pattern", json_string(sink->pattern.text));
+        (void)json_object_set_new(node, "topic_by", json_string(sink->topic_by));
+    }
     return describe_formats(&sink->formats, node, text);
 }
 
@@ -332,7 +337,12 @@ static json_t *describe_inputs(const struct graph *graph, const struct graph_sub
             buffer_format(text, "  reads        %s (repartition %s)\n", topic, node->name);
         } else {
             const struct config_source *source = &graph->config->sources[node->config_index];
-            buffer_format(text, "  reads        %s (source %s, start %s)\n", topic, node->name,
+            bool has_pattern = source->pattern.text != NULL;
+            if (has_pattern) {
+                (void)json_object_set_new(input, "pattern", json_string(topic));
+            }
+            buffer_format(text, "  reads        %s%s (source %s, start %s)\n",
+                          has_pattern ? "the topics that match " : "", topic, node->name,
                           starts[source->start]);
             (void)describe_formats(&source->formats, input, text);
         }

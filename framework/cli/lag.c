@@ -51,13 +51,17 @@ static int64_t age_of(const struct position *position, int64_t now_ms)
                                                          : 0;
 }
 
-static void fill_row(struct row *row, const struct position *position, int64_t now_ms)
+static void fill_row(struct row *row, const struct config *config, const struct position *position,
+                     int64_t now_ms)
 {
+    bool has_pattern = position->topic->role == TOPIC_SOURCE &&
+                       config->sources[position->topic->node].pattern.text != NULL;
     int64_t age_ms = age_of(position, now_ms);
     for (size_t i = 0; i < COLUMNS; i++) {
         (void)snprintf(row->cells[i], CELL_SIZE, "-");
     }
-    (void)snprintf(row->cells[0], CELL_SIZE, "%s", position->node);
+    (void)snprintf(row->cells[0], CELL_SIZE, "%s%s%s", position->node, has_pattern ? "/" : "",
+                   has_pattern ? position->topic->name : "");
     if (position->partition < 0) {
         return;
     }
@@ -82,7 +86,7 @@ static void print_table(const struct positions *positions, int64_t now_ms)
     }
     for (size_t r = 0; r <= positions->count; r++) {
         if (r > 0) {
-            fill_row(&rows[r], &positions->items[r - 1], now_ms);
+            fill_row(&rows[r], positions->config, &positions->items[r - 1], now_ms);
         }
         for (size_t i = 0; i + 1 < COLUMNS; i++) {
             int width = (int)strlen(rows[r].cells[i]);
@@ -109,10 +113,11 @@ static void print_json(const struct positions *positions, int64_t now_ms)
         const struct position *position = &positions->items[i];
         bool there = position->partition >= 0;
         command_print_json(json_pack(
-            "{s:s, s:o, s:o, s:o, s:o, s:o, s:s?}", "node", position->node, "partition",
+            "{s:s, s:o, s:o, s:o, s:o, s:o, s:s?, s:s}", "node", position->node, "partition",
             number_json(position->partition), "committed", number_json(position->committed), "end",
             number_json(there ? position->end : -1), "lag", number_json(position->lag), "oldest_ms",
-            number_json(age_of(position, now_ms)), "instance", position->instance));
+            number_json(age_of(position, now_ms)), "instance", position->instance, "topic",
+            position->topic->name));
     }
 }
 

@@ -5,10 +5,12 @@
 #include "cli/cli.h"
 #include "cli/outlets.h"
 #include "cli/stop.h"
+#include "cli/topic_lists.h"
 #include "engine/open_stores.h"
 #include "registry/registry.h"
 #include "serve/serve.h"
 #include "task/program.h"
+#include "topology/patterns.h"
 
 #include <string.h>
 
@@ -51,55 +53,75 @@ static int run_failed(const struct command_line *line, const struct error *error
     return command_exit_code(error);
 }
 
-/* The port is open before a broker is waited for, and until the end. */
-static int serve_and_run(const struct command_line *line, const struct program *program,
-                         struct runtime_options *options, struct serve_options *shown)
+static enum status run_program(const struct program *program, struct broker *broker,
+                               struct runtime_options *options, struct error *error)
 {
-    struct error error;
+    const struct registry_patience patience = {program->config->broker.connect_timeout_ms};
+    TRY(registry_bind_sinks(program->config, patience, true, error));
+    outlets_open(options, program, broker);
+    enum status status = runtime_run(program, broker, options, error);
+    outlets_close(options);
+    return status;
+}
+
+/* The port is open before a broker is waited for, and until the end. The topics of a pattern are
+   not known before that, so such a program is outdated as soon as there is a broker. */
+static enum status serve_and_run(struct command_job *job, struct runtime_options *options,
+                                 struct serve_options *shown, struct error *error)
+{
+    const struct config *config = job->config;
     struct serve *serve = NULL;
-    struct broker *broker = NULL;
-    struct metrics *metrics = metrics_create(program->graph);
-    shown->program = program;
+    struct metrics *metrics = metrics_create(job->program->graph);
+    shown->program = job->program;
     options->metrics = shown->metrics = metrics;
-    const struct config *config = program->config;
     if (config->state.standby || (config->queries.nodes.count > 0 && shown->http.port != 0)) {
-        options->stores = shown->stores = open_stores_create(program, clock_system());
+        options->stores = shown->stores = open_stores_create(job->program, clock_system());
     }
     metrics_set_phase(metrics, PROCESS_CONNECTING);
-    enum status status = serve_open(shown, &serve, &error);
-    if (status == STATUS_OK) {
-        status = command_broker(program->config, SETTINGS_RUN, &broker, &error);
+    enum status status = serve_open(shown, &serve, error);
+    if (status == STATUS_OK && job->broker == NULL) {
+        status = command_broker(config, SETTINGS_RUN, &job->broker, error);
+        if (status == STATUS_OK && patterns_in_sources(config)) {
+            status = error_set(error, STATUS_RETRY, ERROR_OUTDATED,
+                               "listing the topics of the patterns");
+        }
     }
     if (status == STATUS_OK) {
         metrics_set_phase(metrics, PROCESS_STARTING);
-        serve_set_broker(serve, broker);
-        const struct registry_patience patience = {program->config->broker.connect_timeout_ms};
-        status = registry_bind_sinks(program->config, patience, true, &error);
+        serve_set_broker(serve, job->broker);
+        status = run_program(job->program, job->broker, options, error);
     }
     if (status == STATUS_OK) {
-        outlets_open(options, program, broker);
-        status = runtime_run(program, broker, options, &error);
-        outlets_close(options);
-    }
-    if (status != STATUS_OK) {
-        metrics_fail(metrics, error.text);
-    } else {
         metrics_set_phase(metrics, PROCESS_STOPPING); /* also at the end of its input */
+    } else if (error->code != ERROR_OUTDATED) {
+        metrics_fail(metrics, error->text);
     }
     serve_rest(serve);
-    int code = status == STATUS_OK ? EXIT_DONE : run_failed(line, &error);
-    broker_close(broker);
     serve_close(serve);
     open_stores_destroy(options->stores);
     metrics_destroy(metrics);
-    return code;
+    return status;
+}
+
+static enum status run_job(struct command_job *job, struct runtime_options *options,
+                           struct serve_options *shown, struct error *error)
+{
+    if (patterns_in_sources(job->config) && !options->until_end) {
+        options->is_outdated = topic_lists_differ;
+    }
+    enum status status = serve_and_run(job, options, shown, error);
+    while (status != STATUS_OK && error->code == ERROR_OUTDATED) {
+        log_info("runtime", "%s", error->text);
+        TRY(topic_lists_load(job->broker, &job->config, &job->program, error));
+        status = serve_and_run(job, options, shown, error);
+    }
+    return status;
 }
 
 static int run_main(const struct command_line *line)
 {
     struct error error;
-    struct config *config = NULL;
-    struct program *program = NULL;
+    struct command_job job = {0};
     struct runtime_options options = {
         .until_end = command_flag(line, "until-end"),
         .close_windows = command_flag(line, "close-windows"),
@@ -124,24 +146,23 @@ static int run_main(const struct command_line *line)
                              http);
     }
     stop_at_once(); /* until the runtime takes the signals: a broker may be waited for */
-    enum status status = command_config(line, 0, &config, &error);
-    status = status == STATUS_OK ? program_load(config, &program, &error) : status;
+    enum status status = command_config(line, 0, &job.config, &error);
+    status = status == STATUS_OK ? program_load(job.config, &job.program, &error) : status;
     if (status == STATUS_OK) {
-        status = online_check_parameters(program, &error);
+        status = online_check_parameters(job.program, &error);
     }
     if (status == STATUS_OK) {
-        program_warn(program);
+        program_warn(job.program);
     }
     if (status == STATUS_OK && http == NULL) {
-        ensure(value_parse_address(config->http, &shown.http));
+        ensure(value_parse_address(job.config->http, &shown.http));
     }
     if (status == STATUS_OK && (http == NULL || shown.http.port != 0)) { /* --http off is meant. */
-        status = config_check_port(config, &shown.http, &error);
+        status = config_check_port(job.config, &shown.http, &error);
     }
-    int code = status == STATUS_OK ? serve_and_run(line, program, &options, &shown)
-                                   : run_failed(line, &error);
-    program_destroy(program);
-    config_destroy(config);
+    status = status == STATUS_OK ? run_job(&job, &options, &shown, &error) : status;
+    int code = status == STATUS_OK ? EXIT_DONE : run_failed(line, &error);
+    command_job_close(&job);
     return code;
 }
 

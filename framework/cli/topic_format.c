@@ -7,8 +7,10 @@
 #include "record/json.h"
 #include "record/utf8.h"
 #include "registry/registry.h"
+#include "topology/patterns.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,20 +25,16 @@ struct topic_format {
     struct codec *codec;
     bool key_bound, value_bound;
     uint64_t undecoded;
+    char letter_topic[BROKER_TOPIC_SIZE + 1]; /* where the last dead letter came from */
 };
 
-/* Sets `*name` to the config's own copy of the topic's name. */
-static const struct config_formats *find_source(const struct config *config, struct bytes topic,
-                                                const char **name)
+static const struct config_formats *find_source(const struct config *config, const char *topic)
 {
     for (size_t i = 0; i < config->source_count; i++) {
         const struct config_source *source = &config->sources[i];
-        for (size_t j = 0; j < source->topic_count; j++) {
-            if (formats_used(config_compiled(&source->formats)) &&
-                bytes_equal(bytes_of(source->topics[j]), topic)) {
-                *name = source->topics[j];
-                return &source->formats;
-            }
+        if (formats_used(config_compiled(&source->formats)) &&
+            patterns_source_reads(config, source, topic)) {
+            return &source->formats;
         }
     }
     return NULL;
@@ -51,10 +49,11 @@ struct topic_format *topic_format_create(const struct config *config, const char
         .registry = registry_create(&config->registry, clock_system(), NULL),
         .patience = {settings_connect_timeout(config, SETTINGS_READ), stop_asked},
         .codec = codec_create(NULL)};
-    format->source = find_source(config, bytes_of(topic), &format->topic);
+    format->source = find_source(config, topic);
     for (size_t i = 0; i < config->sink_count && format->sink == NULL; i++) {
         const struct config_sink *sink = &config->sinks[i];
-        if (formats_used(config_compiled(&sink->formats)) && strcmp(sink->topic, topic) == 0) {
+        if (formats_used(config_compiled(&sink->formats)) &&
+            patterns_sink_writes(config, sink, topic)) {
             format->sink = &sink->formats;
         }
     }
@@ -87,9 +86,8 @@ static leat_record record_of(struct bytes key, struct bytes value, const struct 
 /* ---- Decoding ---- */
 
 /* A dead letter is written as the topic that it came from. */
-static const struct config_formats *formats_to_read(const struct topic_format *format,
-                                                    const struct broker_record *record,
-                                                    const char **topic)
+static const struct config_formats *
+formats_to_read(struct topic_format *format, const struct broker_record *record, const char **topic)
 {
     *topic = format->topic;
     if (format->source != NULL || format->sink != NULL) {
@@ -97,7 +95,11 @@ static const struct config_formats *formats_to_read(const struct topic_format *f
     }
     for (uint32_t i = record->header_count; i-- > 0;) {
         if (strcmp(record->headers[i].name, "leat.error.topic") == 0) {
-            return find_source(format->config, record->headers[i].value, topic);
+            struct bytes name = record->headers[i].value;
+            (void)snprintf(format->letter_topic, sizeof format->letter_topic, "%.*s",
+                           (int)name.size, name.data == NULL ? "" : (const char *)name.data);
+            *topic = format->letter_topic;
+            return find_source(format->config, *topic);
         }
     }
     return NULL;

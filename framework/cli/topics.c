@@ -210,7 +210,8 @@ static enum status create_missing(const struct creation *creation, const struct 
                                   struct error *error)
 {
     for (size_t i = 0; i < config->source_count; i++) {
-        for (size_t t = 0; t < config->sources[i].topic_count; t++) {
+        for (size_t t = 0;
+             config->sources[i].pattern.text == NULL && t < config->sources[i].topic_count; t++) {
             enum status status = create_if_missing(creation, config->sources[i].topics[t], error);
             if (status != STATUS_OK) {
                 return status;
@@ -218,7 +219,7 @@ static enum status create_missing(const struct creation *creation, const struct 
         }
     }
     for (size_t i = 0; i < config->sink_count; i++) {
-        if (config->sinks[i].use != NULL) {
+        if (config->sinks[i].use != NULL || config->sinks[i].pattern.text != NULL) {
             continue;
         }
         enum status status = create_if_missing(creation, config->sinks[i].topic, error);

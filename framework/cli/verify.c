@@ -219,7 +219,8 @@ static void append_outputs(struct buffer *out, const struct graph *graph)
     size_t count = 0;
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         const struct graph_topic *topic = &graph->topics[t];
-        bool listed = topic->role != TOPIC_SINK && topic->role != TOPIC_DEAD_LETTER;
+        bool listed = topic->role != TOPIC_SINK && topic->role != TOPIC_CHOSEN &&
+                      topic->role != TOPIC_DEAD_LETTER;
         for (size_t i = 0; i < count && !listed; i++) {
             listed = strcmp(names[i], topic->name) == 0;
         }

@@ -36,6 +36,7 @@ static const struct role {
     [TOPIC_SOURCE] = {.user = "source"},
     [TOPIC_REPARTITION] = {.why = "\"partitions\" of the repartition says so", .cleanup = "delete"},
     [TOPIC_SINK] = {.user = "sink"},
+    [TOPIC_CHOSEN] = {.user = "sink"},
     [TOPIC_OUTLET] = {.why = "\"partitions\" of the sink says so", .cleanup = "delete"},
     [TOPIC_OUTSIDE] = {.user = "source"},
     [TOPIC_DEAD_LETTER] = {.user = "the key"},
@@ -143,7 +144,7 @@ static enum status missing(const struct survey *survey, const struct graph_topic
     for (const struct graph_topic *other = topic + 1; other < end && others.size < OTHERS_SIZE;
          other++) {
         struct broker_topic found;
-        if (roles[other->role].user != NULL &&
+        if (roles[other->role].user != NULL && other->role != TOPIC_CHOSEN &&
             broker_topic_get(survey->broker, other->name, &found, error) == STATUS_NOT_FOUND) {
             buffer_format(&others, "%s%s", others.size == 0 ? " (missing too: " : ", ",
                           other->name);
@@ -365,6 +366,9 @@ static enum status survey_topic(const struct survey *survey, uint32_t index, str
     struct topic_facts *facts = &survey->topics->items[index];
     int32_t partitions = topic->partitions;
     struct broker_topic found;
+    if (topic->role == TOPIC_CHOSEN) {
+        return STATUS_OK;
+    }
     enum status status = broker_topic_get(survey->broker, topic->name, &found, error);
     facts->missing = status == STATUS_NOT_FOUND;
     TRY(facts->missing ? STATUS_OK : status);

@@ -18,7 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { RUNTIME_WAIT_MS = 100, RUNTIME_LOCK_WAIT_MS = 1000 };
+enum { RUNTIME_WAIT_MS = 100, RUNTIME_LOCK_WAIT_MS = 1000, RUNTIME_LIST_MS = 30000 };
 
 /* A thread. */
 struct thread {
@@ -31,7 +31,7 @@ struct thread {
     enum status status;
     struct error error;
     atomic_int *stop;
-    struct metrics *metrics;
+    struct metrics *metrics; /* It shows a failure at once; may be NULL. */
     char crash_stack[CRASH_STACK_SIZE];
 };
 
@@ -45,7 +45,9 @@ static void *thread_main(void *argument)
                          : thread->companion->run(thread->companion->self, thread->stop,
                                                   thread->fed, &thread->error);
     if (thread->status != STATUS_OK) {
-        metrics_fail(thread->metrics, thread->error.text);
+        if (thread->metrics != NULL) {
+            metrics_fail(thread->metrics, thread->error.text);
+        }
         int running = 0;
         (void)atomic_compare_exchange_strong(thread->stop, &running, 1); /* one fails, all stop */
     }
@@ -182,28 +184,59 @@ static bool all_ended(struct thread *threads, size_t count)
     return true;
 }
 
-/* The main thread: signals, the statistics line, the end. The workers are the first threads. */
-static void supervise(struct thread *threads, size_t count, size_t workers,
-                      const struct runtime_options *options, const struct worker_options *worker,
-                      atomic_bool *fed, const sigset_t *signals)
+/* What ends a run from outside. */
+struct watch {
+    const struct program *program;
+    struct broker *broker;
+    const struct runtime_options *options;
+    sigset_t signals;
+    bool signalled, outdated;
+};
+
+static bool await_signal(struct watch *watch, int64_t ms)
 {
+    const struct timespec wait = {ms / 1000, ms % 1000 * 1000000};
+    bool came = sigtimedwait(&watch->signals, NULL, &wait) > 0;
+    watch->signalled = watch->signalled || came;
+    return came;
+}
+
+static bool look_for_other_topics(struct watch *watch)
+{
+    watch->outdated =
+        watch->outdated || (watch->options->is_outdated != NULL && !watch->signalled &&
+                            watch->options->is_outdated(watch->broker, watch->program->config));
+    return watch->outdated;
+}
+
+/* The main thread: signals, the statistics line, the end. The workers are the first threads. */
+static void supervise(struct thread *threads, size_t count, size_t workers, struct watch *watch,
+                      const struct worker_options *worker, atomic_bool *fed)
+{
+    const struct runtime_options *options = watch->options;
     atomic_int *stop = worker->stop;
     ensure(atomic_load(stop) >= 0);
     struct clock *clock = clock_system();
     int64_t printed_ms = clock_monotonic_ms(clock);
+    int64_t listed_ms = printed_ms;
     int64_t wait_ms = 5; /* short runs end at once */
-    while (!all_ended(threads, count)) {
-        struct timespec wait = {.tv_nsec = wait_ms * 1000000};
-        wait_ms = smaller(2 * wait_ms, options->until_end ? 20 : RUNTIME_WAIT_MS);
+    for (; !all_ended(threads, count);
+         wait_ms = smaller(2 * wait_ms, options->until_end ? 20 : RUNTIME_WAIT_MS)) {
         atomic_store(fed, options->until_end && all_ended(threads, workers));
-        int signal = sigtimedwait(signals, NULL, &wait);
-        if (signal > 0) {
+        if (await_signal(watch, wait_ms)) {
             int before = atomic_fetch_add(stop, 1);
             metrics_set_phase(options->metrics, PROCESS_STOPPING);
             log_info("runtime", "%s", before == 0 ? "stopping" : "stopping now");
         }
         warn_late(worker->program, options->metrics, false);
         int64_t now_ms = clock_monotonic_ms(clock);
+        if (now_ms - listed_ms >= RUNTIME_LIST_MS && atomic_load(stop) == 0) {
+            listed_ms = now_ms;
+            if (look_for_other_topics(watch)) {
+                atomic_store(worker->leaves, true);
+                atomic_store(stop, 1);
+            }
+        }
         if (options->stats_interval_ms > 0 && now_ms - printed_ms >= options->stats_interval_ms) {
             printed_ms = now_ms;
             print_statistics(options->metrics,
@@ -225,10 +258,24 @@ static void plan_threads(struct thread *first, size_t count, struct worker_optio
     }
 }
 
-static enum status run_threads(const struct program *program, struct broker *broker,
-                               const struct runtime_options *options, const sigset_t *signals,
-                               const struct prepared_topics *topics, struct error *error)
+static enum status join_threads(struct thread *threads, size_t count, struct error *error)
 {
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < count; i++) {
+        pthread_join(threads[i].id, NULL);
+        if (threads[i].status != STATUS_OK && status == STATUS_OK) {
+            status = threads[i].status;
+            *error = threads[i].error;
+        }
+    }
+    return status;
+}
+
+static enum status run_threads(struct watch *watch, const struct prepared_topics *topics,
+                               struct error *error)
+{
+    const struct program *program = watch->program;
+    const struct runtime_options *options = watch->options;
     size_t workers = metrics_worker_count(options->metrics);
     const struct companion sampler = {open_stores_run, options->stores};
     size_t followers = program->config->state.standby && !options->until_end ? workers : 0;
@@ -242,7 +289,7 @@ static enum status run_threads(const struct program *program, struct broker *bro
     atomic_bool leaves = false;
     struct worker_options worker = {
         .program = program,
-        .broker = broker,
+        .broker = watch->broker,
         .key_guard = key_guard_create(program),
         .stores = options->stores,
         .standby = followers > 0 ? standby_create(program->graph, options->stores) : NULL,
@@ -264,7 +311,7 @@ static enum status run_threads(const struct program *program, struct broker *bro
     for (size_t i = 0; i < count; i++) {
         threads[i].stop = &stop;
         threads[i].fed = &fed;
-        threads[i].metrics = options->metrics;
+        threads[i].metrics = options->is_outdated == NULL ? options->metrics : NULL;
         if (i >= engines) {
             threads[i].companion = i - engines < options->companion_count
                                        ? &options->companions[i - engines]
@@ -272,15 +319,8 @@ static enum status run_threads(const struct program *program, struct broker *bro
         }
         ensure(pthread_create(&threads[i].id, NULL, thread_main, &threads[i]) == 0);
     }
-    supervise(threads, count, workers, options, &worker, &fed, signals);
-    enum status status = STATUS_OK;
-    for (size_t i = 0; i < count; i++) {
-        pthread_join(threads[i].id, NULL);
-        if (threads[i].status != STATUS_OK && status == STATUS_OK) {
-            status = threads[i].status;
-            *error = threads[i].error;
-        }
-    }
+    supervise(threads, count, workers, watch, &worker, &fed);
+    enum status status = join_threads(threads, count, error);
     warn_late(program, options->metrics, true);
     bool complete = options->until_end && atomic_load(&stop) == 0;
     if (status == STATUS_OK) {
@@ -296,11 +336,24 @@ static enum status run_threads(const struct program *program, struct broker *bro
     return status;
 }
 
-/* A signal ends the pause. */
-static bool pause_start(void *signals, int64_t ms)
+static bool pause_start(void *watch, int64_t ms)
 {
-    const struct timespec wait = {ms / 1000, ms % 1000 * 1000000};
-    return sigtimedwait(signals, NULL, &wait) <= 0;
+    return !await_signal(watch, ms) && !look_for_other_topics(watch);
+}
+
+/* A failure may only show that a listed topic is gone, or that another instance has seen a new one
+   first. If there is more to it, it comes again in the next run. */
+static enum status conclude(struct watch *watch, enum status status, struct error *error)
+{
+    status = status == STATUS_RETRY && error->code == ERROR_STOPPED ? STATUS_OK : status;
+    bool has_rival = status != STATUS_OK && error->code == ERROR_FENCED_INSTANCE;
+    if (status != STATUS_OK && !has_rival && look_for_other_topics(watch)) {
+        log_warn("runtime", "%s", error->text);
+    }
+    return watch->outdated && !watch->signalled && !has_rival
+               ? error_set(error, STATUS_RETRY, ERROR_OUTDATED,
+                           "the topics of a pattern have changed, so the workers start again")
+               : status;
 }
 
 /* The tasks of the application, wherever they run. */
@@ -329,11 +382,11 @@ enum status runtime_run(const struct program *program, struct broker *broker,
     ensure(program->graph != NULL && broker != NULL);
     struct directory *lock = NULL;
     AUTO(prepare_finish) struct prepared_topics topics = {0};
-    sigset_t signals; /* from here on they wait for supervise */
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGTERM);
-    sigaddset(&signals, SIGINT);
-    pthread_sigmask(SIG_BLOCK, &signals, NULL);
+    struct watch watch = {program, broker, options};
+    sigemptyset(&watch.signals);
+    sigaddset(&watch.signals, SIGTERM);
+    sigaddset(&watch.signals, SIGINT);
+    pthread_sigmask(SIG_BLOCK, &watch.signals, NULL); /* from here on they wait for await_signal */
     (void)signal(SIGTERM, SIG_DFL); /* a thread of a plugin may have them open: it dies, not done */
     (void)signal(SIGINT, SIG_DFL);
     raise_file_limit();
@@ -345,7 +398,7 @@ enum status runtime_run(const struct program *program, struct broker *broker,
                                     options->until_end,
                                     options->continue_from,
                                     pause_start,
-                                    &signals};
+                                    &watch};
     enum status status = shape_wait_and_prepare(&wait, &topics, error);
     if (status == STATUS_OK) {
         log_info("runtime", "starting application=%s instance=%s workers=%" PRIu32,
@@ -356,8 +409,8 @@ enum status runtime_run(const struct program *program, struct broker *broker,
             open_stores_start(options->stores, broker, topics.items);
         }
         metrics_set_phase(options->metrics, PROCESS_RUNNING);
-        status = run_threads(program, broker, options, &signals, &topics, error);
+        status = run_threads(&watch, &topics, error);
     }
     directory_unlock(lock);
-    return status == STATUS_RETRY && error->code == ERROR_STOPPED ? STATUS_OK : status;
+    return conclude(&watch, status, error);
 }

@@ -27,6 +27,10 @@ struct runtime_options {
     struct open_stores *stores; /* of the same program, not started; may be NULL */
     struct companion *companions;
     size_t companion_count;
+    /** Whether the program no longer fits the broker's topics; may be NULL. It is asked every 30 s,
+     * while the process waits to join, and after a failure. Once it says yes, the workers commit and
+     * leave the group, and the run ends with ERROR_OUTDATED. */
+    bool (*is_outdated)(struct broker *broker, const struct config *config);
 };
 
 /** Runs until SIGTERM or SIGINT (a second one: at once), until the end, or until a worker fails;

@@ -88,6 +88,7 @@ struct transaction {
     bool ready;          /* InitProducerId is answered, and the topics are known */
     uint32_t *topics;    /* by index of graph->topics: the producer's number for it */
     int32_t *partitions; /* likewise: the partition count */
+    struct routes *routes;
 
     /* The open transaction. */
     enum state state;
@@ -110,6 +111,16 @@ struct transaction {
     uint64_t commits, progress;
 };
 
+/* The producer would wait for a topic that does not exist, in case it has just been created. */
+static enum status ask_for_route(void *self, struct route *route, struct error *error)
+{
+    struct transaction *transaction = self;
+    struct broker_topic found;
+    TRY(broker_topic_get(transaction->env->broker, route->name, &found, error));
+    return producer_topic(transaction->producer, route->name, &route->number,
+                          &route->partition_count, error);
+}
+
 struct transaction *transaction_create(struct environment *env, struct assignment *assignment,
                                        struct inputs *inputs, struct failures *failures)
 {
@@ -131,6 +142,7 @@ struct transaction *transaction_create(struct environment *env, struct assignmen
             transaction->partitions[t] = env->options.topics[t].partition_count;
         }
     }
+    transaction->routes = routes_create(env->config, ask_for_route, transaction);
     arena_init(&transaction->arena, 4 << 20);
     return transaction;
 }
@@ -140,6 +152,7 @@ void transaction_destroy(struct transaction *transaction)
     ensure(transaction->state == IDLE);
     producer_close(transaction->producer);
     growth_destroy(transaction->sources);
+    routes_destroy(transaction->routes);
     arena_finish(&transaction->arena);
     free(transaction->timers);
     free(transaction->topics);
@@ -170,6 +183,7 @@ enum status transaction_open_producer(struct transaction *transaction, struct er
     producer_close(transaction->producer);
     transaction->producer = NULL;
     transaction->ready = false;
+    routes_forget(transaction->routes);
     return producer_open(env->broker, env->transactional_id, &transaction->producer, error);
 }
 
@@ -184,7 +198,8 @@ enum status transaction_await_producer(struct transaction *transaction, int64_t 
     }
     TRY(producer_ready(transaction->producer, timeout_ms, error));
     for (uint32_t t = 0; t < graph->topic_count; t++) {
-        if (graph->topics[t].role != TOPIC_SOURCE && graph->topics[t].role != TOPIC_OUTSIDE) {
+        enum topic_role role = graph->topics[t].role;
+        if (role != TOPIC_SOURCE && role != TOPIC_OUTSIDE && role != TOPIC_CHOSEN) {
             TRY(producer_topic(transaction->producer, graph->topics[t].name,
                                &transaction->topics[t], &transaction->partitions[t], error));
         }
@@ -201,6 +216,11 @@ bool transaction_has_sound_producer(const struct transaction *transaction)
 const int32_t *transaction_partitions(const struct transaction *transaction)
 {
     return transaction->partitions;
+}
+
+struct routes *transaction_routes(const struct transaction *transaction)
+{
+    return transaction->routes;
 }
 
 /* ---- How long a transaction lasts ----
@@ -375,7 +395,7 @@ static enum status send_output(struct transaction *transaction, const struct tas
 {
     const leat_record *record = &output->record;
     const struct broker_output sent = {
-        .topic = transaction->topics[output->topic],
+        .topic = output->route == NULL ? transaction->topics[output->topic] : output->route->number,
         .partition = output->partition,
         .key = {record->key.data, record->key.size},
         .value = {record->value.data, record->value.size},
@@ -929,6 +949,7 @@ enum status transaction_abort(struct transaction *transaction)
     }
     recorder_abort(env->recorder);
     reset(transaction, false);
+    routes_forget(transaction->routes); /* A chosen topic that is gone may be the cause. */
     return sound ? STATUS_OK : STATUS_REOPEN;
 }
 

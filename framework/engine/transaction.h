@@ -31,6 +31,8 @@ bool transaction_has_sound_producer(const struct transaction *transaction);
 /** The partition counts of the written topics, by index of graph->topics, once the producer is
  * ready. */
 const int32_t *transaction_partitions(const struct transaction *transaction);
+/** The topics that records have chosen, as this producer knows them. */
+struct routes *transaction_routes(const struct transaction *transaction);
 
 /* ---- Filling it ---- */
 

@@ -192,14 +192,14 @@ struct loading {
    are collected, program_check does that. */
 static enum status learn(const struct loading *loading, size_t index, struct error *error)
 {
-    enum config_part part = loading->config->operators[index].part;
+    const struct config_operator *node = &loading->config->operators[index];
     if (loading->program->parameters[index] == NULL) {
         return STATUS_OK;
     }
     struct error why;
     enum status status = trial_learn(loading->program, index, &loading->declared[index], &why);
     if (status == STATUS_OK || loading->config->mistakes != NULL ||
-        (part != CONFIG_PART_BEFORE && part != CONFIG_PART_AFTER)) {
+        (node->part != CONFIG_PART_BEFORE && node->part != CONFIG_PART_AFTER && !node->routes)) {
         return STATUS_OK;
     }
     *error = why;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/task.h"
 
+#include "base/try.h"
 #include "record/utf8.h"
 #include "task/crash.h"
 #include "task/timer.h"
@@ -22,6 +23,13 @@ static struct formats sink_formats(const struct task *task, uint32_t node)
                : (struct formats){0};
 }
 
+static bool is_chosen(const struct task *task, uint32_t node)
+{
+    const struct graph *graph = task->program->graph;
+    return graph->nodes[node].kind == GRAPH_SINK &&
+           graph->topics[graph->nodes[node].topic].role == TOPIC_CHOSEN;
+}
+
 static void task_make_instances(struct task *task)
 {
     const struct program *program = task->program;
@@ -33,6 +41,7 @@ static void task_make_instances(struct task *task)
         if (task->codec == NULL && formats_used(sink_formats(task, node))) {
             task->codec = codec_create(program->warnings);
         }
+        task->has_special_sink |= task->codec != NULL || is_chosen(task, node);
         if (graph->nodes[node].kind != GRAPH_OPERATOR) {
             continue;
         }
@@ -307,9 +316,9 @@ enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms
 
 /* ---- Delivery ---- */
 
-static int32_t output_partition(struct task *task, uint32_t topic, leat_bytes key)
+static inline int32_t output_partition(struct task *task, uint32_t topic, int32_t count,
+                                       leat_bytes key)
 {
-    int32_t count = task->partitions[topic];
     ensure(count > 0);
     if (task->program->graph->topics[topic].partition == CONFIG_PARTITION_SOURCE) {
         return task->partition;
@@ -352,6 +361,7 @@ static inline struct task_output *add_output(struct task *task, uint32_t topic, 
     struct task_output *output = arena_take(&task->arena, sizeof *output);
     output->topic = topic;
     output->partition = partition;
+    output->route = NULL;
     output->next = NULL;
     *task->outputs_tail = output;
     task->outputs_tail = &output->next;
@@ -361,7 +371,8 @@ static inline struct task_output *add_output(struct task *task, uint32_t topic, 
 void task_stage(struct task *task, uint32_t topic, const leat_record *record)
 {
     bool all = task->program->graph->topics[topic].partition == CONFIG_PARTITION_ALL;
-    int32_t partition = all ? 0 : output_partition(task, topic, record->key);
+    int32_t partition =
+        all ? 0 : output_partition(task, topic, task->partitions[topic], record->key);
     struct task_output *output = add_output(task, topic, partition);
     output->record = task_copy_record(&task->arena, record);
     uint32_t node = task->program->graph->topics[topic].node;
@@ -382,21 +393,55 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
     }
 }
 
-/* The partition is chosen by the encoded key, as Java's producer does. */
-static enum status stage_encoded(struct task *task, uint32_t node, const leat_record *record)
+static enum status stage_routed(struct task *task, const struct graph_node *sink, leat_bytes name,
+                                const leat_record *record, struct error *error)
+{
+    const struct config_sink *given = &task->program->config->sinks[sink->config_index];
+    const struct route *route = NULL;
+    TRY(routes_find(task->routes, given, (struct bytes){name.data, name.size}, task->wall_ms,
+                    &route, error));
+    int32_t partition = output_partition(task, sink->topic, route->partition_count, record->key);
+    if (partition >= route->partition_count) {
+        return error_set(error, STATUS_BAD_RECORD, ERROR_OPERATOR,
+                         "it keeps the source's partition %" PRId32
+                         ", but topic %s has only %" PRId32,
+                         partition, route->name, route->partition_count);
+    }
+    struct task_output *output = add_output(task, sink->topic, partition);
+    output->route = route;
+    output->record = task_copy_record(&task->arena, record);
+    meters_add(task->meters, meter_slot(sink->owner, METER_IN), 1);
+    return STATUS_OK;
+}
+
+/* The partition is chosen by the encoded key, as Java's producer does. A chosen topic comes in the
+   last header, from the node that the plan has put in front of the sink. */
+static enum status stage_special(struct task *task, uint32_t node, const leat_record *record)
 {
     const struct graph_node *sink = &task->program->graph->nodes[node];
-    leat_record encoded = *record;
+    bool chosen = is_chosen(task, node);
+    leat_record plain = *record;
+    leat_bytes topic = chosen ? plain.headers[--plain.header_count].value : (leat_bytes){0};
+    leat_record encoded = plain;
     struct error error;
-    if ((task->round_trip ? codec_round_trip : codec_encode)(
-            task->codec, sink_formats(task, node), sink->name, &encoded, &error) == STATUS_OK) {
+    enum status status = STATUS_OK;
+    if (task->codec != NULL &&
+        (task->round_trip ? codec_round_trip : codec_encode)(
+            task->codec, sink_formats(task, node), sink->name, &encoded, &error) != STATUS_OK) {
+        status = STATUS_BAD_RECORD;
+        error.code = ERROR_OPERATOR;
+    } else if (chosen) {
+        status = stage_routed(task, sink, topic, &encoded, &error);
+    } else {
         task_stage(task, sink->topic, &encoded);
+    }
+    if (status == STATUS_OK) {
         return STATUS_OK;
     }
     if (task->origin == NULL && !task->failed) {
-        task->given = task_copy_record(&task->arena, record);
+        task->given = task_copy_record(&task->arena, &plain);
     }
-    return task_fail(task, node, STATUS_BAD_RECORD, ERROR_OPERATOR, "%s", error.text);
+    return task_fail(task, node, status, error.code, "%s", error.text);
 }
 
 /* The time of a lookup table says nothing about the node or about what it forwards. */
@@ -473,9 +518,9 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
         uint32_t node = output->edges[i].node;
         struct instance *instance = task->by_node[node];
         if (instance == NULL) {
-            if (task->codec == NULL) {
+            if (!task->has_special_sink) {
                 task_stage(task, task->program->graph->nodes[node].topic, record);
-            } else if (stage_encoded(task, node, record) != STATUS_OK) {
+            } else if (stage_special(task, node, record) != STATUS_OK) {
                 return task->doom != STATUS_OK ? task->doom : task->failure.status;
             }
             continue;

@@ -33,6 +33,7 @@
 #include "task/key_sample.h"
 #include "task/node_times.h"
 #include "task/program.h"
+#include "task/routes.h"
 #include "task/sort_key.h"
 
 struct task;
@@ -162,11 +163,12 @@ struct undo {
 
 /** One staged output. */
 struct task_output {
-    uint32_t topic;        /* its index in the graph */
-    int32_t partition;     /* to write to */
-    leat_record record;    /* as task_copy_record leaves it */
-    int64_t time_ms;       /* its record time, if the topic is timed; or NO_TIME */
-    struct bytes sort_key; /* if the topic is timed: encoded, in the arena; or null */
+    uint32_t topic;            /* its index in the graph */
+    int32_t partition;         /* to write to */
+    const struct route *route; /* the topic that the record has chosen, or NULL */
+    leat_record record;        /* as task_copy_record leaves it */
+    int64_t time_ms;           /* its record time, if the topic is timed; or NO_TIME */
+    struct bytes sort_key;     /* if the topic is timed: encoded, in the arena; or null */
     struct task_output *next;
 };
 
@@ -242,6 +244,8 @@ struct task {
     bool round_trip;     /* for tests: what a sink encodes is decoded again */
     bool exact_loans;    /* for tests: see loans.c. It is set before the instances open. */
 
+    bool has_special_sink; /* A sink has a format or `topic_by`. */
+    struct routes *routes; /* The caller sets it before a record runs. */
     struct random *random; /* the caller's, as are the meters */
     struct meters *meters;
 };

@@ -221,10 +221,12 @@ static void make_tasks(leat_driver *driver)
     for (uint32_t i = 0; i < graph->topic_count; i++) {
         driver->partitions[i] = 1;
     }
+    driver->routes = routes_create(driver->config, NULL, NULL);
     driver->tasks = memory_allocate((graph->sub_topology_count + 1) * sizeof *driver->tasks);
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
         driver->tasks[i] = task_create(driver->program, i, 0, driver->partitions, &driver->random,
                                        &driver->meters);
+        driver->tasks[i]->routes = driver->routes;
         driver->tasks[i]->round_trip = true;
         driver->tasks[i]->exact_loans = true;
     }
@@ -334,6 +336,7 @@ void leat_driver_destroy(leat_driver *driver)
         free(driver->program);
     }
     free(driver->operators);
+    routes_destroy(driver->routes);
     meters_finish(&driver->meters);
     arena_finish(&driver->arena);
     free(driver);

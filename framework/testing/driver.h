@@ -40,6 +40,7 @@ struct leat_driver {
     int32_t *partitions; /* by index of graph->topics: 1 */
     int64_t *offsets;    /* the same, of inputs: the next */
     int64_t *timed_from; /* the same: the offset from which it has a time; 0 = it has none */
+    struct routes *routes;
     struct random random;
     struct meters meters;
     struct arena arena;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "testing/driver.h"
+#include "topology/patterns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,6 +24,11 @@ static bool has_output(const leat_driver *driver, const char *topic)
         enum topic_role role = graph->topics[i].role;
         if ((role == TOPIC_SINK || role == TOPIC_REPARTITION || role == TOPIC_DEAD_LETTER) &&
             strcmp(graph->topics[i].name, topic) == 0) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < graph->config->sink_count; i++) {
+        if (patterns_sink_writes(graph->config, &graph->config->sinks[i], topic)) {
             return true;
         }
     }

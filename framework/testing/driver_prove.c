@@ -68,7 +68,7 @@ static bool same_bytes(leat_bytes a, leat_bytes b)
 
 static bool same_record(const leat_record *a, const leat_record *b)
 {
-    bool same = a->topic == b->topic && a->timestamp_ms == b->timestamp_ms &&
+    bool same = strcmp(a->topic, b->topic) == 0 && a->timestamp_ms == b->timestamp_ms &&
                 same_bytes(a->key, b->key) && same_bytes(a->value, b->value) &&
                 a->header_count == b->header_count;
     for (uint32_t i = 0; same && i < a->header_count; i++) {

@@ -2,6 +2,7 @@
 #include "base/try.h"
 #include "task/letter.h"
 #include "testing/driver.h"
+#include "topology/patterns.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -35,7 +36,9 @@ static void keep_task_output(leat_driver *driver, const struct task_output *outp
     const struct graph_topic *topic = &graph->topics[output->topic];
     ensure(output->partition == 0);
     keep_output(driver, output->topic,
-                topic->role == TOPIC_OUTLET ? graph->nodes[topic->node].name : topic->name,
+                output->route != NULL         ? output->route->name
+                : topic->role == TOPIC_OUTLET ? graph->nodes[topic->node].name
+                                              : topic->name,
                 &output->record);
     struct driver_output *kept = &driver->outputs[driver->output_count - 1];
     kept->time_ms = topic->timed ? output->time_ms : NO_TIME;
@@ -230,7 +233,6 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     struct task *task = driver->tasks[topic->sub_topology];
     leat_record record = *given;
     AUTO(free_copy) leat_bytes value = record.value = loans_copy(given->value);
-    record.topic = topic->name;
     record.partition = 0;
     record.flags = 0;
     record.offset = driver->offsets[index]++;
@@ -399,13 +401,18 @@ static enum status run_input(leat_driver *driver, uint32_t index, const leat_rec
 
 /* ---- The calls ---- */
 
-/* Index of a topic that is read, by tasks or by outlets alone; GRAPH_NONE: nobody reads it. */
+/* Index of a topic that is read, by tasks or by outlets alone; GRAPH_NONE: nobody reads it. All
+   topics of a pattern are one here, and only their records have their names. */
 static uint32_t find_read(const struct graph *graph, const char *name)
 {
     uint32_t topic = graph_find_input(graph, name);
     for (uint32_t i = 0; i < graph->topic_count && topic == GRAPH_NONE; i++) {
         bool outside = graph->topics[i].role == TOPIC_OUTSIDE;
         topic = outside && strcmp(graph->topics[i].name, name) == 0 ? i : topic;
+    }
+    for (uint32_t i = 0; i < graph->config->source_count && topic == GRAPH_NONE; i++) {
+        bool reads = patterns_source_reads(graph->config, &graph->config->sources[i], name);
+        topic = reads ? graph->nodes[i].topic : topic;
     }
     return topic;
 }
@@ -440,12 +447,16 @@ leat_status leat_driver_send(leat_driver *driver, const char *to, const leat_rec
     }
     driver->error.text[0] = 0;
     const struct graph_topic *read = &driver->program->graph->topics[topic];
+    leat_record named = *record;
+    named.topic = to == NULL || strcmp(to, read->name) == 0
+                      ? read->name
+                      : arena_copy(&driver->arena, to, strlen(to) + 1);
     enum status status = give_outlets(driver, read->name, record);
     if (may_go_on(status) && graph_is_input(read)) {
-        status = first_failure(status, run_input(driver, topic, record));
+        status = first_failure(status, run_input(driver, topic, &named));
     }
     leat_status answer = answer_of(deliver_repartitions(driver, status));
-    return note_call(driver, record, read->name, 0, answer);
+    return note_call(driver, record, named.topic, 0, answer);
 }
 
 leat_status leat_driver_send_text(leat_driver *driver, const char *to, const char *key,

@@ -37,6 +37,7 @@ void config_destroy(struct config *config)
     wipe(&config->broker.common);
     wipe(&config->broker.consumer);
     wipe(&config->broker.producer);
+    config_close_patterns(config);
     config_close_times(config);
     config_close_formats(config);
     arena_finish(&owned->arena);
@@ -123,6 +124,30 @@ static const char *broker_option(struct arena *arena, const struct config_overri
     return copy;
 }
 
+static const struct config_overrides *copy_overrides(struct arena *arena,
+                                                     const struct config_overrides *overrides)
+{
+    if (overrides == NULL) {
+        return NULL;
+    }
+    const char *broker = overrides->broker;
+    const char **sets = config_take(arena, overrides->set_count * sizeof *sets);
+    for (size_t i = 0; i < overrides->set_count; i++) {
+        sets[i] = config_copy(arena, overrides->sets[i], strlen(overrides->sets[i]));
+    }
+    const struct config_overrides copy = {
+        broker == NULL ? NULL : config_copy(arena, broker, strlen(broker)), sets,
+        overrides->set_count};
+    return arena_copy(arena, &copy, sizeof copy);
+}
+
+enum status config_parse_again(const struct config *config, struct config **again,
+                               struct error *error)
+{
+    return config_parse(config->text.data, config->text.size, config->file, config->overrides,
+                        again, error);
+}
+
 enum status config_parse(const char *text, size_t size, const char *file,
                          const struct config_overrides *overrides, struct config **config,
                          struct error *error)
@@ -145,6 +170,8 @@ enum status config_parse(const char *text, size_t size, const char *file,
         return status;
     }
     owned->config.broker.option = broker_option(&owned->arena, overrides);
+    owned->config.text = (struct bytes){arena_copy(&owned->arena, text, size), size};
+    owned->config.overrides = copy_overrides(&owned->arena, overrides);
     *config = &owned->config;
     return STATUS_OK;
 }

@@ -13,6 +13,7 @@
 #define LEAT_TOPOLOGY_CONFIG_H
 
 #include "base/arena.h"
+#include "base/bytes.h"
 #include "base/status.h"
 #include "base/value.h"
 #include "record/partitioner.h"
@@ -122,8 +123,15 @@ struct config_order {
     const struct place *place;
 };
 
+/** The key `pattern` of a source or sink: see patterns.h. */
+struct config_pattern {
+    const char *text; /* NULL = not given */
+    struct config_regex *compiled;
+};
+
 struct config_source {
     const char *name;
+    struct config_pattern pattern;
     const char **topics;
     size_t topic_count;
     struct config_formats formats;
@@ -137,6 +145,12 @@ struct config_source {
     int64_t max_ahead_ms;                          /* 0 = no limit */
     const struct place *place;
 };
+
+/** The same job must have the same plan, however many topics a pattern finds. */
+static inline bool config_source_is_single(const struct config_source *source)
+{
+    return source->topic_count == 1 && source->pattern.text == NULL;
+}
 
 struct config_operator {
     const char *name;
@@ -156,6 +170,7 @@ struct config_operator {
     const struct config_operator *after; /* This part may be NULL. */
     struct config_step *steps;           /* In the order in which a record passes them. */
     size_t step_count;
+    bool routes; /* The plan has added it in front of a sink, for `topic_by`. */
     enum config_part part;
     const struct config_operator *owner; /* The node that this is a part of, or NULL. */
 };
@@ -175,6 +190,9 @@ struct config_repartition {
 struct config_sink {
     const char *name;
     const char *topic; /* with `use` <application>-<name>-repartition: see graph_outlet */
+    struct config_pattern pattern; /* If it is given, `topic` has its text. */
+    const char *topic_by;
+    const struct place *topic_by_place;
     struct config_feeds from;
     enum config_partition partition;
     enum leat_partitioner partitioner;
@@ -201,6 +219,8 @@ struct config {
     struct error_list *mistakes; /* see config_load; NULL = there is none */
     const char *file;            /* as given */
     const char *directory; /* of the file; relative paths in the file are already joined to it */
+    struct bytes text;     /* of the file, for config_parse_again; as are the overrides */
+    const struct config_overrides *overrides;
     const char *application, *instance;
     struct config_broker broker;
     struct config_registry registry;
@@ -260,6 +280,9 @@ enum status config_load(const char *file, const struct config_overrides *overrid
 enum status config_parse(const char *text, size_t size, const char *file,
                          const struct config_overrides *overrides, struct config **config,
                          struct error *error);
+/** Makes a second config from what this one was made of, whatever has become of the file. */
+enum status config_parse_again(const struct config *config, struct config **again,
+                               struct error *error);
 /** Takes NULL. */
 void config_destroy(struct config *config);
 

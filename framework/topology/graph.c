@@ -396,6 +396,9 @@ enum status graph_build(const struct config *config, const struct graph_shape *s
     if (status == STATUS_OK && error_count(config->mistakes) == 0) {
         status = graph_check_key_formats(&build);
     }
+    if (status == STATUS_OK && error_count(config->mistakes) == 0) {
+        status = graph_check_patterns(&build);
+    }
     free(build.names);
     if (status != STATUS_OK || error_count(config->mistakes) > 0) {
         graph_destroy(made);

@@ -31,6 +31,7 @@ enum topic_role {
     TOPIC_REPARTITION, /* as many as the largest source above it; if each gets all records, as many
                           as the largest topic that is read with it */
     TOPIC_SINK,        /* others made it */
+    TOPIC_CHOSEN,      /* no topic, but the pattern of a sink whose records choose theirs */
     TOPIC_OUTLET,      /* between operators and an outlet; as many as the largest source above it */
     TOPIC_OUTSIDE,     /* others made it; of a source that outlets alone read */
     TOPIC_DEAD_LETTER, /* others made it; every task writes to it */

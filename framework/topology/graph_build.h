@@ -37,4 +37,7 @@ void graph_free_time(struct graph *graph);
 /** Fills `grouping` of the nodes, after graph_plan_time. */
 void graph_find_groupings(struct graph *graph);
 
+/* graph_patterns.c */
+enum status graph_check_patterns(const struct graph_build *build);
+
 #endif

@@ -4,7 +4,8 @@
 #include "base/bytes.h"
 #include "topology/graph_build.h"
 
-/* The source that alone feeds the node, or GRAPH_NONE. */
+/* The source that alone feeds the node, or GRAPH_NONE. The topics of a pattern change, which a
+   writer must not see. */
 static uint32_t only_source(const struct graph *graph, uint32_t node)
 {
     uint32_t feeds = 0;
@@ -20,7 +21,8 @@ static uint32_t only_source(const struct graph *graph, uint32_t node)
         }
     }
     ensure(feeds > 0);
-    return feeds == 1 ? source : GRAPH_NONE;
+    bool is_fixed = source != GRAPH_NONE && graph->config->sources[source].pattern.text == NULL;
+    return feeds == 1 && is_fixed ? source : GRAPH_NONE;
 }
 
 static void remove_edge(struct graph_output *output, uint32_t node)

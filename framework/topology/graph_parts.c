@@ -201,8 +201,10 @@ static void add_topics(struct graph *graph)
         const struct graph_node *node = &graph->nodes[i];
         if (node->kind == GRAPH_SINK && node->sub_topology != GRAPH_NONE) {
             const struct config_sink *sink = &config->sinks[node->config_index];
-            struct graph_topic *topic =
-                add_topic(graph, sink->use == NULL ? TOPIC_SINK : TOPIC_OUTLET, sink->topic, i);
+            enum topic_role role = sink->use != NULL            ? TOPIC_OUTLET
+                                   : sink->pattern.text != NULL ? TOPIC_CHOSEN
+                                                                : TOPIC_SINK;
+            struct graph_topic *topic = add_topic(graph, role, sink->topic, i);
             topic->partition = sink->partition;
             topic->partitioner = sink->partitioner;
             topic->partitions = sink->partitions;

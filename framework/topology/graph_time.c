@@ -133,7 +133,7 @@ bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t
             return false;
         }
         if (above->kind == GRAPH_SOURCE) {
-            return graph->config->sources[above->config_index].topic_count == 1;
+            return config_source_is_single(&graph->config->sources[above->config_index]);
         }
     }
     return false;

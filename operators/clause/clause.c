@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * part_clause: evaluates `where` and `by` in front of a node, or `having` and `select` behind it.
+ * part_clause: evaluates `where` and `by` in front of a node, or `having` and `select` behind it,
+ * or `topic_by` in front of a sink.
  * Topology files do not name it: the plan adds it where these keys stand, and docs/jobs.md
  * describes them.
  */
@@ -16,6 +17,7 @@
 struct clause {
     bool table, join, group_header, refuses_partials;
     bool passes_tombstones;
+    bool routes;                     /* Its only expression is `topic_by`. */
     struct expressions *expressions; /* The items of `by`, then the condition. NULL = neither. */
     size_t by_count;                 /* 0 = the key stays. */
     bool *by_settled;                /* The item had a value, or the node has warned of it. */
@@ -81,6 +83,13 @@ static leat_status open_expressions(struct clause *clause, leat_context *ctx)
     return status == LEAT_OK ? check_by(clause, ctx) : status;
 }
 
+static leat_status open_route(struct clause *clause, leat_context *ctx)
+{
+    const struct expression topic = {"topic_by", leat_param_string(ctx, "topic_by"),
+                                     EXPRESSION_KEY};
+    return expressions_compile(ctx, &topic, 1, &clause->expressions);
+}
+
 /* The line ends before the comma, since an item may end in a comment. */
 static char *join_columns(leat_context *ctx)
 {
@@ -137,7 +146,8 @@ static leat_status clause_init(leat_context *ctx, void **self)
     clause->group_header = leat_param_bool(ctx, "group_header");
     clause->refuses_partials = leat_param_bool(ctx, "refuses_partials");
     clause->passes_tombstones = selects || leat_param_given(ctx, "having");
-    leat_status status = open_expressions(clause, ctx);
+    clause->routes = leat_param_given(ctx, "topic_by");
+    leat_status status = clause->routes ? open_route(clause, ctx) : open_expressions(clause, ctx);
     if (status == LEAT_OK && selects) {
         status = open_select(clause, ctx);
     }
@@ -195,6 +205,17 @@ static leat_status compute_key(const struct clause *clause, leat_context *ctx, l
     return LEAT_OK;
 }
 
+static leat_status forward_with_header(leat_context *ctx, leat_record *record, leat_header last)
+{
+    leat_header *headers = leat_scratch(ctx, (record->header_count + 1) * sizeof *headers);
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        headers[i] = record->headers[i];
+    }
+    headers[record->header_count++] = last;
+    record->headers = headers;
+    return leat_forward(ctx, 0, record);
+}
+
 /* The store of rows needs both the key of the row and its group. A null group means that the
  * row stays in its group. */
 static leat_status forward_with_group(const struct clause *clause, leat_context *ctx,
@@ -207,13 +228,16 @@ static leat_status forward_with_group(const struct clause *clause, leat_context 
     if (status != LEAT_OK) {
         return status;
     }
-    leat_header *headers = leat_scratch(ctx, (row->header_count + 1) * sizeof *headers);
-    for (uint32_t i = 0; i < row->header_count; i++) {
-        headers[i] = row->headers[i];
-    }
-    headers[row->header_count++] = (leat_header){"leat.group", group};
-    row->headers = headers;
-    return leat_forward(ctx, 0, row);
+    return forward_with_header(ctx, row, (leat_header){"leat.group", group});
+}
+
+/* The host takes the header off again. */
+static leat_status forward_with_topic(const struct clause *clause, leat_context *ctx,
+                                      leat_record *record)
+{
+    leat_header topic = {"leat.topic"};
+    leat_status status = expressions_get(clause->expressions, 0, &topic.value);
+    return status == LEAT_OK ? forward_with_header(ctx, record, topic) : status;
 }
 
 static leat_status clause_process(void *self, leat_context *ctx, const leat_record *record)
@@ -239,6 +263,8 @@ static leat_status clause_process(void *self, leat_context *ctx, const leat_reco
     }
     if (deletes) {
         out.value = (leat_bytes){0};
+    } else if (clause->routes) {
+        return forward_with_topic(clause, ctx, &out);
     } else if (clause->group_header) {
         return forward_with_group(clause, ctx, &out);
     } else if (clause->columns != NULL) {
@@ -255,6 +281,7 @@ static const leat_param params[] = {
     {"by", LEAT_PARAM_LIST, "", "the expressions that make the new key"},
     {"having", LEAT_PARAM_STRING, "", "the condition on an output"},
     {"select", LEAT_PARAM_LIST, "", "the result columns"},
+    {"topic_by", LEAT_PARAM_STRING, "", "the expression that sets the last header, leat.topic"},
     {"table", LEAT_PARAM_BOOL, "false", "a row that fails the condition becomes a tombstone"},
     {"join", LEAT_PARAM_BOOL, "false", "a NULL in by gives a null key"},
     {"group_header", LEAT_PARAM_BOOL, "false", "by sets the last header, leat.group, not the key"},

@@ -38,6 +38,8 @@ leat_add_script_test(engine_rollout LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE
 leat_add_script_test(engine_changes_all LABEL engine prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/changes.py")
 leat_add_script_test(engine_standby_stalled LABEL engine prove TIMEOUT 300
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/standby.py" Stalled)
+leat_add_script_test(engine_patterns LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/patterns.py" Sources Sinks)
+leat_add_script_test(engine_patterns_live LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/patterns.py" Live)
 leat_add_script_test(engine_partials_more LABEL engine prove TIMEOUT 900
     COMMAND env LEAT_SEEDS=6 LEAT_RECORDS=1500 "${CMAKE_CURRENT_SOURCE_DIR}/partials.py")
 leat_add_test(engine_verify LABEL engine LINK test_support leat_broker leat_state)

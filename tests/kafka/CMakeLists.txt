@@ -64,6 +64,10 @@ leat_add_script_test(kafka_standby LABEL kafka prove
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/engine/standby.py")
 leat_needs_fixture(kafka_standby kafka)
 
+leat_add_script_test(kafka_patterns LABEL kafka prove
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/engine/patterns.py" Live)
+leat_needs_fixture(kafka_patterns kafka)
+
 leat_add_script_test(kafka_queries LABEL kafka prove TIMEOUT 600
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/serve/queries_kills.py")
 leat_needs_fixture(kafka_queries kafka)

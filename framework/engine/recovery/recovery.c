@@ -118,6 +118,7 @@ static struct assigned_task *create_task(struct recovery *recovery, uint32_t top
     struct assigned_task *assigned =
         assignment_add(recovery->assignment, env->graph->topics[topic].sub_topology, partition,
                        transaction_partitions(recovery->transaction));
+    assigned->task->routes = transaction_routes(recovery->transaction);
     assigned->checkpoint = checkpoint_create(env, assigned->task);
     assigned->watermark = watermark_create(recovery->watermarks, assigned->task);
     assigned->shape = task_shape_create(env);

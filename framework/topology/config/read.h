@@ -68,6 +68,15 @@ enum status config_open_times(const struct config_reader *reader, struct config 
                               struct error *error);
 void config_close_times(struct config *config);
 
+/* patterns.c */
+/** Compiles the patterns, and lets each stand in the place of its node's topics. */
+enum status config_open_patterns(const struct config_reader *reader, struct config *config,
+                                 struct error *error);
+/** Comes after config_open_formats. */
+enum status config_check_subjects(const struct config_reader *reader, const struct config *config,
+                                  struct error *error);
+void config_close_patterns(struct config *config);
+
 /* config/formats.c */
 /** Checks the registry and the formats of sources and sinks, and compiles the formats. */
 enum status config_open_formats(const struct config_reader *reader, struct config *config,

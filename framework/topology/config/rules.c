@@ -282,9 +282,14 @@ static enum status check_sources(const struct config_reader *reader, struct erro
          node = node->next) {
         const struct config_node *topic = config_node_child(node, "topic");
         const struct config_node *topics = config_node_child(node, "topics");
-        if (topic == NULL && topics == NULL && source_is_clear(node)) {
+        const struct config_node *pattern = config_node_child(node, "pattern");
+        if (topic == NULL && topics == NULL && pattern == NULL && source_is_clear(node)) {
             status = config_node_error(reader, node, error,
                                        "expected the key \"topic\" or \"topics\", found none");
+        } else if (pattern != NULL && (topic != NULL || topics != NULL)) {
+            status = config_node_error(reader, pattern, error,
+                                       "expected either \"%s\" or \"pattern\", found both",
+                                       topic != NULL ? "topic" : "topics");
         } else if (topic != NULL && topics != NULL) {
             status = config_node_error(reader, topics, error,
                                        "expected either \"topic\" or \"topics\", found both");
@@ -375,7 +380,7 @@ static enum status check_topics(const struct config_reader *reader, const struct
     const struct config_node *sources = config_node_child(reader->root, "sources");
     size_t size = 0;
     for (size_t i = 0; i < config->source_count; i++) {
-        size += config->sources[i].topic_count;
+        size += config->sources[i].pattern.text == NULL ? config->sources[i].topic_count : 0;
     }
     struct unique *all = config_take(reader->arena, size * sizeof *all);
     size_t count = 0;
@@ -385,7 +390,7 @@ static enum status check_topics(const struct config_reader *reader, const struct
         const struct config_node *topic = config_node_child(node, "topic");
         const struct config_node *item = config_node_child(node, "topics");
         item = item == NULL ? NULL : item->first;
-        for (size_t i = 0; i < source->topic_count; i++, count++) {
+        for (size_t i = 0; source->pattern.text == NULL && i < source->topic_count; i++, count++) {
             const struct config_node *place = topic != NULL ? topic : item;
             all[count] = (struct unique){source->topics[i], place, count};
             const char *owner = internal_owner(config, source->topics[i]);
@@ -417,7 +422,8 @@ static enum status check_outputs(const struct config_reader *reader, const struc
     for (; node != NULL; node = node->next) {
         ensure(node->index < config->sink_count);
         const struct config_sink *sink = &config->sinks[node->index];
-        const char *owner = sink->use != NULL ? NULL : internal_owner(config, sink->topic);
+        bool names_topic = sink->use == NULL && sink->pattern.text == NULL;
+        const char *owner = names_topic ? internal_owner(config, sink->topic) : NULL;
         if (owner != NULL) {
             return config_node_error(reader, config_node_child(node, "topic"), error,
                                      "expected a topic of others, found the internal one of the "
@@ -485,7 +491,8 @@ static enum status check_dead_letter(const struct config_reader *reader,
     const char *owner = internal_owner(config, config->dead_letter);
     for (size_t i = 0; i < config->source_count && owner == NULL; i++) {
         const struct config_source *source = &config->sources[i];
-        for (size_t t = 0; t < source->topic_count && owner == NULL; t++) {
+        for (size_t t = 0; source->pattern.text == NULL && t < source->topic_count && owner == NULL;
+             t++) {
             owner = strcmp(source->topics[t], config->dead_letter) == 0 ? source->name : NULL;
         }
     }
@@ -502,8 +509,8 @@ enum status config_check_rules(const struct config_reader *reader, struct config
 {
     static enum status (*const rules[])(const struct config_reader *reader,
                                         const struct config *config, struct error *error) = {
-        check_times,        check_kafka,       check_topics,      check_outputs,
-        check_partitioners, check_dead_letter, config_check_token};
+        check_times,        check_kafka,       check_topics,       check_outputs,
+        check_partitioners, check_dead_letter, config_check_token, config_check_subjects};
     enum status status = check_names(reader, config, error);
     status = status == STATUS_OK ? check_sources(reader, error) : status;
     status = status == STATUS_OK ? config_check_sinks(reader, config, error) : status;
@@ -515,6 +522,9 @@ enum status config_check_rules(const struct config_reader *reader, struct config
     }
     ensure(config->application != NULL);
     status = fill_defaults(reader, config, error);
+    if (status == STATUS_OK) {
+        status = config_open_patterns(reader, config, error);
+    }
     if (status == STATUS_OK) {
         status = config_check_clauses(reader, config, error);
     }

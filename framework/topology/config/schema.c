@@ -310,10 +310,11 @@ static json_t *definitions(void)
     return all;
 }
 
-/* Each node of the section has one of two keys. */
+/* Each node of the section has one of two keys, or a pattern. */
 static void put_choice(json_t *schema, const char *section, const char *one, const char *other)
 {
-    json_t *choice = json_pack("[{s:[s]}, {s:[s]}]", "required", one, "required", other);
+    json_t *choice = json_pack("[{s:[s]}, {s:[s]}, {s:[s]}]", "required", one, "required", other,
+                               "required", "pattern");
     json_t *node = json_object_get(json_object_get(json_object_get(schema, "properties"), section),
                                    "additionalProperties");
     ensure(node != NULL && choice != NULL);

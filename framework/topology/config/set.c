@@ -237,6 +237,7 @@ static enum status set_path(const struct set *set)
         /* They exclude each other: the one that is set replaces the other. */
         if (key.type == KEY_TOPIC || key.type == KEY_TOPICS) {
             config_node_drop(node, key.type == KEY_TOPIC ? "topics" : "topic");
+            config_node_drop(node, "pattern");
         }
         if (key.type == KEY_SECRET) {
             return set_named(set, node, KEY_PARAMS, &set->names[i], set->count - i);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Config sinks: a sink writes a topic, or by an outlet a database or a service; each kind has keys
  * of its own. See config/read.h. */
+#include "base/try.h"
 #include "topology/config/read.h"
 
 #include <string.h>
@@ -14,10 +15,32 @@ static bool is_for_outlets(const char *name)
     return key != NULL && key >= config_key_find(keys, "params");
 }
 
+static enum status check_pattern(const struct config_reader *reader, const struct config_node *sink,
+                                 struct error *error)
+{
+    const struct config_node *pattern = config_node_child(sink, "pattern");
+    const struct config_node *topic_by = config_node_child(sink, "topic_by");
+    if ((pattern == NULL) != (topic_by == NULL)) {
+        return config_node_error(reader, pattern != NULL ? pattern : topic_by, error,
+                                 "expected \"%s\" beside it, found none: \"topic_by\" gives each "
+                                 "record's topic, and \"pattern\" limits that choice",
+                                 pattern != NULL ? "topic_by" : "pattern");
+    }
+    const char *other = config_node_child(sink, "topic") != NULL ? "topic"
+                        : config_node_child(sink, "use") != NULL ? "use"
+                                                                 : NULL;
+    return pattern == NULL || other == NULL
+               ? STATUS_OK
+               : config_node_error(reader, pattern, error,
+                                   "expected either \"%s\" or \"pattern\", found both", other);
+}
+
 static enum status check_sink(const struct config_reader *reader, const struct config_node *sink,
                               struct error *error)
 {
+    TRY(check_pattern(reader, sink, error));
     const struct config_node *topic = config_node_child(sink, "topic");
+    topic = topic != NULL ? topic : config_node_child(sink, "pattern");
     const struct config_node *use = config_node_child(sink, "use");
     const struct config_node *partition = config_node_child(sink, "partition");
     if (partition == NULL) {

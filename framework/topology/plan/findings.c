@@ -58,7 +58,7 @@ static void pass_on_declared(struct planning *planning, uint32_t index)
                      declared->descriptor->name, node->has_store ? "a store" : "timers");
     }
     const char *use = planning_given(planning, index)->use;
-    if (plan_is_part_plugin(use)) {
+    if (plan_is_part_plugin(use) && !planning_given(planning, index)->routes) {
         findings_add(planning, PLAN_WARNING, index, "part_plugin",
                      "\"%s\" is an internal plugin, whose parameters and results are not meant for "
                      "topology files; write \"where\", \"by\", \"having\", \"select\" or \"table\" "

@@ -248,8 +248,8 @@ static struct flow output_of(const struct planning *planning, uint32_t index, ui
     struct flow flow = planning->nodes[index].sorted;
     if (node->kind == GRAPH_SOURCE) {
         const struct config_source *source = &planning->graph->config->sources[node->config_index];
-        flow.order = source->topic_count > 1 ? PLAN_MIXED : PLAN_ORDERED;
-        flow.merged = source->topic_count > 1;
+        flow.order = config_source_is_single(source) ? PLAN_ORDERED : PLAN_MIXED;
+        flow.merged = !config_source_is_single(source);
         flow.table_by = source->formats.value.options.unwrap ? index : GRAPH_NONE;
         flow.timestamped = source->timestamp != NULL;
     } else if (node->kind == GRAPH_REPARTITION) {

@@ -239,6 +239,27 @@ static enum status expand_node(struct config *config, struct config_operator *no
     return STATUS_OK;
 }
 
+/* It is a node of its own, since a sink has no parts. No name in a file has a slash. */
+static void add_router(struct config *config, struct config_sink *sink)
+{
+    struct config_operator *router = &config->operators[config->operator_count++];
+    *router = (struct config_operator){
+        .name = config_format(config->arena, "%s/topic_by", sink->name),
+        .use = part_plugins[CONFIG_PART_BEFORE],
+        .inputs = config_take(config->arena, sizeof *router->inputs),
+        .input_count = 1,
+        .on_error = config->on_error,
+        .place = sink->place,
+        .routes = true,
+    };
+    const struct named_value expression = {.name = "topic_by",
+                                           .value = {.kind = VALUE_STRING, .text = sink->topic_by},
+                                           .place = sink->topic_by_place};
+    config_add_param(config, router, &expression);
+    router->inputs->from = sink->from;
+    sink->from = (struct config_feeds){&router->name, &router->place, 1, sink->from.place};
+}
+
 static void *with_capacity(struct arena *arena, const void *items, size_t count, size_t capacity,
                            size_t size)
 {
@@ -249,6 +270,9 @@ static void *with_capacity(struct arena *arena, const void *items, size_t count,
 size_t plan_operator_limit(const struct config *config)
 {
     size_t limit = 0;
+    for (size_t i = 0; i < config->sink_count; i++) {
+        limit += config->sinks[i].topic_by_place != NULL;
+    }
     for (size_t i = 0; i < config->operator_count; i++) {
         limit += 3 + config->operators[i].input_count; /* Itself, a half, and its clauses. */
     }
@@ -261,16 +285,21 @@ enum status plan_add_parts(struct config *config, const struct declared *declare
     static const struct declared unknown;
     size_t count = config->operator_count;
     size_t limit = plan_operator_limit(config);
-    if (count == 0) {
+    if (limit == 0) {
         return STATUS_OK;
     }
-    ensure(config->operators[count - 1].owner == NULL);
+    ensure(count == 0 || config->operators[count - 1].owner == NULL);
     /* Parts and their nodes point to each other, so the arrays must not move afterwards. */
     config->operators =
         with_capacity(config->arena, config->operators, count, limit, sizeof *config->operators);
     config->repartitions =
         with_capacity(config->arena, config->repartitions, config->repartition_count,
                       config->repartition_count + limit, sizeof *config->repartitions);
+    for (size_t i = 0; i < config->sink_count; i++) {
+        if (config->sinks[i].topic_by_place != NULL) {
+            add_router(config, &config->sinks[i]);
+        }
+    }
     enum status status = STATUS_OK;
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
         if (config->operators[i].input_count > 0) {

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Routes: the topics that the records of sinks with `topic_by` have chosen. The broker is asked for
+ * each when a record first goes there. The tasks of a worker share them.
+ */
+#ifndef LEAT_TASK_ROUTES_H
+#define LEAT_TASK_ROUTES_H
+
+#include "topology/config.h"
+
+struct route {
+    const char *name;
+    uint32_t number; /* It stands for the topic at the producer. */
+    int32_t partition_count;
+};
+
+/** Fills `number` and `partition_count`. STATUS_NOT_FOUND if the topic does not exist. */
+typedef enum status routes_ask(void *self, struct route *route, struct error *error);
+
+struct routes;
+
+/** Without `ask`, each topic exists and has one partition. */
+struct routes *routes_create(const struct config *config, routes_ask *ask, void *self);
+/** Takes NULL. */
+void routes_destroy(struct routes *routes);
+/** Ends all routes. The broker is asked again. */
+void routes_forget(struct routes *routes);
+/** The route lives until routes_forget. STATUS_BAD_RECORD if the record may not choose that name,
+ *  or if there is no such topic. Other errors are those of `ask`. */
+enum status routes_find(struct routes *routes, const struct config_sink *sink, struct bytes name,
+                        int64_t wall_ms, const struct route **route, struct error *error);
+
+#endif
