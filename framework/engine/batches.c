@@ -77,7 +77,8 @@ static enum status fetch_answers(struct batches *batches, struct instance *insta
     return STATUS_OK;
 }
 
-/* Without this commit, a service that always fails for one record would let none of a batch pass. */
+/* Without this commit, a service that always fails for one record would let none of a batch pass.
+ */
 static enum status commit_before_abort(struct batches *batches, struct instance *instance,
                                        struct turn turn, struct error *error)
 {

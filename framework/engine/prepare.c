@@ -359,7 +359,8 @@ static enum status check_growth(const struct survey *survey, const struct graph_
     return STATUS_OK;
 }
 
-/* The topics before `index` are surveyed already. A missing one gets the count that it will have. */
+/* The topics before `index` are surveyed already. A missing one gets the count that it will have.
+ */
 static enum status survey_topic(const struct survey *survey, uint32_t index, struct error *error)
 {
     const struct graph_topic *topic = &survey->graph->topics[index];

@@ -28,8 +28,8 @@ struct runtime_options {
     struct companion *companions;
     size_t companion_count;
     /** Whether the program no longer fits the broker's topics; may be NULL. It is asked every 30 s,
-     * while the process waits to join, and after a failure. Once it says yes, the workers commit and
-     * leave the group, and the run ends with ERROR_OUTDATED. */
+     * while the process waits to join, and after a failure. Once it says yes, the workers commit
+     * and leave the group, and the run ends with ERROR_OUTDATED. */
     bool (*is_outdated)(struct broker *broker, const struct config *config);
 };
 

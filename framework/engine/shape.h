@@ -5,8 +5,8 @@
  *   signature  a number that says what the stored values of a node mean (leat_declare_state)
  *   shape      a hash of each sub-topology's name, input topics, and stateful nodes with their
  *              signatures. Files of one shape can run side by side.
- *   version    counts the changes of shape in a group. The *current* shape is the latest one that an
- *              offset names.
+ *   version    counts the changes of shape in a group. The *current* shape is the latest one that
+ * an offset names.
  *
  * Tasks commit these with their offsets (task_shape.h). A process reads them before it joins the
  * group (judgement.h), and waits while other instances run another shape (shape_wait.h).

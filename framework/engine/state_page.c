@@ -31,7 +31,8 @@ static void end_before(struct state_page *page, struct bytes key)
     buffer_append(&page->next, key.data, key.size);
 }
 
-/* Counts a row that comes after `previous`, which is NULL for the first. False: the page is full without it. */
+/* Counts a row that comes after `previous`, which is NULL for the first. False: the page is full
+ * without it. */
 static bool count_row(const struct state_page *page, struct tally *tally,
                       const struct state_row *previous, struct bytes key, size_t size)
 {

@@ -36,7 +36,8 @@ void task_shape_destroy(struct task_shape *shape)
 
 /* ---- R4 ---- */
 
-/* With equal subscriptions and partition counts, the range assignor gives a task all of its inputs. */
+/* With equal subscriptions and partition counts, the range assignor gives a task all of its inputs.
+ */
 static enum status check_inputs(const struct assigned_task *assigned, struct error *error)
 {
     const struct task *task = assigned->task;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Task shape: a task's entries 'f', 't' and 'h' (shape.h). It reads them with the committed offsets,
- * and writes them with each commit.
+ * Task shape: a task's entries 'f', 't' and 'h' (shape.h). It reads them with the committed
+ * offsets, and writes them with each commit.
  *
  * The state of a node that the file no longer has stays in the changelog, so the task carries its
  * entry on. That holds also for a task that has no stateful node left.

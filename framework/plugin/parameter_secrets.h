@@ -11,7 +11,8 @@
 #ifndef LEAT_PLUGIN_PARAMETER_SECRETS_H
 #define LEAT_PLUGIN_PARAMETER_SECRETS_H
 
-/** A copy of a parameter's text, or of an item, with "(secret)" in place of these parts. Free it. */
+/** A copy of a parameter's text, or of an item, with "(secret)" in place of these parts. Free it.
+ */
 char *parameter_secrets_hide(const char *name, const char *text);
 /** Keeps the passwords among these parts out of the log. The others may be ordinary words. */
 void parameter_secrets_redact(const char *name, const char *text);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Which failures of TLS in libcurl will not pass by waiting. The registry and the plugins that speak
- * HTTP share this judgement. It is inline because the record library does not link libcurl.
+ * Which failures of TLS in libcurl will not pass by waiting. The registry and the plugins that
+ * speak HTTP share this judgement. It is inline because the record library does not link libcurl.
  */
 #ifndef LEAT_RECORD_CURL_TLS_H
 #define LEAT_RECORD_CURL_TLS_H

@@ -174,8 +174,8 @@ static void ask_ends(struct watch *watch, struct broker *broker, bool due)
     free(asked.partitions);
 }
 
-/* A topic that no instance reads has no lag anywhere, so only the group can tell of it. The group is
-   not asked if this instance reads every input itself. */
+/* A topic that no instance reads has no lag anywhere, so only the group can tell of it. The group
+   is not asked if this instance reads every input itself. */
 static void ask_group(struct watch *watch, struct broker *broker)
 {
     const struct graph *graph = watch->program->graph;

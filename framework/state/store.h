@@ -104,10 +104,10 @@ static inline void store_close(struct store *store)
         store->ops->close(store);
     }
 }
-/** Gives one other thread the newest commit of a writer's store, as a read_only store that ends with
- * store_close. There is one snapshot at a time. The writer waits for its end before it closes the
- * store, adds a table or changes the map, and no snapshot begins while the writer waits. The caller
- * must keep the store from closing during this call. */
+/** Gives one other thread the newest commit of a writer's store, as a read_only store that ends
+ * with store_close. There is one snapshot at a time. The writer waits for its end before it closes
+ * the store, adds a table or changes the map, and no snapshot begins while the writer waits. The
+ * caller must keep the store from closing during this call. */
 static inline enum status store_snapshot(struct store *store, struct store **snapshot,
                                          struct error *error)
 {

@@ -14,7 +14,8 @@ bool look_ahead_leads_to(struct instance *target, uint32_t input);
 /** Begins a batch of that input's records. */
 void look_ahead_begin(struct instance *target, uint32_t input);
 /** Adds the turn of the input's next record, which is decoded and has its timestamp. A record that
- *  fails is left out, as is NULL. False: the batch has `most` records, or can take no more turns. */
+ *  fails is left out, as is NULL. False: the batch has `most` records, or can take no more turns.
+ */
 bool look_ahead_add(struct instance *target, struct turn turn, const leat_record *record,
                     size_t most);
 /** The host's side of leat_forward, for a node that is run for a look-ahead. */

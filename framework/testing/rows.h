@@ -23,7 +23,8 @@ void rows_init(struct leat_rows *rows);
 void rows_finish(struct leat_rows *rows);
 /** What a record makes of them: one row a key with `keyed`, else a further row. */
 void rows_write(struct leat_rows *rows, bool keyed, const leat_record *record);
-/** Whether both hold the same; else appends to `text` how they differ. Sorts them with `any_order`. */
+/** Whether both hold the same; else appends to `text` how they differ. Sorts them with `any_order`.
+ */
 bool rows_same(struct leat_rows *expected, struct leat_rows *found, bool any_order,
                struct buffer *text);
 

@@ -57,7 +57,8 @@ enum { LEAT_OUTLET_POSITIONS = 1 };
  *  then only refuses parameters that cannot work, without connecting, and no `close` follows. */
 enum { LEAT_OUTLET_CHECKS = 2 };
 /** A flag, since ABI 0.4: the outlet writes under batch intents, and has no `position`. `delivery`
- *  is exactly_once, unless `open` refuses that, or at_least_once; the host does the same for both. */
+ *  is exactly_once, unless `open` refuses that, or at_least_once; the host does the same for both.
+ */
 enum { LEAT_OUTLET_INTENTS = 4 };
 /** The offset in `from` of a batch whose position the host keeps itself: store none. */
 enum { LEAT_NOT_KEPT = -2 };
@@ -99,16 +100,16 @@ typedef struct leat_batch {
     int64_t version;
     /** Whether any writer may have tried this batch before. */
     bool repeated;
-    /** In and out, 0 at first: the outlet's note of how far it got. The next try of this writer gets
-     *  it back, unless the broker then gives fewer records. If it has risen, the try after
+    /** In and out, 0 at first: the outlet's note of how far it got. The next try of this writer
+     * gets it back, unless the broker then gives fewer records. If it has risen, the try after
      *  LEAT_ERR_RETRY follows without a backoff, so a batch may take longer than `timeout`. */
     int64_t progress;
 } leat_batch;
 
 /** In `write`, with LEAT_OUTLET_INTENTS: applies `on_error` to `records[index]` now, dead letter
- *  included. After LEAT_OK go on without the record; return any other answer from `write`. `records`
- *  stays as it is in this call, and later tries of this writer lack the record. A NULL `text` is
- *  that of the last leat_fail. Since ABI 0.4. */
+ *  included. After LEAT_OK go on without the record; return any other answer from `write`.
+ * `records` stays as it is in this call, and later tries of this writer lack the record. A NULL
+ * `text` is that of the last leat_fail. Since ABI 0.4. */
 static inline leat_status leat_outlet_reject(leat_context *ctx, size_t index, const char *text)
 {
     return LEAT_HOST(ctx)->outlet_reject(ctx, index, text);

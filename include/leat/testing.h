@@ -151,8 +151,8 @@ typedef struct leat_outlet_trial {
  * LEAT_OUTLET_POSITIONS must write, and tell a bad record.
  *
  * An outlet with LEAT_OUTLET_INTENTS gets batches again, late, without some records, and from
- * several threads at once. Its rows may be read in any order, it gets null values only with `keyed`,
- * and no process is killed.
+ * several threads at once. Its rows may be read in any order, it gets null values only with
+ * `keyed`, and no process is killed.
  *
  * Keys are one letter, values whole numbers or null, so a column of numbers does. It takes some
  * seconds. False: `text` says which promise broke, and how. */

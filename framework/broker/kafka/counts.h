@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Kafka counts: asks for the partition counts of topics beside a commit. rd_kafka_metadata waits for
- * its answer, so a thread calls it.
+ * Kafka counts: asks for the partition counts of topics beside a commit. rd_kafka_metadata waits
+ * for its answer, so a thread calls it.
  */
 #ifndef LEAT_BROKER_KAFKA_COUNTS_H
 #define LEAT_BROKER_KAFKA_COUNTS_H

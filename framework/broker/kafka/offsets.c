@@ -238,8 +238,8 @@ static bool is_refused(struct kafka_shared *shared)
 }
 
 /*
- * rd_kafka_ListConsumerGroupOffsets is not used here: while nobody coordinates the group, it follows
- * a null pointer, or fails an assertion (librdkafka 2.0.2; the null pointer still in 2.15).
+ * rd_kafka_ListConsumerGroupOffsets is not used here: while nobody coordinates the group, it
+ * follows a null pointer, or fails an assertion (librdkafka 2.0.2; the null pointer still in 2.15).
  */
 enum status kafka_committed_unstable(struct broker *base, const char *group,
                                      struct broker_offset *offsets, size_t count,

@@ -93,7 +93,8 @@ enum status local_group_tend(struct local_environment *environment, MDB_txn *txn
 /** Fills offset and metadata; BROKER_NO_OFFSET when none is committed. */
 enum status local_offset_get(struct local_environment *environment, MDB_txn *txn, const char *group,
                              struct broker_offset *offset, struct error *error);
-/** Appends a struct broker_group_offset for each offset of the group; its texts are in the arena. */
+/** Appends a struct broker_group_offset for each offset of the group; its texts are in the arena.
+ */
 enum status local_offset_list(struct local_environment *environment, MDB_txn *txn,
                               const char *group, struct arena *arena, struct buffer *list,
                               struct error *error);

@@ -2,8 +2,9 @@
 /*
  * Where the keys of records and the primary key of an `upsert` disagree.
  *
- * A tombstone has only its key, so it finds its row only if keys are the primary key. Records with a
- * value show whether they are. A *foreign* record is one whose key names another row than its value.
+ * A tombstone has only its key, so it finds its row only if keys are the primary key. Records with
+ * a value show whether they are. A *foreign* record is one whose key names another row than its
+ * value.
  */
 #ifndef LEAT_OUTLETS_KEYS_H
 #define LEAT_OUTLETS_KEYS_H

@@ -32,8 +32,8 @@ void cases_check_position_table(const struct database *database);
 void cases_check_tombstones(const struct database *database);
 /** Tombstones where keys are not the primary key. */
 void cases_check_foreign_keys(const struct database *database);
-/** Times with offsets, numbers for times, and keys that their column rounds. `local` is the type for
- * date and time without a zone. */
+/** Times with offsets, numbers for times, and keys that their column rounds. `local` is the type
+ * for date and time without a zone. */
 void cases_check_times(const struct database *database, const char *local);
 /** `bytes` is the column type for bytes, and `hex` shows the column raw of that type. */
 void cases_check_upsert(const struct database *database, const char *bytes, const char *hex);
