@@ -190,5 +190,5 @@ Test(config_set, a_long_path_leaves_room_for_what_is_wrong)
     memcpy(set + sizeof set - 3, "=1", 3);
     const char *text = config_bad(file, set, NULL);
     cr_expect_not_null(strstr(text, "...: "), "%s", text);
-    cr_expect_not_null(strstr(text, "expected topic, use, from, partition, "), "%s", text);
+    cr_expect_not_null(strstr(text, "expected topic, pattern, topic_by, use, "), "%s", text);
 }

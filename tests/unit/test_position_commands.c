@@ -131,7 +131,7 @@ Test(position_commands, lag_tells_what_was_never_committed_from_what_is_read)
     cr_assert_eq(RUN("lag", "t.json", "--json"), 0);
     must_say("{\"node\":\"lines\",\"partition\":0,\"committed\":2,\"end\":4,\"lag\":2,"
              "\"oldest_ms\":");
-    cr_assert_null(strstr(here.out, "\"oldest_ms\":null,\"instance\":\"one\"}\n{\"node\":\"by"));
+    cr_assert_null(strstr(here.out, "\"oldest_ms\":null,\"instance\":\"one\",\"topic\":\"lines\""));
 }
 
 Test(position_commands, lag_fails_without_a_source)
