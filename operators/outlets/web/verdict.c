@@ -189,3 +189,11 @@ leat_status verdict_report(const struct web_transfer *transfer, leat_context *ct
     leat_status status = verdict_explain(transfer, ctx, verdict, &text);
     return leat_fail(ctx, status, "%s", text);
 }
+
+leat_status verdict_refuse(const struct web_transfer *transfer, leat_context *ctx)
+{
+    long status = transfer->answer.status;
+    enum verdict verdict = status < VERDICTS_END ? usual_verdict(status) : VERDICT_SERVER_ERROR;
+    bool passes = verdict == VERDICT_TEMPORARY || verdict == VERDICT_SERVER_ERROR;
+    return verdict_report(transfer, ctx, passes ? VERDICT_TEMPORARY : VERDICT_SET_UP);
+}

@@ -30,6 +30,9 @@ enum verdict verdicts_find(const struct verdicts *verdicts, const struct web_ans
  * LEAT_ERR_RECORD for a rejected one, or LEAT_ERR_FATAL for a fault of the set-up. */
 leat_status verdict_report(const struct web_transfer *transfer, leat_context *ctx,
                            enum verdict verdict);
+/** The same for a failure that no record can have caused: LEAT_ERR_RETRY or LEAT_ERR_FATAL, by the
+ * usual meaning of the status. */
+leat_status verdict_refuse(const struct web_transfer *transfer, leat_context *ctx);
 /** Returns `result` with a message of the status, `advice` and the beginning of the body, without
  * secrets. `advice` is "" or like " (check the table)". */
 leat_status verdict_fail(const struct web_transfer *transfer, leat_context *ctx, leat_status result,

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Body: the bytes of a request while they are put together. Its memory serves the next one too. */
+#ifndef LEAT_WEB_BODY_H
+#define LEAT_WEB_BODY_H
+
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { BODY_NUMBER_SIZE = 20 };
+
+/** All zero at first. Free `data`. */
+struct body {
+    char *data;
+    size_t size, capacity;
+};
+
+/** Returns the end of the body, with room for `size` more bytes, or NULL if memory is lacking. The
+ * caller writes there, and then calls body_set_end. */
+static inline char *body_reserve(struct body *body, size_t size)
+{
+    if (body->data == NULL || size > body->capacity - body->size) {
+        size_t capacity = body->size + body->size / 2 + size + 1;
+        char *data = realloc(body->data, capacity);
+        if (data == NULL) {
+            return NULL;
+        }
+        *body = (struct body){data, body->size, capacity};
+    }
+    return body->data + body->size;
+}
+
+static inline void body_set_end(struct body *body, const char *end)
+{
+    body->size = (size_t)(end - body->data);
+}
+
+/** Writes at most BODY_NUMBER_SIZE digits, and returns their end. */
+static inline char *body_put_number(char *to, uint64_t number)
+{
+    char digits[BODY_NUMBER_SIZE];
+    size_t first = sizeof digits;
+    do {
+        digits[--first] = (char)('0' + number % 10);
+        number /= 10;
+    } while (number > 0);
+    return mempcpy(to, digits + first, sizeof digits - first);
+}
+
+#endif
