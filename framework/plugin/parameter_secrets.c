@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "record/url_token.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -57,6 +58,20 @@ static void hide_user(struct search *search, const char *text, bool whole)
     }
 }
 
+static void hide_path(struct search *search, const char *text)
+{
+    const char *slashes = strstr(text, "://");
+    const char *at = slashes == NULL ? text : slashes + 3;
+    at = at < search->rest ? search->rest : at;
+    for (at += strcspn(at, "/?#"); *at == '/';) {
+        const char *segment = at + 1;
+        at = segment + strcspn(segment, "/?#");
+        if (leat_url_is_token(segment, (size_t)(at - segment))) {
+            hide(search, segment, at);
+        }
+    }
+}
+
 static void hide_query(struct search *search)
 {
     for (const char *at = search->rest + strcspn(search->rest, "?#"); *at != 0;) {
@@ -101,6 +116,7 @@ static char *search_text(const char *name, const char *text, bool redacts)
     struct search search = {.rest = text, .redacts = redacts};
     if (strcmp(name, "url") == 0) {
         hide_user(&search, text, true);
+        hide_path(&search, text);
         hide_query(&search);
     } else if (strcmp(name, "headers") == 0) {
         const char *value = text + strcspn(text, ":=" BLANKS);

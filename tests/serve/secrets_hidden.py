@@ -68,7 +68,7 @@ class Secrets(harness.TestCase):
         self.job.write(topology({
             "address": sink("http", url=f"http://ann:user{MARK}@{host}/in?token=query{MARK}&${{SECRET}}"),
             "header": sink("http", url=f"http://{host}/in", headers=["Authorization: ApiKey ${SECRET}", f"X-Key: header{MARK}"]),
-            "bearer": sink("http", url=f"http://{host}/in", password=f"bearer{MARK}"),
+            "bearer": sink("http", url=f"http://{host}/v1/hooks/path{MARK}/orders-2024", password=f"bearer{MARK}"),
             "basic": sink("http", url=f"http://{host}/in", user="ann", password=f"basic{MARK}"),
             "named": sink("http", url=f"http://{host}/in", secret_header="X-Key:", password={"file": "secret"}),
             "postgresql": sink("postgresql", connection=f"host=127.0.0.1 port={closed}", password={"env": "SECRET"}, upsert="t"),
@@ -100,6 +100,7 @@ class Secrets(harness.TestCase):
 
         text = self.shown("describe", "describe --json", code=0)
         self.assertIn(f'url = "http://(secret)@{host}/in?token=(secret)&(secret)"', text)
+        self.assertIn(f'url = "http://{host}/v1/hooks/(secret)/orders-2024"', text)
         self.assertIn('headers = ["Authorization: (secret)", "X-Key: (secret)"]', text)
         self.assertIn("HTTP status 422", self.shown("consume failed --until-end --format json"))
         self.job.write_file("case.jsonl", harness.json_lines([harness.to("in", "a", "1")]))

@@ -3,6 +3,7 @@
 
 #include "record/base64.h"
 #include "record/loopback.h"
+#include "record/url_token.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -297,6 +298,17 @@ static void hide_words(char *text, const char *words, const char *separators)
     }
 }
 
+static void hide_path(char *text, const char *url)
+{
+    for (const char *at = url + template_origin_size(url); *at == '/';) {
+        size_t size = strcspn(++at, "/?#");
+        if (leat_url_is_token(at, size)) {
+            hide(text, at, size);
+        }
+        at += size;
+    }
+}
+
 /* Basic authentication sends "user:password" in base64. */
 static void hide_basic(leat_context *ctx, char *text, leat_bytes pair)
 {
@@ -313,6 +325,7 @@ void web_service_hide(const struct web_service *service, leat_context *ctx, char
             hide_words(text, strchr(header, ':') + 1, " \t\",;=");
         }
     }
+    hide_path(text, service->url);
     hide_words(text, service->url + strcspn(service->url, "?"), "?&=#");
     /* The host cannot find a secret whose end is cut off, so these are hidden here too. */
     hide(text, service->password, strlen(service->password));
