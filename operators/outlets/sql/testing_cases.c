@@ -309,6 +309,7 @@ void cases_check_foreign_keys(const struct database *database)
     const char *const *upsert = PARAMS("upsert", "cart");
     (void)database->ask("CREATE TABLE cart (id int PRIMARY KEY, owner int)");
     cases_expect(database, upsert, others, "failed at 2: the record with the key 7 has id = 1");
+    cases_expect(database, upsert, others, "failed at 2: before the next start");
     cases_expect(database, upsert, "{\"id\":3} {\"id\":31}\n{\"id\":4}", "failed at 1: \"delete\"");
     cases_expect(database,
                  PARAMS("upsert", "cart", "delete", "DELETE FROM cart WHERE owner = :key"), others,

@@ -315,7 +315,7 @@ static leat_status watch_key(struct upsert_table *table, leat_context *ctx,
     return leat_fail(ctx, LEAT_ERR_RECORD,
                      "the tombstone of %s could delete another key's row, because keys are not the "
                      "primary key of %s: %s. Give a statement in \"delete\", or set "
-                     "\"tombstones\" to \"skip\"",
+                     "\"tombstones\" to \"skip\", before the next start: it would not know this",
                      leat_utf8_excerpt(record->key.data, record->key.size).text, table->name,
                      table->seen.example);
 }
