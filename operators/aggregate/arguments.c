@@ -343,6 +343,16 @@ leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t
     return may_be_gap ? unchanged_check(ctx, arguments->record, found->name) : LEAT_OK;
 }
 
+int arguments_count_unchanged(const struct arguments *arguments, size_t index)
+{
+    const struct argument *argument = &arguments->list[index];
+    if (argument->kind != ARGUMENT_FIELD) {
+        return expressions_count_unchanged(arguments->expressions, argument->expression);
+    }
+    const char *name = arguments->fields[index].name;
+    return unchanged_find(arguments->record, name).kind == LEAT_JSON_TRUE ? 1 : -1;
+}
+
 bool arguments_excuse(struct arguments *arguments, leat_context *ctx, size_t index)
 {
     const struct argument *argument = &arguments->list[index];

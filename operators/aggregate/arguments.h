@@ -41,6 +41,9 @@ leat_status arguments_bind(struct arguments *arguments, leat_context *ctx,
 /** Sets `*field` to NULL if the argument is absent or null. It lasts until the next record. */
 leat_status arguments_get(struct arguments *arguments, leat_context *ctx, size_t index,
                           const leat_json_field **field);
+/** How many unchanged columns (base/unchanged.h) the argument reads, or -1 if it reads more than
+ *  those and the key. */
+int arguments_count_unchanged(const struct arguments *arguments, size_t index);
 /** Whether the argument counts as absent, with a warning, since what it gave is no number. That
  *  holds for an ambiguous one that was computed without the value, such as `key.id`. */
 bool arguments_excuse(struct arguments *arguments, leat_context *ctx, size_t index);

@@ -11,9 +11,10 @@ enum { CHANGE_REMOVES = 1, CHANGE_ADDS = 2 };
 
 /* ---- Rows ---- */
 
-/* Both are null if there is no such row. */
+/* All are null if there is no such row. */
 struct row {
     leat_bytes totals, group;
+    struct total *loaded; /* the totals of a row that was in the store */
 };
 
 static leat_status load_row(const struct windows *windows, leat_context *ctx, leat_bytes key,
@@ -28,7 +29,8 @@ static leat_status load_row(const struct windows *windows, leat_context *ctx, le
     struct total copy = {0}; /* The next write ends the view. */
     total_append(ctx, &copy, stored);
     row->group = copy.text;
-    status = windows_load(windows, ctx, &row->group, totals_none(ctx, &windows->columns));
+    row->loaded = totals_none(ctx, &windows->columns);
+    status = windows_load(windows, ctx, &row->group, row->loaded);
     row->totals = (leat_bytes){copy.own, stored.size - row->group.size};
     return status;
 }
@@ -46,7 +48,7 @@ static leat_status take_group(leat_context *ctx, leat_record *record, leat_bytes
 }
 
 static leat_status put_row(const struct windows *windows, leat_context *ctx,
-                           const leat_record *record, struct row *row)
+                           const leat_record *record, const struct row *old, struct row *row)
 {
     /* The second half must not refuse a row that this half has stored. */
     if (windows_key(ctx, row->group, 0).size + 4 > STORED_KEY_LIMIT) {
@@ -56,7 +58,7 @@ static leat_status put_row(const struct windows *windows, leat_context *ctx,
             row->group.size);
     }
     struct total *totals = totals_none(ctx, &windows->columns);
-    leat_status status = totals_read(ctx, &windows->columns, record, totals);
+    leat_status status = totals_read_row(ctx, &windows->columns, record, old->loaded, totals);
     if (status == LEAT_OK && (windows->columns.traits & IN_ENTRIES) != 0) {
         const struct entries entries = windows_entries(windows, ctx, row->group);
         status = entries_check(&entries, totals);
@@ -108,7 +110,7 @@ static leat_status send_changes(leat_context *ctx, const leat_record *record, co
 }
 
 static leat_status replace_row(const struct windows *windows, leat_context *ctx,
-                               leat_record *record, bool grouped, leat_bytes old_group,
+                               leat_record *record, bool grouped, const struct row *old,
                                struct row *row)
 {
     if (record->value.data == NULL) {
@@ -119,7 +121,7 @@ static leat_status replace_row(const struct windows *windows, leat_context *ctx,
     if (status != LEAT_OK) {
         return status;
     }
-    row->group = row->group.data == NULL ? old_group : row->group;
+    row->group = row->group.data == NULL ? old->group : row->group;
     if (row->group.data == NULL) {
         leat_bytes note = unchanged_note(record);
         return leat_fail(
@@ -128,7 +130,7 @@ static leat_status replace_row(const struct windows *windows, leat_context *ctx,
             "(TOAST) %.*s; set REPLICA IDENTITY FULL on the source table",
             (int)note.size, (const char *)note.data);
     }
-    return put_row(windows, ctx, record, row);
+    return put_row(windows, ctx, record, old, row);
 }
 
 leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
@@ -144,7 +146,7 @@ leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
     if (status != LEAT_OK) {
         return status;
     }
-    status = replace_row(windows, ctx, &change, grouped, old.group, &new);
+    status = replace_row(windows, ctx, &change, grouped, &old, &new);
     if (status != LEAT_OK) {
         return status;
     }

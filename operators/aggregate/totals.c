@@ -77,6 +77,33 @@ leat_status totals_read(leat_context *ctx, const struct columns *columns, const 
     return status;
 }
 
+static bool is_unchanged(const struct column *column)
+{
+    int filter = column->filter.text == NULL
+                     ? 0
+                     : arguments_count_unchanged(column->arguments, column->filter.index);
+    int argument = column->source == COLUMN_OF_ARGUMENT
+                       ? arguments_count_unchanged(column->arguments, column->argument.index)
+                       : 0;
+    return column->source != COLUMN_OF_VALUE && filter >= 0 && argument >= 0 &&
+           filter + argument > 0;
+}
+
+leat_status totals_read_row(leat_context *ctx, const struct columns *columns,
+                            const leat_record *record, const struct total *old,
+                            struct total *totals)
+{
+    leat_status status = arguments_bind(columns->arguments, ctx, record, columns->by_record);
+    for (size_t i = 0; status == LEAT_OK && i < columns->count; i++) {
+        status = read_column(ctx, &columns->column[i], record, &totals[i]);
+        if (status == LEAT_ERR_RECORD && old != NULL && is_unchanged(&columns->column[i])) {
+            totals[i] = old[i];
+            status = LEAT_OK;
+        }
+    }
+    return status;
+}
+
 /* A function may overwrite the whole total. */
 static inline leat_status add_column(leat_context *ctx, struct column *column, struct total *total,
                                      const struct total *later)

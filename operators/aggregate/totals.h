@@ -11,6 +11,11 @@ struct total *totals_none(leat_context *ctx, const struct columns *columns);
  *  LEAT_ERR_RECORD: an argument is not what its function needs. */
 leat_status totals_read(leat_context *ctx, const struct columns *columns, const leat_record *record,
                         struct total *totals);
+/** The same for a row of a table. A column that reads only unchanged large values keeps its total
+ *  of `old`, the totals of the row before, unless that is NULL. */
+leat_status totals_read_row(leat_context *ctx, const struct columns *columns,
+                            const leat_record *record, const struct total *old,
+                            struct total *totals);
 /** Adds the totals of later records, and keeps no view of them. LEAT_ERR_RECORD: a sum is too
  *  large. A count(DISTINCT x) is only taken over where there is none; distinct.h adds those. */
 leat_status totals_add(leat_context *ctx, const struct columns *columns, struct total *totals,

@@ -85,16 +85,26 @@ leat_json_field unchanged_find(const leat_record *record, const char *field)
     return lacks ? entry : none;
 }
 
-bool unchanged_was_sent(const leat_record *record, const char *field)
+static bool has_operation(const leat_record *record, char operation)
 {
     for (uint32_t i = 0; i < record->header_count; i++) {
         const leat_header *header = &record->headers[i];
         if (strcmp(header->name, "leat.op") == 0 && header->value.size == 1 &&
-            *(const char *)header->value.data == 'u') {
-            return unchanged_find(record, field).kind == LEAT_JSON_TRUE;
+            *(const char *)header->value.data == operation) {
+            return true;
         }
     }
     return false;
+}
+
+bool unchanged_is_insert(const leat_record *record)
+{
+    return has_operation(record, 'c');
+}
+
+bool unchanged_was_sent(const leat_record *record, const char *field)
+{
+    return has_operation(record, 'u') && unchanged_find(record, field).kind == LEAT_JSON_TRUE;
 }
 
 const char *unchanged_explain(leat_context *ctx, const leat_record *record, const char *field)

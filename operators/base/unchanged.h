@@ -35,8 +35,9 @@ void unchanged_set_note(leat_context *ctx, leat_record *record, leat_bytes note)
 /** What the note says of a field, named as for leat_json_find. It is true or false if the value
  *  lacks the field for this reason, an object if it lacks parts of it, and else absent. */
 leat_json_field unchanged_find(const leat_record *record, const char *field);
-/** Whether the value lacks the field, and an earlier record of its key had it. A change of the
- *  primary key comes as an insert, so it has no such record. */
+/** A change of the primary key comes as an insert, so no row of its key has what it lacks. */
+bool unchanged_is_insert(const leat_record *record);
+/** Whether the value lacks the field, and an earlier record of its key had it. */
 bool unchanged_was_sent(const leat_record *record, const char *field);
 /** NULL, or if the value lacks the field for this reason, a message in scratch memory. */
 const char *unchanged_explain(leat_context *ctx, const leat_record *record, const char *field);

@@ -251,7 +251,7 @@ void database_close(struct database *database)
     (void)sqlite3_finalize(database->real);
     (void)sqlite3_close(database->connection);
     record_fields_destroy(database->fields);
-    gaps_finish(&database->gaps);
+    gaps_free_paths(database->gaps.drafted);
     for (size_t i = 0; i < FIELD_LIMIT; i++) {
         free(database->type_watches[i]);
     }

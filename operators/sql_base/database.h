@@ -43,7 +43,11 @@ enum gap_use { GAP_UNSEEN, GAP_TOLERATED, GAP_NEEDED };
 /** Which fields the statements need, should a row lack one (gaps.c). All zero at first. */
 struct gaps {
     uint8_t uses[FIELD_LIMIT]; /* the `enum gap_use` of each field */
-    struct gap_path *paths;    /* of the fields that SQLite reads by itself, as with ->> */
+    /* The fields that SQLite reads by itself, as with ->>: of the statement that is being prepared,
+       and of the one that runs. */
+    struct gap_path *drafted;
+    const struct gap_path *running;
+    const char *deferred; /* Why that statement fails if it gives a row, or NULL. */
 };
 
 struct database {
@@ -114,13 +118,13 @@ bool escapes_in_row(const struct database_row *row);
  *  statement's strings, for sqlite3_free, or to NULL if a computed path may read any name. */
 char *escapes_variant(const char *sql, char **literals);
 
-void gaps_finish(struct gaps *gaps);
-/** False if memory is short. */
-bool gaps_add_path(struct gaps *gaps, const char *path);
+void gaps_free_paths(struct gap_path *paths);
+/** Adds a path that the draft applies to this token `value`. False if memory is short. */
+bool gaps_add_path(struct gaps *gaps, const struct token *value, const char *path, bool falls_back);
 /** Whether these tokens are the x of coalesce(x, state...), which keeps the old value itself. */
 bool gaps_falls_back(const struct token *first, const struct token *last);
 /** For the present row, NULL or why a field that is absent, or one of the paths, cannot be read. */
 const char *gaps_explain_field(const struct database *database, int field);
-const char *gaps_explain_paths(const struct database *database);
+const char *gaps_explain_paths(struct database *database);
 
 #endif

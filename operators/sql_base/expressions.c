@@ -194,11 +194,16 @@ leat_status expressions_field(struct expressions *expressions, size_t index,
     return wrong == NULL ? LEAT_OK : leat_fail(database->row.ctx, LEAT_ERR_RECORD, "%s", wrong);
 }
 
+int expressions_count_unchanged(const struct expressions *expressions, size_t index)
+{
+    return gaps_count_unchanged(&expressions->items[index].statement);
+}
+
 bool expressions_are_unchanged(struct expressions *expressions, size_t count)
 {
     int gaps = 0;
     for (size_t i = 0; i < count; i++) {
-        int own = gaps_count_unchanged(&expressions->items[i].statement);
+        int own = expressions_count_unchanged(expressions, i);
         if (own < 0) {
             return false;
         }

@@ -55,6 +55,8 @@ leat_status expressions_field(struct expressions *expressions, size_t index,
 /** Whether the first `count` expressions give what they gave for the last row of the record's key,
  *  since all that they read of the value is unchanged (base/unchanged.h). */
 bool expressions_are_unchanged(struct expressions *expressions, size_t count);
+/** How many unchanged columns one expression reads, or -1 if it reads more than those and keys. */
+int expressions_count_unchanged(const struct expressions *expressions, size_t index);
 /** The flags of `enum uses` for one expression. A field or member has none. */
 unsigned expressions_uses(const struct expressions *expressions, size_t index);
 /** Whether the expression reads nothing of the record but its key, such as `key` or `key.id`. */

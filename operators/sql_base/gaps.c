@@ -13,29 +13,47 @@
 
 struct gap_path {
     struct gap_path *next;
+    bool falls_back; /* as gaps_falls_back says */
+    bool deferred;   /* It has no say in whether there is a row. */
     char text[];
 };
 
-void gaps_finish(struct gaps *gaps)
+void gaps_free_paths(struct gap_path *paths)
 {
-    while (gaps->paths != NULL) {
-        struct gap_path *path = gaps->paths;
-        gaps->paths = path->next;
-        free(path);
+    while (paths != NULL) {
+        struct gap_path *next = paths->next;
+        free(paths);
+        paths = next;
     }
 }
 
 /* ---- In init ---- */
 
-bool gaps_add_path(struct gaps *gaps, const char *path)
+/* Whether the token stands in a result column of the outermost SELECT, and that has no say in which
+   rows there are. A condition that names such a column has been refused. */
+static bool is_only_result(const struct token *token)
+{
+    if (token->clause != CLAUSE_COLUMNS || token->select == NULL ||
+        token->select[-1].kind != TOKEN_END) {
+        return false;
+    }
+    while (token->kind != TOKEN_END && !token_is_one_of(token, "having except intersect limit")) {
+        token++;
+    }
+    return token->kind == TOKEN_END;
+}
+
+bool gaps_add_path(struct gaps *gaps, const struct token *value, const char *path, bool falls_back)
 {
     struct gap_path *made = malloc(sizeof *made + strlen(path) + 1);
     if (made == NULL) {
         return false;
     }
-    made->next = gaps->paths;
+    made->next = gaps->drafted;
+    made->falls_back = falls_back;
+    made->deferred = is_only_result(value);
     memcpy(made->text, path, strlen(path) + 1);
-    gaps->paths = made;
+    gaps->drafted = made;
     return true;
 }
 
@@ -80,6 +98,8 @@ static bool reads_record(const struct token *token)
 bool gaps_add_statement(struct statement *statement, const struct draft *draft)
 {
     uint8_t *uses = draft->database->gaps.uses;
+    statement->paths = draft->database->gaps.drafted;
+    draft->database->gaps.drafted = NULL;
     size_t count = 0;
     bool reads_more = (statement->uses & USES_DATES) != 0;
     for (const struct token *token = draft->tokens + 1; token->kind != TOKEN_END; token++) {
@@ -122,24 +142,37 @@ static leat_json_field entry_of(const struct database *database, int field)
     return name == NULL ? (leat_json_field){0} : unchanged_find(database->row.record, name);
 }
 
+/* A new key has no state to fall back on. */
+static bool has_old_state(const struct database *database)
+{
+    return database->row.before.data != NULL;
+}
+
 const char *gaps_explain_field(const struct database *database, int field)
 {
-    const char *name =
-        database->gaps.uses[field] == GAP_TOLERATED ? NULL : name_of(database, field);
+    bool tolerated = database->gaps.uses[field] == GAP_TOLERATED &&
+                     (!database->keyed || has_old_state(database));
+    const char *name = tolerated ? NULL : name_of(database, field);
     return name == NULL ? NULL : unchanged_explain(database->row.ctx, database->row.record, name);
 }
 
-const char *gaps_explain_paths(const struct database *database)
+const char *gaps_explain_paths(struct database *database)
 {
-    const char *why = NULL;
-    if (database->gaps.paths == NULL || unchanged_note(database->row.record).data == NULL) {
+    struct gaps *gaps = &database->gaps;
+    if (gaps->running == NULL || unchanged_note(database->row.record).data == NULL) {
         return NULL;
     }
-    for (const struct gap_path *path = database->gaps.paths; path != NULL && why == NULL;
-         path = path->next) {
-        why = unchanged_explain(database->row.ctx, database->row.record, path->text);
+    for (const struct gap_path *path = gaps->running; path != NULL; path = path->next) {
+        const char *why =
+            path->falls_back && has_old_state(database)
+                ? NULL
+                : unchanged_explain(database->row.ctx, database->row.record, path->text);
+        if (why != NULL && !path->deferred) {
+            return why;
+        }
+        gaps->deferred = why != NULL ? why : gaps->deferred;
     }
-    return why;
+    return NULL;
 }
 
 bool gaps_omit(const struct statement *statement, int column)

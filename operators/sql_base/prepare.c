@@ -278,6 +278,7 @@ void statement_finish(struct statement *statement)
     free(statement->json.data);
     free(statement->shortcut);
     free(statement->inputs);
+    gaps_free_paths(statement->paths);
     sqlite3_free(statement->literals);
 }
 

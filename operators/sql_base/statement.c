@@ -27,6 +27,8 @@ static void begin_run(struct statement *statement, leat_context *ctx)
 {
     statement->compiled = statement->plain;
     statement->running = true;
+    statement->database->gaps.running = statement->paths;
+    statement->database->gaps.deferred = NULL;
     if (!statement->applies_paths || !escapes_in_row(&statement->database->row)) {
         return;
     }
@@ -45,7 +47,10 @@ leat_status statement_next(struct statement *statement, leat_context *ctx)
     sqlite3_stmt *compiled = statement->compiled;
     switch (sqlite3_step(compiled)) {
     case SQLITE_ROW:
-        return LEAT_OK;
+        return statement->database->gaps.deferred == NULL
+                   ? LEAT_OK
+                   : leat_fail(ctx, LEAT_ERR_RECORD, "%s: %s", statement->name,
+                               statement->database->gaps.deferred);
     case SQLITE_DONE:
         return LEAT_NOT_FOUND;
     case SQLITE_NOMEM: /* also for a column of the row before */

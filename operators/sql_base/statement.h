@@ -26,7 +26,8 @@ struct statement {
     struct shortcut *shortcut; /* an expression, or the WHERE of a SELECT, if it is plain */
     bool one_row;              /* Its owner sets this to make a second row a bad record. */
     int *inputs; /* The fields that alone decide its result, ended by -1. NULL if more does. */
-    struct json_text json; /* the value of the present row */
+    struct gap_path *paths; /* the fields that SQLite reads by itself */
+    struct json_text json;  /* the value of the present row */
 };
 
 /** Prepares the SELECT that the parameter `name` holds, or refuses it with LEAT_ERR_FATAL. */

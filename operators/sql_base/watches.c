@@ -94,24 +94,58 @@ static const char *table_of(struct draft *draft, const struct token *token, cons
                                                  : NULL;
 }
 
+static bool is_value_of_record(struct draft *draft, const struct token *token)
+{
+    const char *table = table_of(draft, token, "value");
+    return table != NULL && strcmp(table, "record") == 0;
+}
+
+static bool is_named_value(const struct token *token)
+{
+    return token->kind != TOKEN_STRING && step_is_one_of(token_last_step(token), "value");
+}
+
+static const char *name_in(const char *path)
+{
+    return path[1] == '.' ? path + 2 : path;
+}
+
+/* The paths that JSON functions apply to the value, but for the one that watch_arrows finds. */
+static bool watch_arguments(struct draft *draft, const struct token *token)
+{
+    if (!token_is(token - 1, "(") || !is_named_value(token) ||
+        !token_is_one_of(token - 2,
+                         "json_extract json_each json_tree json_type json_array_length")) {
+        return true;
+    }
+    bool added = true;
+    const struct token *comma = token + 1;
+    bool skips = token_is(token - 2, "json_extract");
+    for (; added && token_is(comma, ",") && comma[1].kind == TOKEN_STRING; comma += 2) {
+        char path[LEAT_SIMILAR_SIZE] = "$";
+        if (!skips && append_literal(path, comma + 1) && !token_is(comma + 2, "||") &&
+            is_path(path) && is_value_of_record(draft, token)) {
+            added = gaps_add_path(&draft->database->gaps, token, name_in(path), false);
+        }
+        skips = false;
+    }
+    return added;
+}
+
 static bool watch_arrows(struct draft *draft, const struct token *token)
 {
     char path[LEAT_SIMILAR_SIZE] = "$";
     struct span span = {0};
-    if (token->kind == TOKEN_STRING || !step_is_one_of(token_last_step(token), "value") ||
-        !read_path(token, path, &span)) {
-        return true;
-    }
-    const char *table = table_of(draft, token, "value");
-    if (table == NULL || strcmp(table, "record") != 0) {
+    if (!is_named_value(token) || !read_path(token, path, &span) ||
+        !is_value_of_record(draft, token)) {
         return true;
     }
     struct record_fields *fields = draft->database->fields;
-    const char *name = path[1] == '.' ? path + 2 : path;
+    const char *name = name_in(path);
     unsigned wanted = span.first == NULL ? 0 : pitfalls_of_field(draft, span);
     bool kept = span.first != NULL && gaps_falls_back(span.first, span.last);
     return record_fields_expect(fields, FIELD_OF_VALUE, name) &&
-           (kept || gaps_add_path(&draft->database->gaps, name)) &&
+           gaps_add_path(&draft->database->gaps, token, name, kept) &&
            (wanted == 0 || record_fields_watch_type(fields, name, text_of(span), wanted));
 }
 
@@ -157,7 +191,8 @@ bool watches_add(struct draft *draft)
          token++) {
         int field = draft_mark(draft, token)->field;
         added = field >= 0 ? watch_type(draft, token, field)
-                           : watch_arrows(draft, token) && watch_column(draft, token);
+                           : watch_arrows(draft, token) && watch_arguments(draft, token) &&
+                                 watch_column(draft, token);
     }
     return added;
 }

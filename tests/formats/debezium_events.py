@@ -87,13 +87,19 @@ class Unchanged(Case):
             "computed": sql("length(notes) AS size FROM record"),
             "compared": sql("id FROM record WHERE notes = 'long'"),
             "arrow": sql("value->>'notes' AS notes FROM record"),
+            "arrow_behind_where": sql("value->>'notes' AS notes FROM record WHERE value->>'n' > 0"),
+            "nested": sql("id FROM (SELECT id, value->>'notes' AS text FROM record) WHERE text = 'long'"),
+            "second_path": sql("json_extract(value, '$.n', '$.notes') AS pair FROM record"),
+            "typed": sql("json_type(value, '$.notes') AS kind FROM record"),
+            "exploded": sql("item.value AS line FROM record, json_each(record.value, '$.notes') AS item"),
             "default": sql("coalesce(notes, '') AS notes FROM record"),
             "rekeyed": sql("n AS key, notes FROM record"),
             "clause": node("filter", params={"field": "id", "equals": "1"}, where="notes IS NOT NULL"),
             "field": node("extract", params={"key": "notes"}),
             "grouped": node("aggregate", by="notes"),
             "counted": node("aggregate", params={"columns": ["count(notes) AS n"]}),
-            "summed": node("aggregate", params={"columns": ["sum(length(notes)) AS n"]}, table=True),
+            "summed": node("aggregate", params={"columns": ["sum(length(notes) + n) AS n"]}, table=True),
+            "filtered": node("aggregate", params={"columns": ["sum(n) FILTER (WHERE notes = 'long') AS n"]}, table=True),
             "ambiguous": node("aggregate", params={"columns": ["max(length(notes)) AS n"]}),
         }
         self.run_job({"in": HISTORY}, readers)
@@ -103,10 +109,14 @@ class Unchanged(Case):
         self.run_job({"in": HISTORY}, {
             "other": sql("n, missing FROM record WHERE n > 0"),
             "guarded": sql("CASE WHEN n = 1 THEN notes END AS notes FROM record"),
+            "dropped": sql("value->>'notes' AS notes FROM record WHERE value->>'n' = 1"),
+            "clauses": node("filter", params={"field": "id", "equals": "1"}, where="value->>'n' = 1",
+                            select=["value->>'notes' AS notes"]),
             "total": node("aggregate", params={"columns": ["sum(n) AS n"]}, table=True, by="'all'")})
         self.assert_failures()
         self.assertEqual([(record["value"], header(record, "leat.unchanged")) for record in self.job.consume("other")],
                          [(f'{{"n":{n},"missing":null}}', None) for n in (1, 2, 3)])
+        self.assertEqual(self.values("dropped") + self.values("clauses"), [{"notes": "long"}] * 2)
         self.assertEqual(self.last("total"), {"all": {"n": 5}})
 
     def test_an_aggregate_keeps_what_it_has(self):
@@ -118,13 +128,24 @@ class Unchanged(Case):
         self.assertEqual(self.last("groups"), {"LONG": {"n": 2}})
         self.assertEqual(self.values("newest"), [{"notes": "long"}] * 2)
 
+    def test_a_row_of_a_table_keeps_what_the_column_gave(self):
+        columns = ["sum(n) AS n", "sum(length(notes)) AS size", "count(notes) AS some", "count(DISTINCT notes) AS kinds",
+                   "count(*) FILTER (WHERE notes = 'long') AS hits", "count(*) FILTER (WHERE notes = 'short') AS misses"]
+        self.run_job({"in": HISTORY}, {
+            "moved": node("aggregate", params={"columns": columns}, table=True, by="n"),
+            "fields": node("aggregate", params={"columns": ["sum(n) AS n", "count(notes) AS some"]}, table=True)})
+        self.assert_failures(moved=1, fields=1)
+        self.assertEqual(self.last("moved"),
+                         {"1": None, "2": {"n": 2, "size": 4, "some": 1, "kinds": 1, "hits": 1, "misses": 0}})
+        self.assertEqual(self.last("fields"), {'{"id":1}': {"n": 2, "some": 1}})
+
     def test_a_state_that_falls_back_keeps_the_value(self):
         def keyed(notes):
             return node("sql_keyed", params={"state": f"json_object('notes', {notes})",
                                              "select": "SELECT state AS value FROM record"})
-        self.run_job({"in": HISTORY[:2]}, {"kept": keyed("coalesce(notes, state.notes)"), "lost": keyed("notes"),
-                                           "arrows": keyed("coalesce(value->>'notes', state->>'notes')")})
-        self.assert_failures(lost=1)
+        self.run_job({"in": HISTORY}, {"kept": keyed("coalesce(notes, state.notes)"), "lost": keyed("notes"),
+                                       "arrows": keyed("coalesce(value->>'notes', state->>'notes')")})
+        self.assert_failures(lost=2, kept=1, arrows=1)
         self.assertEqual(self.values("kept") + self.values("arrows"), [{"notes": "long"}] * 4)
 
     def test_a_join_completes_its_rows(self):
@@ -162,10 +183,10 @@ class Unchanged(Case):
             self.ask(f"CREATE TABLE {name} (id integer PRIMARY KEY, n integer, {column} text)")
         self.run_job({"in": HISTORY}, {"renamed": sql("notes AS remark, id, n FROM record")}, sinks)
         self.assertRegex(self.failed.pop("selected")[0], "remark.*REPLICA IDENTITY FULL")
-        self.assert_failures(direct=1, plain=2)
+        self.assert_failures(direct=1, plain=2, careful=1)
         self.assertEqual({name: self.ask(f"SELECT * FROM {name}") for name in sinks},
                          {"direct": [(1, 2, "long")], "selected": [(1, 2, "long")], "narrow": [(1, 2, None), (9, 3, None)],
-                          "plain": [(1, 1, "long")], "careful": [(1, 2, "long"), (9, 3, None)]})
+                          "plain": [(1, 1, "long")], "careful": [(1, 2, "long")]})
 
     def test_a_schema_does_not_make_it_null(self):
         self.job.write_file("row.avsc", json.dumps({"type": "record", "name": "Row",

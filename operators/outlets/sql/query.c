@@ -370,7 +370,8 @@ static leat_status check_unchanged(const struct query *query, leat_context *ctx,
 {
     for (size_t i = 0; i < query->count; i++) {
         const struct query_parameter *parameter = &query->parameters[i];
-        if (parameter->part != QUERY_VALUE || parameter->keeps_stored) {
+        if (parameter->part != QUERY_VALUE ||
+            (parameter->keeps_stored && !unchanged_is_insert(record))) {
             continue;
         }
         if (parameter->path == NULL ||
