@@ -12,7 +12,8 @@ static inline const char *error_code_name(enum error_code code)
         "no broker",     "no such topic", "topic exists", "denied",          "too large",
         "bad timestamp", "offset lost",   "map full",     "disk full",       "corrupt",
         "input/output",  "locked",        "mismatch",     "limit",           "configuration",
-        "operator",      "slow",          "memory",       "stopped",         "other"};
+        "operator",      "slow",          "memory",       "stopped",         "outdated",
+        "other"};
     _Static_assert(sizeof names / sizeof *names == ERROR_OTHER + 1, "a name for each code");
     return names[code];
 }
