@@ -851,7 +851,7 @@ static enum status collect_whole(struct attempt *attempt, struct arena *arena, l
     return STATUS_OK;
 }
 
-/* I4: moves the position to `end`, which the next commit tells the group. */
+/* W12: moves the position to `end`, which the next commit tells the group. */
 static void pass(struct input *input, int64_t end, struct write_result *result)
 {
     input->position.offset = end;

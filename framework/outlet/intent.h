@@ -6,7 +6,7 @@
  * the sink's group before it writes: its *end* B, the last offset plus 1, and its *version* V. The
  * intent is *open* until the position has reached B. Whoever finds it open writes the records from
  * the position up to B under the same V, and the plugin sees to it that this changes nothing. The
- * labels I1 to I5 are the steps of docs/protocol.md.
+ * labels W9 to W13 are the steps of docs/protocol.md.
  */
 #ifndef LEAT_OUTLET_INTENT_H
 #define LEAT_OUTLET_INTENT_H
@@ -36,9 +36,9 @@ static inline bool intent_is_open(const struct intent *intent)
     return intent->end > 0;
 }
 
-/** I3: takes over what the group holds. What this writer knew of that very intent stays. */
+/** W11: takes over what the group holds. What this writer knew of that very intent stays. */
 void intent_adopt(struct intent *intent, const struct progress *committed);
-/** I1: commits `progress` with an intent that ends at `end`, and opens it if the group
+/** W9: commits `progress` with an intent that ends at `end`, and opens it if the group
  * acknowledges. STATUS_ABORT: it did not, so nothing may be written. */
 enum status intent_open(struct intent *intent, const struct sink *sink, struct positions *positions,
                         struct progress progress, int64_t end, struct error *error);

@@ -33,7 +33,7 @@ enum status positions_commit(struct positions *positions, const struct progress 
                              size_t count, int64_t timeout_ms, struct error *error)
 {
     const struct sink *sink = positions->sink;
-    /* I2: the commit without an answer could arrive after this one, and undo it. */
+    /* W10: the commit without an answer could arrive after this one, and undo it. */
     if (positions->doubt && sink_has_intents(sink)) {
         return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
                          "an earlier commit has got no answer");
@@ -116,7 +116,7 @@ static enum status store(struct positions *positions, const leat_position *from,
     return status == STATUS_ABORT ? STATUS_OK : status;
 }
 
-/* I5: V stays. An open intent stays if the position is still below its end, and the log, which ends
+/* W13: V stays. An open intent stays if the position is still below its end, and the log, which ends
    at `end`, still reaches it. Else a new V must let the records win over what is stored. */
 static enum status store_with_intent(struct positions *positions, const leat_position *from,
                                      int64_t offset, int64_t end, struct error *error)
@@ -315,12 +315,13 @@ enum status positions_resume(struct positions *positions, leat_position *positio
 {
     int64_t end = 0;
     TRY(find_position(positions, position, leads, error));
-    TRY(broker_log_range(positions->sink->options.broker, position->topic, position->partition,
-                         start, &end, error));
+    /* The log is asked last. A successor's intent may lie beyond an end that was read earlier. */
     struct progress group = {position->topic, position->partition};
     if (sink_has_intents(positions->sink)) {
         TRY(positions_fetch(positions->sink, &group, 1, error));
     }
+    TRY(broker_log_range(positions->sink->options.broker, position->topic, position->partition,
+                         start, &end, error));
     if (group.intent > end) { /* The log ends within the open batch. */
         TRY(pass_lost(positions, position, group.intent, *start, end, error));
     }

@@ -42,7 +42,7 @@ void progress_read(struct progress *progress, const struct broker_offset *commit
     }
 }
 
-/* I5: under its old version, a batch could not win over what was written since. */
+/* W13: under its old version, a batch could not win over what was written since. */
 void progress_reset(struct progress *progress, int64_t offset)
 {
     *progress =
