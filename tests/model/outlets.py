@@ -12,6 +12,8 @@ transaction.
 
 In every state the rows must be the records below the position, each once; at the end, all of them. "ends": no run goes on
 for ever. "livelock": two living writers can hinder each other for ever. Exit 0: each variant does as expected.
+
+IntentModel does the same for batch intents, where the group holds the position.
 """
 import sys
 from typing import NamedTuple
@@ -247,6 +249,131 @@ class Model:
         return "holds, livelock" if has_cycle(edges) else "holds, ends", len(edges)
 
 
+# ---- Batch intents ----
+
+INTENT_VARIANTS = [
+    ("intents: the protocol", "", "holds"),
+    ("  the group takes the commits of a replaced writer", "unfenced", "breaks"),
+    ("  a batch is written before its intent is acknowledged", "early", "breaks"),
+    ("  a successor chooses a new end", "newend", "breaks"),
+    ("  the version does not rise", "flat", "breaks"),
+    ("  no new join after a commit without an answer", "stay", "breaks"),
+    ("intents, with a rewind", "rewind", "holds"),
+    ("  the rewind leaves the intent open", "rewind reopen", "breaks"),
+]
+
+JOIN, FETCH, FIX, SEND = range(4)  # Where a writer with intents is.
+
+
+class Offset(NamedTuple):
+    """What the group holds, or what a writer knows of it. `end` is 0 while no intent is open."""
+
+    position: int = 0
+    version: int = 0
+    end: int = 0
+
+
+class Member(NamedTuple):
+    step: int = JOIN
+    generation: int = 0
+    known: Offset = Offset()
+
+
+class IntentState(NamedTuple):
+    group: Offset
+    generation: int
+    members: tuple
+    late: frozenset  # commits without an answer, as (generation, Offset)
+    sent: frozenset  # batches, as Offset, of which any part may take effect at any time
+    done: frozenset  # records that a writer knows to be written
+    rewound: int  # the highest version that was sent before the rewind; -1 before it
+    troubles: int
+
+
+class IntentModel:
+    """The clock stands still, which is the worst case for versions. Any writer may join at any time, which replaces the other.
+
+    A plugin's writes depend only on the records, the end and the version. So the destination is right if any two batches that
+    were ever sent are the same, or lie one before the other in offsets and in versions, and the position passes only what is
+    written. A record that the log loses between two tries changes none of that.
+    """
+
+    def __init__(self, records, troubles, options):
+        self.records = records
+        self.options = set(options.split())
+        troubles -= "rewind" in self.options  # The rewind is one of them.
+        self.first = IntentState(Offset(), 0, (Member(),) * 2, frozenset(), frozenset(), frozenset(), -1, troubles)
+
+    def admits(self, state, generation):
+        return generation == state.generation or "unfenced" in self.options
+
+    def commit(self, state, member, offset):
+        """Yields pairs: the state, and the member in it."""
+        after = Member(SEND if offset.end else FIX, member.generation, offset)
+        yield (state._replace(group=offset), after) if self.admits(state, member.generation) else (state, Member())
+        if state.troubles > 0:
+            state = state._replace(late=state.late | {(member.generation, offset)}, troubles=state.troubles - 1)
+            if "early" in self.options:
+                yield state, after
+            yield state, Member(FETCH, member.generation) if "stay" in self.options else Member()
+
+    def go_on(self, state, member):
+        known = member.known
+        if member.step == JOIN and state.generation < GENERATIONS - 1:
+            yield state._replace(generation=state.generation + 1), Member(FETCH, state.generation + 1)
+        elif member.step == FETCH:
+            found = state.group._replace(end=0) if "newend" in self.options else state.group
+            yield state, Member(SEND if found.end else FIX, member.generation, found)
+        elif member.step == FIX:
+            version = 1 if "flat" in self.options else known.version + 1
+            for end in range(known.position + 1, min(known.position + 2, self.records) + 1):
+                yield from self.commit(state, member, Offset(known.position, version, end))
+            if known != state.group:  # The periodic commit closes the intent.
+                yield from self.commit(state, member, known)
+        elif member.step == SEND:
+            state = state._replace(sent=state.sent | {known})
+            done = state.done | set(range(known.position, known.end))
+            yield state._replace(done=done), Member(FIX, member.generation, Offset(known.end, known.version))
+            if state.troubles > 0:  # No answer comes.
+                yield state._replace(troubles=state.troubles - 1), Member(FETCH, member.generation)
+        if member.step in (FIX, SEND) and state.troubles > 0:  # It dies.
+            yield state._replace(troubles=state.troubles - 1), Member()
+
+    def steps(self, state):
+        for i, member in enumerate(state.members):
+            for after, changed in self.go_on(state, member):
+                yield after._replace(members=tuple(sorted((state.members[1 - i], changed))))
+        for generation, offset in state.late:
+            if self.admits(state, generation):
+                yield state._replace(group=offset, late=state.late - {(generation, offset)})
+        if "rewind" in self.options and state.rewound < 0:  # It waits until the group is empty.
+            group = Offset(0, state.group.version, state.group.end if "reopen" in self.options else 0)
+            rewound = max((batch.version for batch in state.sent), default=0)
+            yield self.first._replace(group=group, generation=state.generation, rewound=rewound, troubles=state.troubles)
+
+    @staticmethod
+    def is_wrong(state):
+        def is_before(a, b):
+            return a.end <= b.position and a.version < b.version
+
+        return (
+            any(a != b and not is_before(a, b) and not is_before(b, a) for a in state.sent for b in state.sent)
+            or any(batch.version <= state.rewound for batch in state.sent)
+            or not state.done >= set(range(state.group.position))
+        )
+
+    def search(self):
+        seen, todo = {self.first}, [self.first]
+        while todo:
+            state = todo.pop()
+            if self.is_wrong(state):
+                return "breaks", len(seen)
+            new = set(self.steps(state)) - seen
+            seen |= new
+            todo += new
+        return "holds" if any(state.group.position == self.records for state in seen) else "never ends", len(seen)
+
+
 def has_cycle(edges):
     """Whether a run can go on for ever."""
     done, path = set(), set()
@@ -272,12 +399,13 @@ def main():
     records = int(sys.argv[1]) if len(sys.argv) > 1 else 3
     troubles = int(sys.argv[2]) if len(sys.argv) > 2 else 2
     different = 0
-    for name, options, expected in VARIANTS:
-        result, states = Model(records, troubles, options).search()
+    variants = [(Model, *variant) for variant in VARIANTS] + [(IntentModel, *variant) for variant in INTENT_VARIANTS]
+    for model, name, options, expected in variants:
+        result, states = model(records, troubles, options).search()
         different += result != expected
         mark = "" if result == expected else f"  <-- expected: {expected}"
         print(f"{name:62} {result:16} {states:8} states{mark}", flush=True)
-    print(f"{len(VARIANTS)} variants, {different} differ")
+    print(f"{len(variants)} variants, {different} differ")
     return different != 0
 
 

@@ -107,8 +107,38 @@ static void check_count(const struct look *look)
     }
 }
 
+/* ---- Under batch intents ---- */
+
+/* The rows from `count` on are one part of a batch. Each other row belongs to the same batch, with
+   the same end and version, or to one that lies wholly before or after it, in offsets and versions
+   alike. So a destination that keeps the promises of a plugin holds each record once. */
+static void judge_part(const struct look *look, size_t count)
+{
+    const struct sim_written *written = look->written;
+    const struct sim_row *part = &written->rows[count];
+    if (part->version <= written->rewound_version) {
+        fail(look, part->offset, "has a version from before the rewind");
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct sim_row *row = &written->rows[i];
+        bool same = row->version == part->version && row->end == part->end;
+        bool before = row->end <= part->offset && row->version + 2 <= part->version;
+        bool after = part->end <= row->offset && part->version + 2 <= row->version;
+        if (!same && !before && !after) {
+            bool apart = row->end <= part->offset || part->end <= row->offset;
+            fail(look, part->offset,
+                 apart ? "the versions do not rise with the batches" : "two batches overlap");
+            return;
+        }
+    }
+}
+
 void judge_commit(void *context, const struct sim_written *written, int64_t position, size_t count)
 {
+    if (((const struct scenario *)context)->intents) {
+        judge_part(&(struct look){.scenario = context, .written = written}, count);
+        return;
+    }
     if (written->position < 0) {
         return; /* judged at the end */
     }
@@ -119,7 +149,7 @@ void judge_commit(void *context, const struct sim_written *written, int64_t posi
     check_count(&look);
 }
 
-/* ---- Without exactly_once ---- */
+/* ---- Where the group holds the positions ---- */
 
 static bool check_loose(void *context, const struct broker_record *record)
 {
@@ -147,7 +177,8 @@ static bool check_loose(void *context, const struct broker_record *record)
 
 static bool is_loose(const struct scenario *scenario, const char *sink)
 {
-    return scenario->delivery != CONFIG_EXACTLY_ONCE && strcmp(sink, "table") == 0;
+    return scenario->intents ||
+           (scenario->delivery != CONFIG_EXACTLY_ONCE && strcmp(sink, "table") == 0);
 }
 
 static bool note_offset(void *context, const struct broker_record *record)
@@ -181,7 +212,9 @@ static bool is_written(struct scenario *scenario, const char *sink, const char *
     int64_t last = -1;
     sim_read_history(scenario->world->cluster, topic, partition, note_offset, &last);
     if (is_loose(scenario, sink)) {
-        return sim_group_offset(scenario->world->cluster, "app/table", topic, partition) > last;
+        char group[80];
+        (void)snprintf(group, sizeof group, "app/%s", sink);
+        return sim_group_offset(scenario->world->cluster, group, topic, partition) > last;
     }
     return last < 0 || (written != NULL && written->position > last);
 }
@@ -196,6 +229,14 @@ static bool check_all(struct scenario *scenario, const char *sink, const char *t
 {
     const struct sim_written *written = sim_outlet_written("app", sink, topic, partition);
     struct look look = {.scenario = scenario, .written = written};
+    if (scenario->intents) { /* What the log has lost may be missing. */
+        struct sim_written none = {.partition = partition};
+        (void)snprintf(none.sink, sizeof none.sink, "%s", sink);
+        (void)snprintf(none.topic, sizeof none.topic, "%s", topic);
+        look.written = written != NULL ? written : &none;
+        sim_read(scenario->world->cluster, topic, partition, 0, check_loose, &look);
+        return true;
+    }
     if (written == NULL && is_loose(scenario, sink)) {
         return true; /* of a partition without records */
     }

@@ -117,6 +117,7 @@ struct scenario {
     struct process processes[WORLD_INSTANCE_LIMIT];
     struct plugin *chain, *database, *front_plugin, *part_plugin;
     bool outlets; /* sinks write into the simulated database */
+    bool intents; /* they do so under batch intents */
     struct sim_outlet_faults outlet_faults;
     enum config_delivery delivery; /* of the sink "table" */
     int64_t looked_us;             /* when it was last looked whether all timers have fired */
@@ -189,6 +190,14 @@ void scenario_free_writer(struct scenario_writer *writer);
 /** A topic is made anew, as long as it was, or the database loses its positions: a run must stop
  * and say so. */
 void epilogue_outlets(struct scenario *scenario);
+
+/* ---- scenario_intents.c ---- */
+
+/** An action: `subject` is the scenario. Until the world heals, logs lose records of open batches. */
+void scenario_lose_records(void *subject, uint64_t number);
+/** The sink "table" is rewound while a batch is open: process `one` must write all records again,
+ * under higher versions. */
+void epilogue_intents(struct scenario *scenario, uint32_t one);
 
 /* ---- scenario_standby.c ---- */
 

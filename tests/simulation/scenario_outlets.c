@@ -32,6 +32,10 @@ void scenario_choose_outlets(struct scenario *scenario)
     scenario->delivery = below(scenario, 4) > 0   ? CONFIG_EXACTLY_ONCE
                          : below(scenario, 2) > 0 ? CONFIG_AT_LEAST_ONCE
                                                   : CONFIG_AT_MOST_ONCE;
+    scenario->intents = scenario->seed % 15 == 11;
+    if (scenario->intents && scenario->delivery == CONFIG_AT_MOST_ONCE) {
+        scenario->delivery = CONFIG_EXACTLY_ONCE;
+    }
     bool troubled = below(scenario, 4) > 0;
     const struct sim_outlet_faults faults = {
         .broken = troubled ? (uint32_t)below(scenario, 800) : 0,
@@ -196,6 +200,10 @@ void epilogue_outlets(struct scenario *scenario)
 {
     struct sim *sim = scenario->world->sim;
     uint32_t one = (uint32_t)sim_below(sim, scenario->world->options.instance_count);
+    if (scenario->intents) {
+        epilogue_intents(scenario, one);
+        return;
+    }
     if (scenario->delivery != CONFIG_EXACTLY_ONCE) {
         return;
     }

@@ -561,8 +561,9 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
                STATUS_OK);
     }
     if (scenario->outlets) {
-        ensure(plugin_adopt_outlet(sim_outlet_descriptor(), "database", &scenario->database,
-                                   &error) == STATUS_OK);
+        ensure(plugin_adopt_outlet(scenario->intents ? sim_outlet_intents_descriptor()
+                                                     : sim_outlet_descriptor(),
+                                   "database", &scenario->database, &error) == STATUS_OK);
         sim_outlet_attach(scenario->world->sim, &scenario->outlet_faults, judge_commit, scenario);
     }
     for (uint32_t i = 0; i < options.instance_count; i++) {
@@ -571,6 +572,9 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
     attach_registry(scenario);
     make_topics(scenario);
     note_topics(scenario);
+    if (scenario->intents) {
+        scenario_lose_records(scenario, 0);
+    }
     scenario->slow_records = scenario->transaction_ms < CHAIN_SLOW_MS && one_in(scenario, 2);
     chain_set_sim(scenario->world->sim);
     chain_set_prepare(scenario->world->sim, scenario->seed);

@@ -120,6 +120,9 @@ void sim_compact(struct sim_cluster *cluster, const char *topic, bool tombstones
 /** The same, as Kafka does it: a deletion stays for that long after the first compaction that came
  * by. */
 void sim_compact_aged(struct sim_cluster *cluster, const char *topic, int64_t tombstone_ms);
+/** Removes the record at this offset, if there is one, as a compaction would. */
+void sim_lose_record(struct sim_cluster *cluster, const char *topic, int32_t partition,
+                     int64_t offset);
 /** Deletes what lies below `before`. */
 void sim_retain(struct sim_cluster *cluster, const char *topic, int32_t partition, int64_t before);
 

@@ -388,6 +388,16 @@ void sim_compact_aged(struct sim_cluster *cluster, const char *topic, int64_t to
     compact(cluster, topic, tombstone_ms * 1000);
 }
 
+void sim_lose_record(struct sim_cluster *cluster, const char *topic, int32_t partition,
+                     int64_t offset)
+{
+    struct sim_partition *log = must_find(cluster, topic, partition);
+    size_t at = sim_partition_index(log, offset);
+    if (at < log->count && log->records[at]->offset == offset) {
+        log->records[at]->hidden = true;
+    }
+}
+
 void sim_retain(struct sim_cluster *cluster, const char *topic, int32_t partition, int64_t before)
 {
     struct sim_partition *log = must_find(cluster, topic, partition);

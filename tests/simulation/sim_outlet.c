@@ -272,6 +272,23 @@ void sim_outlet_forget(int64_t (*keep_below)(void *context, const struct sim_wri
     }
 }
 
+void sim_outlet_rewind(const char *sink)
+{
+    for (size_t i = 0; i < database.written_count; i++) {
+        struct sim_written *written = database.written[i];
+        while (written->count > 0 && strcmp(written->sink, sink) == 0) {
+            int64_t version = written->rows[--written->count].version;
+            written->rewound_version =
+                version > written->rewound_version ? version : written->rewound_version;
+        }
+    }
+}
+
+void sim_outlet_mute(void)
+{
+    database.faults.broken = 10000;
+}
+
 static void go_back_again(void *subject, uint64_t number)
 {
     struct sim *sim = database.sim;
@@ -400,7 +417,8 @@ static struct transaction *begin(leat_context *context, const leat_batch *batch,
     for (size_t i = 0; i < batch->count; i++) {
         const leat_record *record = &batch->records[i];
         transaction->rows[i] =
-            (struct sim_row){record->offset, sim_outlet_content(record->key, record->value)};
+            (struct sim_row){record->offset, sim_outlet_content(record->key, record->value),
+                             batch->to.offset, batch->version};
     }
     database.transactions = memory_resize(database.transactions, (database.transaction_count + 1) *
                                                                      sizeof(struct transaction *));
@@ -462,5 +480,65 @@ const leat_outlet *sim_outlet_descriptor(void)
                                            .open = open_outlet,
                                            .position = get_position,
                                            .write = write_batch};
+    return &descriptor;
+}
+
+/* ---- The same under batch intents ---- */
+
+/* Fills `left` with the records that are still to be sent. `progress` is the first offset of these. */
+static leat_status sort_out(leat_context *context, leat_batch *batch, leat_record *left,
+                            size_t *count)
+{
+    for (size_t i = 0; i < batch->count; i++) {
+        const leat_record *record = &batch->records[i];
+        if (sim_outlet_takes(sim_outlet_content(record->key, record->value))) {
+            left[*count] = *record;
+            *count += record->offset >= batch->progress;
+            continue;
+        }
+        database.statistics.refused++;
+        leat_status status = leat_fail(context, LEAT_ERR_RECORD, "the database refuses the record");
+        if (database.faults.keeps) {
+            batch->bad = database.faults.counts ? i : batch->count;
+            return status;
+        }
+        status = leat_outlet_reject(context, i, NULL);
+        if (status != LEAT_OK) {
+            return status;
+        }
+    }
+    return LEAT_OK;
+}
+
+static leat_status write_parts(void *self, leat_context *context, leat_batch *batch)
+{
+    int64_t deadline_us = sim_now_us(database.sim) + leat_param_int(context, "timeout") * 1000;
+    leat_record *left = leat_scratch(context, batch->count * sizeof *left);
+    size_t count = 0;
+    leat_status status = sort_out(context, batch, left, &count);
+    size_t most = count / 3 + 2;
+    for (size_t first = 0; first < count && status == LEAT_OK; first += most) {
+        leat_batch part = *batch;
+        part.records = left + first;
+        part.count = count - first < most ? count - first : most;
+        status = first > 0 && sim_now_us(database.sim) >= deadline_us
+                     ? fail(context, "no time is left")
+                     : write_batch(self, context, &part);
+        if (status == LEAT_OK) {
+            batch->progress = part.records[part.count - 1].offset + 1;
+        }
+    }
+    return status;
+}
+
+const leat_outlet *sim_outlet_intents_descriptor(void)
+{
+    static const leat_outlet descriptor = {LEAT_OUTLET_SIZES,
+                                           .flags = LEAT_OUTLET_INTENTS,
+                                           .name = "database",
+                                           .version = "1",
+                                           .summary = "a simulated database without positions",
+                                           .open = open_outlet,
+                                           .write = write_parts};
     return &descriptor;
 }

@@ -12,6 +12,9 @@
  *  - Some records are refused, with and without their number. In some seeds, as with Redis, those
  *    before the bad one are written.
  *
+ * The plugin with LEAT_OUTLET_INTENTS sends each batch as several such transactions without a
+ * position. So a batch is applied in part, and its parts arrive late and more than once.
+ *
  * Not here: whether what it holds is right (judge_outlet.c).
  */
 #ifndef LEAT_SIMULATION_SIM_OUTLET_H
@@ -31,12 +34,13 @@ struct sim_outlet_faults {
     int64_t back_ms;  /* mean time between returns to a backup; 0 = never */
     uint64_t refuses; /* records whose content is a multiple of it; 0 = none */
     bool counts;      /* it tells which */
-    bool keeps;       /* those before the bad one are written */
+    bool keeps; /* those before the bad one are written; under intents, none of its batch is */
 };
 
 struct sim_row {
     int64_t offset;
-    uint64_t content; /* see sim_outlet_content */
+    uint64_t content;     /* see sim_outlet_content */
+    int64_t end, version; /* of its batch intent, or 0 */
 };
 
 /** What one sink of an application has written of a partition. */
@@ -49,6 +53,7 @@ struct sim_written {
     const void *lock; /* the transaction that holds it */
     int64_t backup_position, backup_hash;
     size_t backup_count;
+    int64_t rewound_version; /* the highest one among the rows that sim_outlet_rewind dropped */
 };
 
 struct sim_outlet_statistics {
@@ -64,6 +69,10 @@ void sim_outlet_attach(struct sim *sim, const struct sim_outlet_faults *faults,
                        sim_outlet_watch *watch, void *context);
 /** From now on nothing goes wrong but what is under way. */
 void sim_outlet_heal(void);
+/** No client gets an answer until sim_outlet_heal. */
+void sim_outlet_mute(void);
+/** Drops the rows of the sink, which is to write them again. */
+void sim_outlet_rewind(const char *sink);
 /** It becomes what it was at the last backup, unless that is older than some first position. */
 void sim_outlet_go_back(void);
 /** Loses all positions, and the rows from the offset on that `keep_below` names. */
@@ -78,5 +87,6 @@ uint64_t sim_outlet_content(leat_bytes key, leat_bytes value);
 bool sim_outlet_takes(uint64_t content);
 
 const leat_outlet *sim_outlet_descriptor(void);
+const leat_outlet *sim_outlet_intents_descriptor(void);
 
 #endif
