@@ -49,7 +49,8 @@ class Values(Case):
             def process(record, ctx):
                 assert repr(record.value) == repr(json.loads(record.raw))
                 ctx.emit([record.value])""")
-        values = ['{ "a" : [1, -0, 2.50, 1e3, -1E-7], "b\\n": {"": null}, "c": [true, false, [], {}] }', " 7 ", '"é\\u00e9\\"\\\\"',
+        values = ['{ "a" : [1, -0, 2.50, 1e3, -1E-7], "b\\n": {"": null}, "c": [true, false, [], {}] }', " 7 ",
+                  '"é\\u00e9\\"\\\\"',
                   "999999999999999999", "-9223372036854775808", "18446744073709551616", '"\\ud83d\\ude00\\u0000"', "null",
                   json.dumps(["long " * 2000] * 3), "[" * 127 + "]" * 127]
         self.run_on(values)

@@ -91,7 +91,8 @@ class Timers(Case):
                  to("in", "cleared", "ctx.set_timer(10)"), to("in", "cleared", "ctx.set_timer(None)"),
                  to("in", "twice", "ctx.set_timer(25); ctx.state = 'ctx.set_timer(50); ctx.state = None'"),
                  to("in", "clock", "pass", 99),
-                 *(out(key, "timer", timestamp_ms=ms) for key, ms in (("earlier", 20), ("twice", 25), ("later", 30), ("twice", 50)))]
+                 *(out(key, "timer", timestamp_ms=ms)
+                   for key, ms in (("earlier", 20), ("twice", 25), ("later", 30), ("twice", 50)))]
         self.job.test(steps, "--restart-between")
 
     def test_a_skipped_timer_does_not_fail_the_records_of_its_key(self):
