@@ -10,6 +10,7 @@ import time
 import uuid
 
 import harness
+import in_python
 from data import START_MS
 from expressions import parse
 from results import FAILED, Record
@@ -41,6 +42,7 @@ class Trial:
         self.outputs = [sink["topic"] for sink in self.topology["sinks"].values()]
         self.outputs += [self.topology["dead_letter"]] if "dead_letter" in self.topology else []
         self.program = harness.Job(self.file())
+        shutil.copy(in_python.__file__, self.program.folder)
 
     def __enter__(self):
         return self
@@ -58,7 +60,17 @@ class Trial:
         if "dead_letter" in self.topology:
             topics["dead_letter"] = self.prefix + self.topology["dead_letter"]
         return {"application": self.prefix + "job", "instance": "a", "broker": broker, "state": {"directory": "state"},
-                **self.topology, **topics}
+                **self.topology, **topics, "operators": self.operators()}
+
+    def operators(self):
+        """The oracle reads the topology, so only the file has python_keyed in the place of a node with "x-python"."""
+        def ported(node):
+            params = {"file": "in_python.py", "args": [f"{name}={text}" for name, text in node["params"].items()]}
+            return node | {"use": "python_keyed", "params": params}
+
+        has_python = (harness.BUILD / "operators" / "python_keyed.so").exists()
+        return {name: ported(node) if has_python and node.get("x-python") else node
+                for name, node in self.topology["operators"].items()}
 
     def has_sorter(self):
         parts = json.loads(self.program.call("describe", "--json").stdout)["sub_topologies"]
