@@ -79,7 +79,7 @@ class Packages:
         system = [path for path in before if path.endswith(("site-packages", "dist-packages"))]
         sys.path[:] = [path for path in sys.path if path not in system] + system
         if settings.get("include-system-site-packages", "").lower() == "true":
-            site.addsitepackages(None, [sys.base_prefix])
+            site.addsitepackages(set(sys.path), [sys.base_prefix])
         site.setquit()
 
 
