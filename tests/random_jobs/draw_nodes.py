@@ -97,9 +97,6 @@ def silence(drawing):
               "until": f"state + {drawing.data.duration_ms(2, 5, 12, 30)}", "end": "SELECT state AS since FROM record",
               "select": drawing.random.choice(("", "", "SELECT before AS since FROM record"))}
     node, flow = keyed_node(drawing, "sql_keyed", drawing.streams(), params)
-    if drawing.chance(0.4):
-        node["x-python"] = True
-        flow = replace(flow, placement="scattered")  # The plan cannot know that a function keeps the key.
     return node, replace(ordered(drawing, node, flow, has_timers=True), fields={"since": "integer"})
 
 

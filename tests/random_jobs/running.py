@@ -63,14 +63,15 @@ class Trial:
                 **self.topology, **topics, "operators": self.operators()}
 
     def operators(self):
-        """The oracle reads the topology, so only the file has python_keyed in the place of a node with "x-python"."""
+        """Every second sql_keyed with a timer runs as python_keyed, if only sinks read it. A node after it might need `by`."""
         def ported(node):
             params = {"file": "in_python.py", "args": [f"{name}={text}" for name, text in node["params"].items()]}
             return node | {"use": "python_keyed", "params": params}
 
         has_python = (harness.BUILD / "operators" / "python_keyed.so").exists()
-        return {name: ported(node) if has_python and node.get("x-python") else node
-                for name, node in self.topology["operators"].items()}
+        feeds = json.dumps([node["from"] for kind in ("operators", "repartitions") for node in self.topology[kind].values()])
+        return {name: ported(node) if has_python and "end" in node["params"] and name[-1] in "13579" and f'"{name}"' not in feeds
+                else node for name, node in self.topology["operators"].items()}
 
     def has_sorter(self):
         parts = json.loads(self.program.call("describe", "--json").stdout)["sub_topologies"]
