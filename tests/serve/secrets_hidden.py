@@ -4,12 +4,14 @@
 stored file may show it."""
 import base64
 import http.server
+import json
 import pathlib
 import re
 import subprocess
 import sys
 import threading
 import unittest
+import urllib.parse
 import urllib.request
 
 sys.dont_write_bytecode = True
@@ -20,6 +22,13 @@ from state_port import Instance
 
 MARK = "Zq81vLw"
 BASIC = [base64.b64encode(f"ann:{place}{MARK}".encode()).decode() for place in ("user", "basic")]
+ESCAPES = {
+    "php": lambda text: json.dumps(text).replace("/", "\\/"),
+    "gson": lambda text: json.dumps(text).replace("=", "\\u003d").replace("+", "\\u002B"),
+    "url": lambda text: urllib.parse.quote(urllib.parse.unquote(text), safe=""),
+    "html": lambda text: text.replace("&", "&amp;").replace("/", "&#x2F;").replace("+", "&#43;"),
+    "decoded": urllib.parse.unquote,
+}
 
 
 class Echo(http.server.BaseHTTPRequestHandler):
@@ -27,7 +36,8 @@ class Echo(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         value = self.rfile.read(int(self.headers["Content-Length"]))
-        text = " ".join([self.path, *(self.headers.get(name, "") for name in ("Authorization", "X-Key"))]).encode()
+        text = " ".join([self.path, *(self.headers.get(name, "") for name in ("Authorization", "X-Key"))])
+        text = ESCAPES.get(self.headers["X-Escape"], str)(text).encode()
         self.send_response(int(value))
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
@@ -60,11 +70,25 @@ class Secrets(harness.TestCase):
         self.expect_hidden(text)
         return text
 
-    def test_a_running_job_and_every_command(self):
+    def serve(self):
         server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Echo))
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(server.shutdown)
-        host, closed = f"127.0.0.1:{server.server_port}", free_port()
+        return f"127.0.0.1:{server.server_port}"
+
+    def test_an_answer_that_escapes_the_secret(self):
+        host, secret = self.serve(), f"a/b+c&d={MARK}=="
+        self.job.write(topology({
+            name: sink("http", url=f"http://{host}/in?token={urllib.parse.quote('q' + secret, safe='')}", password="p" + secret,
+                       headers=[f"X-Escape: {name}", f"X-Key: h{secret}"]) for name in ESCAPES
+        }, on_error="dead_letter", dead_letter="failed"))
+        self.shown("topics create")
+        self.job.produce("in", [{"key": "a", "value": "422"}])
+        text = self.shown("run --until-end", "consume failed --until-end --format json", code=0)
+        self.assertEqual(len(re.findall("HTTP status 422: .*token.*Bearer", text)), 2 * len(ESCAPES), text)
+
+    def test_a_running_job_and_every_command(self):
+        host, closed = self.serve(), free_port()
         self.job.write(topology({
             "address": sink("http", url=f"http://ann:user{MARK}@{host}/in?token=query{MARK}&${{SECRET}}"),
             "header": sink("http", url=f"http://{host}/in", headers=["Authorization: ApiKey ${SECRET}", f"X-Key: header{MARK}"]),

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # What the plugins that speak HTTP share.
-add_library(outlets_web STATIC line.c record_id.c service.c sha256.c template.c transfer.c verdict.c)
+add_library(outlets_web STATIC line.c record_id.c secret.c service.c sha256.c template.c transfer.c verdict.c)
 set_target_properties(outlets_web PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(outlets_web PUBLIC outlets_network outlets_sql CURL::libcurl PRIVATE leat_flags)
 if(LEAT_TESTS)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/web/service.h"
 
+#include "outlets/web/secret.h"
 #include "record/base64.h"
 #include "record/loopback.h"
 #include "record/url_token.h"
@@ -281,11 +282,8 @@ bool web_is_placeholder(leat_context *ctx)
 
 static void hide(char *text, const char *secret, size_t size)
 {
-    char *end = text + strlen(text);
-    for (char *at = text;
-         size >= SHORTEST_TOKEN && (at = memmem(at, (size_t)(end - at), secret, size)) != NULL;
-         at += size) {
-        memset(at, '*', size);
+    if (size >= SHORTEST_TOKEN) {
+        secret_hide(text, secret, size);
     }
 }
 
@@ -322,6 +320,7 @@ void web_service_hide(const struct web_service *service, leat_context *ctx, char
     for (size_t i = 0; i < service->header_count; i++) {
         const char *header = service->headers[i].text;
         if (strncasecmp(header, "Content-", strlen("Content-")) != 0) {
+            hide_words(text, strchr(header, ':') + 1, " \t\",;"); /* A key may hold "=". */
             hide_words(text, strchr(header, ':') + 1, " \t\",;=");
         }
     }
