@@ -10,6 +10,7 @@
  */
 #include "admin/topics.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/random.h"
 #include "cli/cli.h"
 #include "cli/produce_input.h"
@@ -318,6 +319,19 @@ static enum status stopped(const struct produce *produce, struct error *error)
                      produce->transactional || produce->sent == 0 ? ": nothing was written" : "");
 }
 
+/* A file that is piped in, or is not named .csv, still has its header. */
+static bool skips_header(const struct produce *produce, enum pass pass, const struct input *input,
+                         const struct record_input *record, uint64_t line)
+{
+    bool header = line == 1 && record->key.data == NULL && produce->format != NULL &&
+                  topic_format_is_header(produce->format, record->value);
+    if (header && pass == PASS_WRITE) {
+        log_warn("produce", "%s: line 1 is left out, because it is the header; --raw keeps it",
+                 input->path == NULL ? "stdin" : input->path);
+    }
+    return header;
+}
+
 static enum status take_records(struct produce *produce, enum pass pass, const struct input *input,
                                 struct reader *reader, struct error *error)
 {
@@ -339,7 +353,7 @@ static enum status take_records(struct produce *produce, enum pass pass, const s
             /* Nobody types now: what was typed should be in the topic. */
             count = UINT64_MAX;
             status = acknowledge(produce, error);
-        } else if (status == STATUS_OK) {
+        } else if (status == STATUS_OK && !skips_header(produce, pass, input, &record, line)) {
             status = take_record(produce, pass, &record, line, error);
             if (status == STATUS_BAD_RECORD) {
                 return error_prefix(error, "line %" PRIu64, line);

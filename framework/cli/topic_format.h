@@ -22,6 +22,9 @@ enum status topic_format_decode(struct topic_format *format, int32_t partition,
                                 struct broker_record *record, struct error *error);
 enum status topic_format_encode(struct topic_format *format, struct record_input *record,
                                 struct error *error);
+/** Whether the line holds just the names of the `columns` of a source's `csv`. A single name may
+ *  as well be data, and is no header. */
+bool topic_format_is_header(const struct topic_format *format, struct bytes line);
 /** Prepares for values that are made of the cells of a CSV file, and gives their format, or NULL.
  *  It may wait for the registry. */
 enum status topic_format_take_cells(struct topic_format *format, const struct format **value,

@@ -52,6 +52,18 @@ class Schemas(Case):
                 self.assertEqual(self.job.call("produce", "out", file).stderr, "")
                 self.assertEqual(self.cells(), TYPED * 2)
 
+    def test_produce_leaves_out_the_header_of_lines(self):
+        self.create(kind="avro")
+        header = ";".join(COLUMNS)
+        self.assertIn("stdin: line 1 is left out", self.job.call("produce", "in", given=f"{header}\n{ROWS}").stderr)
+        file = self.job.write_file("a.txt", ";".join(f'"{name}"' for name in COLUMNS) + "\r\n" + ROWS)
+        self.assertEqual(self.job.call("produce", "in", file).stderr.count("a.txt: line 1 is left out"), 1)
+        self.job.run()
+        self.assertEqual(self.cells(), TYPED * 2)
+        self.job.call("produce", "in", "--raw", given=header)
+        self.load(f"{header}s\n{header}\n")
+        self.assertEqual([row[3] for row in self.cells("in")[6:]], ["count", "counts", "count"])
+
     def test_the_schema_may_come_from_the_registry(self):
         registry = Registry()
         self.addCleanup(registry.close)
