@@ -30,6 +30,44 @@ bool groupings_note(const struct graph *graph, const struct graph_topic *topic,
     return true;
 }
 
+static bool has_node(const struct graph *graph, uint32_t name_hash)
+{
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (graph->nodes[n].name_hash == name_hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void groupings_read_removed(struct removed_groupings *removed, const struct graph *graph,
+                            const char *metadata)
+{
+    static const enum metadata_entry entries[] = {METADATA_GROUPING, METADATA_REMOVED};
+    removed->count = 0;
+    for (size_t i = 0; i < sizeof entries / sizeof *entries; i++) {
+        const char *at = metadata;
+        uint32_t hash = 0;
+        int64_t grouping = 0;
+        while (removed->count < REMOVED_GROUPINGS &&
+               metadata_next(&at, entries[i], &hash, &grouping)) {
+            if (!has_node(graph, hash)) {
+                removed->items[removed->count].name_hash = hash;
+                removed->items[removed->count++].grouping = grouping;
+            }
+        }
+    }
+}
+
+void groupings_note_removed(const struct removed_groupings *removed,
+                            char metadata[BROKER_METADATA_SIZE])
+{
+    for (size_t i = 0; i < removed->count; i++) {
+        (void)metadata_add(metadata, METADATA_REMOVED, removed->items[i].name_hash,
+                           removed->items[i].grouping);
+    }
+}
+
 /* One offset that agrees is enough: the run that wrote it has passed this check, and may have ended
    before it had written the others. */
 static bool has_changed(const struct graph *graph, uint32_t index,
@@ -45,8 +83,9 @@ static bool has_changed(const struct graph *graph, uint32_t index,
                              index)) {
             continue;
         }
-        if (metadata_find(offsets[i].metadata, METADATA_GROUPING, node->name_hash, 0) ==
-            node->grouping) {
+        const char *text = offsets[i].metadata;
+        if (metadata_find(text, METADATA_GROUPING, node->name_hash, 0) == node->grouping ||
+            metadata_find(text, METADATA_REMOVED, node->name_hash, -1) == node->grouping) {
             return false;
         }
         changed = true;

@@ -5,7 +5,8 @@
  *
  * The offsets of each source note the `grouping` (topology/graph.h) of the nodes below it. They
  * cannot tell a node that had neither key from a node that is new, so the changelogs decide: they
- * are searched at the one start that finds a difference.
+ * are searched at the one start that finds a difference. The offsets also keep the groupings of the
+ * nodes that were removed last, so that a rollback finds their state.
  */
 #ifndef LEAT_ENGINE_GROUPINGS_H
 #define LEAT_ENGINE_GROUPINGS_H
@@ -16,6 +17,24 @@
 /** Appends the entries of an input to the metadata of its offset. False: they do not fit. */
 bool groupings_note(const struct graph *graph, const struct graph_topic *topic,
                     char metadata[BROKER_METADATA_SIZE]);
+
+enum { REMOVED_GROUPINGS = 8 };
+
+/** Of nodes that the file no longer has, the latest first. */
+struct removed_groupings {
+    struct {
+        uint32_t name_hash;
+        int64_t grouping;
+    } items[REMOVED_GROUPINGS];
+    size_t count;
+};
+
+/** Reads them from the metadata of a committed offset. */
+void groupings_read_removed(struct removed_groupings *removed, const struct graph *graph,
+                            const char *metadata);
+/** Appends those that fit to the metadata of that input's next offset. */
+void groupings_note_removed(const struct removed_groupings *removed,
+                            char metadata[BROKER_METADATA_SIZE]);
 
 /** Takes the group's offsets of all inputs. STATUS_FATAL/ERROR_MISMATCH: a node's grouping has
  *  changed, and a changelog of the application has state of that node. It is in

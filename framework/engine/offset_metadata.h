@@ -45,6 +45,7 @@ enum metadata_entry {
     METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
     METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
     METADATA_GROUPING = 'g', /* on a source: the grouping of a node below it; else 0 */
+    METADATA_REMOVED = 'r',  /* on a source: the last 'g' of a node that the file no longer has */
     METADATA_WAITING =
         'w',              /* 1: records wait in the node's sorter, and its `order` is no duration */
     METADATA_CLOSED = 'c' /* 1: no timer at or above the node has a result left to release */

@@ -64,6 +64,7 @@ struct input_watch {
     int64_t idle_end;    /* of another input: the end at which the broker found it idle, or -1 */
     struct pending pending[PENDING_LIMIT];
     size_t pending_count;
+    struct removed_groupings removed;
 };
 
 struct watermark {
@@ -530,6 +531,9 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
         metadata[fixed] = 0;
         publish_summary(input, least, metadata);
     }
+    if (strlen(metadata) < OWN_ENTRIES_SIZE) {
+        groupings_note_removed(&watch_of(input)->removed, metadata);
+    }
     return STATUS_OK;
 }
 
@@ -544,6 +548,7 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
         watch->record_time = input->metadata.record_time;
         watch->idle = false;
         watch->pending_count = 0;
+        groupings_read_removed(&watch->removed, graph, offsets[i].metadata);
         for (uint32_t c = 0; c < task->sub->clock_count; c++) {
             const struct graph_clock *clock = &task->sub->clocks[c];
             if (clock->input == input->position) {

@@ -166,6 +166,25 @@ class Changes(harness.TestCase):
         self.assertIn("is used again", self.go_on(job()))
         self.assert_counts(2)
 
+    def test_a_renamed_node_with_by_finds_its_state_under_the_old_name(self):
+        self.start(job(by="customer"))
+        self.go_on(job(by="customer", name="sums"))
+        self.go_on(COPY)
+        self.job.write(job(by="amount"))
+        self.assertIn('"by" or "table" was added', self.job.run(code=1))
+        self.go_on(job(by="customer"))
+        self.assert_counts(2)
+
+    def test_the_by_of_a_removed_node_is_forgotten_when_its_name_is_used_again(self):
+        self.job.write(job(by="customer"))
+        self.job.create_topics("orders", "people", "out", partitions=2)
+        self.go_on(job(by="customer", where="amount < 0"))
+        self.go_on(COPY)
+        self.go_on(job(by="amount"))
+        self.go_on(COPY)
+        self.job.write(job(by="customer"))
+        self.assertIn('"by" or "table" was added', self.job.run(code=1))
+
     def test_after_a_reset_nothing_has_state(self):
         self.start(job({}, table="users"))
         self.go_on(job({}))
