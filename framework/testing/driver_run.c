@@ -232,7 +232,8 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     const struct graph_topic *topic = &driver->program->graph->topics[index];
     struct task *task = driver->tasks[topic->sub_topology];
     leat_record record = *given;
-    AUTO(free_copy) leat_bytes value = record.value = loans_copy(given->value);
+    AUTO(free_copy) leat_bytes value = loans_copy(given->value);
+    record.value = value;
     record.partition = 0;
     record.flags = 0;
     record.offset = driver->offsets[index]++;
