@@ -2,12 +2,9 @@
 #include "base/text.h"
 
 #include "base/status.h"
-#include "record/base64.h"
 #include "record/json.h"
-#include "record/json_escape.h"
+#include "record/print.h"
 #include "record/utf8.h"
-
-#include <string.h>
 
 /* Controls could drive the terminal, and separators would break the line apart. */
 static bool printable(uint32_t point)
@@ -35,17 +32,8 @@ void text_print(struct buffer *out, struct bytes bytes)
 
 void text_print_json(struct buffer *out, struct bytes bytes)
 {
-    const char *at = bytes.data == NULL ? "" : bytes.data, *end = at + bytes.size;
-    *buffer_extend(out, 1) = '"';
-    for (bool whole = false; !whole; at += !whole) {
-        leat_bytes good = {at, leat_utf8_prefix(at, (size_t)(end - at))};
-        char *to = (char *)buffer_extend(out, leat_json_escape_room(good) + 3);
-        to += leat_json_escape(good, to);
-        at += good.size;
-        whole = at == end;
-        to = whole ? mempcpy(to, "\"", 1) : mempcpy(to, "\xef\xbf\xbd", 3);
-        out->size = (size_t)((uint8_t *)to - out->data);
-    }
+    const leat_bytes text = {bytes.data, bytes.size};
+    text_end(out, leat_print_string(text_room(out, leat_print_string_room(text)), text));
 }
 
 void text_compact_json(struct buffer *out, struct bytes json)
@@ -57,15 +45,7 @@ void text_compact_json(struct buffer *out, struct bytes json)
 void text_print_field(struct buffer *out, const char *name, struct bytes bytes)
 {
     ensure(*name != 0);
-    if (bytes.data == NULL) {
-        buffer_format(out, "\"%s\":null", name);
-    } else if (leat_utf8_prefix(bytes.data, bytes.size) == bytes.size) {
-        buffer_format(out, "\"%s\":", name);
-        text_print_json(out, bytes);
-    } else {
-        buffer_format(out, "\"%s_base64\":\"", name);
-        leat_base64_encode((leat_bytes){bytes.data, bytes.size},
-                           (char *)buffer_extend(out, leat_base64_size(bytes.size)));
-        buffer_append(out, "\"", 1);
-    }
+    const leat_bytes value = {bytes.data, bytes.size};
+    char *to = text_room(out, leat_print_field_room(name, value));
+    text_end(out, leat_print_field(to, name, value));
 }

@@ -5,6 +5,16 @@
 
 #include "base/bytes.h"
 
+/** Appends `size` bytes for a function of record/print.h. text_end then gives back what is unused. */
+static inline char *text_room(struct buffer *out, size_t size)
+{
+    return (char *)buffer_extend(out, size);
+}
+static inline void text_end(struct buffer *out, const char *end)
+{
+    out->size = (size_t)(end - (const char *)out->data);
+}
+
 /** Printable UTF-8 as it is; any other byte, and the backslash, as \xNN. */
 void text_print(struct buffer *out, struct bytes bytes);
 /** A JSON string with its quotes; what is not UTF-8 becomes U+FFFD. */

@@ -163,8 +163,7 @@ static void append_record(const struct case_run *run, const leat_record *record,
     }
     if (record->header_count > 0) {
         buffer_append_text(text, ",");
-        record_print_headers((const struct header *)(const void *)record->headers,
-                             record->header_count, text);
+        record_print_headers(record->headers, record->header_count, text);
     }
     buffer_append_text(text, "}");
 }

@@ -4,46 +4,28 @@
 #include "base/value.h"
 #include "cli/text.h"
 #include "record/base64.h"
+#include "record/print.h"
 
 #include <stdio.h>
 #include <string.h>
 
 void record_print_time(int64_t timestamp_ms, struct buffer *text)
 {
-    if (timestamp_ms < 0) {
-        buffer_append_text(text, "\"timestamp_ms\":null");
-    } else {
-        buffer_format(text, "\"timestamp_ms\":%lld", (long long)timestamp_ms);
-    }
+    text_end(text, leat_print_time(text_room(text, LEAT_PRINT_TIME_ROOM), timestamp_ms));
 }
 
-void record_print_headers(const struct header *headers, uint32_t count, struct buffer *text)
+void record_print_headers(const leat_header *headers, uint32_t count, struct buffer *text)
 {
-    buffer_append_text(text, "\"headers\":[");
-    for (uint32_t i = 0; i < count; i++) {
-        buffer_append_text(text, i == 0 ? "{\"name\":" : ",{\"name\":");
-        text_print_json(text, bytes_of(headers[i].name));
-        buffer_append(text, ",", 1);
-        text_print_field(text, "value", headers[i].value);
-        buffer_append(text, "}", 1);
-    }
-    buffer_append(text, "]", 1);
+    char *to = text_room(text, leat_print_headers_room(headers, count));
+    text_end(text, leat_print_headers(to, headers, count));
 }
 
 static void json_print(const char *topic, int32_t partition, const struct broker_record *record,
                        struct buffer *text)
 {
-    ensure(partition >= 0);
-    buffer_format(text, "{\"topic\":\"%s\",\"partition\":%d,\"offset\":%lld,", topic, partition,
-                  (long long)record->offset);
-    record_print_time(record->timestamp_ms, text);
-    buffer_append(text, ",", 1);
-    text_print_field(text, "key", record->key);
-    buffer_append(text, ",", 1);
-    text_print_field(text, "value", record->value);
-    buffer_append(text, ",", 1);
-    record_print_headers(record->headers, record->header_count, text);
-    buffer_append(text, "}", 1);
+    ensure(partition >= 0 && record->offset >= 0);
+    const leat_record view = record_view(record, topic, partition);
+    text_end(text, leat_print_record(text_room(text, leat_print_record_room(&view)), &view));
 }
 
 void record_print(enum record_format format, const char *separator, const char *topic,

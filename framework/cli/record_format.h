@@ -17,6 +17,7 @@
 #include "base/bytes.h"
 #include "base/status.h"
 #include "broker/broker.h"
+#include "leat/operator.h"
 
 #include <jansson.h>
 
@@ -47,7 +48,7 @@ enum status record_read(json_t *object, struct arena *arena, struct record_input
                         struct error *error);
 /** Append the field "timestamp_ms", "headers" as the format json has it. */
 void record_print_time(int64_t timestamp_ms, struct buffer *text);
-void record_print_headers(const struct header *headers, uint32_t count, struct buffer *text);
+void record_print_headers(const leat_header *headers, uint32_t count, struct buffer *text);
 /** Appends the record and a newline. */
 void record_print(enum record_format format, const char *separator, const char *topic,
                   int32_t partition, const struct broker_record *record, struct buffer *text);

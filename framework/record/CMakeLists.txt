@@ -10,6 +10,7 @@ add_library(leat_json STATIC
     partitioner.c
     path.c
     picks.c
+    print.c
     similar.c
     sql_lexer.c
     time.c
