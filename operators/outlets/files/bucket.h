@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Bucket: S3, or a store that speaks its protocol, as the destination. */
+#ifndef LEAT_FILES_BUCKET_H
+#define LEAT_FILES_BUCKET_H
+
+#include "outlets/web/transfer.h"
+
+/** It must not move after bucket_init. */
+struct bucket {
+    struct web_service service;
+    struct web_transfer transfer;
+    char *prefix;     /* the path of `url`, decoded, and with a slash at either end */
+    const char *type; /* the header that tells the type of each file */
+};
+
+/** Reads the parameters, and connects to nothing. Call bucket_finish in any case; it also takes a
+ * bucket that is all zero. */
+leat_status bucket_init(struct bucket *bucket, leat_context *ctx, bool compressed);
+void bucket_finish(struct bucket *bucket);
+/** Stores the object, unless it `existed`. No answer is LEAT_ERR_RECORD. */
+leat_status bucket_put(struct bucket *bucket, leat_context *ctx, const char *name, leat_bytes bytes,
+                       int64_t deadline_ms, bool *existed);
+
+#endif

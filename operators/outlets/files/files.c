@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * files: writes each batch as files of JSON Lines, into a directory or S3. A file's name holds the
+ * end and the version of its batch, and a file that exists is never replaced. So a batch that comes
+ * again changes nothing.
+ */
+#include "outlets/files/bucket.h"
+#include "outlets/files/content.h"
+#include "outlets/files/folder.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { MANY_FILES = 1000 };
+
+struct outlet {
+    const char *folder; /* NULL: the files go to the bucket. */
+    struct bucket bucket;
+    struct layout layout;
+    struct content content;
+    int64_t timeout_ms;
+};
+
+/* ---- Open and close ---- */
+
+static void close_outlet(void *self)
+{
+    struct outlet *outlet = self;
+    content_finish(&outlet->content);
+    layout_finish(&outlet->layout);
+    bucket_finish(&outlet->bucket);
+    free(outlet);
+}
+
+static leat_status choose_folder(struct outlet *outlet, leat_context *ctx)
+{
+    static const leat_param of_url[] = {WEB_PARAMS, WEB_AWS_PARAMS};
+    for (size_t i = 0; i < sizeof of_url / sizeof *of_url; i++) {
+        if (leat_param_given(ctx, of_url[i].name)) {
+            return leat_fail(ctx, LEAT_ERR_FATAL,
+                             "\"%s\" belongs to \"url\"; remove it, or give that in place of "
+                             "\"folder\"",
+                             of_url[i].name);
+        }
+    }
+    if (strstr(leat_param_string(ctx, "folder"), "://") != NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "\"folder\" is a directory; give a bucket as \"url\", with https://");
+    }
+    outlet->folder = leat_param_path(ctx, "folder");
+    return LEAT_OK;
+}
+
+static leat_status choose_destination(struct outlet *outlet, leat_context *ctx, bool checking)
+{
+    bool has_folder = *leat_param_string(ctx, "folder") != 0;
+    if (has_folder == (*leat_param_string(ctx, "url") != 0)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "give either \"url\", for a bucket, or \"folder\", for a directory");
+    }
+    if (has_folder) {
+        return choose_folder(outlet, ctx);
+    }
+    if (checking && web_is_placeholder(ctx)) {
+        return LEAT_OK;
+    }
+    leat_status status = bucket_init(&outlet->bucket, ctx, outlet->content.compressed);
+    outlet->layout.prefix_size = status == LEAT_OK ? strlen(outlet->bucket.prefix) - 1 : 0;
+    return status;
+}
+
+static leat_status open_outlet(leat_context *ctx, void **self)
+{
+    struct outlet *outlet = calloc(1, sizeof *outlet);
+    if (outlet == NULL) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+    }
+    outlet->timeout_ms = leat_param_int(ctx, "timeout");
+    outlet->content.values = strcmp(leat_param_string(ctx, "lines"), "value") == 0;
+    outlet->content.compressed = strcmp(leat_param_string(ctx, "compression"), "gzip") == 0;
+    outlet->layout.values = outlet->content.values;
+    outlet->layout.suffix = outlet->content.compressed ? ".jsonl.gz" : ".jsonl";
+    leat_status status = choose_destination(outlet, ctx, self == NULL);
+    status = status == LEAT_OK ? layout_init(&outlet->layout, ctx) : status;
+    if (status == LEAT_OK && self != NULL && outlet->folder != NULL) {
+        status = folder_create(outlet->folder, ctx);
+    }
+    if (status != LEAT_OK || self == NULL) {
+        close_outlet(outlet);
+        return status;
+    }
+    *self = outlet;
+    return LEAT_OK;
+}
+
+/* ---- A batch ---- */
+
+static leat_status write_file(struct outlet *outlet, leat_context *ctx, leat_batch *batch,
+                              const struct file *file, int64_t deadline_ms)
+{
+    leat_bytes bytes = {0};
+    bool existed = false;
+    leat_status status = content_make(&outlet->content, ctx, file, &bytes);
+    if (status == LEAT_OK && outlet->folder != NULL) {
+        status = folder_put(outlet->folder, ctx, file->name, bytes, &existed);
+    } else if (status == LEAT_OK) {
+        status = bucket_put(&outlet->bucket, ctx, file->name, bytes, deadline_ms, &existed);
+        batch->retry_after_ms = outlet->bucket.transfer.answer.retry_after_ms;
+    }
+    if (status == LEAT_OK && !existed) {
+        leat_count(ctx, "files", 1);
+    } else if (status == LEAT_OK && !batch->repeated) {
+        leat_warn_once(ctx, "exists",
+                       "a file of a new batch exists already, and is left as it is; if two sinks "
+                       "share a \"path\", records are missing, so give each its own: %s",
+                       file->name);
+    }
+    return status;
+}
+
+static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
+{
+    struct outlet *outlet = self;
+    int64_t deadline_ms = network_now_ms() + outlet->timeout_ms;
+    struct file *files = NULL;
+    size_t count = 0;
+    leat_status status = layout_divide(&outlet->layout, ctx, batch, &files, &count);
+    if (count > MANY_FILES) {
+        leat_warn_once(ctx, "many_files",
+                       "one batch gives %zu files, and more than 1,000 are slow to write and to "
+                       "read; use parameters with fewer values in \"path\"",
+                       count);
+    }
+    bool sweeps = batch->repeated && outlet->folder != NULL;
+    for (size_t i = 0; sweeps && status == LEAT_OK && i < count; i++) {
+        status = folder_sweep(outlet->folder, ctx, files[i].name);
+    }
+    const size_t first = (size_t)batch->progress;
+    for (size_t i = first; status == LEAT_OK && i < count; i++) {
+        if (i > first && !web_has_time(deadline_ms, outlet->timeout_ms)) {
+            return leat_fail(ctx, LEAT_ERR_RETRY, "%zu of a batch's %zu files are written", i,
+                             count);
+        }
+        status = write_file(outlet, ctx, batch, &files[i], deadline_ms);
+        batch->progress += status == LEAT_OK ? 1 : 0;
+    }
+    return status;
+}
+
+static const leat_param params[] = {
+    {"url", LEAT_PARAM_STRING, "", "a bucket of S3 with an optional prefix; or give \"folder\""},
+    {"folder", LEAT_PARAM_STRING, "", "a directory, which is created if it is missing"},
+    {"path", LEAT_PARAM_STRING, "",
+     "the directories below it; may hold %Y, %m, %d, %H, :key and :value.FIELD"},
+    {"lines", LEAT_PARAM_ENUM, "value",
+     "value|record: a line is a value, which must be JSON, or a record as consume prints it"},
+    {"compression", LEAT_PARAM_ENUM, "gzip", "gzip|none: how each file is compressed"},
+    WEB_PARAMS,
+    WEB_AWS_PARAMS,
+    {0}};
+
+static const leat_outlet descriptor = {
+    LEAT_OUTLET_SIZES,
+    .flags = LEAT_OUTLET_CHECKS | LEAT_OUTLET_INTENTS,
+    .name = "files",
+    .version = "1.0",
+    .summary = "Writes files of JSON Lines into a directory or S3, each record exactly once",
+    .params = params,
+    .open = open_outlet,
+    .write = write_batch,
+    .close = close_outlet,
+    .commit_interval_ms = 60000,
+    .commit_records = 1000000,
+    .commit_size = 32 << 20,
+};
+
+const leat_outlet *leat_outlet_entry(void)
+{
+    return &descriptor;
+}

@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "outlets/files/layout.h"
+
+#include "outlets/web/line.h"
+#include "record/partitioner.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    LONGEST_SEGMENT = 255, /* of most file systems */
+    LONGEST_NAME = 1024,   /* of S3 */
+    NUMBERS_SIZE = 64,     /* -PARTITION-B-V */
+    SHORTEST_BASE = 45,    /* of /TOPIC-PARTITION-B-V.jsonl */
+    HOUR_MS = 3600000,
+    RECORDS_PER_CHAIN = 16
+};
+
+/* The records with the same hour and values, for which `path` is filled only once. Several groups
+   may have the same name. */
+struct group {
+    struct group *next; /* in its chain of the hash table */
+    int64_t hour;
+    const char *name;
+    size_t count;
+    struct file *file;
+    struct query_value values[];
+};
+
+/* One call of layout_divide. */
+struct division {
+    const struct layout *layout;
+    const char *base; /* the last segment of each name */
+    struct query_value *values;
+    struct group **chains;
+    size_t chain_count, group_count;
+};
+
+/* ---- Paths ---- */
+
+/* Readers such as Hive and Spark skip a directory that begins with a dot or an underscore. */
+static char *encode(char *to, leat_bytes value, bool first)
+{
+    (void)first;
+    if (value.size == 0) {
+        return to;
+    }
+    to = template_encode(to, (leat_bytes){value.data, 1}, "-");
+    return template_encode(to, (leat_bytes){(const char *)value.data + 1, value.size - 1}, "-._");
+}
+
+static const struct template_rules rules = {.label = "path",
+                                            .kind = TEMPLATE_NAME,
+                                            .dated = true,
+                                            .null_text = "__HIVE_DEFAULT_PARTITION__",
+                                            .encode = encode};
+
+/* What is wrong with a filled path, or NULL. */
+static const char *find_fault(const char *path)
+{
+    for (size_t size = 0;; path += size + 1) {
+        size = strcspn(path, "/");
+        if (size == 0) {
+            return "an empty segment";
+        }
+        if (size <= 2 && strspn(path, ".") == size) {
+            return "a segment \".\" or \"..\"";
+        }
+        if (size > LONGEST_SEGMENT) {
+            return "a segment of more than 255 bytes";
+        }
+        if (path[size] == 0) {
+            return NULL;
+        }
+    }
+}
+
+/* What fails with the most harmless values would fail for each record, so it is a mistake. */
+static leat_status check_path(const struct layout *layout, leat_context *ctx)
+{
+    struct query_value *values = leat_scratch(ctx, layout->query.count * sizeof *values);
+    for (size_t i = 0; i < layout->query.count; i++) {
+        values[i] = (struct query_value){.kind = QUERY_TEXT, .bytes = {"x", 1}};
+    }
+    leat_bytes path = {0};
+    if (template_fill(layout->path, ctx, values, 0, &path) != LEAT_OK) {
+        return LEAT_ERR_FATAL;
+    }
+    const char *fault = *(const char *)path.data == '/' ? "a leading \"/\"" : find_fault(path.data);
+    if (fault == NULL && layout->prefix_size + path.size + SHORTEST_BASE > LONGEST_NAME) {
+        fault = "too many bytes for a name of at most 1,024";
+    }
+    return fault == NULL ? LEAT_OK
+                         : leat_fail(ctx, LEAT_ERR_FATAL,
+                                     "\"path\" has %s; name directories below \"url\" or "
+                                     "\"folder\", as in day=%%Y-%%m-%%d/country=:value.country",
+                                     fault);
+}
+
+leat_status layout_init(struct layout *layout, leat_context *ctx)
+{
+    const char *text = leat_param_string(ctx, "path");
+    leat_status status = template_read(ctx, &rules, text, &layout->query, &layout->path);
+    for (size_t i = 0; i < layout->query.count; i++) {
+        const struct query_parameter *parameter = &layout->query.parameters[i];
+        if (parameter->part == QUERY_VALUE && query_is_field(parameter)) {
+            layout->binds_value = true;
+        }
+    }
+    return status == LEAT_OK && *text != 0 ? check_path(layout, ctx) : status;
+}
+
+void layout_finish(struct layout *layout)
+{
+    template_free(layout->path);
+    query_finish(&layout->query);
+}
+
+static leat_status make_name(const struct division *division, leat_context *ctx,
+                             const leat_record *record, const char **name)
+{
+    const struct layout *layout = division->layout;
+    leat_bytes path = {0};
+    leat_status status =
+        template_fill(layout->path, ctx, division->values, record->timestamp_ms, &path);
+    *name = division->base;
+    if (status != LEAT_OK || (path.size == 0 && template_is_constant(layout->path))) {
+        return status;
+    }
+    size_t size = path.size + 1 + strlen(division->base);
+    const char *fault = find_fault(path.data);
+    /* Without a parameter each record would fail, so the destination's refusal stops the run. */
+    if (fault == NULL && layout->query.count > 0 && layout->prefix_size + size > LONGEST_NAME) {
+        fault = "a name of more than 1,024 bytes";
+    }
+    if (fault != NULL) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "\"path\" gives %s: \"%s\"", fault,
+                         leat_utf8_excerpt(path.data, path.size).text);
+    }
+    char *text = leat_scratch(ctx, size + 1);
+    (void)stpcpy(stpcpy(mempcpy(text, path.data, path.size), "/"), division->base);
+    *name = text;
+    return LEAT_OK;
+}
+
+/* ---- Groups ---- */
+
+static bool is_same(const struct query_value *a, const struct query_value *b, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        size_t size = a[i].bytes.size;
+        if (a[i].kind != b[i].kind || size != b[i].bytes.size ||
+            (size > 0 && memcmp(a[i].bytes.data, b[i].bytes.data, size) != 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Finds or adds the group of the record whose values are bound. */
+static leat_status find_group(struct division *division, leat_context *ctx,
+                              const leat_record *record, struct group **found)
+{
+    size_t count = division->layout->query.count;
+    bool timed = template_is_dated(division->layout->path) && record->timestamp_ms >= 0;
+    int64_t hour = timed ? record->timestamp_ms / HOUR_MS : -1;
+    uint32_t hash = (uint32_t)hour;
+    for (size_t i = 0; i < count; i++) {
+        hash = 31 * hash +
+               leat_murmur2(division->values[i].bytes.data, division->values[i].bytes.size);
+    }
+    struct group **link = &division->chains[hash % division->chain_count];
+    while (*link != NULL &&
+           ((*link)->hour != hour || !is_same((*link)->values, division->values, count))) {
+        link = &(*link)->next;
+    }
+    if (*link == NULL) {
+        const char *name = NULL;
+        leat_status status = make_name(division, ctx, record, &name);
+        if (status != LEAT_OK) {
+            return status;
+        }
+        *link = leat_scratch(ctx, sizeof **link + count * sizeof *division->values);
+        **link = (struct group){.hour = hour, .name = name};
+        memcpy((*link)->values, division->values, count * sizeof *division->values);
+        division->group_count++;
+    }
+    *found = *link;
+    (*found)->count++;
+    return LEAT_OK;
+}
+
+/* Leaves `group` alone for a record that is skipped or fails. */
+static leat_status place(struct division *division, leat_context *ctx, const leat_record *record,
+                         struct group **group)
+{
+    const struct layout *layout = division->layout;
+    if (layout->values && record->value.data == NULL) {
+        return LEAT_OK;
+    }
+    leat_status status = LEAT_OK;
+    if (layout->values && !layout->binds_value) {
+        status = line_check(ctx, record->value);
+    }
+    if (status == LEAT_OK && layout->query.count > 0) {
+        status = query_bind(&layout->query, ctx, record, division->values);
+    }
+    return status == LEAT_OK ? find_group(division, ctx, record, group) : status;
+}
+
+/* ---- Files ---- */
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp((*(struct group *const *)a)->name, (*(struct group *const *)b)->name);
+}
+
+/* Gives each group its file, which has room for the records but holds none yet. */
+static struct file *make_files(const struct division *division, leat_context *ctx,
+                               const leat_record **room, size_t *count)
+{
+    struct group **groups = leat_scratch(ctx, division->group_count * sizeof(struct group *));
+    size_t listed = 0;
+    for (size_t i = 0; i < division->chain_count; i++) {
+        for (struct group *group = division->chains[i]; group != NULL; group = group->next) {
+            groups[listed++] = group;
+        }
+    }
+    qsort(groups, listed, sizeof(struct group *), compare_names);
+    struct file *files = leat_scratch(ctx, listed * sizeof *files);
+    *count = 0;
+    for (size_t i = 0; i < listed; i++) {
+        if (i == 0 || compare_names(&groups[i - 1], &groups[i]) != 0) {
+            files[(*count)++] = (struct file){.name = groups[i]->name, .records = room};
+        }
+        groups[i]->file = &files[*count - 1];
+        room += groups[i]->count;
+    }
+    return files;
+}
+
+static const char *make_base(const struct layout *layout, leat_context *ctx,
+                             const leat_batch *batch)
+{
+    size_t size = strlen(batch->to.topic) + NUMBERS_SIZE + strlen(layout->suffix);
+    char *base = leat_scratch(ctx, size);
+    (void)snprintf(base, size, "%s-%" PRId32 "-%020" PRId64 "-%" PRId64 "%s", batch->to.topic,
+                   batch->to.partition, batch->to.offset, batch->version, layout->suffix);
+    return base;
+}
+
+leat_status layout_divide(const struct layout *layout, leat_context *ctx, const leat_batch *batch,
+                          struct file **files, size_t *count)
+{
+    struct division division = {
+        .layout = layout,
+        .base = make_base(layout, ctx, batch),
+        .values = leat_scratch(ctx, layout->query.count * sizeof *division.values),
+        .chain_count = batch->count / RECORDS_PER_CHAIN + 1};
+    division.chains = leat_scratch(ctx, division.chain_count * sizeof(struct group *));
+    memset(division.chains, 0, division.chain_count * sizeof(struct group *));
+    struct group **groups = leat_scratch(ctx, batch->count * sizeof(struct group *));
+    for (size_t i = 0; i < batch->count; i++) {
+        groups[i] = NULL;
+        leat_status status = place(&division, ctx, &batch->records[i], &groups[i]);
+        status = status == LEAT_ERR_RECORD ? leat_outlet_reject(ctx, i, NULL) : status;
+        if (status != LEAT_OK) {
+            return status;
+        }
+    }
+    *files = make_files(&division, ctx, leat_scratch(ctx, batch->count * sizeof(void *)), count);
+    for (size_t i = 0; i < batch->count; i++) {
+        if (groups[i] != NULL) {
+            struct file *file = groups[i]->file;
+            file->records[file->count++] = &batch->records[i];
+        }
+    }
+    return LEAT_OK;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Layout: which records of a batch go into which file. It depends only on them, B and V. */
+#ifndef LEAT_FILES_LAYOUT_H
+#define LEAT_FILES_LAYOUT_H
+
+#include "outlets/web/template.h"
+
+/** The plugin sets the first three fields, and leaves the rest zero for layout_init. */
+struct layout {
+    bool values; /* The lines are values, so each must be JSON, and tombstones are skipped. */
+    const char *suffix; /* of each name */
+    size_t prefix_size; /* The destination puts so many bytes before each name. */
+    struct query query;
+    struct template *path;
+    bool binds_value; /* `path` has a field of the value, so binding it checks the JSON. */
+};
+
+struct file {
+    const char *name; /* PATH/TOPIC-PARTITION-B-V.SUFFIX, without "." or ".." in it */
+    const leat_record **records;
+    size_t count;
+};
+
+/** Reads the parameter `path`. Call layout_finish in any case. */
+leat_status layout_init(struct layout *layout, leat_context *ctx);
+void layout_finish(struct layout *layout);
+
+/** Rejects each failed record, and gives the files of the others, in byte order of their names and
+ * in scratch memory. */
+leat_status layout_divide(const struct layout *layout, leat_context *ctx, const leat_batch *batch,
+                          struct file **files, size_t *count);
+
+#endif

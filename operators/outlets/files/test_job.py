@@ -1,0 +1,57 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The sink files in a run, on a directory."""
+import gzip
+import json
+import re
+import unittest
+
+import harness
+
+
+class Files(harness.TestCase):
+    def write(self, params, **sink):
+        self.job.write({"application": "t", "sources": {"in": {"topic": "in"}},
+                        "sinks": {"lake": {"from": "in", "use": "files", "params": {"folder": "out", **params}, **sink}}})
+
+    def files(self):
+        out = self.job.folder / "out"
+        return {str(path.relative_to(out)): gzip.decompress(path.read_bytes()).decode()
+                for path in sorted(out.rglob("*")) if path.is_file()}
+
+    def test_lines_of_records_are_what_consume_prints_and_produce_reads(self):
+        self.write({"lines": "record"})
+        self.job.create_topics("in", "copy")
+        self.job.produce("in", [{"key_base64": "/wA=", "value": "a\n\0\u2028é", "headers": [{"name": 'h"', "value": None}]},
+                                {"key": "gone", "value": None}, {"value": ""}])
+        self.assertNotIn("level=warn", self.job.run())
+        (name, text), = self.files().items()
+        self.assertRegex(name, r"^in-0-\d{20}-\d{13}\.jsonl\.gz$")
+        self.assertEqual(text, self.job.call("consume", "in", "--until-end", "--format", "json").stdout)
+        self.job.call("produce", "copy", "--format", "json", given=text)
+        self.assertEqual(self.job.consume("copy"), [{**record, "topic": "copy"} for record in harness.objects(text)])
+
+    def test_a_failed_record_stops_the_run_until_it_may_be_skipped(self):
+        self.write({"path": "n=:value.n"})
+        self.job.create_topics()
+        self.job.produce("in", [{"value": {"n": 1}}, {"value": "{oops"}, {"value": {"n": 2}}])
+        self.assertRegex(self.job.run(code=1), "offset 1.*not a JSON object")
+        self.assertEqual(self.files(), {})
+        self.write({"path": "n=:value.n"}, on_error="skip")
+        for _ in range(2):
+            self.job.run()
+            self.assertEqual([(re.sub("/.*", "", name), json.loads(text)) for name, text in self.files().items()],
+                             [("n=1", {"n": 1}), ("n=2", {"n": 2})])
+
+    def test_a_check_finds_mistakes_and_creates_no_folder(self):
+        self.write({"path": "../up"})
+        self.assertIn('"path" has a segment', self.job.check(code=2))
+        self.write({}, delivery="at_most_once")
+        self.job.check(code=2)
+        self.write({})
+        self.job.check("--strict")
+        self.assertFalse((self.job.folder / "out").exists())
+
+
+if __name__ == "__main__":
+    unittest.main()
