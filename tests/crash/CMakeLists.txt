@@ -15,6 +15,7 @@ leat_add_script_test(drain_windows LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_
 leat_add_script_test(drain_windows_live LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --live)
 leat_add_script_test(kills_local LABEL kills COMMAND ${crash} --seed 1 --session 2 --kills 20 --zombies 2 --parallel 2)
 leat_add_script_test(kills_databases LABEL kills COMMAND ${outlets} --seed 1 --session 2 --kills 8 --zombies 2 --parallel 2)
+leat_add_script_test(kills_files LABEL kills COMMAND ${outlets} --database files --seed 1 --session 2 --kills 4 --zombies 1)
 leat_add_script_test(drain_windows_killed LABEL crash prove TIMEOUT 600
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drain.py" --records 400000 --kills 30)
 leat_add_script_test(watermarks LABEL crash TIMEOUT 300 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/watermarks.py")

@@ -8,6 +8,7 @@ The same campaign as that of crash.py: SIGKILL, SIGSTOP beyond every time-out, c
 the database is locked or killed, its connections are cut, and it is put back to a backup while all runs (--outages,
 --restores). One sink puts a row for each record into a table without a unique key, another adds to sums. In the end
 both must hold what a recomputation from the input gives.
+--database files takes a directory of the sink `files`, and is no part of `all`.
 --control uses an outlet that does not compare the position, and passes if that is found: else the faults prove nothing.
 """
 import collections
@@ -19,10 +20,12 @@ sys.dont_write_bytecode = True  # the clone stays as it is
 import crash
 from application import expect, wait_until
 from databases import DATABASES, chain
+from lake import Folder
 from topologies import Topology
 from trial import Trial
 
 BACKUP_S = 15  # how old a backup is when it is put back
+KINDS = {**DATABASES, Folder.name: Folder}
 
 
 class Payments(Topology):
@@ -41,7 +44,7 @@ class DatabaseTrial(Trial):
 
     def __init__(self, options, number, kind, budget, deadline=None, kafka=None, network=None):
         self.database, self.saved = None, False
-        network = None if DATABASES[kind].served else network  # it would not reach the database
+        network = None if KINDS[kind].served else network  # it would not reach the database
         super().__init__(options, number, kind, budget, deadline, kafka, network)
 
     def make_topology(self, kind):
@@ -51,7 +54,7 @@ class DatabaseTrial(Trial):
 
     def own_topics(self):
         choose = self.random.choice
-        self.database = DATABASES[self.topology.name](self.application.directory)
+        self.database = KINDS[self.topology.name](self.application.directory)
         sinks = self.database.sinks(self.options.control)
         for sink, above in zip(sinks.values(), choose([("in", "passed"), ("passed", "in")])):
             sink.update({"from": above, "workers": choose([2, 3]), "timeout": choose(["500ms", "2s"]),
@@ -61,7 +64,8 @@ class DatabaseTrial(Trial):
         return super().own_topics()
 
     def possible(self):
-        return {**super().possible(), "outage": (2, "outages"), "restore": (1, "restores")}
+        of_database = {"outage": (2, "outages"), "restore": (1, "restores")}
+        return {**super().possible(), **(of_database if self.database.outages else {})}
 
     # ---- Faults ----
 
@@ -138,9 +142,13 @@ class DatabaseTrial(Trial):
 
 class Outlets(crash.Campaign):
     """Its trials are about databases."""
-    trial, kinds, kind_name = DatabaseTrial, DATABASES, "database"
+    trial, kinds, kind_name = DatabaseTrial, KINDS, "database"
     defaults = {**crash.Campaign.defaults, "outages": 6, "restores": 2}
     per_trial = {**crash.Campaign.per_trial, "outages": 2, "restores": 1}
+
+    def __init__(self, options):
+        super().__init__(options)
+        self.chosen = list(DATABASES) if options.kind == "all" else self.chosen
 
     @staticmethod
     def add_options(parser):
