@@ -10,6 +10,7 @@ foreach(example word_count earthquakes jumps payments orders sensors payments_ho
     leat_prove_only(example_${example}) # The installed one runs the same commands.
 endforeach()
 leat_add_script_test(example_live_totals LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" live_totals)
+leat_add_script_test(example_archive LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/archive.py")
 leat_add_script_test(example_jumps_kills LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/jumps.py")
 if(TARGET python AND NOT LEAT_SANITIZE) # It needs PyPI, and NumPy keeps memory that the leak check would report.
     leat_add_script_test(example_scores LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scores.py")
