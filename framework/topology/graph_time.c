@@ -120,11 +120,21 @@ static uint32_t only_feed(const struct graph *graph, uint32_t to)
     return count == 1 ? feed : GRAPH_NONE;
 }
 
+static bool leads_to_event_timers_in_task(const struct graph *graph, uint32_t node)
+{
+    bool leads = graph_has_event_timers(&graph->nodes[node]);
+    for (uint32_t i = 0; i < graph->node_count && !leads; i++) {
+        leads = graph_has_event_timers(&graph->nodes[i]) &&
+                graph_reaches(graph, node, i, GRAPH_IN_TASK);
+    }
+    return leads;
+}
+
 /* One way alone must lead to the node, and each topic on it must have one partition. Timers of
    event time must fire before any later record, which after a repartition only waiting ensures. */
 bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t *partitions)
 {
-    if (graph->nodes[node].waiting.order_ms > 0 || graph_has_event_timers(&graph->nodes[node])) {
+    if (graph->nodes[node].waiting.order_ms > 0 || leads_to_event_timers_in_task(graph, node)) {
         return false;
     }
     for (node = only_feed(graph, node); node != GRAPH_NONE; node = only_feed(graph, node)) {

@@ -47,6 +47,17 @@ class Order(Runs):
         self.assertNotIn("level=warn", log)
         self.assertFalse(any(record.get("headers") for record in self.job.consume("out")))
 
+    def test_in_one_partition_a_record_does_not_overtake_the_timer_of_a_node_below(self):
+        silent = {"state": "timestamp", "until": "state + 30000", "select": "", "end": "SELECT state AS since FROM record"}
+        self.write({"step": {"use": "sql_keyed", "from": "in", "by": "device", "params": BEFORE},
+                    "silent": {"use": "sql_keyed", "from": "step", "params": silent},
+                    "alarms": {"use": "aggregate", "from": "silent", "by": "key",
+                               "params": {"window": "tumbling", "size": "1s", "columns": ["count(*) AS n"]}}})
+        self.job.create_topics()
+        self.job.produce("in", [reading(0, 1), reading(90, 2)])
+        self.assertNotIn("late", self.job.run("--close-windows"))
+        self.assertEqual([value["window_start"] - T for value in self.values()], [30 * SECOND, 120 * SECOND])
+
     def test_a_released_record_fails_alone_and_its_dead_letter_names_its_place(self):
         self.start([reading(i, i, i % 3) for i in range(6)], {**BEFORE, "state": "iif(v = 2, json('{'), v)"},
                    on_error="dead_letter", dead_letter="dead")
