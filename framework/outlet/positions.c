@@ -116,8 +116,8 @@ static enum status store(struct positions *positions, const leat_position *from,
     return status == STATUS_ABORT ? STATUS_OK : status;
 }
 
-/* W13: V stays. An open intent stays if the position is still below its end, and the log, which ends
-   at `end`, still reaches it. Else a new V must let the records win over what is stored. */
+/* W13: V stays. An open intent stays if the position is still below its end, and the log, which
+   ends at `end`, still reaches it. Else a new V must let the records win over what is stored. */
 static enum status store_with_intent(struct positions *positions, const leat_position *from,
                                      int64_t offset, int64_t end, struct error *error)
 {

@@ -19,7 +19,7 @@ struct progress {
 
 /** Fills all but topic and partition from what a sink's group has committed. */
 void progress_read(struct progress *progress, const struct broker_offset *committed);
-/** Moves it to `offset`, as `topology reset --sink` does: the intent closes, and the version stays. */
+/** Moves it to `offset`, as `topology reset --sink` does: the intent closes, and V stays. */
 void progress_reset(struct progress *progress, int64_t offset);
 /** Makes the offset to commit. A `has_time` of -1 is left out. */
 void progress_write(const struct progress *progress, const char *instance,

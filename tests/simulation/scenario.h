@@ -193,7 +193,7 @@ void epilogue_outlets(struct scenario *scenario);
 
 /* ---- scenario_intents.c ---- */
 
-/** An action: `subject` is the scenario. Until the world heals, logs lose records of open batches. */
+/** An action: `subject` is the scenario. Until healing, logs lose records of open batches. */
 void scenario_lose_records(void *subject, uint64_t number);
 /** The sink "table" is rewound while a batch is open: process `one` must write all records again,
  * under higher versions. */

@@ -51,7 +51,7 @@ void scenario_lose_records(void *subject, uint64_t number)
 {
     struct scenario *scenario = subject;
     struct sim *sim = scenario->world->sim;
-    /* A batch that was refused as a whole would be taken from a zombie that lacks the bad record. */
+    /* A batch that was refused whole would be taken from a zombie that lacks the bad record. */
     if (scenario->outlet_faults.keeps || sim_now_us(sim) > scenario->faults_ms * 1000) {
         return;
     }
@@ -99,6 +99,9 @@ void epilogue_intents(struct scenario *scenario, uint32_t one)
     sim_outlet_mute();
     scenario_feed_more(scenario, MORE);
     (void)scenario_probe(scenario, chosen, MUTE_MS);
+    if (scenario->failure[0] != '\0') {
+        return;
+    }
     sim_outlet_heal();
     (void)world_run(scenario->world, MUTE_MS, never); /* The late requests arrive. */
     rewind_topic(scenario, "in");

@@ -485,7 +485,7 @@ const leat_outlet *sim_outlet_descriptor(void)
 
 /* ---- The same under batch intents ---- */
 
-/* Fills `left` with the records that are still to be sent. `progress` is the first offset of these. */
+/* Fills `left` with the records that are still to be sent, from the offset `progress` on. */
 static leat_status sort_out(leat_context *context, leat_batch *batch, leat_record *left,
                             size_t *count)
 {

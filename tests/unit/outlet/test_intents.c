@@ -133,6 +133,21 @@ Test(intents, a_successor_repeats_the_open_batch_whatever_commit_says)
     cr_assert_eq(calls[2].batch.version, calls[0].batch.version + 2);
 }
 
+Test(intents, a_plugin_is_refused_with_positions_too_or_with_a_wrong_default)
+{
+    open_case("", "", "");
+    leat_outlet wrong[] = {memory_outlet, plugin};
+    wrong[0].flags |= LEAT_OUTLET_INTENTS;
+    wrong[1].commit_records = 1000001;
+    const char *const parts[] = {"has both LEAT_OUTLET_POSITIONS and", "\"commit_records\""};
+    for (size_t i = 0; i < 2; i++) {
+        struct plugin *refused = NULL;
+        struct error error = {0};
+        cr_assert_neq(plugin_adopt_outlet(&wrong[i], "wrong", &refused, &error), STATUS_OK);
+        cr_assert_neq(strstr(error.text, parts[i]), NULL, "%s", error.text);
+    }
+}
+
 Test(intents, an_intent_stays_open_when_retention_passes_the_position)
 {
     struct error error = {0};
