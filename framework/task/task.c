@@ -146,6 +146,18 @@ enum status task_attach_store(struct task *task, struct store *store, struct err
     return status;
 }
 
+enum status task_adopt_table(struct task *task, const char *name, struct error *error)
+{
+    struct store_table *table = NULL;
+    enum status status = store_table_open(task->store, name, &table, error);
+    if (status == STATUS_OK) {
+        task->tables = memory_resize(task->tables, (task->table_count + 1) * sizeof *task->tables);
+        task->tables[task->table_count++] =
+            (struct task_table){.name = memory_text(name), .table = table};
+    }
+    return status;
+}
+
 void task_detach_store(struct task *task)
 {
     ensure(task->changes.count == 0);

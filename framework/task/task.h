@@ -271,6 +271,9 @@ void task_destroy(struct task *task);
 /** Opens the tables of all declared stores. The store is the task's from now on, also after an
  * error. */
 enum status task_attach_store(struct task *task, struct store *store, struct error *error);
+/** Outside a transaction: appends a table of a removed node to `tables`, so that it can be emptied.
+ */
+enum status task_adopt_table(struct task *task, const char *name, struct error *error);
 /** Closes the store only (after its instances were closed). */
 void task_detach_store(struct task *task);
 

@@ -195,6 +195,29 @@ class Changes(harness.TestCase):
         self.go_on(job(table="users"))  # The offsets of the table still have the old signature.
         self.assert_counts(3)
 
+    def test_a_reset_deletes_the_state_of_a_removed_node(self):
+        leaves = {"broker": {"membership": "dynamic"}}  # A reset waits for static members.
+        without, both = {**job({}, name="sums"), **leaves}, {**job({}, name="sums", beside={"use": "aggregate"}), **leaves}
+        for store in ("has the node", "was built without it", "is lost", "is from before it")[:4 if EVERY == 1 else 2]:
+            with self.subTest(store=store), harness.Job() as self.job:
+                state, early = self.job.folder / "shop.state", self.job.folder / "early"
+                self.start(without)
+                shutil.copytree(state, early)
+                self.go_on(both)
+                if store != "has the node":
+                    shutil.rmtree(state)
+                if store == "is from before it":
+                    early.rename(state)
+                self.job.write(without)
+                if store == "was built without it":
+                    self.job.run()
+                self.job.call("reset", "--to", "end", "--execute")
+                self.job.run()
+                self.job.call("verify")
+                self.go_on(both)
+                self.assert_counts(1, "side")
+                self.job.call("verify")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -450,7 +450,11 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
 {
     struct assigned_task *assigned = reconciler->assigned;
     const struct task *task = assigned->task;
-    for (uint32_t t = OWN_TABLES; t < task->table_count && reconciler->replacement == NULL; t++) {
+    uint32_t declared = OWN_TABLES; /* Tables of removed nodes may follow. */
+    for (size_t i = 0; i < task->instance_count; i++) {
+        declared += task->instances[i].plugin->store_count;
+    }
+    for (uint32_t t = OWN_TABLES; t < declared && reconciler->replacement == NULL; t++) {
         TRY(check_format(reconciler, &task->tables[t], continue_from(reconciler, started), error));
     }
     if (reconciler->replacement == NULL) {

@@ -159,7 +159,7 @@ enum status replacement_step(struct replacement *replacement, bool *done, struct
     TRY(task_begin_writing(task, error));
     for (; replacement->table < task->table_count; replacement->table++) {
         if (replacement->kept == NULL && replacement->table == FORMAT_TABLE) {
-            continue; /* the data of removed nodes stay, and so must their formats */
+            continue; /* the data of removed nodes may stay, and so must their formats */
         }
         AUTO(buffer_finish) struct buffer copy = {0};
         struct side kept = {0};

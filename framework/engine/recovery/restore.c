@@ -18,6 +18,7 @@ enum {
     RECORD_SIZE = 100,    /* converts restore_batch to bytes */
     TICK_RECORDS = 16,    /* between two readings of the clock */
     SLICE_ENTRIES = 256,  /* likewise, while a store is built */
+    TABLE_NAME_MOST = 200,
     LOG_US = 3000000,
     FOLLOWER_COMMIT_US = 1000000
 };
@@ -35,6 +36,7 @@ struct restore {
     bool unverified;      /* the store has a commit marker, and the changelog has shown none yet */
     bool incomplete;      /* records of a removed node were left out */
     struct buffer unused; /* The names of their tables. */
+    bool adopts;          /* The state will be emptied, so it needs those tables too. */
     int64_t first;        /* the offset at which reading began */
     int64_t end;          /* where the consumer stands at the last stable offset; -1: it does not */
     int64_t head_ms; /* when the store was last at the changelog's end, or when a build began */
@@ -145,6 +147,60 @@ static enum status diverge(struct restore *restore, const char *why)
     return STATUS_OK;
 }
 
+/* ---- Tables of removed nodes ---- */
+
+#define LACKS_TABLES "it lacks the state of a removed node, which is about to be deleted"
+
+static uint32_t find_table(const struct task *task, const char *name)
+{
+    uint32_t index = 0;
+    while (index < task->table_count && strcmp(task->tables[index].name, name) != 0) {
+        index++;
+    }
+    return index;
+}
+
+static bool is_adoptable(const struct restore *restore, const char *table)
+{
+    return restore->adopts && table[0] != '=' && strchr(table, '/') != NULL &&
+           strlen(table) <= TABLE_NAME_MOST;
+}
+
+/* R8 empties the state after a reset, and goes on with that if a run ended amid it. */
+static bool will_be_emptied(const struct assigned_task *assigned)
+{
+    FOR_EACH_INPUT (input, assigned) {
+        if (input->metadata.reset || input->metadata.sequence == METADATA_EMPTY_STATE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A key is deleted from the changelog only if the task has it. */
+static enum status adopt_tables(struct restore *restore, struct error *error)
+{
+    struct task *task = restore->assigned->task;
+    struct bytes value;
+    enum status status = store_meta_get(task->store, STORE_INCOMPLETE, &value, error);
+    if (status != STATUS_NOT_FOUND) {
+        return status == STATUS_OK ? diverge(restore, LACKS_TABLES) : status;
+    }
+    AUTO_FREE char **names = NULL;
+    size_t count = 0;
+    status = store_table_list(task->store, &names, &count, error);
+    for (size_t i = 0; i < count; i++) {
+        if (status == STATUS_OK && is_adoptable(restore, names[i]) &&
+            find_table(task, names[i]) == task->table_count) {
+            status = task_adopt_table(task, names[i], error);
+        }
+        free(names[i]);
+    }
+    return status;
+}
+
+/* ---- The beginning ---- */
+
 /* A replay begins at the store's own commit marker, so that R6 can compare it. */
 enum status restore_begin(struct restore *restore, int64_t start, int64_t end,
                           const struct directory *directory, struct error *error)
@@ -164,6 +220,14 @@ enum status restore_begin(struct restore *restore, int64_t start, int64_t end,
     int64_t offset = checkpoint_offset(assigned->checkpoint);
     if (offset > 0 && (offset < start || offset > end)) {
         return diverge(restore, "its position lies outside the changelog's present log");
+    }
+    restore->adopts = !restore->follows && will_be_emptied(assigned);
+    if (restore->adopts && adopt_tables(restore, error) != STATUS_OK) {
+        task_note_store_error(task, error->code);
+        return error->status;
+    }
+    if (restore->outcome == RESTORE_DIVERGED) {
+        return STATUS_OK;
     }
     int64_t limit = env->options.restore_batch;
     restore->unverified = offset > 0;
@@ -413,18 +477,23 @@ static void warn_unused(struct restore *restore, const char *table)
 static enum status replay_change(struct restore *restore, const struct broker_record *record,
                                  struct error *error)
 {
-    const struct task *task = restore->assigned->task;
+    struct task *task = restore->assigned->task;
     const char *table = NULL;
     struct bytes key;
     TRY(audit_change(&restore->audit, record, &table, &key, error));
     restore->changes += 1;
     restore->unmarked += 1;
-    for (uint32_t i = 0; i < task->table_count; i++) {
-        if (strcmp(task->tables[i].name, table) == 0) {
-            return restore->sorted == NULL
-                       ? write_entry(restore, i, key, record->value, error)
-                       : sorted_load_add(restore->sorted, i, key, record->value, error);
+    uint32_t index = find_table(task, table);
+    if (index == task->table_count && is_adoptable(restore, table)) {
+        if (restore->sorted == NULL) { /* No table can be added amid a transaction. */
+            return diverge(restore, LACKS_TABLES);
         }
+        TRY(task_adopt_table(task, table, error));
+    }
+    if (index < task->table_count) {
+        return restore->sorted == NULL
+                   ? write_entry(restore, index, key, record->value, error)
+                   : sorted_load_add(restore->sorted, index, key, record->value, error);
     }
     /* The node was removed, so only the changelog keeps its data. If the node comes back, the store
        is rebuilt (local_store.c). */
