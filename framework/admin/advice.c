@@ -13,7 +13,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { DAY_SIZE = 32, RULES = 7, SEGMENT_LIMIT = 256 << 20 };
+enum { DAY_SIZE = 32, SEGMENT_RULE = 6, RULES = 7, SEGMENT_LIMIT = 256 << 20 };
 
 struct advice {
     const struct program *program;
@@ -143,7 +143,7 @@ static void apply_rules(const struct advice *advice, uint32_t topic, char *texts
                         "ahead fails; set it to 9223372036854775807");
     }
     if (role == TOPIC_CHANGELOG && facts->segment_size > SEGMENT_LIMIT) {
-        texts[6] = memory_format(
+        texts[SEGMENT_RULE] = memory_format(
             "segment.bytes=%" PRId64 ": Kafka never compacts the open segment, so a restore may "
             "read that much of each partition; lower it with: kafka-configs.sh --bootstrap-server "
             "HOST:PORT --alter --topic %s --add-config segment.bytes=" PREPARE_SEGMENT_SIZE,
@@ -174,26 +174,26 @@ static void add_warnings(const struct graph *graph, char *(*texts)[RULES], int r
     }
 }
 
-enum status advice_give(const struct program *program, struct broker *broker, json_t *warnings,
-                        struct error *error)
+enum status advice_give(const struct program *program, struct broker *broker,
+                        struct advice_texts texts, struct error *error)
 {
     const struct graph *graph = program->graph;
-    ensure(graph != NULL && json_is_array(warnings));
+    ensure(graph != NULL && json_is_array(texts.warnings) && json_is_array(texts.hints));
     if (program->config->broker.kind != CONFIG_BROKER_KAFKA) {
         return STATUS_OK;
     }
     AUTO_FREE struct broker_topic *facts = memory_allocate(graph->topic_count * sizeof *facts);
     AUTO_FREE int64_t *unread_ms = memory_allocate(graph->topic_count * sizeof *unread_ms);
-    AUTO_FREE char *(*texts)[RULES] = memory_allocate(graph->topic_count * sizeof *texts);
+    AUTO_FREE char *(*found)[RULES] = memory_allocate(graph->topic_count * sizeof *found);
     AUTO(positions_close) struct positions positions = {0};
     struct advice advice = {program, broker,    clock_wall_ms(clock_system()),
                             facts,   unread_ms, .event_ms = INT64_MAX};
     TRY(gather(&advice, &positions, error));
     for (uint32_t t = 0; t < graph->topic_count; t++) {
-        apply_rules(&advice, t, texts[t]);
+        apply_rules(&advice, t, found[t]);
     }
     for (int rule = 0; rule < RULES; rule++) {
-        add_warnings(graph, texts, rule, warnings);
+        add_warnings(graph, found, rule, rule == SEGMENT_RULE ? texts.hints : texts.warnings);
     }
     return STATUS_OK;
 }

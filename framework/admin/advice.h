@@ -11,9 +11,15 @@
 
 #include <jansson.h>
 
-/** Appends a text for each such setting to the array `warnings`. It adds nothing for the embedded
+/** Two arrays of texts. */
+struct advice_texts {
+    json_t *warnings;
+    json_t *hints; /* These settings cost only time, so they never change an exit code. */
+};
+
+/** Appends a text for each such setting. It adds nothing for the embedded
  * broker, or for a topic that the user may not describe. */
-enum status advice_give(const struct program *program, struct broker *broker, json_t *warnings,
-                        struct error *error);
+enum status advice_give(const struct program *program, struct broker *broker,
+                        struct advice_texts texts, struct error *error);
 
 #endif

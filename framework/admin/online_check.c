@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/online_check.h"
 
-#include "admin/advice.h"
 #include "base/try.h"
 #include "engine/prepare.h"
 #include "engine/settings.h"
@@ -70,7 +69,8 @@ static enum status check_sinks(const struct program *program, struct error_list 
 }
 
 enum status online_check(const struct program *program, struct error_list *mistakes,
-                         json_t *warnings, struct judgement *judgement, struct error *error)
+                         struct advice_texts advice, struct judgement *judgement,
+                         struct error *error)
 {
     TRY(check_sinks(program, mistakes, error));
     if (mistakes->count > 0) {
@@ -89,7 +89,7 @@ enum status online_check(const struct program *program, struct error_list *mista
     topics.judgement = (struct judgement){0};
     prepare_finish(&topics);
     if (status == STATUS_OK) {
-        status = advice_give(program, broker, warnings, error);
+        status = advice_give(program, broker, advice, error);
     }
     broker_close(broker);
     return status;

@@ -232,6 +232,7 @@ static int run_check(const struct command_line *line)
     struct program *program = NULL;
     struct judgement judgement = {0};
     json_t *warnings = json_array();
+    json_t *hints = json_array();
     enum status status = command_config_mistakes(line, 0, &mistakes, &config, &error);
     if (status == STATUS_OK && mistakes.count == 0) { /* else a wrong place may be told twice */
         status = settings_check(config, &error);
@@ -258,7 +259,8 @@ static int run_check(const struct command_line *line)
         raise_warnings(program);
     }
     if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
-        status = online_check(program, &mistakes, warnings, &judgement, &error);
+        status = online_check(program, &mistakes, (struct advice_texts){warnings, hints},
+                              &judgement, &error);
     }
     if (status == STATUS_BAD_CONFIG) {
         status = error_collect(&mistakes, status, &error);
@@ -269,11 +271,13 @@ static int run_check(const struct command_line *line)
     } else if (status != STATUS_OK) {
         code = print_failure(line, &error, &judgement);
     } else {
-        bool clean =
-            print_good(line, program, warnings, &judgement) && json_array_size(warnings) == 0;
+        (void)json_array_extend(warnings, hints);
+        bool clean = print_good(line, program, warnings, &judgement) &&
+                     json_array_size(warnings) == json_array_size(hints);
         code = !clean && command_flag(line, "strict") ? EXIT_USAGE : EXIT_DONE;
     }
     judgement_finish(&judgement);
+    json_decref(hints);
     json_decref(warnings);
     program_destroy(program);
     config_destroy(config);

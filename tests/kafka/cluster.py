@@ -45,6 +45,13 @@ def advice(kafka):
     def produce(partition, timestamp_ms, at_ms):
         application.run_command("produce", "in", "--format", "json", text=json.dumps(
             {"partition": partition, "key": f"k{partition}", "timestamp_ms": timestamp_ms, "value": json.dumps({"at": at_ms})}))
+
+    def remake_changelog(settings):
+        application.run_command("topics", "delete", changelog)
+        application.delete_state("a")
+        application.config["internal_topics"] = settings
+        application.write()
+        application.drain(("a",), 90, "--continue-from", "empty")
     try:
         kafka.allow(application.name, "in", ["out", "copy"])
         application.create_topic("in", 2, f"retention.ms={HOUR}")
@@ -61,18 +68,18 @@ def advice(kafka):
         expect_warnings(application, lag, past)
         application.drain()
 
-        application.run_command("topics", "delete", changelog)
-        application.delete_state("a")
-        application.config["internal_topics"] = {"replication_factor": 1, "properties": {"min.insync.replicas": "1",
-                                                                                        "segment.bytes": "300000000"}}
-        application.write()
-        application.drain(("a",), 90, "--continue-from", "empty")
+        remake_changelog({"properties": {"segment.bytes": "300000000"}})
+        segments = (f"topic {changelog}: ", f"--alter --topic {changelog} --add-config segment.bytes=67108864")
+        expect_warnings(application, segments)
+        application.run_command("check", "--online", "--strict")
+
+        remake_changelog({"replication_factor": 1, "properties": {"min.insync.replicas": "1"}})
         application.run_command("topics", "delete", "out")
         application.create_topic("out", 2, "unclean.leader.election.enable=true", "min.insync.replicas=1")
         expect_warnings(application, (f"topic {changelog}: ", "one replica", "give it 3"),
                         ("topic out: ", "unclean.leader.election.enable=true", "set it to false"),
-                        ("topic out: ", "min.insync.replicas=1 with 3 replicas", "set it to 2"),
-                        (f"topic {changelog}: ", f"--alter --topic {changelog} --add-config segment.bytes=67108864"))
+                        ("topic out: ", "min.insync.replicas=1 with 3 replicas", "set it to 2"))
+        application.run_command("check", "--online", "--strict", code=2)
     except Failure:
         application.close(True)
         raise
