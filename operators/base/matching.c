@@ -29,11 +29,14 @@ static void describe(struct matching *matching, leat_context *ctx)
     if (matching->left.kind == MATCHING_NO_RECORD || (matching->described && !both)) {
         return;
     }
-    leat_expect_text(ctx, id,
-                     "the join has matched no left record: %s, and %s. Keys match only if their "
-                     "bytes are equal; check the topics, or give one side the other's form of key",
+    leat_expect_text(ctx, id, "the join has matched no left record%s: %s, and %s. %s",
+                     matching->expired ? ", and rows have expired" : "",
                      sentence_of("left", &matching->left).text,
-                     sentence_of("right", &matching->right).text);
+                     sentence_of("right", &matching->right).text,
+                     matching->expired ? "`ttl` counts from a row's timestamp, not from its "
+                                         "loading; raise it, or check the timestamps and the keys"
+                                       : "Keys match only if their bytes are equal; check the "
+                                         "topics, or give one side the other's form of key");
     matching->described = true;
 }
 
@@ -68,6 +71,12 @@ void matching_right(struct matching *matching, leat_context *ctx, leat_bytes key
         sample(matching, &matching->right, key);
         describe(matching, ctx);
     }
+}
+
+void matching_expired(struct matching *matching)
+{
+    matching->described = matching->described && matching->expired;
+    matching->expired = true;
 }
 
 void matching_found(struct matching *matching, leat_context *ctx)

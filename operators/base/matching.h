@@ -23,6 +23,7 @@ struct matching_key {
 struct matching {
     bool settled; /* The node has had a match, or has warned. */
     bool described;
+    bool expired; /* A `ttl` has removed a row. */
     uint64_t deferred;
     struct matching_key left, right;
 };
@@ -31,6 +32,8 @@ struct matching {
 leat_status matching_restore(struct matching *matching, leat_store *right);
 /** A right record has come. */
 void matching_right(struct matching *matching, leat_context *ctx, leat_bytes key);
+/** A `ttl` has removed a row. */
+void matching_expired(struct matching *matching);
 /** A left and a right record have been joined. */
 void matching_found(struct matching *matching, leat_context *ctx);
 /** A left record has no partner. */

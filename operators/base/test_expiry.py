@@ -122,6 +122,12 @@ class Results(Case):
                          {"a": [7, None], "b": [7]})
         self.assertEqual((self.size("join/table"), self.size("join/touched")), (1, 1))
 
+    def test_a_table_that_expires_at_once_is_not_blamed_on_its_keys(self):
+        self.write(join=join())
+        self.job.create_topics()
+        self.job.produce("rows", [{"key": "a", "value": 7, "timestamp_ms": 1}])
+        self.assertIn("the join has matched no left record, and rows have expired", self.feed([("a", 10 * TTL_MS)]))
+
     def test_mistakes(self):
         for node, part in ((aggregate(window="tumbling", size="1h"), "`ttl` does not work with a window"),
                            (aggregate(table=True), '`ttl` does not work with "table"'),

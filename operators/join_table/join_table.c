@@ -191,8 +191,9 @@ static void observe_version(struct join_table *join, leat_context *ctx, leat_byt
     join->versions_match = !leat_expect(ctx, "no_version", found);
 }
 
-static leat_status remove_expired(const struct join_table *join, leat_context *ctx, leat_bytes key)
+static leat_status remove_expired(struct join_table *join, leat_context *ctx, leat_bytes key)
 {
+    matching_expired(&join->matching);
     leat_report_key(ctx, key, LEAT_KEY_ROW_REMOVED);
     return leat_remove(join->table, key);
 }
