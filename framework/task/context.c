@@ -50,18 +50,22 @@ static inline void require_thread(const struct instance *instance, const char *c
 }
 
 /* A call at a wrong moment is the operator's bug; it ends the run with a text, not in silence. */
-static bool allowed(struct instance *instance, bool in_init, bool in_callback, const char *call)
+__attribute__((cold, noinline)) static bool refuse_call(struct instance *instance, const char *call)
 {
-    ensure(in_init || in_callback);
-    require_thread(instance, call);
-    if ((in_init && instance->phase == INSTANCE_INIT) ||
-        (in_callback && instance->phase == INSTANCE_CALLBACK) ||
-        (in_init && in_callback && instance->phase == INSTANCE_READING)) {
-        return true;
-    }
     (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                     "%s is not allowed here (see operator.h for when each call is)", call);
     return false;
+}
+
+static inline bool allowed(struct instance *instance, bool in_init, bool in_callback,
+                           const char *call)
+{
+    ensure(in_init || in_callback);
+    require_thread(instance, call);
+    return (in_callback && instance->phase == INSTANCE_CALLBACK) ||
+           (in_init && instance->phase == INSTANCE_INIT) ||
+           (in_init && in_callback && instance->phase == INSTANCE_READING) ||
+           refuse_call(instance, call);
 }
 
 /* Whose context it is. An operator may have kept a pointer to something else. */
@@ -292,8 +296,8 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
 /* ---- Stores ---- */
 
 /* The value is in the store's own memory. */
-static inline leat_status read_value(leat_store *store, leat_bytes key, leat_bytes *value,
-                                     const char *call)
+__attribute__((always_inline)) static inline leat_status
+read_value(leat_store *store, leat_bytes key, leat_bytes *value, const char *call)
 {
     struct instance *instance = store->instance;
     struct task *task = instance->task;
@@ -352,8 +356,8 @@ static bool host_load(leat_store *store, leat_bytes key, void *to, size_t size)
     return found;
 }
 
-static inline leat_status write_value(leat_store *store, leat_bytes key, leat_bytes value,
-                                      const char *call)
+__attribute__((always_inline)) static inline leat_status
+write_value(leat_store *store, leat_bytes key, leat_bytes value, const char *call)
 {
     struct instance *instance = store->instance;
     ensure(store->host == &context_host && store->table < instance->task->table_count);
