@@ -316,14 +316,14 @@ enum status positions_resume(struct positions *positions, leat_position *positio
     int64_t end = 0;
     TRY(find_position(positions, position, leads, error));
     /* The log is asked last. A successor's intent may lie beyond an end that was read earlier. */
-    struct progress group = {position->topic, position->partition};
+    struct progress committed = {position->topic, position->partition};
     if (sink_has_intents(positions->sink)) {
-        TRY(positions_fetch(positions->sink, &group, 1, error));
+        TRY(positions_fetch(positions->sink, &committed, 1, error));
     }
     TRY(broker_log_range(positions->sink->options.broker, position->topic, position->partition,
                          start, &end, error));
-    if (group.intent > end) { /* The log ends within the open batch. */
-        TRY(pass_lost(positions, position, group.intent, *start, end, error));
+    if (committed.intent > end) { /* The log ends within the open batch. */
+        TRY(pass_lost(positions, position, committed.intent, *start, end, error));
     }
     if (position->offset < *start) {
         TRY(pass_markers(positions, position, *start, end, error));
