@@ -119,12 +119,13 @@ bool escapes_in_row(const struct database_row *row);
 char *escapes_variant(const char *sql, char **literals);
 
 void gaps_free_paths(struct gap_path *paths);
-/** Adds a path that the draft applies to this token `value`. False if memory is short. */
-bool gaps_add_path(struct gaps *gaps, const struct token *value, const char *path, bool falls_back);
+/** Adds a path that the draft applies to this token: `value` (-1), or that field of it. False if memory is short. */
+bool gaps_add_path(struct gaps *gaps, const struct token *value, int field, const char *path,
+                   bool falls_back);
 /** Whether these tokens are the x of coalesce(x, state...), which keeps the old value itself. */
 bool gaps_falls_back(const struct token *first, const struct token *last);
 /** For the present row, NULL or why a field that is absent, or one of the paths, cannot be read. */
 const char *gaps_explain_field(const struct database *database, int field);
-const char *gaps_explain_paths(struct database *database);
+const char *gaps_explain_paths(struct database *database, int field);
 
 #endif

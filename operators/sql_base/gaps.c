@@ -13,6 +13,7 @@
 
 struct gap_path {
     struct gap_path *next;
+    int field;       /* the object that SQLite applies it to; -1 is the value */
     bool falls_back; /* as gaps_falls_back says */
     bool deferred;   /* It has no say in whether there is a row. */
     char text[];
@@ -43,13 +44,15 @@ static bool is_only_result(const struct token *token)
     return token->kind == TOKEN_END;
 }
 
-bool gaps_add_path(struct gaps *gaps, const struct token *value, const char *path, bool falls_back)
+bool gaps_add_path(struct gaps *gaps, const struct token *value, int field, const char *path,
+                   bool falls_back)
 {
     struct gap_path *made = malloc(sizeof *made + strlen(path) + 1);
     if (made == NULL) {
         return false;
     }
     made->next = gaps->drafted;
+    made->field = field;
     made->falls_back = falls_back;
     made->deferred = is_only_result(value);
     memcpy(made->text, path, strlen(path) + 1);
@@ -156,7 +159,7 @@ const char *gaps_explain_field(const struct database *database, int field)
     return name == NULL ? NULL : unchanged_explain(database->row.ctx, database->row.record, name);
 }
 
-const char *gaps_explain_paths(struct database *database)
+const char *gaps_explain_paths(struct database *database, int field)
 {
     struct gaps *gaps = &database->gaps;
     if (gaps->running == NULL || unchanged_note(database->row.record).data == NULL) {
@@ -164,7 +167,7 @@ const char *gaps_explain_paths(struct database *database)
     }
     for (const struct gap_path *path = gaps->running; path != NULL; path = path->next) {
         const char *why =
-            path->falls_back && has_old_state(database)
+            path->field != field || (path->falls_back && has_old_state(database))
                 ? NULL
                 : unchanged_explain(database->row.ctx, database->row.record, path->text);
         if (why != NULL && !path->deferred) {

@@ -56,7 +56,7 @@ static void result_state(sqlite3_context *context, leat_bytes state)
 static void result_value(sqlite3_context *context, struct database *database)
 {
     struct database_row *row = &database->row;
-    const char *wrong = row->record->header_count > 0 ? gaps_explain_paths(database) : NULL;
+    const char *wrong = row->record->header_count > 0 ? gaps_explain_paths(database, -1) : NULL;
     if (wrong != NULL) {
         sqlite3_result_error(context, wrong, -1);
         return;
@@ -177,6 +177,10 @@ static void result_field(sqlite3_context *context, struct database *database, in
     }
     if (kind == LEAT_JSON_OBJECT || kind == LEAT_JSON_ARRAY) {
         sqlite3_result_subtype(context, JSON_SUBTYPE);
+        wrong = database->row.record->header_count > 0 ? gaps_explain_paths(database, field) : NULL;
+        if (wrong != NULL) {
+            sqlite3_result_error(context, wrong, -1);
+        }
     } else if (kind == LEAT_JSON_STRING && !as_bytes) {
         database_report(database, field, HOLDS_STRING, value->text);
     }

@@ -125,7 +125,7 @@ static bool watch_arguments(struct draft *draft, const struct token *token)
         char path[LEAT_SIMILAR_SIZE] = "$";
         if (!skips && append_literal(path, comma + 1) && !token_is(comma + 2, "||") &&
             is_path(path) && is_value_of_record(draft, token)) {
-            added = gaps_add_path(&draft->database->gaps, token, name_in(path), false);
+            added = gaps_add_path(&draft->database->gaps, token, -1, name_in(path), false);
         }
         skips = false;
     }
@@ -145,7 +145,7 @@ static bool watch_arrows(struct draft *draft, const struct token *token)
     unsigned wanted = span.first == NULL ? 0 : pitfalls_of_field(draft, span);
     bool kept = span.first != NULL && gaps_falls_back(span.first, span.last);
     return record_fields_expect(fields, FIELD_OF_VALUE, name) &&
-           gaps_add_path(&draft->database->gaps, token, name, kept) &&
+           gaps_add_path(&draft->database->gaps, token, -1, name, kept) &&
            (wanted == 0 || record_fields_watch_type(fields, name, text_of(span), wanted));
 }
 
@@ -183,6 +183,23 @@ static bool watch_type(struct draft *draft, const struct token *token, int field
            type_watch_want(&draft->database->type_watches[field], text_of(span), wanted);
 }
 
+/* A side of a join is an object that may lack a column, as in right->>'notes'. */
+static bool watch_object(struct draft *draft, const struct token *token, int field)
+{
+    struct database *database = draft->database;
+    char path[LEAT_SIMILAR_SIZE] = "$";
+    struct span span = {0};
+    if (record_fields_source(database->fields, field) != FIELD_OF_VALUE ||
+        !read_path(token, path, &span)) {
+        return true;
+    }
+    char whole[2 * LEAT_SIMILAR_SIZE];
+    (void)snprintf(whole, sizeof whole, "%s%s",
+                   record_fields_name(database->fields, draft->ctx, field), path + 1);
+    bool kept = span.first != NULL && gaps_falls_back(span.first, span.last);
+    return gaps_add_path(&database->gaps, token, field, whole, kept);
+}
+
 bool watches_add(struct draft *draft)
 {
     bool added = true;
@@ -190,7 +207,7 @@ bool watches_add(struct draft *draft)
     for (const struct token *token = draft->tokens + 1; added && token->kind != TOKEN_END;
          token++) {
         int field = draft_mark(draft, token)->field;
-        added = field >= 0 ? watch_type(draft, token, field)
+        added = field >= 0 ? watch_type(draft, token, field) && watch_object(draft, token, field)
                            : watch_arrows(draft, token) && watch_arguments(draft, token) &&
                                  watch_column(draft, token);
     }

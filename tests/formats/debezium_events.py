@@ -154,8 +154,10 @@ class Unchanged(Case):
         self.run_job({"in": [{**record, "timestamp_ms": 1 + i} for i, record in enumerate(HISTORY)], "left": left}, {
             "tables": node("join_tables", inputs), "lookup": node("join_table", inputs),
             "versions": node("join_table", inputs, {"history": "1h"}),
-            "reader": node("join_tables", inputs, select=["length(right.notes) AS size"])})
-        self.assert_failures(reader=1)
+            "reader": node("join_tables", inputs, select=["length(right.notes) AS size"]),
+            "arrow": node("join_tables", inputs, select=["right->>'notes' AS notes"]),
+            "beside": node("join_tables", inputs, select=["right->>'n' AS n"])})
+        self.assert_failures(reader=1, arrow=1)
         for name in ("tables", "lookup", "versions"):
             results = {record["key"]: record for record in self.job.consume(name)}
             self.assertEqual([(json.loads(record["value"])["right"], header(record, "leat.unchanged"))

@@ -39,6 +39,7 @@ class Echo(http.server.BaseHTTPRequestHandler):
         text = " ".join([self.path, *(self.headers.get(name, "") for name in ("Authorization", "X-Key"))])
         text = ESCAPES.get(self.headers["X-Escape"], str)(text).encode()
         self.send_response(int(value))
+        self.send_header("Location", f"{self.path}/moved")
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
         self.wfile.write(text)
@@ -86,6 +87,12 @@ class Secrets(harness.TestCase):
         self.job.produce("in", [{"key": "a", "value": "422"}])
         text = self.shown("run --until-end", "consume failed --until-end --format json", code=0)
         self.assertEqual(len(re.findall("HTTP status 422: .*token.*Bearer", text)), 2 * len(ESCAPES), text)
+
+    def test_the_target_of_a_redirect(self):
+        self.job.write(topology({"hook": sink("http", url=f"http://{self.serve()}/hooks/path{MARK}")}))
+        self.shown("topics create")
+        self.job.produce("in", [{"key": "a", "value": "308"}])
+        self.assertRegex(self.shown("run --until-end"), r"308 to http://\S+/hooks/\*+/moved")
 
     def test_a_running_job_and_every_command(self):
         host, closed = self.serve(), free_port()

@@ -114,6 +114,7 @@ static const char *redirection(const struct web_transfer *transfer, leat_context
     char *text = leat_scratch(ctx, size);
     (void)snprintf(text, size, " to %.*s%.*s", (int)(slashes + 3 - target), target,
                    (int)strcspn(host, "?#"), host);
+    web_service_hide(transfer->service, ctx, text);
     return text;
 }
 
