@@ -84,12 +84,14 @@ static leat_status filter_init(leat_context *ctx, void **self)
     return LEAT_OK;
 }
 
-/* The text is not NUL-terminated and may hold NULs: REG_STARTEND gives its size. */
+/* The text may hold NULs, so REG_STARTEND gives its size. Sanitizers still look for a NUL. */
 static leat_status match_regex(const struct filter *filter, leat_context *ctx, leat_bytes text,
                                bool *matches)
 {
     regmatch_t range = {.rm_so = 0, .rm_eo = (regoff_t)text.size};
-    int code = regexec(&filter->regex, text.data, 0, &range, REG_STARTEND);
+    char *copy = leat_scratch(ctx, text.size + 1);
+    *(char *)mempcpy(copy, text.data, text.size) = 0;
+    int code = regexec(&filter->regex, copy, 0, &range, REG_STARTEND);
     *matches = code == 0;
     if (code != 0 && code != REG_NOMATCH) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "no memory to match the pattern against %zu bytes",

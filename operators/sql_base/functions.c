@@ -77,6 +77,13 @@ static const regex_t *pattern_of(sqlite3_context *context, sqlite3_value *value)
     return &place->regex;
 }
 
+/* The text with a NUL behind it, which sanitizers look for although REG_STARTEND gives the size. */
+static leat_bytes subject_of(sqlite3_value *value)
+{
+    const unsigned char *text = sqlite3_value_text(value);
+    return (leat_bytes){text == NULL ? "" : (const char *)text, (size_t)sqlite3_value_bytes(value)};
+}
+
 /* Whether the pattern is in the text, and where. The context is told of an error. */
 static bool match(sqlite3_context *context, const regex_t *regex, leat_bytes text, size_t count,
                   regmatch_t *matches)
@@ -95,8 +102,7 @@ static void call_regexp(sqlite3_context *context, int count, sqlite3_value **arg
     regmatch_t whole;
     const regex_t *regex = any_null(count, arguments) ? NULL : pattern_of(context, arguments[0]);
     if (regex != NULL) {
-        sqlite3_result_int(context,
-                           match(context, regex, json_text_bytes(arguments[1]), 0, &whole));
+        sqlite3_result_int(context, match(context, regex, subject_of(arguments[1]), 0, &whole));
     }
 }
 
@@ -115,7 +121,7 @@ static void call_regexp_extract(sqlite3_context *context, int count, sqlite3_val
                              -1);
         return;
     }
-    leat_bytes text = json_text_bytes(arguments[0]);
+    leat_bytes text = subject_of(arguments[0]);
     if (match(context, regex, text, (size_t)group + 1, groups) && groups[group].rm_so >= 0) {
         sqlite3_result_text(context, (const char *)text.data + groups[group].rm_so,
                             groups[group].rm_eo - groups[group].rm_so, SQLITE_TRANSIENT);
