@@ -46,7 +46,7 @@ struct inputs {
 /* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared here */
 #define EACH_INPUT(name, assigned)                                                                 \
     for (struct input *name = writable((assigned)->inputs);                                        \
-         name < (assigned)->inputs + (assigned)->input_count; name++)
+         name != NULL && name < (assigned)->inputs + (assigned)->input_count; name++)
 /* NOLINTEND(bugprone-macro-parentheses) */
 
 /* Every input is allocated in this file, so none is really const. */

@@ -65,7 +65,7 @@ struct input {
 /* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared here */
 #define FOR_EACH_INPUT(name, assigned)                                                             \
     for (const struct input *name = (assigned)->inputs;                                            \
-         name < (assigned)->inputs + (assigned)->input_count; name++)
+         name != NULL && name < (assigned)->inputs + (assigned)->input_count; name++)
 /* NOLINTEND(bugprone-macro-parentheses) */
 
 /** A record in the buffer of an input, and the time by which it is ordered. */
