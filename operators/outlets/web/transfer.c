@@ -228,6 +228,23 @@ leat_status web_end(struct web_transfer *transfer, leat_context *ctx, CURLcode c
 
 /* ---- A service that only ever hangs up ---- */
 
+/* curl's error buffer keeps only the first failure. That is a getpeername() if the server has hung
+   up already, so the alert is taken from the trace. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): curl sets the signature. */
+static int note_alert(CURL *curl, curl_infotype type, char *data, size_t size, void *opaque)
+{
+    (void)curl;
+    char line[CURL_ERROR_SIZE] = "";
+    if (type == CURLINFO_TEXT) {
+        (void)snprintf(line, sizeof line, "%.*s", (int)size, data);
+        line[strcspn(line, "\n")] = 0;
+    }
+    if (leat_tls_fault(CURLE_RECV_ERROR, line) == LEAT_TLS_CLIENT) {
+        memcpy(opaque, line, sizeof line);
+    }
+    return 0;
+}
+
 /* Shakes hands by TLS with the service's port, sends nothing, and listens for an alert. */
 static CURLcode shake_hands(CURL *curl, const char *url, bool listens, int64_t deadline_ms)
 {
@@ -262,6 +279,9 @@ leat_status web_probe(struct web_transfer *transfer, leat_context *ctx, int64_t 
     }
     set_security(curl, service);
     (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, reason);
+    (void)curl_easy_setopt(curl, CURLOPT_DEBUGFUNCTION, note_alert);
+    (void)curl_easy_setopt(curl, CURLOPT_DEBUGDATA, reason);
+    (void)curl_easy_setopt(curl, CURLOPT_VERBOSE, 1L);
     if (service->plain) { /* The default port stays that of http://. */
         (void)curl_easy_setopt(curl, CURLOPT_PROXY, "");
         long port = 0;
