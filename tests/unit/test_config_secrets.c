@@ -158,7 +158,7 @@ Test(config_secrets, secrets_do_not_reach_the_log_or_the_settings)
     "\": { \"x\": { \"use\": \"x\", \"from\": \"in\", \"params\": { \"password\": { \"env\": "     \
     "\"LEAT_SECRET\" } } } }" keys " }"
 
-Test(config_secrets, a_parameter_of_an_outlet_may_be_one_and_of_an_operator_not)
+Test(config_secrets, a_parameter_of_an_outlet_or_an_operator_may_be_one)
 {
     (void)setenv("LEAT_SECRET", "tiger-tiger", 1);
     struct config *config = config_good(WITH_PASSWORD("sinks", ""), NULL);
@@ -170,10 +170,13 @@ Test(config_secrets, a_parameter_of_an_outlet_may_be_one_and_of_an_operator_not)
     log_set_sink(NULL, NULL);
     cr_expect_null(strstr(last_line, "tiger"), "%s", last_line);
     config_destroy(config);
-    const char *refused = config_bad(
+    config = config_good(
         WITH_PASSWORD("operators", ", \"sinks\": { \"b\": { \"topic\": \"b\", \"from\": \"x\" } }"),
         NULL);
-    cr_expect_not_null(strstr(refused, "$.operators.x.params.password: expected"), "%s", refused);
+    cr_assert_eq(config->operators[0].param_count, 1);
+    cr_expect(config->operators[0].params[0].secret);
+    cr_expect_str_eq(config->operators[0].params[0].value.text, "tiger-tiger");
+    config_destroy(config);
 }
 
 static void no_secret(void *opaque, const struct config_setting *setting)
