@@ -119,7 +119,8 @@ bool escapes_in_row(const struct database_row *row);
 char *escapes_variant(const char *sql, char **literals);
 
 void gaps_free_paths(struct gap_path *paths);
-/** Adds a path that the draft applies to this token: `value` (-1), or that field of it. False if memory is short. */
+/** Adds a path that the draft applies to this token: `value` (-1), or that field of it. False if
+ * memory is short. */
 bool gaps_add_path(struct gaps *gaps, const struct token *value, int field, const char *path,
                    bool falls_back);
 /** Whether these tokens are the x of coalesce(x, state...), which keeps the old value itself. */
