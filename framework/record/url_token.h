@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Many webhooks have their token in the path. `describe` and the plugins that speak HTTP hide it.
- */
+/* Many webhooks have their token in the path. `describe` and the HTTP plugins hide it. */
 #ifndef LEAT_RECORD_URL_TOKEN_H
 #define LEAT_RECORD_URL_TOKEN_H
 

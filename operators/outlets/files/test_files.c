@@ -44,8 +44,7 @@ static struct buffer calls;
 static int sync_error;       /* of the next fsync */
 static bool loses_temporary; /* before the next link */
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): The linker sets the names.
- */
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): The linker names them. */
 int __real_link(const char *from, const char *to);
 int __wrap_link(const char *from, const char *to);
 int __wrap_fsync(int file);
