@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """tests/examples/archive.py [--whole [FILE]]: runs examples/archive, and compares what it wrote with the CSV file.
 
-Without --whole it runs the part that needs neither a server nor PyPI. With it, SEARCH_URL names an OpenSearch without an index "quakes".
-FILE is a feed of the USGS that takes the place of input.csv.
+Without --whole it runs the part that needs neither a server nor PyPI. With it, SEARCH_URL names an OpenSearch
+without an index "quakes". FILE is a feed of the USGS that takes the place of input.csv.
 """
 import csv
 import gzip
