@@ -284,7 +284,7 @@ static enum status grow_work(struct local_environment *environment, MDB_txn *txn
                              struct error *error)
 {
     const struct growth *growth = argument;
-    struct local_topic topic;
+    struct local_topic topic = {0};
     TRY(local_topic_find(environment, txn, growth->name, &topic, error));
     if (growth->partitions <= topic.partition_count || growth->partitions > PARTITIONS_MOST) {
         return error_set(error, STATUS_BAD_CONFIG, ERROR_LIMIT,
