@@ -42,7 +42,7 @@ install(FILES "${CMAKE_CURRENT_BINARY_DIR}/leat.pc" DESTINATION ${CMAKE_INSTALL_
 install(PROGRAMS scripts/new-operator DESTINATION ${CMAKE_INSTALL_DATADIR}/leat)
 install(DIRECTORY scripts/new-operator.d DESTINATION ${CMAKE_INSTALL_DATADIR}/leat)
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
-foreach(example cpp_operator fraud hello_operator recipes rust_operator travel)
+foreach(example cpp_operator fraud hello_operator long_rides recipes rust_operator travel)
     install(DIRECTORY examples/${example} DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples
         REGEX "/examples/${example}/(build|target|[^/]*[.](data|state))$" EXCLUDE)
 endforeach()

@@ -16,12 +16,12 @@ if(TARGET python AND NOT LEAT_SANITIZE) # It needs PyPI, and NumPy keeps memory 
     leat_add_script_test(example_scores LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scores.py")
 endif()
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # a project of one's own cannot link an instrumented test driver
-    set(operators fraud travel cpp_operator file_outlet rust_operator)
+    set(operators fraud long_rides travel cpp_operator file_outlet rust_operator)
     foreach(example ${operators})
         leat_add_script_test(example_${example}_installed LABEL engine
             COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${example} --install)
     endforeach()
-    leat_prove_only(example_rust_operator_installed example_travel_installed)
+    leat_prove_only(example_long_rides_installed example_rust_operator_installed example_travel_installed)
     foreach(document upgrading-operators writing-operators writing-sinks)
         leat_add_script_test(document_${document} LABEL engine
             COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document} --install)
