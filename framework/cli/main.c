@@ -66,6 +66,15 @@ static int print_help(const struct command *command)
     return EXIT_DONE;
 }
 
+/* A sanitizer in LD_PRELOAD starts at the first malloc. Without this one, that is in a constructor
+   of libp11-kit, inside newlocale. The start then breaks the lock of the locale, and exit hangs. */
+static void start_allocator(void)
+{
+    void *volatile memory = malloc(1);
+    free(memory);
+}
+__attribute__((used, section(".preinit_array"))) static void (*early)(void) = start_allocator;
+
 int main(int argc, char **argv)
 {
     static char crash_stack[CRASH_STACK_SIZE];

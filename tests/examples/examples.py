@@ -320,6 +320,8 @@ def check_write_an_operator(work, binary):
     for name, block in zip(("expiry", "list", "window", "source"), blocks, strict=True):
         assert block in (recipes / f"{name}.c").read_text(encoding="utf-8"), f"{name}.c does not hold:\n{block}"
     run_shell(readme_commands(recipes / "README.md"), recipes, binary)
+    # A process with a preloaded sanitizer ends, also after strerror, which takes the lock of the locale.
+    run_shell("LD_PRELOAD=$(cc -print-file-name=libasan.so) timeout -s KILL 60 topology check absent.json || [ $? = 2 ]", work, binary)
     # What new-operator writes about itself is right too.
     new = "topology new"
     run_shell(f"{new} some-name && ! {new} some-name && ! {new} test && ! {new} Some && ! {new}", work, binary)
