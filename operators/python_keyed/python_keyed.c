@@ -16,8 +16,10 @@
 
 #include "base/scratch.h"
 #include "base/stored.h"
+#include "record/parts.h"
 
-enum { ALARM_CALLS, ALARM_CLEARS };
+/* No result waits for the second, so its id is one that the end of a run does not count. */
+enum { ALARM_CALLS, ALARM_CLEARS = LEAT_PARTS_TIMER_EXPIRE };
 enum { LONGEST_KEY = 64 << 10, TIMES_SIZE = 16 };
 
 struct keyed {
@@ -75,13 +77,14 @@ static leat_status load(const struct keyed *keyed, leat_context *ctx, leat_bytes
 
 static leat_status move_alarm(leat_context *ctx, struct kept *kept, int64_t to_ms)
 {
+    static const uint32_t ids[] = {ALARM_CALLS, ALARM_CLEARS};
     leat_status status = LEAT_OK;
-    for (uint32_t id = ALARM_CALLS; id <= ALARM_CLEARS && status == LEAT_OK; id++) {
+    for (size_t i = 0; i < sizeof ids / sizeof *ids && status == LEAT_OK; i++) {
         if (kept->alarm_ms != NO_TIMER) {
-            status = leat_timer_cancel(ctx, LEAT_STREAM_TIME, id, kept->alarm_ms, kept->key);
+            status = leat_timer_cancel(ctx, LEAT_STREAM_TIME, ids[i], kept->alarm_ms, kept->key);
         }
         if (status == LEAT_OK && to_ms != NO_TIMER) {
-            status = leat_timer_set(ctx, LEAT_STREAM_TIME, id, to_ms, kept->key);
+            status = leat_timer_set(ctx, LEAT_STREAM_TIME, ids[i], to_ms, kept->key);
         }
     }
     kept->alarm_ms = to_ms;

@@ -100,6 +100,12 @@ class Timers(Case):
         self.job.test([to("in", "a", "ctx.set_timer(10); ctx.state = '1 / 0'"), to("in", "a", "ctx.emit('next')", 20),
                        out("a", "next")], "--restart-between")
 
+    def test_the_end_of_a_run_counts_one_timer_for_each_key(self):
+        self.write(OBEDIENT)
+        self.job.create_topics()
+        self.job.produce("in", [{"key": key, "value": "ctx.set_timer(2**50)"} for key in "abc"])
+        self.assertRegex(self.job.run(), r'level=warn.* 3 \w+ of node "f"')
+
     def test_a_lagging_watermark_merges_no_results(self):
         self.write(QUIET, by="shop")
         expected = self.produce_sales(1500)
