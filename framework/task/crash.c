@@ -13,6 +13,7 @@
 
 _Thread_local const struct task *crash_task;
 static atomic_int watched_process; /* A child that a callback has forked may exit as it likes. */
+static atomic_bool runs_jobs;      /* It is no test of a user, whose threads may exit too. */
 
 enum { CALLED_EXIT = 0 }; /* in place of a signal */
 
@@ -141,7 +142,13 @@ void crash_foreign_thread(const char *node, const char *call)
 static void tell_exit(void)
 {
     struct line line = {.size = 0};
-    if (getpid() == watched_process && add_operator(&line, CALLED_EXIT)) {
+    if (getpid() != watched_process) {
+        return;
+    }
+    if (!add_operator(&line, CALLED_EXIT) && runs_jobs && gettid() != getpid()) {
+        add(&line, "topology: a thread of a plugin called exit\n");
+    }
+    if (line.size > 0) {
         (void)fflush(stdout);
         end_with(&line);
     }
@@ -175,6 +182,9 @@ static void tell(int number, siginfo_t *info, void *context)
 void crash_watch(void *stack)
 {
     watch_exit();
+    if (stack != NULL) {
+        runs_jobs = true;
+    }
     stack_t alternate;
     ensure(sigaltstack(NULL, &alternate) == 0);
     if (stack != NULL && (alternate.ss_flags & SS_DISABLE) != 0) {

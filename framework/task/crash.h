@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Crash: a signal that ends the process says first, in one line on stderr, which operator was
- * being called. So does `exit` in a callback, and a call from a plugin's own thread; these end the
- * process at once with status 1.
+ * being called. So does `exit` in a callback, and `exit` or a call from a plugin's own thread;
+ * these end the process at once with status 1.
  *
  * Invariants
  *  1. The signal then does what it would have done: exit status and core dump are its own.

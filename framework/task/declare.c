@@ -53,8 +53,9 @@ void declare_time(leat_context *context, leat_time_use use, uint32_t port)
 
 void declare_input(leat_context *context, uint32_t input, uint32_t flags, int64_t grace_ms)
 {
-    const struct instance *instance = context->instance;
+    struct instance *instance = context->instance;
     struct declared *declared = declared_of(context, "leat_declare_input");
+    instance->declarations += 1;
     if (input >= instance->plugin->input_count || (flags & ~(uint32_t)INPUT_FLAGS) != 0 ||
         grace_ms < -1) {
         (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
@@ -70,8 +71,9 @@ void declare_input(leat_context *context, uint32_t input, uint32_t flags, int64_
 
 void declare_output(leat_context *context, uint32_t output, uint32_t flags, int64_t delay_ms)
 {
-    const struct instance *instance = context->instance;
+    struct instance *instance = context->instance;
     struct declared *declared = declared_of(context, "leat_declare_output");
+    instance->declarations += 1;
     if (output >= instance->plugin->output_count || (flags & ~(uint32_t)OUTPUT_FLAGS) != 0 ||
         delay_ms < 0) {
         (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
@@ -131,8 +133,9 @@ static uint32_t host_signature(const struct instance *instance, uint32_t signatu
 void declare_state(leat_context *context, uint32_t signature, const uint32_t *older,
                    uint32_t older_count)
 {
-    const struct instance *instance = context->instance;
+    struct instance *instance = context->instance;
     struct declared *declared = declared_of(context, "leat_declare_state");
+    instance->declarations += 1;
     if (older == NULL && older_count > 0) {
         (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                         "leat_declare_state needs %u older signatures; found NULL", older_count);

@@ -20,6 +20,8 @@ struct shared_node {
     void *(*make)(leat_context *);
     void (*end)(void *);
     struct path *paths;
+    char *trial_failure;
+    uint32_t trial_declarations;
     atomic_llong renewals_us;
 };
 
@@ -67,6 +69,7 @@ void shared_destroy(struct shared *shared)
             free(path->text);
             free(path);
         }
+        free(node->trial_failure);
         (void)pthread_mutex_destroy(&node->mutex);
     }
     free(shared);
@@ -112,6 +115,22 @@ const char *shared_path(struct shared *shared, size_t node, const char *director
     }
     ensure(pthread_mutex_unlock(&own->mutex) == 0);
     return kept->text;
+}
+
+void shared_note_trial(struct shared *shared, size_t node, uint32_t declarations, const char *why)
+{
+    ensure(node < shared->count);
+    struct shared_node *own = &shared->nodes[node];
+    free(own->trial_failure);
+    own->trial_failure = why == NULL ? NULL : memory_text(why);
+    own->trial_declarations = declarations;
+}
+
+const char *shared_trial_failure(const struct shared *shared, size_t node, uint32_t declarations)
+{
+    ensure(node < shared->count);
+    const struct shared_node *own = &shared->nodes[node];
+    return own->trial_declarations < declarations ? own->trial_failure : NULL;
 }
 
 int64_t shared_add_renewal_us(struct shared *shared, size_t node, int64_t took_us)

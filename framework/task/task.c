@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "record/utf8.h"
 #include "task/crash.h"
+#include "task/shared.h"
 #include "task/timer.h"
 
 #include <inttypes.h>
@@ -181,6 +182,28 @@ static bool declares_as_planned(const struct instance *instance)
             now->lookups == planned->lookups && now->assigns == planned->assigns);
 }
 
+/* A job is loaded even if an init fails, since the cause may pass. But a node whose declarations
+   the plan has missed might run without its sorter, or on state of another meaning. */
+static void require_planned(struct instance *instance)
+{
+    const struct program *program = instance->task->program;
+    const char *why =
+        program->shared == NULL || program->declaring != NULL
+            ? NULL
+            : shared_trial_failure(program->shared, instance->graph_node->config_index,
+                                   instance->declarations);
+    if (why != NULL) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "when the job was planned, it failed before it had declared its ports and "
+                        "its state (%.200s); start again",
+                        *why == 0 ? "it gave no reason" : why);
+    } else if (!declares_as_planned(instance)) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "it declares another use of time than on empty stores; call "
+                        "leat_declare_time first in init, and by the parameters alone");
+    }
+}
+
 enum status instance_open(struct instance *instance, struct error *error)
 {
     ensure(instance->phase == INSTANCE_CLOSED && instance->schedules == NULL);
@@ -191,20 +214,20 @@ enum status instance_open(struct instance *instance, struct error *error)
     instance->keys = (struct instance_keys){0};
     instance->time_ms = NO_TIME;
     instance->fail_text[0] = 0;
-    instance->flags = 0;
+    instance->flags = instance->declarations = 0;
     loans_open(instance);
     if (instance->plugin->descriptor.init != NULL) {
         returned = instance->plugin->descriptor.init(&instance->context, &instance->self);
         task_end_callback(instance);
     }
-    if (returned == LEAT_OK && !declares_as_planned(instance)) {
-        (void)task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
-                        "it declares another use of time than on empty stores; call "
-                        "leat_declare_time first in init, and by the parameters alone");
-    }
     if (returned == LEAT_OK && task->doom == STATUS_OK && !task->failed) {
         instance->phase = INSTANCE_IDLE;
-        return STATUS_OK;
+        require_planned(instance);
+        if (!task->failed) {
+            return STATUS_OK;
+        }
+        instance_close(instance);
+        instance->fail_text[0] = 0;
     }
     instance->phase = INSTANCE_CLOSED;
     free(instance->schedules);

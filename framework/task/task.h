@@ -124,9 +124,10 @@ struct instance {
     leat_status (*read)(void *, leat_context *, leat_bytes, leat_bytes); /* as declared, or NULL */
     /* The operator's `process`. In a test, a function of loans.c stands in front of it. */
     leat_status (*process)(void *, leat_context *, const leat_record *);
-    uint32_t flags;     /* LEAT_NODE_ flags, as init has declared them */
-    struct loans loans; /* loans.c writes it, but context.c sets `any` too. */
-    bool makes_shared;  /* The `make` of leat_shared is running. */
+    uint32_t flags;        /* LEAT_NODE_ flags, as init has declared them */
+    struct loans loans;    /* loans.c writes it, but context.c sets `any` too. */
+    bool makes_shared;     /* The `make` of leat_shared is running. */
+    uint32_t declarations; /* How often this init has declared a port or its state. */
     enum instance_phase phase;
     uint32_t input;          /* of the record that it handles, or handled last */
     struct sorter *sorter;   /* NULL: it has none, or is closed. sorting.c writes it. */

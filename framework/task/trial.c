@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "task/shared.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -60,6 +61,10 @@ static enum status run_trial(const struct program *program, size_t index, struct
     enum status status = task_open_instances(task, clock_wall_ms(clock_system()), error);
     if (declared != NULL) {
         declared->time_use = task->instances[0].time_use;
+    }
+    if (declared != NULL && program->shared != NULL) {
+        shared_note_trial(program->shared, index, task->instances[0].declarations,
+                          status == STATUS_OK ? NULL : task->instances[0].fail_text);
     }
     if (status != STATUS_OK) {
         status = blame(node, task->instances[0].fail_text, error);

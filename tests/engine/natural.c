@@ -120,9 +120,20 @@ static leat_status thread(struct natural *self, leat_context *ctx, const leat_re
     return leat_forward(ctx, 0, record);
 }
 
+static void *exit_from_thread(void *unused)
+{
+    (void)unused;
+    exit(0);
+}
+
 static leat_status quit(struct natural *self, leat_context *ctx, const leat_record *record)
 {
-    (void)self, (void)ctx, (void)record;
+    (void)self, (void)ctx;
+    pthread_t helper;
+    if (record->value.size > strlen("quit") &&
+        pthread_create(&helper, NULL, exit_from_thread, NULL) == 0) {
+        (void)pthread_join(helper, NULL);
+    }
     exit(0);
 }
 
@@ -195,8 +206,23 @@ static void end(void *made)
     (void)fprintf(stderr, "model %d has ended\n", *(int *)made);
 }
 
+/* The first init of the process finds its service down. */
+static bool reach_service(leat_context *ctx, bool declares_first)
+{
+    static int tries;
+    bool reached = tries++ > 0;
+    if (reached || declares_first) {
+        leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, -1);
+    }
+    return reached;
+}
+
 static leat_status init(leat_context *ctx, void **made)
 {
+    const char *declares = leat_param_string(ctx, "declares");
+    if (*declares != 0 && !reach_service(ctx, strcmp(declares, "first") == 0)) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "the service is down");
+    }
     int64_t tick_ms = leat_param_int(ctx, "tick");
     leat_declare_flags(ctx, (uint32_t)leat_param_int(ctx, "flags"));
     if (leat_param_int(ctx, "time") >= 0) {
@@ -226,6 +252,7 @@ static const leat_param params[] = {
     {"tick", LEAT_PARAM_DURATION, "0s", "the interval of a periodic timer"},
     {"slow", LEAT_PARAM_DURATION, "0s", "how long init takes once it has counted"},
     {"token", LEAT_PARAM_SECRET, "", "a secret"},
+    {"declares", LEAT_PARAM_STRING, "", "first or last: before or after a step that fails once"},
     {"path", LEAT_PARAM_STRING, "", "a file"},
     {0},
 };

@@ -86,6 +86,18 @@ class Stops(Natural):
         log = self.run_job(topology(), [("a", "quit")], code=1)
         self.assertIn('node "mine" (operator natural) called exit at topic in partition 0 offset 0', log.splitlines()[-1])
 
+    def test_exit_in_another_thread(self):
+        log = self.run_job(topology(), [("a", "quit aside")], code=1)
+        self.assertIn("a thread of a plugin called exit", log.splitlines()[-1])
+
+    def test_a_plan_that_missed_what_the_node_declares(self):
+        log = self.run_job(topology(declares="last"), [("a", "count")], code=2)
+        self.assertRegex(log, '"mine".*when the job was planned.*the service is down')
+        self.assertEqual(self.results(), [])
+        self.job.write(topology(declares="first"))
+        self.job.run()
+        self.assertEqual(len(self.results()), 1)
+
     def test_outputs_that_outlast_the_transaction(self):
         """No machine writes 1,200,000 records within 10 ms. A busy one may need that for a claim, so there is no state."""
         file = topology(more={"broker": {"transaction_timeout": "10ms"}, "commit": {"interval": "5ms"}})
