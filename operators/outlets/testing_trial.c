@@ -4,6 +4,7 @@
 #include "base/clock.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 enum { TIMEOUT_MS = 10000 };
@@ -25,6 +26,14 @@ static size_t add_params(struct named_value *values, size_t count, const char *c
     return count;
 }
 
+static void note_count(void *opaque, const char *name, int64_t delta)
+{
+    struct trial *trial = opaque;
+    size_t size = strlen(trial->counted);
+    (void)snprintf(trial->counted + size, sizeof trial->counted - size, "%s+%d\n", name,
+                   (int)delta);
+}
+
 enum status trial_open(struct trial *trial, const char *const *params)
 {
     static const struct place place = {"test", 0, "$.params"};
@@ -43,6 +52,8 @@ enum status trial_open(struct trial *trial, const char *const *params)
         .directory = ".",
         .timeout_ms = trial->timeout_ms == 0 ? TIMEOUT_MS : trial->timeout_ms,
         .delivery = trial->delivery,
+        .count = note_count,
+        .opaque = trial,
         .warnings = trial->warnings,
         .clock = clock_system(),
     };
@@ -117,6 +128,42 @@ enum status trial_write(struct trial *trial)
 void trial_expect_written(struct trial *trial)
 {
     cr_assert_eq(trial_write(trial), STATUS_OK, "%s", trial->error.text);
+}
+
+static enum status note_rejected(void *opaque, size_t index, const char *text, struct error *error)
+{
+    struct trial *trial = opaque;
+    (void)error;
+    size_t size = strlen(trial->rejected);
+    (void)snprintf(trial->rejected + size, sizeof trial->rejected - size, "%d: %s\n",
+                   (int)trial->records[index].offset, text);
+    return STATUS_OK;
+}
+
+enum status trial_write_intent(struct trial *trial)
+{
+    trial->version = trial->version == 0 ? clock_wall_ms(clock_system()) : trial->version;
+    leat_batch batch = {.from = trial->at,
+                        .to = trial->at,
+                        .records = trial->records,
+                        .count = trial->count,
+                        .version = trial->version,
+                        .repeated = trial->repeated,
+                        .progress = trial->progress};
+    batch.from.offset = LEAT_NOT_KEPT;
+    batch.to.offset += (int64_t)trial->count;
+    trial->rejected[0] = 0;
+    enum status status = outlet_write_intent(
+        trial->outlet, &batch, (struct outlet_rejecter){note_rejected, trial}, &trial->error);
+    trial->retry_after_ms = batch.retry_after_ms;
+    trial->repeated = status != STATUS_OK;
+    trial->progress = trial->repeated ? batch.progress : 0;
+    if (status == STATUS_OK) {
+        trial->at = batch.to;
+        trial->version += 2;
+        trial->count = 0;
+    }
+    return status;
 }
 
 int64_t trial_stored(struct trial *trial)

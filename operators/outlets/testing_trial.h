@@ -28,6 +28,12 @@ struct trial {
     leat_record records[TRIAL_MOST];
     size_t count, bad;
     int64_t retry_after_ms;
+
+    /* For a sink with intents. */
+    int64_t version, progress; /* Without a version, the next write takes one from the clock. */
+    bool repeated;
+    char rejected[1024]; /* a line "OFFSET: TEXT" for each record that the last write rejected */
+    char counted[256];   /* a line "NAME+DELTA" for each leat_count */
 };
 
 enum status trial_open(struct trial *trial, const char *const *params);
@@ -40,6 +46,9 @@ void trial_add_bytes(struct trial *trial, const char *key, const void *value, si
 /** Writes what was added, and forgets it. */
 enum status trial_write(struct trial *trial);
 void trial_expect_written(struct trial *trial);
+/** Tries what was added as a batch under an intent, with `on_error` skip. After STATUS_OK the batch
+ * is forgotten, and the version rises. Otherwise the next call repeats it. */
+enum status trial_write_intent(struct trial *trial);
 /** The offset that the server holds. */
 int64_t trial_stored(struct trial *trial);
 /** `part` is in the last error. */

@@ -4,5 +4,8 @@ add_library(outlets_web STATIC line.c record_id.c secret.c service.c sha256.c te
 set_target_properties(outlets_web PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(outlets_web PUBLIC outlets_network outlets_sql CURL::libcurl PRIVATE leat_flags)
 if(LEAT_TESTS)
+    add_library(outlets_web_testing STATIC testing_server.c)
+    target_link_libraries(outlets_web_testing PUBLIC outlets_testing leat_testing outlets_web Jansson::Jansson
+        PRIVATE leat_flags MicroHttpd::MicroHttpd Criterion::Criterion)
     leat_add_test(web LABEL operator LINK outlets_testing leat_testing outlets_web MicroHttpd::MicroHttpd)
 endif()

@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * elasticsearch: writes documents into Elasticsearch or OpenSearch by bulk requests. Each action has
+ * an external version, so the server itself drops what comes again or too late.
+ *
+ * The *queue* holds the actions that are made but not done, in the order of their records. A request
+ * takes some from its front, and those that the server asks for again stay there.
+ */
+#include "outlets/elasticsearch/action.h"
+#include "outlets/elasticsearch/answer.h"
+#include "outlets/elasticsearch/names.h"
+#include "outlets/web/verdict.h"
+
+#include <poll.h>
+
+enum {
+    REQUEST_LIMIT = 4 << 20,
+    ANSWER_LIMIT = 64 << 20,
+    GROWTH_REQUESTS = 32, /* After so many good requests a reduced limit doubles. */
+    FIRST_PAUSE_MS = 25,
+    LAST_PAUSE_MS = 800 /* Longer ones are left to the host, which reports them. */
+};
+
+struct outlet {
+    struct web_service service;
+    struct web_transfer transfer;
+    struct action_rules rules;
+    struct names names;
+    int64_t timeout_ms;
+    size_t limit, ceiling; /* of a request in bytes, and what that may grow to */
+    size_t good_requests;  /* since the limit has changed */
+    bool has_forgotten;    /* The last answer has made the sink forget the names. */
+    struct body queue;
+};
+
+struct item {
+    size_t record; /* its index in the batch */
+    size_t size;   /* of its lines */
+    bool again;    /* The server has answered it with a temporary error. */
+};
+
+/* One call of write. */
+struct attempt {
+    struct outlet *outlet;
+    leat_context *ctx;
+    leat_batch *batch;
+    int64_t deadline_ms, pause_ms;
+    bool has_asked;
+    size_t next;        /* the first record that has not reached the queue */
+    struct item *items; /* of the queue */
+    size_t count;
+    struct result *results;
+};
+
+/* ---- Open and close ---- */
+
+static void close_outlet(void *self)
+{
+    struct outlet *outlet = self;
+    free(outlet->queue.data);
+    names_finish(&outlet->names);
+    action_rules_finish(&outlet->rules);
+    web_transfer_finish(&outlet->transfer);
+    web_service_finish(&outlet->service);
+    free(outlet);
+}
+
+/* Opening connects to nothing, so it is the check too. */
+static leat_status open_outlet(leat_context *ctx, void **self)
+{
+    struct outlet *outlet = calloc(1, sizeof *outlet);
+    if (outlet == NULL) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+    }
+    outlet->timeout_ms = leat_param_int(ctx, "timeout");
+    outlet->limit = outlet->ceiling = REQUEST_LIMIT;
+    outlet->names.may_double = strcmp(leat_param_string(ctx, "delivery"), "at_least_once") == 0;
+    leat_status status = action_rules_init(&outlet->rules, ctx);
+    if (status == LEAT_OK && (self != NULL || !web_is_placeholder(ctx))) {
+        const struct web_options options = {.directory = leat_param_string(ctx, "directory"),
+                                            .aws_service = "es"};
+        status = web_service_init(&outlet->service, ctx, &options);
+    }
+    if (status == LEAT_OK && self != NULL) {
+        status = web_transfer_init(&outlet->transfer, &outlet->service, ctx);
+    }
+    if (status != LEAT_OK || self == NULL) {
+        close_outlet(outlet);
+        return status;
+    }
+    *self = outlet;
+    return LEAT_OK;
+}
+
+/* ---- The queue ---- */
+
+static leat_status begin_request(struct attempt *attempt)
+{
+    if (attempt->has_asked && !web_has_time(attempt->deadline_ms, attempt->outlet->timeout_ms)) {
+        return leat_fail(attempt->ctx, LEAT_ERR_RETRY,
+                         "the batch takes longer than half of \"timeout\"");
+    }
+    attempt->has_asked = true;
+    return LEAT_OK;
+}
+
+static leat_status enqueue(struct attempt *attempt, const struct action *action)
+{
+    struct outlet *outlet = attempt->outlet;
+    leat_context *ctx = attempt->ctx;
+    const struct name *name = NULL;
+    while ((name = names_find(&outlet->names, action->index.data)) == NULL) {
+        leat_status status = begin_request(attempt);
+        if (status == LEAT_OK) {
+            status = names_resolve(&outlet->names, ctx, &outlet->transfer, action->index.data,
+                                   attempt->deadline_ms);
+        }
+        if (status != LEAT_OK) {
+            return status;
+        }
+    }
+    if (name->is_stream && (action->source.data == NULL || outlet->rules.has_version)) {
+        leat_warn_once(ctx, "data_stream",
+                       "%s is a data stream, which only takes new documents, so \"version\" has no "
+                       "effect there and tombstones delete nothing",
+                       name->text);
+    }
+    if (name->is_stream && action->source.data == NULL) {
+        return LEAT_OK;
+    }
+    size_t before = outlet->queue.size;
+    if (!action_write(action, name->is_stream, &outlet->queue)) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
+    }
+    attempt->items[attempt->count++] = (struct item){attempt->next, outlet->queue.size - before};
+    return LEAT_OK;
+}
+
+static leat_status fill_queue(struct attempt *attempt)
+{
+    struct outlet *outlet = attempt->outlet;
+    const leat_batch *batch = attempt->batch;
+    for (; attempt->next < batch->count && outlet->queue.size <= outlet->limit; attempt->next++) {
+        struct action action;
+        leat_status status = action_make(&outlet->rules, attempt->ctx, batch,
+                                         &batch->records[attempt->next], &action);
+        if (status == LEAT_ERR_RECORD) {
+            status = leat_outlet_reject(attempt->ctx, attempt->next, NULL);
+        } else if (status == LEAT_OK && action.index.data != NULL) {
+            status = enqueue(attempt, &action);
+        }
+        if (status != LEAT_OK) {
+            return status;
+        }
+    }
+    return LEAT_OK;
+}
+
+/* Removes the first `count` items, but for those whose result is a temporary error. */
+static void dequeue(struct attempt *attempt, size_t count)
+{
+    struct body *queue = &attempt->outlet->queue;
+    size_t kept = 0, from = 0, to = 0;
+    for (size_t i = 0; i < attempt->count; i++) {
+        struct item item = attempt->items[i];
+        if (i >= count || attempt->results[i].outcome == OUTCOME_TEMPORARY) {
+            memmove(queue->data + to, queue->data + from, item.size);
+            to += item.size;
+            item.again = item.again || i < count;
+            attempt->items[kept++] = item;
+        }
+        from += item.size;
+    }
+    attempt->count = kept;
+    queue->size = to;
+}
+
+/* ---- Answers ---- */
+
+static const char *explain(const struct attempt *attempt, const struct result *result)
+{
+    char *text = leat_scratch(attempt->ctx, ANSWER_TEXT_SIZE);
+    answer_explain(result, text);
+    web_service_hide(&attempt->outlet->service, attempt->ctx, text);
+    return text;
+}
+
+static void count_superseded(const struct attempt *attempt)
+{
+    leat_count(attempt->ctx, "superseded", 1);
+    if (!attempt->outlet->rules.has_version) {
+        leat_warn_once(attempt->ctx, "superseded",
+                       "another writer holds a higher version of a document, so a record had no "
+                       "effect; such records are counted as superseded. Check who else writes to "
+                       "the index, and the clocks of the instances");
+    }
+}
+
+/* Waits before the items with a temporary error are sent again. `first` is the first of them. */
+static leat_status wait_for_server(struct attempt *attempt, const struct result *first)
+{
+    if (attempt->pause_ms > LAST_PAUSE_MS ||
+        !web_has_time(attempt->deadline_ms - attempt->pause_ms, attempt->outlet->timeout_ms)) {
+        attempt->batch->bad = attempt->items[0].record;
+        return leat_fail(attempt->ctx, LEAT_ERR_RETRY, "%s", explain(attempt, first));
+    }
+    (void)poll(NULL, 0, (int)attempt->pause_ms);
+    attempt->pause_ms *= 2;
+    return LEAT_OK;
+}
+
+/* An index template can make a data stream of a name at the first write to it, so the names are
+   resolved once more. */
+static leat_status refuse_set_up(struct attempt *attempt, size_t item)
+{
+    struct outlet *outlet = attempt->outlet;
+    const struct result *result = &attempt->results[item];
+    outlet->has_forgotten = !outlet->has_forgotten && answer_names_stream(result);
+    names_forget(&outlet->names);
+    attempt->batch->bad = attempt->items[item].record;
+    return leat_fail(attempt->ctx, outlet->has_forgotten ? LEAT_ERR_RETRY : LEAT_ERR_FATAL, "%s",
+                     explain(attempt, result));
+}
+
+static leat_status apply_results(struct attempt *attempt, size_t count)
+{
+    const struct result *results = attempt->results, *temporary = NULL;
+    /* This comes first, since the next run repeats the request and would repeat its dead letters. */
+    for (size_t i = 0; i < count; i++) {
+        if (results[i].outcome == OUTCOME_SET_UP) {
+            return refuse_set_up(attempt, i);
+        }
+    }
+    attempt->outlet->has_forgotten = false;
+    for (size_t i = 0; i < count; i++) {
+        const struct item *item = &attempt->items[i];
+        if (results[i].outcome == OUTCOME_REJECTED) {
+            leat_status status =
+                leat_outlet_reject(attempt->ctx, item->record, explain(attempt, &results[i]));
+            if (status != LEAT_OK) {
+                return status;
+            }
+        } else if (results[i].outcome == OUTCOME_TEMPORARY && temporary == NULL) {
+            temporary = &results[i];
+        } else if (results[i].outcome == OUTCOME_CONFLICT && !item->again &&
+                   !attempt->batch->repeated) {
+            count_superseded(attempt);
+        }
+    }
+    size_t before = attempt->count;
+    dequeue(attempt, count);
+    attempt->pause_ms = attempt->count < before ? FIRST_PAUSE_MS : attempt->pause_ms;
+    return temporary == NULL ? LEAT_OK : wait_for_server(attempt, temporary);
+}
+
+/* ---- Requests ---- */
+
+static leat_status post(struct attempt *attempt, size_t size)
+{
+    struct outlet *outlet = attempt->outlet;
+    struct web_request request;
+    leat_status status = web_request_init(&request, &outlet->service, attempt->ctx, NULL);
+    /* libcurl signs the query as it is given, but AWS signs its encoded form. */
+    web_request_append(&request, attempt->ctx,
+                       outlet->service.aws_scope == NULL
+                           ? "/_bulk?filter_path=errors,items.*.status,items.*.error"
+                           : "/_bulk?filter_path=errors%2Citems.%2A.status%2Citems.%2A.error");
+    request.method = "POST";
+    request.type = "Content-Type: application/x-ndjson";
+    request.body = (leat_bytes){outlet->queue.data, size};
+    request.deadline_ms = attempt->deadline_ms;
+    request.answer_limit = ANSWER_LIMIT;
+    request.once = true; /* The conflicts of curl's own repetition would count as superseded. */
+    return status == LEAT_OK ? web_send(&outlet->transfer, attempt->ctx, &request) : status;
+}
+
+/* 413 comes from a setting of the server, so it lowers the limit for good. A timeout or 429 may
+   have nothing to do with the size, and small requests are slow, so the limit grows again. */
+static void adapt_limit(struct outlet *outlet, size_t size, size_t count)
+{
+    const struct web_answer *answer = &outlet->transfer.answer;
+    if (answer->status == 413 || answer->status == 429 || answer->cut ||
+        (outlet->transfer.code == CURLE_OPERATION_TIMEDOUT && answer->sent)) {
+        outlet->limit = count > 1 ? size / 2 : outlet->limit;
+        outlet->ceiling = count > 1 && answer->status == 413 ? size / 2 : outlet->ceiling;
+        outlet->good_requests = 0;
+    } else if (answer->status / 100 == 2 && ++outlet->good_requests == GROWTH_REQUESTS) {
+        outlet->limit = 2 * outlet->limit < outlet->ceiling ? 2 * outlet->limit : outlet->ceiling;
+        outlet->good_requests = 0;
+    }
+}
+
+/* Sends the front of the queue. Items that go again have a request to themselves. */
+static leat_status send_request(struct attempt *attempt)
+{
+    struct outlet *outlet = attempt->outlet;
+    const struct item *items = attempt->items;
+    size_t count = 1, size = items[0].size;
+    while (count < attempt->count && items[count].again == items[0].again &&
+           size + items[count].size <= outlet->limit) {
+        size += items[count++].size;
+    }
+    leat_status status = post(attempt, size);
+    const struct web_transfer *transfer = &outlet->transfer;
+    const struct web_answer *answer = &transfer->answer;
+    adapt_limit(outlet, size, count);
+    if (status != LEAT_OK || (answer->status == 413 && count > 1)) {
+        return status;
+    }
+    if (answer->status == 413) {
+        status = leat_outlet_reject(attempt->ctx, items[0].record,
+                                    verdict_quote(transfer, attempt->ctx, " (too large)"));
+        attempt->results[0].outcome = OUTCOME_REJECTED;
+        dequeue(attempt, status == LEAT_OK ? 1 : 0);
+        return status;
+    }
+    if (answer->status / 100 != 2) {
+        return verdict_refuse(transfer, attempt->ctx);
+    }
+    if (!answer_read(answer->body, attempt->results, count)) {
+        return verdict_fail(transfer, attempt->ctx, answer->cut ? LEAT_ERR_RETRY : LEAT_ERR_FATAL,
+                            ", but not a result for each item of _bulk (check \"url\")");
+    }
+    return apply_results(attempt, count);
+}
+
+/* `progress` is the first offset that is not done. */
+static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
+{
+    struct outlet *outlet = self;
+    struct attempt attempt = {outlet,
+                              ctx,
+                              batch,
+                              .deadline_ms = network_now_ms() + outlet->timeout_ms,
+                              .pause_ms = FIRST_PAUSE_MS,
+                              .items = leat_scratch(ctx, batch->count * sizeof(struct item)),
+                              .results = leat_scratch(ctx, batch->count * sizeof(struct result))};
+    outlet->queue.size = 0;
+    while (attempt.next < batch->count && batch->records[attempt.next].offset < batch->progress) {
+        attempt.next++;
+    }
+    const size_t first = attempt.next;
+    leat_status status = fill_queue(&attempt);
+    while (status == LEAT_OK && attempt.count > 0) {
+        status = begin_request(&attempt);
+        status = status == LEAT_OK ? send_request(&attempt) : status;
+        status = status == LEAT_OK ? fill_queue(&attempt) : status;
+    }
+    size_t open = attempt.count > 0 ? attempt.items[0].record : attempt.next;
+    if (open > first) {
+        batch->progress = open < batch->count ? batch->records[open].offset : batch->to.offset;
+    }
+    if (status == LEAT_ERR_RETRY) {
+        batch->retry_after_ms = outlet->transfer.answer.retry_after_ms;
+    }
+    return status;
+}
+
+static const leat_param params[] = {
+    {"url", LEAT_PARAM_STRING, NULL, "the address of a node or a load balancer"},
+    {"index", LEAT_PARAM_STRING, NULL,
+     "where documents go; may hold :key, :value.FIELD, and %Y %m %d %H of the timestamp"},
+    {"id", LEAT_PARAM_STRING, "",
+     "the document that a record replaces, such as :key; without it each record is a new one"},
+    {"routing", LEAT_PARAM_STRING, "", "the routing value, such as :key.tenant"},
+    {"version", LEAT_PARAM_STRING, "",
+     "a parameter such as :value.version; the highest wins, and not the last record"},
+    {"tombstones", LEAT_PARAM_ENUM, "delete",
+     "delete|skip|write: a null value deletes the document, is left out, or is stored as {}"},
+    WEB_PARAMS,
+    WEB_AWS_PARAMS,
+    {0}};
+
+static const leat_outlet descriptor = {
+    LEAT_OUTLET_SIZES,
+    .flags = LEAT_OUTLET_INTENTS | LEAT_OUTLET_CHECKS,
+    .name = "elasticsearch",
+    .version = "1.0",
+    .summary = "Writes documents into Elasticsearch or OpenSearch, exactly once",
+    .params = params,
+    .open = open_outlet,
+    .write = write_batch,
+    .close = close_outlet,
+};
+
+const leat_outlet *leat_outlet_entry(void)
+{
+    return &descriptor;
+}
