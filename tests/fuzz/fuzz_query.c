@@ -6,64 +6,8 @@
  */
 #include "outlets/sql/usage.h"
 
-#include "fuzz_input.h"
+#include "fuzz_host.h"
 #include "record/utf8.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-
-enum { BLOCKS = 100000 };
-static const char *statement;
-static char failure[1024];
-static void *blocks[BLOCKS];
-static size_t block_count;
-
-static const char *host_param_string(leat_context *ctx, const char *name)
-{
-    (void)ctx;
-    (void)name;
-    return statement;
-}
-static leat_status host_fail(leat_context *ctx, leat_status status, const char *text)
-{
-    (void)ctx;
-    (void)snprintf(failure, sizeof failure, "%s", text);
-    return status;
-}
-/* One byte less would be seen by the sanitizer. */
-static void *host_scratch(leat_context *ctx, size_t size)
-{
-    (void)ctx;
-    ensure(block_count < BLOCKS);
-    return blocks[block_count++] = memory_resize(NULL, size == 0 ? 1 : size);
-}
-static char expectation[1024];
-static bool host_expect(leat_context *ctx, const char *id, bool met)
-{
-    (void)ctx;
-    (void)id;
-    return !met;
-}
-static void host_expect_text(leat_context *ctx, const char *id, const char *text)
-{
-    (void)ctx;
-    (void)id;
-    (void)snprintf(expectation, sizeof expectation, "%s", text);
-}
-static void host_warn_once(leat_context *ctx, const char *id, const char *text)
-{
-    (void)ctx;
-    (void)id;
-    (void)text;
-}
-static const leat_host host = {.warn_once = host_warn_once,
-                               .expect = host_expect,
-                               .expect_text = host_expect_text,
-                               .param_string = host_param_string,
-                               .fail = host_fail,
-                               .scratch = host_scratch};
-static leat_host_object object = {&host};
-static leat_context *const context = (leat_context *)(void *)&object;
 
 static void check_values(const struct query *query, leat_bytes key, leat_bytes value)
 {
@@ -131,9 +75,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
     }
     query_finish(&query);
-    while (block_count > 0) {
-        free(blocks[--block_count]);
-    }
+    free_scratch();
     free(value);
     free(key);
     free(text);
