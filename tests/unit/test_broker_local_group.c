@@ -112,6 +112,27 @@ Test(broker_local_group, topics_that_appear_and_vanish_rebalance)
     test_folder_remove(folder);
 }
 
+Test(broker_local_group, an_offset_of_a_deleted_topic_does_not_pass_to_its_successor)
+{
+    char *folder = test_folder_make();
+    struct error error = {0};
+    const struct broker_offset offset = {.topic = "t", .offset = 5};
+    struct broker *broker = local_open(folder);
+    step_topic(broker, "t", 1);
+    struct consumer *a = step_member(broker, "g", "a", "t");
+    free(step_assigned(a, PATIENCE_MS));
+    step_assign(a, "t", 0, 0);
+    must(consumer_commit(a, &offset, 1, PATIENCE_MS, &error));
+    must(broker_topic_delete(broker, "t", &error));
+    must_be(STATUS_ABORT, consumer_commit(a, &offset, 1, PATIENCE_MS, &error));
+    step_topic(broker, "t", 1);
+    must_be(STATUS_ABORT, consumer_commit(a, &offset, 1, PATIENCE_MS, &error));
+    cr_assert_eq(step_committed(a, "t", 0, PATIENCE_MS, NULL), BROKER_NO_OFFSET);
+    consumer_close(a);
+    broker_close(broker);
+    test_folder_remove(folder);
+}
+
 Test(broker_local_group, a_killed_member_is_given_up_after_its_session)
 {
     char *folder = test_folder_make();

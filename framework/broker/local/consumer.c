@@ -446,10 +446,33 @@ static enum status local_committed(struct consumer *consumer, struct broker_offs
 }
 
 struct offsets_commit {
+    const struct local_consumer *local;
     const struct local_credential *credential;
     const struct broker_offset *offsets;
     size_t count;
 };
+
+/* The offset of a topic that was deleted since the assignment would make the group skip the first
+   records of a new topic with that name. */
+static enum status check_topic(const struct local_consumer *local, MDB_txn *txn, const char *name,
+                               struct error *error)
+{
+    size_t i = 0;
+    while (i < local->slot_count && strcmp(local->slots[i].topic, name) != 0) {
+        i++;
+    }
+    if (i == local->slot_count || local->slots[i].topic_id == 0) {
+        return STATUS_OK;
+    }
+    struct local_topic topic = {0};
+    enum status status = local_topic_find(local->environment, txn, name, &topic, error);
+    if (status == STATUS_NOT_FOUND ||
+        (status == STATUS_OK && topic.id != local->slots[i].topic_id)) {
+        return error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
+                         "topic %s was deleted since it was assigned", name);
+    }
+    return status;
+}
 
 static enum status commit_work(struct local_environment *environment, MDB_txn *txn, void *argument,
                                struct error *error)
@@ -457,8 +480,11 @@ static enum status commit_work(struct local_environment *environment, MDB_txn *t
     const struct offsets_commit *commit = argument;
     enum status status = local_credential_check(environment, txn, commit->credential, error);
     for (size_t i = 0; i < commit->count && status == STATUS_OK; i++) {
-        status = local_offset_put(environment, txn, commit->credential->group, &commit->offsets[i],
-                                  error);
+        const struct broker_offset *offset = &commit->offsets[i];
+        status = check_topic(commit->local, txn, offset->topic, error);
+        if (status == STATUS_OK) {
+            status = local_offset_put(environment, txn, commit->credential->group, offset, error);
+        }
     }
     return status;
 }
@@ -467,7 +493,8 @@ static enum status local_commit(struct consumer *consumer, const struct broker_o
                                 size_t count, int64_t timeout_ms, struct error *error)
 {
     ensure(count > 0);
-    struct offsets_commit commit = {local_consumer_credential(consumer), offsets, count};
+    struct offsets_commit commit = {local_of(consumer), local_consumer_credential(consumer),
+                                    offsets, count};
     return commit.credential == NULL ? error_set(error, STATUS_ABORT, ERROR_NOT_OWNER,
                                                  "offsets of a consumer that was never assigned")
                                      : local_write(local_of(consumer)->environment, timeout_ms,
