@@ -43,6 +43,11 @@ suite packages 'the Debian packages' -L '^package$'
 part arm64 dev 'a build for arm64, and a job under qemu-user' tests/package/cross-arm64
 each_test kafka 'on a real Kafka'
 each_test crash 'kills, cut cables, full disks or single faults'
+for server in opensearch elasticsearch hbase seaweedfs; do
+    part "reach/$server" dev 'sinks without transactions on a real server' tests/crash/reach.py "$server"
+    part "reach/$server-kafka" dev 'sinks without transactions, from Kafka' \
+        tests/crash/reach.py "$server" --broker kafka --only faults,control --rounds 2
+done
 
 # The gate runs these without a sanitizer, or not at all. Under ASan no bound on elapsed time holds.
 for label in sweep power history stress simulation; do

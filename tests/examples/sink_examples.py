@@ -50,10 +50,10 @@ def check(job, name, sink):
     job.check("--strict")
 
 
-def run(job, name, sink, params):
+def run(job, name, sink, params, records=RECORDS):
     write(job, name, {**sink, "params": {**sink["params"], **params}})
     job.create_topics()
-    job.produce("in", RECORDS)
+    job.produce("in", records)
     log = job.run()
     assert "level=warn" not in log, log
 

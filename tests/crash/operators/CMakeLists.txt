@@ -44,3 +44,8 @@ foreach(outlet sqlite postgresql mysql)
         "(next_offset = ?7 OR last_hash = ?8 OR next_offset >= 0)")
 endforeach()
 leat_add_wrong_outlet(redis redis/script.c "if from ~= '-2' then\\n" "if false then\\n")
+
+add_library(by_offset MODULE by_offset.c) # The control of reach.py.
+target_link_libraries(by_offset PRIVATE leat::operator leat_flags ${CMAKE_DL_LIBS})
+set_target_properties(by_offset PROPERTIES PREFIX "" SUFFIX ".so" C_VISIBILITY_PRESET hidden
+    LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests/crash_operators")
