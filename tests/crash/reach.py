@@ -7,8 +7,9 @@
 tables    The cases that the gate runs against the mock.
 pages     The example in the sink's README, and for a search engine examples/archive.
 faults    Two instances write while each fault meets a request, `rounds` times: kills, lost answers, requests that arrive after
-          their successors, and an instance that is suspended beyond its session. Then keys move to added partitions, and the topic
-          is recreated. After each stage the server must hold what a batch computation gives, and each failed record a dead letter.
+          their successors, and an instance that is suspended beyond its session. Then keys move to added partitions, and the
+          topic is recreated. After each step the server must hold what a batch computation gives, and each failed record must
+          have a dead letter.
 control   The same with offsets as versions and names, which must end wrong once keys have moved. Else the faults prove nothing.
 
 The embedded broker cannot add partitions, so there the topic has them from the start, without records.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A host for the parts of sink plugins. Each parameter is `statement`, and `failure` has the text of
- * the last leat_fail. */
+/* A host for the parts of sink plugins. Each parameter is `statement`, and `failure` has the text
+ * of the last leat_fail. */
 #ifndef LEAT_TESTS_FUZZ_HOST_H
 #define LEAT_TESTS_FUZZ_HOST_H
 
