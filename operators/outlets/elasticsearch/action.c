@@ -91,6 +91,7 @@ leat_status action_rules_init(struct action_rules *rules, leat_context *ctx)
     for (size_t i = 0; i < rules->query.count; i++) {
         rules->needs_value |= rules->query.parameters[i].part == QUERY_VALUE;
     }
+    rules->binds_object = query_reads_object(&rules->query);
     /* As a parameter, the value gets the warning of columns that Debezium has left out. */
     size_t size = 0;
     status = query_add(&rules->query, ctx, "index", ":value", &size);
@@ -185,7 +186,8 @@ leat_status action_make(const struct action_rules *rules, leat_context *ctx,
             "\"index\", \"id\", \"routing\" or \"version\" has a field of the value or "
             "a %% code; use :key there, or set \"tombstones\" to \"skip\"");
     }
-    leat_status status = tombstone ? LEAT_OK : leat_json_object(ctx, record->value, NULL, 0);
+    leat_status status =
+        tombstone || rules->binds_object ? LEAT_OK : leat_json_object(ctx, record->value, NULL, 0);
     status = status == LEAT_OK ? query_bind(&rules->query, ctx, record, rules->values) : status;
     status = status == LEAT_OK ? fill_index(rules, ctx, record, &action->index) : status;
     if (status == LEAT_OK && rules->id != NULL) {

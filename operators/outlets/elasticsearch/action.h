@@ -17,7 +17,8 @@ struct action_rules {
     bool has_version;
     size_t version; /* its index in the query */
     bool skips_tombstones, writes_tombstones;
-    bool needs_value; /* A template has a field of the value or a % code. */
+    bool needs_value;  /* A template has a field of the value or a % code. */
+    bool binds_object; /* query_bind checks the value, which saves a second scan. */
 };
 
 /** Its texts live until the callback returns. */

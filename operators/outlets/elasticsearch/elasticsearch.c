@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * elasticsearch: writes documents into Elasticsearch or OpenSearch by bulk requests. Each action has
- * an external version, so the server itself drops what comes again or too late.
+ * elasticsearch: writes documents into Elasticsearch or OpenSearch by bulk requests. Each action
+ * has an external version, so the server itself drops what comes again or too late.
  *
- * The *queue* holds the actions that are made but not done, in the order of their records. A request
- * takes some from its front, and those that the server asks for again stay there.
+ * The *queue* holds the actions that are made but not done, in the order of their records. A
+ * request takes some from its front, and those that the server asks for again stay there.
  */
 #include "outlets/elasticsearch/action.h"
 #include "outlets/elasticsearch/answer.h"
@@ -225,7 +225,7 @@ static leat_status refuse_set_up(struct attempt *attempt, size_t item)
 static leat_status apply_results(struct attempt *attempt, size_t count)
 {
     const struct result *results = attempt->results, *temporary = NULL;
-    /* This comes first, since the next run repeats the request and would repeat its dead letters. */
+    /* This comes first, since the next run repeats the request and its dead letters. */
     for (size_t i = 0; i < count; i++) {
         if (results[i].outcome == OUTCOME_SET_UP) {
             return refuse_set_up(attempt, i);

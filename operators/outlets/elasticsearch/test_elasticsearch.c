@@ -396,6 +396,8 @@ Test(wire, a_record_that_could_change_the_request_is_not_sent)
         {"id", ":key", "a", "[]", "not a JSON object"},
         {"id", ":key", "a", "{}{}", "not a JSON object"},
         {"id", ":key", "a", "", "not a JSON object"},
+        {"id", ":value.n", "a", N(1) "\n{}", "not a JSON object"},
+        {"id", ":value.n", "a", "{\"n\":1,\"m\":}", "not a JSON object"},
         {"id", ":key", "", "{}", "\"id\" gives 0 bytes"},
         {"id", ":key", long_id, "{}", "\"id\" gives 513 bytes"},
         {"id", ":key", "\xff", "{}", "not UTF-8"},

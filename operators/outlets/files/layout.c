@@ -103,12 +103,7 @@ leat_status layout_init(struct layout *layout, leat_context *ctx)
 {
     const char *text = leat_param_string(ctx, "path");
     leat_status status = template_read(ctx, &rules, text, &layout->query, &layout->path);
-    for (size_t i = 0; i < layout->query.count; i++) {
-        const struct query_parameter *parameter = &layout->query.parameters[i];
-        if (parameter->part == QUERY_VALUE && query_is_field(parameter)) {
-            layout->binds_value = true;
-        }
-    }
+    layout->binds_value = query_reads_object(&layout->query);
     return status == LEAT_OK && *text != 0 ? check_path(layout, ctx) : status;
 }
 

@@ -38,6 +38,7 @@ leat_status row_rules_init(struct row_rules *rules, leat_context *ctx)
         leat_warn_once(ctx, "constant_row",
                        "\"row\" has no parameter such as :key, so all records go into one row");
     }
+    rules->binds_object = query_reads_object(&rules->query);
     /* As a parameter, the value gets the warning of columns that Debezium has left out. */
     size_t size = 0;
     if (status == LEAT_OK && rules->column.data != NULL) {
@@ -105,7 +106,7 @@ static leat_status check_value(const struct row_rules *rules, leat_context *ctx,
     if (rules->column.data != NULL) {
         return check_cell(rules, ctx, key, (struct cell){rules->column, value});
     }
-    leat_status status = leat_json_object(ctx, value, NULL, 0);
+    leat_status status = rules->binds_object ? LEAT_OK : leat_json_object(ctx, value, NULL, 0);
     struct cell cell;
     size_t at = 0;
     while (status == LEAT_OK && value.size > LARGEST_CELL / 2 &&

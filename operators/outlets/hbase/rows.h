@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Rows: a batch reduced to its effect. For each row that is whether it was deleted, and the last
- * value of each cell after that. All of it lies in scratch memory, and its order depends only on the
- * records.
+ * value of each cell after that. All of it lies in scratch memory, and its order depends only on
+ * the records.
  */
 #ifndef LEAT_HBASE_ROWS_H
 #define LEAT_HBASE_ROWS_H
@@ -17,6 +17,7 @@ struct row_rules {
     leat_bytes family;
     leat_bytes column; /* null: each field of the value is a cell */
     bool skips_tombstones;
+    bool binds_object; /* query_bind checks the value, which saves a second scan. */
 };
 
 struct cell {
@@ -44,7 +45,7 @@ struct rows {
     size_t capacity;
 };
 
-/** Reads the parameters. Call row_rules_finish in any case; it also takes rules that are all zero. */
+/** Reads the parameters. Call row_rules_finish in any case, also for rules that are all zero. */
 leat_status row_rules_init(struct row_rules *rules, leat_context *ctx);
 void row_rules_finish(struct row_rules *rules);
 

@@ -153,6 +153,7 @@ static const struct row {
      "{'u-7 d:n':'7'}",
      "0: the record is a tombstone"},
     {{NULL}, {"u-7", NULL, "a", "[1]"}, "{}", "1: the value is not a JSON object"},
+    {{"row", ":value.n"}, {"a", "{\"n\":1,\"m\":}"}, "{}", "0: the value is not a JSON object"},
     {{NULL}, {"", N(1)}, "{}", "0: \"row\" gives a key of 0 bytes"},
 };
 

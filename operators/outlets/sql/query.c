@@ -387,6 +387,16 @@ static leat_status check_unchanged(const struct query *query, leat_context *ctx,
     return LEAT_OK;
 }
 
+bool query_reads_object(const struct query *query)
+{
+    for (size_t i = 0; i < query->count; i++) {
+        if (query->parameters[i].part == QUERY_VALUE && query_is_field(&query->parameters[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 leat_status query_bind(const struct query *query, leat_context *ctx, const leat_record *record,
                        struct query_value *values)
 {

@@ -57,6 +57,8 @@ leat_status query_add(struct query *query, leat_context *ctx, const char *name, 
                       size_t *size);
 /** Whether the parameter is a field of the key or of the value. */
 bool query_is_field(const struct query_parameter *parameter);
+/** Whether query_bind makes sure that a value is exactly one JSON object. */
+bool query_reads_object(const struct query *query);
 /** The parameter whose mark is at this offset of the text, or else the next one. NULL: none. */
 const struct query_parameter *query_parameter_at(const struct query *query, size_t offset);
 

@@ -19,8 +19,8 @@ typedef unsigned server_mock(const char *method, const char *target, const char 
 const char *server_start(server_mock *mock, const char *variable);
 void server_stop(void);
 
-/** Makes a request of the test's own, which is not logged. Returns the status. `answer` may be NULL,
- * and gets NULL unless the body is JSON. */
+/** Makes a request of the test's own, which is not logged. Returns the status. `answer` may be
+ * NULL, and gets NULL unless the body is JSON. */
 long server_ask(const char *method, const char *path, const char *body, json_t **answer);
 
 /* The rest is for the mock alone. */
