@@ -4,6 +4,7 @@
 #include "admin/topics.h"
 #include "base/clock.h"
 #include "base/try.h"
+#include "broker/pack.h"
 #include "engine/offset_metadata.h"
 
 #include <stdio.h>
@@ -121,6 +122,9 @@ static enum status find_offsets(struct positions *positions, size_t first, size_
                                 ? position->end - position->committed
                                 : 0;
             position->committer = instance_of(positions, offsets[at].metadata);
+            struct offset_metadata metadata;
+            metadata_read(&metadata, offsets[at].metadata, positions->config->application);
+            position->done = metadata.done;
             at += 1;
         }
     }
@@ -211,6 +215,15 @@ void positions_names(struct positions *positions, struct buffer *names)
 
 /* ---- The first unread record ---- */
 
+static int64_t first_unread_ms(const struct position *position, const struct broker_record *record)
+{
+    AUTO_FREE struct pack *pack = NULL;
+    struct error ignored; /* The worker that reads a malformed pack reports it. */
+    bool packed = position->topic->role == TOPIC_REPARTITION && pack_is_one(record) &&
+                  pack_open(record, &pack, &ignored) == STATUS_OK && position->done < pack->count;
+    return packed ? pack->records[position->done].timestamp_ms : record->timestamp_ms;
+}
+
 /* Returns whether the event is the first answer for its partition. */
 static bool take_first(struct positions *positions, struct peek peek,
                        const struct consumer_event *event)
@@ -221,7 +234,7 @@ static bool take_first(struct positions *positions, struct peek peek,
     }
     position->peeked = true;
     if (event->kind == CONSUMER_RECORD) {
-        position->oldest_ms = event->record.timestamp_ms;
+        position->oldest_ms = first_unread_ms(position, &event->record);
         if (peek.visit != NULL) {
             peek.visit(peek.opaque, position, &event->record);
         }

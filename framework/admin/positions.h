@@ -16,6 +16,7 @@ struct position {
     const char *group; /* of the application, or of a database sink */
     int32_t partition; /* -1: the internal topic does not exist yet, so nothing below is known */
     int64_t committed; /* or BROKER_NO_OFFSET */
+    uint32_t done;     /* So many records of the pack at that offset are committed too. */
     int64_t end;       /* the last stable offset */
     int64_t lag;       /* -1: no offset is committed */
     int64_t oldest_ms; /* the timestamp of the first unread record; -1: unknown */

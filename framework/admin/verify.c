@@ -530,7 +530,7 @@ static void check_progress(struct verify_task *task, const struct commit_marker 
     for (uint32_t i = 0; i < older->offset_count; i++) {
         const struct marker_offset *from = &older->offsets[i];
         const struct marker_offset *to = marker_find(newer, from->topic, from->partition);
-        if (to != NULL && to->offset < from->offset) {
+        if (to != NULL && marker_offset_compare(to, from->offset, from->done) < 0) {
             add_difference(task,
                            "transaction %" PRIu64 " went back in topic %s partition %" PRId32
                            " from offset %" PRId64 " to %" PRId64,

@@ -30,6 +30,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 enum {
     BROKER_TOPIC_SIZE = 250,     /* longest topic name + NUL */
@@ -79,7 +80,16 @@ struct broker_member {
     const char *instance; /* its instance id; "" = dynamic */
     const struct broker_partition *partitions;
     size_t partition_count;
+    bool reads_packs; /* It has joined with the mark of a release from 0.3.0 on (engine/peers.h). */
 };
+
+/** Leat calls a static member "<instance>-<worker>". A dynamic one gives an empty name. */
+static inline struct bytes broker_member_instance(const struct broker_member *member)
+{
+    const char *end = strrchr(member->instance, '-');
+    return (struct bytes){member->instance, end == NULL ? strlen(member->instance)
+                                                        : (size_t)(end - member->instance)};
+}
 
 /** A record as read. Views live until consumer_release (headers included). */
 struct broker_record {
@@ -88,8 +98,9 @@ struct broker_record {
     int64_t offset;
     const struct header *headers;
     uint32_t header_count;
-    uint32_t slot; /* as given to consumer_assign */
-    void *handle;  /* the broker's own; consumer_release frees it */
+    uint32_t slot;   /* as given to consumer_assign */
+    void *handle;    /* the broker's own; consumer_release frees it */
+    uint32_t number; /* in its pack (pack.h); a consumer delivers 0 */
 };
 
 /* Headers pass from the broker to the plugins and back without a copy. */

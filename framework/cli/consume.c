@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/value.h"
+#include "broker/pack.h"
 #include "cli/cli.h"
 #include "cli/csv_output.h"
 #include "cli/record_format.h"
@@ -60,6 +61,7 @@ struct consume {
     int64_t count;  /* -1: no limit */
     int64_t only;   /* --partition; -1: all */
     bool until_end, uncommitted;
+    bool unpacks; /* The topic is a repartition. */
     struct broker *broker;
     struct consumer *consumer;
     struct partition *partitions; /* those that are read, by slot */
@@ -105,6 +107,8 @@ static int parse_options(const struct command_line *line, struct consume *consum
 {
     int code = command_record_format(line, &consume->format, &consume->separator);
     consume->topic = command_argument(line, 1);
+    const char *kind = strrchr(consume->topic, '-');
+    consume->unpacks = kind != NULL && strcmp(kind, "-repartition") == 0;
     consume->until_end = command_flag(line, "until-end");
     consume->uncommitted = command_flag(line, "uncommitted");
     return code == EXIT_DONE ? parse_numbers(line, consume) : code;
@@ -199,12 +203,9 @@ static enum status consume_open(struct consume *consume, struct error *error)
     return status == STATUS_OK ? partitions_assign(consume, error) : status;
 }
 
-static enum status record_take(struct consume *consume, const struct consumer_event *event,
-                               struct error *error)
+static enum status record_take(struct consume *consume, int32_t partition,
+                               struct broker_record record, struct error *error)
 {
-    ensure(event->kind == CONSUMER_RECORD);
-    struct broker_record record = event->record;
-    int32_t partition = consume->partitions[event->slot].number;
     if ((consume->from == FROM_OFFSET && record.offset < consume->offset) || consume->count == 0) {
         return STATUS_OK;
     }
@@ -220,6 +221,24 @@ static enum status record_take(struct consume *consume, const struct consumer_ev
                      &consume->text);
     }
     consume->count -= consume->count > 0 ? 1 : 0;
+    return STATUS_OK;
+}
+
+static enum status records_take(struct consume *consume, const struct consumer_event *event,
+                                struct error *error)
+{
+    int32_t partition = consume->partitions[event->slot].number;
+    if (!consume->unpacks || !pack_is_one(&event->record)) {
+        return record_take(consume, partition, event->record, error);
+    }
+    AUTO_FREE struct pack *pack = NULL;
+    if (pack_open(&event->record, &pack, error) != STATUS_OK) {
+        return error_prefix(error, "%s[%d] offset %lld", consume->topic, (int)partition,
+                            (long long)event->record.offset);
+    }
+    for (uint32_t i = 0; i < pack->count; i++) {
+        TRY(record_take(consume, partition, pack->records[i], error));
+    }
     return STATUS_OK;
 }
 
@@ -241,7 +260,7 @@ static enum status event_take(struct consume *consume, struct consumer_event *ev
 {
     switch (event->kind) {
     case CONSUMER_RECORD: {
-        enum status status = record_take(consume, event, error);
+        enum status status = records_take(consume, event, error);
         consumer_release(consume->consumer, &event->record);
         return status;
     }

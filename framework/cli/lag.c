@@ -113,11 +113,12 @@ static void print_json(const struct positions *positions, int64_t now_ms)
         const struct position *position = &positions->items[i];
         bool there = position->partition >= 0;
         command_print_json(json_pack(
-            "{s:s, s:o, s:o, s:o, s:o, s:o, s:s?, s:s}", "node", position->node, "partition",
+            "{s:s, s:o, s:o, s:o, s:o, s:o, s:s?, s:s, s:o*}", "node", position->node, "partition",
             number_json(position->partition), "committed", number_json(position->committed), "end",
             number_json(there ? position->end : -1), "lag", number_json(position->lag), "oldest_ms",
             number_json(age_of(position, now_ms)), "instance", position->instance, "topic",
-            position->topic->name));
+            position->topic->name, "done",
+            position->done > 0 ? json_integer(position->done) : NULL));
     }
 }
 

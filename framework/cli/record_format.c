@@ -26,6 +26,10 @@ static void json_print(const char *topic, int32_t partition, const struct broker
     ensure(partition >= 0 && record->offset >= 0);
     const leat_record view = record_view(record, topic, partition);
     text_end(text, leat_print_record(text_room(text, leat_print_record_room(&view)), &view));
+    if (record->number > 0) {
+        text->size--; /* The number goes in front of the closing brace. */
+        buffer_format(text, ",\"record\":%u}", (unsigned)record->number);
+    }
 }
 
 void record_print(enum record_format format, const char *separator, const char *topic,
@@ -167,8 +171,9 @@ enum status record_read(json_t *object, struct arena *arena, struct record_input
                         struct error *error)
 {
     *input = (struct record_input){.timestamp_ms = -1, .partition = -1};
-    static const char *const known[] = {"topic", "partition",    "offset",  "timestamp_ms", "key",
-                                        "value", "value_base64", "headers", "key_base64"};
+    static const char *const known[] = {"topic",      "partition", "offset",       "timestamp_ms",
+                                        "key",        "value",     "value_base64", "headers",
+                                        "key_base64", "record"};
     int64_t partition = -1;
     enum status status = names_check(object, known, sizeof known / sizeof *known, error);
     if (status == STATUS_OK) {

@@ -161,7 +161,14 @@ bool audit_differs(const struct audit_state *state, char *why, size_t size)
         const struct input *input = find_input(state, at);
         if (input != NULL && input->committed != BROKER_NO_OFFSET &&
             input->committed == at->offset) {
-            continue;
+            if (input->metadata.done == at->done) {
+                continue;
+            }
+            return audit_note(why, size,
+                              "the state holds %" PRIu32
+                              " records of the pack at topic %s partition %" PRId32
+                              " offset %" PRId64 ", but the group has committed %" PRIu32,
+                              at->done, at->topic, at->partition, at->offset, input->metadata.done);
         }
         AUTO_FREE char *held =
             memory_format("the state holds topic %s partition %" PRId32 " up to offset %" PRId64,

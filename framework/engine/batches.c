@@ -92,7 +92,8 @@ static enum status commit_before_abort(struct batches *batches, struct instance 
 
 static struct turn turn_of(const struct input *input, size_t index)
 {
-    return (struct turn){input->position, inputs_peek(input, index)->record.offset};
+    const struct broker_record *record = &inputs_peek(input, index)->record;
+    return (struct turn){input->position, answers_turn_id(record->offset, record->number)};
 }
 
 /* The record as the first nodes will get it. False: it will fail before that. */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { STAMP_FORMAT = 1, STAMP_FORMAT_WATERMARKS = 2, POSITION_FORMAT = 1 };
+enum { STAMP_FORMAT = 1, STAMP_FORMAT_WATERMARKS = 2, STAMP_FORMAT_PACKS = 3, POSITION_FORMAT = 1 };
 
 _Static_assert(CHANGELOG_MARKERS <= UINT16_MAX + 1, "a stamp's key holds its number");
 
@@ -69,12 +69,23 @@ static void encode_text(struct buffer *buffer, const char *text)
     buffer_append(buffer, text, size);
 }
 
+/* The lowest format that can say it all, since older releases refuse the others. */
+static uint8_t format_of(const struct commit_marker *marker)
+{
+    for (uint32_t i = 0; i < marker->offset_count; i++) {
+        if (marker->offsets[i].done > 0) {
+            return STAMP_FORMAT_PACKS;
+        }
+    }
+    return marker->watermark_count > 0 ? STAMP_FORMAT_WATERMARKS : STAMP_FORMAT;
+}
+
 void marker_encode(struct buffer *buffer, const struct commit_marker *marker)
 {
     ensure(marker->offset_count == 0 || marker->offsets != NULL);
     ensure(marker->sequence > 0);
-    *buffer_extend(buffer, 1) =
-        marker->watermark_count > 0 ? STAMP_FORMAT_WATERMARKS : STAMP_FORMAT;
+    uint8_t format = format_of(marker);
+    *buffer_extend(buffer, 1) = format;
     buffer_append(buffer, marker->incarnation, sizeof marker->incarnation);
     put_u64(buffer_extend(buffer, 8), marker->sequence);
     put_u64(buffer_extend(buffer, 8), (uint64_t)marker->stream_time);
@@ -87,8 +98,11 @@ void marker_encode(struct buffer *buffer, const struct commit_marker *marker)
         encode_text(buffer, marker->offsets[i].topic);
         put_u32(buffer_extend(buffer, 4), (uint32_t)marker->offsets[i].partition);
         put_u64(buffer_extend(buffer, 8), (uint64_t)marker->offsets[i].offset);
+        if (format == STAMP_FORMAT_PACKS) {
+            put_u32(buffer_extend(buffer, 4), marker->offsets[i].done);
+        }
     }
-    if (marker->watermark_count > 0) {
+    if (format != STAMP_FORMAT) {
         put_u32(buffer_extend(buffer, 4), marker->watermark_count);
     }
     for (uint32_t i = 0; i < marker->watermark_count; i++) {
@@ -115,7 +129,7 @@ static void read_watermarks(struct bytes_reader *reader, struct arena *arena,
                             struct commit_marker *marker)
 {
     uint32_t count = bytes_read_u32(reader);
-    if (count == 0 || count > reader->left / 12) {
+    if (count > reader->left / 12) {
         reader->bad = true;
         return;
     }
@@ -134,10 +148,10 @@ enum status marker_decode(struct bytes value, struct arena *arena, struct commit
     ensure(arena != NULL && marker != NULL);
     struct bytes_reader reader = {value.data, value.data == NULL ? 0 : value.size, false};
     uint8_t format = *bytes_read(&reader, 1);
-    if (!reader.bad && format != STAMP_FORMAT && format != STAMP_FORMAT_WATERMARKS) {
+    if (!reader.bad && (format < STAMP_FORMAT || format > STAMP_FORMAT_PACKS)) {
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
                          "a commit marker of format %u: this version reads formats up to %d",
-                         format, STAMP_FORMAT_WATERMARKS);
+                         format, STAMP_FORMAT_PACKS);
     }
     *marker = (struct commit_marker){0};
     memcpy(marker->incarnation, bytes_read(&reader, 16), 16);
@@ -157,12 +171,13 @@ enum status marker_decode(struct bytes value, struct arena *arena, struct commit
         offsets[i].topic = read_text(&reader, arena);
         offsets[i].partition = (int32_t)bytes_read_u32(&reader);
         offsets[i].offset = (int64_t)bytes_read_u64(&reader);
+        offsets[i].done = format == STAMP_FORMAT_PACKS ? bytes_read_u32(&reader) : 0;
     }
     marker->offsets = offsets;
-    if (format == STAMP_FORMAT_WATERMARKS) {
+    if (format != STAMP_FORMAT) {
         read_watermarks(&reader, arena, marker);
     }
-    if (reader.bad || reader.left != 0 || marker->sequence == 0) {
+    if (reader.bad || reader.left != 0 || marker->sequence == 0 || format != format_of(marker)) {
         return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
                          "a malformed commit marker of %zu bytes", value.size);
     }

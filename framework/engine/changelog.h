@@ -39,7 +39,16 @@ struct marker_offset {
     const char *topic;
     int32_t partition;
     int64_t offset;
+    uint32_t done; /* So many records of the pack at that offset are in the state too. */
 };
+
+/** Compares a marker's place in an input with another one, as memcmp does. */
+static inline int marker_offset_compare(const struct marker_offset *at, int64_t offset,
+                                        uint32_t done)
+{
+    return at->offset != offset ? (at->offset > offset) - (at->offset < offset)
+                                : (at->done > done) - (at->done < done);
+}
 
 struct marker_watermark {
     uint32_t name_hash; /* of the node */
@@ -53,7 +62,7 @@ struct commit_marker {
     uint8_t incarnation[16];
     uint64_t sequence;   /* from 1 */
     int64_t stream_time; /* the watermark of every node that is not in `watermarks` */
-    const struct marker_watermark *watermarks; /* format 2; without any the format is 1 */
+    const struct marker_watermark *watermarks; /* not in format 1 */
     uint32_t watermark_count;
     uint32_t record_count, checksum; /* of this transaction's other changelog records */
     const struct marker_offset *offsets;

@@ -6,12 +6,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* The entry outlives its task, which may be lost and assigned again. So it holds no pointer. */
 struct entry {
     uint32_t sub_topology, topic; /* GRAPH_NONE as topic: a timer */
     int32_t partition;
     int64_t offset;
+    uint32_t number;
     struct buffer timer;
     bool recurs;
     struct failure failure;
@@ -35,6 +37,13 @@ const char *origin_place(const struct origin *origin, char place[PLACE_SIZE])
     } else {
         (void)snprintf(place, PLACE_SIZE, "topic %s partition %" PRId32 " offset %" PRId64,
                        origin->input->topic, origin->input->partition, origin->offset);
+    }
+    uint32_t number = origin->input == NULL && released != NULL
+                          ? task_released_number(origin->assigned->task)
+                          : origin->number;
+    if (number > 0) {
+        size_t used = strlen(place);
+        (void)snprintf(place + used, PLACE_SIZE - used, " record %" PRIu32, number);
     }
     return place;
 }
@@ -71,7 +80,7 @@ static uint32_t index_of(const struct failures *failures, const struct origin *o
     for (uint32_t i = 0; i < failures->count; i++) {
         const struct entry *entry = &failures->entries[i];
         if (is_of(entry, origin->assigned->task, topic_of(origin)) &&
-            entry->offset == origin->offset &&
+            entry->offset == origin->offset && entry->number == origin->number &&
             bytes_equal((struct bytes){entry->timer.data, entry->timer.size}, origin->timer)) {
             return i;
         }
@@ -113,7 +122,8 @@ static struct entry *find_or_add(struct failures *failures, const struct origin 
                                                  : random_below(&failures->env->random, index)];
     const struct task *task = origin->assigned->task;
     buffer_finish(&entry->timer);
-    *entry = (struct entry){task->sub_index, topic_of(origin), task->partition, origin->offset};
+    *entry = (struct entry){task->sub_index, topic_of(origin), task->partition, origin->offset,
+                            origin->number};
     buffer_append(&entry->timer, origin->timer.data, origin->timer.size);
     return entry;
 }

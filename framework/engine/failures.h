@@ -24,6 +24,7 @@ struct origin {
     const struct input *input; /* NULL for a timer */
     int64_t offset;            /* of a record */
     struct bytes timer;        /* as task->timer */
+    uint32_t number;           /* of a record in its pack, or 0 */
 };
 
 enum { PLACE_SIZE = 512 };

@@ -22,6 +22,7 @@ struct input_private {
     int64_t size; /* of the buffered keys and values */
     struct broker_record held;
     bool paused, throttled;
+    uint32_t committed_done;    /* `done` as of `committed` */
     uint32_t processed, failed; /* records in the open transaction */
     int64_t time_ms;            /* timestamp of the record before `next`; < 0: unknown */
     struct partition_metrics *metrics;
@@ -97,10 +98,27 @@ static struct buffered_record *buffered(const struct input *input, size_t index)
     return &input->private->ring[(input->private->first + index) % input->private->capacity];
 }
 
+void inputs_release_record(struct inputs *inputs, struct broker_record *record)
+{
+    if (record->number == 0) {
+        consumer_release(assignment_consumer(inputs->assignment), record);
+    } else if (pack_ends_with(record)) {
+        struct pack *pack = record->handle;
+        consumer_release(assignment_consumer(inputs->assignment), &pack->whole);
+        free(pack);
+    }
+}
+
+static void move_next(struct input *input, int64_t offset, uint32_t done)
+{
+    input->next = offset;
+    input->done = done;
+}
+
 static void drop_buffer(struct inputs *inputs, struct input *input)
 {
     for (size_t i = 0; i < input->buffered; i++) {
-        consumer_release(assignment_consumer(inputs->assignment), &buffered(input, i)->record);
+        inputs_release_record(inputs, &buffered(input, i)->record);
     }
     if (input->held != NULL) {
         consumer_release(assignment_consumer(inputs->assignment), &input->private->held);
@@ -159,7 +177,7 @@ void inputs_release(struct inputs *inputs, struct assigned_task *assigned)
     EACH_INPUT (input, assigned) {
         drop_buffer(inputs, input);
         free_slot(inputs, &input->slot);
-        input->next = input->committed;
+        move_next(input, input->committed, input->private->committed_done);
         input->private->processed = input->private->failed = 0;
     }
 }
@@ -202,14 +220,15 @@ void inputs_rewind(struct inputs *inputs, struct assigned_task *assigned,
         input->private->time_ms = input->extracts_time ? -1 : input->metadata.record_time;
         set_committed(input, fetched->offset);
         input->next = input->fetched = input->committed;
+        input->done = input->private->committed_done = input->metadata.done;
         input->end = -1;
     }
 }
 
-void inputs_seek(const struct input *input, int64_t offset)
+void inputs_seek(const struct input *input, int64_t offset, uint32_t done)
 {
     ensure(input->assigned->state != TASK_RUNNING);
-    writable(input)->next = offset;
+    move_next(writable(input), offset, done);
 }
 
 static enum status resolve_start(const struct environment *env, struct input *input, bool started,
@@ -389,7 +408,7 @@ static void skip_to_end(struct input *input)
 {
     ensure(input->next <= input->fetched);
     if (input->buffered == 0 && input->end > input->next) {
-        input->next = input->end;
+        move_next(input, input->end, 0);
         input->fetched = larger(input->fetched, input->end);
     }
 }
@@ -426,7 +445,8 @@ enum status inputs_handle_lost_offset(struct inputs *inputs, const struct input 
                              "Nothing but its readers may delete records of this topic", &offset,
                              error));
         drop_buffer(inputs, writable(input));
-        writable(input)->next = writable(input)->fetched = offset;
+        move_next(writable(input), offset, 0);
+        writable(input)->fetched = offset;
         writable(input)->first_end = smaller(input->first_end, end);
     }
     assignment_mark_stale(inputs->assignment); /* the consumer has stopped reading the partition */
@@ -480,8 +500,8 @@ enum status inputs_unhold(struct inputs *inputs, const struct input *input,
     return STATUS_OK;
 }
 
-enum status inputs_push(struct inputs *inputs, const struct input *input,
-                        const struct buffered_record *record, struct error *error)
+static inline void push(struct inputs *inputs, const struct input *input,
+                        const struct buffered_record *record)
 {
     struct input_private *buffer = input->private;
     if (input->buffered == buffer->capacity) {
@@ -502,8 +522,57 @@ enum status inputs_push(struct inputs *inputs, const struct input *input,
         hurry_rows_before(input);
     }
     buffer->size += (int64_t)(record->record.key.size + record->record.value.size);
+}
+
+static enum status pause_if_full(struct inputs *inputs, const struct input *input,
+                                 struct error *error)
+{
+    const struct input_private *buffer = input->private;
     bool full = input->buffered >= BUFFER_RECORDS || buffer->size >= BUFFER_SIZE;
     return full && !buffer->paused ? set_paused(inputs, input, true, error) : STATUS_OK;
+}
+
+enum status inputs_push(struct inputs *inputs, const struct input *input,
+                        const struct buffered_record *record, struct error *error)
+{
+    push(inputs, input, record);
+    return pause_if_full(inputs, input, error);
+}
+
+/* `done` records are to be left out, so the record must be the pack that they were counted in. */
+static enum status open_pack(const struct input *input, const struct broker_record *record,
+                             uint32_t done, struct pack **pack, struct error *error)
+{
+    if (pack_is_one(record)) {
+        TRY(pack_open(record, pack, error));
+    }
+    if (*pack != NULL && done < (*pack)->count && (done == 0 || record->offset == input->next)) {
+        return STATUS_OK;
+    }
+    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                     "the group has committed %" PRIu32 " records of a pack at offset %" PRId64
+                     ", but no such pack is there (was the topic made anew?). To start again: "
+                     "topology reset",
+                     done, input->next);
+}
+
+enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
+                             struct broker_record *record, struct error *error)
+{
+    uint32_t done = input->buffered == 0 ? input->done : 0;
+    int64_t offset = record->offset;
+    struct pack *pack = NULL;
+    if (open_pack(input, record, done, &pack, error) != STATUS_OK) {
+        free(pack);
+        inputs_release_record(inputs, record);
+        return error_prefix(error, "topic %s partition %" PRId32 " offset %" PRId64, input->topic,
+                            input->partition, offset);
+    }
+    for (uint32_t i = done; i < pack->count; i++) {
+        push(inputs, input,
+             &(struct buffered_record){pack->records[i], pack->records[i].timestamp_ms});
+    }
+    return pause_if_full(inputs, input, error);
 }
 
 static bool comes_before(const struct input *input, const struct input *other)
@@ -613,7 +682,8 @@ enum status inputs_throttle(struct inputs *inputs, const struct input *input, bo
 
 void inputs_advance(const struct input *input, const struct broker_record *record, bool failed)
 {
-    writable(input)->next = record->offset + 1;
+    bool passes = pack_ends_with(record);
+    move_next(writable(input), record->offset + passes, passes ? 0 : record->number);
     input->private->time_ms = record->timestamp_ms;
     input->private->processed += 1;
     input->private->failed += failed;
@@ -627,6 +697,7 @@ void inputs_commit(struct assigned_task *assigned)
         struct input_private *counts = input->private;
         bool source = input->source != NULL; /* the writer of a repartition counts its METER_IN */
         set_committed(input, input->next);
+        counts->committed_done = input->done;
         meters_count(meters, meter_slot(input->node, METER_IN), source ? counts->processed : 0);
         meters_count(meters, meter_slot(input->node, METER_OUT),
                      counts->processed - (source ? counts->failed : 0));

@@ -6,6 +6,8 @@
  *   input       one partition that a task reads. It has three offsets:
  *               committed <= next <= fetched. The open transaction holds the records from
  *               `committed` to `next`, and those from `next` to `fetched` are buffered.
+ *   done        how many records of the pack (broker/pack.h) at `next` are processed. A pack is
+ *               buffered as a whole, and `next` passes it with its last record.
  *   held        a record whose schema the registry has not delivered yet. Its partition is paused,
  *               so it is the last one fetched, and the input is neither at its end nor idle.
  *   slot        the small number by which the consumer names a partition in its events
@@ -24,6 +26,7 @@
 #ifndef LEAT_ENGINE_INPUTS_H
 #define LEAT_ENGINE_INPUTS_H
 
+#include "broker/pack.h"
 #include "engine/assignment.h"
 #include "engine/offset_metadata.h"
 
@@ -51,7 +54,8 @@ struct input {
     int64_t idle_us;                    /* how long the task waits for it at its end */
 
     int64_t committed, next, fetched; /* or BROKER_NO_OFFSET */
-    struct offset_metadata metadata;  /* of `committed`, when that was fetched from the group */
+    uint32_t done;
+    struct offset_metadata metadata; /* of `committed`, when that was fetched from the group */
     int64_t first_end;
     int64_t end;    /* the last stable offset if the consumer has reached it, else -1 */
     int64_t end_us; /* when it reported that */
@@ -103,8 +107,8 @@ struct broker_offset *inputs_list(const struct assigned_task *assigned,
 /** Takes the answer to OffsetFetch, one offset per input, and goes back there (R4). */
 void inputs_rewind(struct inputs *inputs, struct assigned_task *assigned,
                    const struct broker_offset *offsets);
-/** Sets `next` of a task that does not run yet. */
-void inputs_seek(const struct input *input, int64_t offset);
+/** Sets `next` and `done` of a task that does not run yet. */
+void inputs_seek(const struct input *input, int64_t offset, uint32_t done);
 /** Decides where a task begins to read (R9). `started` is as in recovery/reconcile.h. */
 enum status inputs_begin(struct inputs *inputs, struct assigned_task *assigned, bool started,
                          struct error *error);
@@ -155,11 +159,22 @@ static inline bool inputs_buffer(const struct assigned_task *assigned)
 /** Buffers a record of such a task. A full buffer pauses the partition. */
 enum status inputs_push(struct inputs *inputs, const struct input *input,
                         const struct buffered_record *record, struct error *error);
+/** Whether the record that inputs_receive has just taken must go through inputs_push_pack. */
+static inline bool inputs_expect_pack(const struct input *input, const struct broker_record *record)
+{
+    return input->source == NULL &&
+           (pack_is_one(record) || (input->done > 0 && input->buffered == 0));
+}
+/** Buffers the records of a pack that are not done, in any task. It takes the pack in any case. */
+enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
+                             struct broker_record *record, struct error *error);
 /** The input whose first buffered record is the task's next. NULL while an earlier one may come. */
 const struct input *inputs_next(const struct inputs *inputs, const struct assigned_task *assigned);
 const struct buffered_record *inputs_peek(const struct input *input, size_t index);
 /** Takes the first record from the buffer. */
 struct buffered_record inputs_pop(const struct input *input);
+/** Releases a record from inputs_pop, and a pack with its last one. */
+void inputs_release_record(struct inputs *inputs, struct broker_record *record);
 /** Whether the buffer is half full, or a full one of other records has come since its first. */
 bool inputs_are_pressing(const struct inputs *inputs, const struct input *input);
 /** After a record from inputs_pop was processed: resumes the partition if there is room. */

@@ -115,6 +115,8 @@ void metadata_read(struct offset_metadata *metadata, const char *text, const cha
     if (metadata->known) {
         memcpy(metadata->id, text, size);
         metadata->stateless = text[size] != '\0' && metadata->sequence == METADATA_NO_SEQUENCE;
+        int64_t done = metadata_find(at, METADATA_DONE, 0, 0);
+        metadata->done = done < 0 || done > UINT32_MAX ? UINT32_MAX : (uint32_t)done;
         read_shape(metadata, at);
     } else {
         *metadata = unknown;

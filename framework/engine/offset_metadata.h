@@ -20,6 +20,8 @@
  * The entries 'f', 't' and 'h' say which version of the file has committed, and what state it has
  * left (shape.h). Older releases ignore them.
  *
+ * The entry 'k' belongs to the offset itself: a commit can fall inside a pack (broker/pack.h).
+ *
  * `topology reset` writes METADATA_RESET instead. The empty state belongs to such an offset,
  * whatever the changelog holds.
  */
@@ -38,10 +40,11 @@ enum {
 };
 
 enum metadata_entry {
-    METADATA_SHAPE = 'f',     /* Its hash is the shape, and its number the version. */
-    METADATA_TASK = 't',      /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
-    METADATA_STATE = 'h',     /* Twice the node's signature, plus 1 if it has state. */
-    METADATA_SUMMARY = 's',   /* the smallest fired time of the nodes without 'p' behind a clock */
+    METADATA_DONE = 'k',    /* So many records of the pack at the offset are done. Its hash is 0. */
+    METADATA_SHAPE = 'f',   /* Its hash is the shape, and its number the version. */
+    METADATA_TASK = 't',    /* Its hash is of the sub-topology's name. 0: some 'h' did not fit. */
+    METADATA_STATE = 'h',   /* Twice the node's signature, plus 1 if it has state. */
+    METADATA_SUMMARY = 's', /* the smallest fired time of the nodes without 'p' behind a clock */
     METADATA_PUBLISHED = 'p', /* the fired time of a timed node or repartition; else <published> */
     METADATA_ASSIGNED = 'a', /* the largest time that the node assigned; else the smaller of both */
     METADATA_GROUPING = 'g', /* on a source: the grouping of a node below it; else 0 */
@@ -63,6 +66,7 @@ struct offset_metadata {
     int64_t sequence;               /* or METADATA_NO_SEQUENCE */
     int64_t published, record_time; /* or METADATA_NO_TIME */
     bool stateless;                 /* The sequence is "-". The first release wrote none at all. */
+    uint32_t done;                  /* METADATA_DONE, or 0 */
     struct job_shape shape;
     bool has_task, has_all_nodes; /* It has an entry 't', and no 'h' was left out. */
     uint32_t task_hash;

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { CLOSE_SLICE_US = 100000 };
+enum { CLOSE_SLICE_US = 100000, PACK_SLICE_US = 100000 };
 
 struct process {
     struct environment *env;
@@ -373,9 +373,10 @@ static enum status run_record(struct process *process, const struct input *input
 {
     struct environment *env = process->env;
     struct assigned_task *assigned = input->assigned;
-    const struct origin origin = {assigned, input, read->offset, {0}};
+    const struct origin origin = {assigned, input, read->offset, {0}, read->number};
     ensure(assigned->state == TASK_RUNNING && read->offset >= input->next);
     (void)meters_turn_to(env->meters, (int)input->node);
+    assigned->task->pack_number = read->number;
     leat_record record = record_view(read, input->topic, input->partition);
     struct error invalid;
     bool valid = decode(process, input, schemas, &record, &invalid) &&
@@ -428,12 +429,15 @@ static enum status run_record(struct process *process, const struct input *input
                                            : STATUS_OK;
 }
 
-/* Runs the buffered records of a task, as far as their order is certain. */
-static enum status run_buffered(struct process *process, struct consumer *consumer,
-                                struct assigned_task *assigned, struct error *error)
+/* Runs the buffered records of a task, as far as their order is certain. A pack may take long, so
+   it is left for a stop, and after a slice of time for a poll. */
+static enum status run_buffered(struct process *process, struct assigned_task *assigned,
+                                struct error *error)
 {
+    const struct environment *env = process->env;
+    int64_t until_us = env->now_us + PACK_SLICE_US;
     const struct input *input = NULL;
-    while (inputs_buffer(assigned) && (input = inputs_next(process->inputs, assigned))) {
+    while ((input = inputs_next(process->inputs, assigned))) {
         if (assigned->task->prepares) {
             if (env_stop(process->env) || release_needs_call(process, assigned->task) ||
                 must_poll_first(process, batches_need_call(process->batches, input))) {
@@ -444,9 +448,13 @@ static enum status run_buffered(struct process *process, struct consumer *consum
         struct buffered_record next = inputs_pop(input);
         enum status status = run_record(process, input, &next.record, next.time_ms,
                                         formats_used(input->formats) ? &next.schemas : NULL, error);
-        consumer_release(consumer, &next.record);
+        inputs_release_record(process->inputs, &next.record);
         TRY(status);
         TRY(inputs_refill(process->inputs, input, error));
+        if (next.record.number > 0 && (env->now_us >= until_us || env_stop(env))) {
+            raise_urge(process, URGE_NOW);
+            break;
+        }
     }
     return STATUS_OK;
 }
@@ -466,24 +474,30 @@ static int64_t time_for_order(const struct process *process, const struct input 
                : NOT_EXTRACTED;
 }
 
+/* A task that looks ahead first lets its buffer fill. */
+static enum status run_or_gather(struct process *process, const struct input *input,
+                                 struct error *error)
+{
+    if (!input->assigned->task->prepares) {
+        return run_buffered(process, input->assigned, error);
+    }
+    raise_urge(process, inputs_are_pressing(process->inputs, input) ? URGE_NOW : URGE_WHEN_DRAINED);
+    return STATUS_OK;
+}
+
 /* Runs or buffers a record whose schemas are known, and releases it when it is done with it. */
 static inline enum status take_record(struct process *process, struct consumer *consumer,
                                       const struct input *input, struct broker_record *record,
                                       const struct writer_schemas *schemas, struct error *error)
 {
-    if (inputs_buffer(input->assigned)) {
+    if (inputs_buffer(input->assigned) || input->buffered > 0) {
         const struct buffered_record buffered = {
             *record,
             input->extracts_time ? time_for_order(process, input, record, schemas)
                                  : record->timestamp_ms,
             schemas == NULL ? (struct writer_schemas){0} : *schemas};
         TRY(inputs_push(process->inputs, input, &buffered, error));
-        if (!input->assigned->task->prepares) {
-            return run_buffered(process, consumer, input->assigned, error);
-        }
-        raise_urge(process,
-                   inputs_are_pressing(process->inputs, input) ? URGE_NOW : URGE_WHEN_DRAINED);
-        return STATUS_OK;
+        return run_or_gather(process, input, error);
     }
     enum status status = run_record(process, input, record, NOT_EXTRACTED, schemas, error);
     consumer_release(consumer, record);
@@ -530,6 +544,10 @@ enum status process_record(struct process *process, struct consumer *consumer,
         consumer_release(consumer, record);
         return STATUS_OK;
     }
+    if (inputs_expect_pack(input, record)) {
+        TRY(inputs_push_pack(process->inputs, input, record, error));
+        return run_or_gather(process, input, error);
+    }
     if (!formats_used(input->formats)) {
         return take_record(process, consumer, input, record, NULL, error);
     }
@@ -541,8 +559,8 @@ enum status process_record(struct process *process, struct consumer *consumer,
     return take_record(process, consumer, input, record, &schemas, error);
 }
 
-enum status process_position(struct process *process, struct consumer *consumer,
-                             const struct consumer_event *event, struct error *error)
+enum status process_position(struct process *process, const struct consumer_event *event,
+                             struct error *error)
 {
     const struct input *input = inputs_of_slot(process->inputs, event->slot);
     if (input == NULL) {
@@ -550,7 +568,7 @@ enum status process_position(struct process *process, struct consumer *consumer,
     }
     if (event->kind == CONSUMER_END) {
         inputs_reach_end(process->inputs, input, event->offset);
-        return run_buffered(process, consumer, input->assigned, error);
+        return run_buffered(process, input->assigned, error);
     }
     bool moved = false;
     TRY(inputs_handle_lost_offset(process->inputs, input, &moved, error));
@@ -590,7 +608,7 @@ static enum status advance(struct process *process, struct consumer *consumer,
                             error));
     }
     process->may_call = process->may_call && pressing;
-    return run_buffered(process, consumer, assigned, error);
+    return run_buffered(process, assigned, error);
 }
 
 enum status process_advance(struct process *process, struct consumer *consumer,

@@ -30,8 +30,8 @@ void process_destroy(struct process *process);
 enum status process_record(struct process *process, struct consumer *consumer,
                            struct broker_record *record, struct error *error);
 /** Takes CONSUMER_END or CONSUMER_OFFSET_LOST. */
-enum status process_position(struct process *process, struct consumer *consumer,
-                             const struct consumer_event *event, struct error *error);
+enum status process_position(struct process *process, const struct consumer_event *event,
+                             struct error *error);
 /** Does what is due in a running task without a new record: it advances the watermarks, fires
  * timers, and takes buffered and held records that need not wait any longer. It prepares at most
  * one batch. `drained` says that the last poll has found nothing. */

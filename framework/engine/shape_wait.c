@@ -29,17 +29,9 @@ static void roll_finish(struct roll *roll)
     arena_finish(&roll->arena);
 }
 
-/* A static member is called "<instance>-<worker>". Any other gives an empty name. */
-static struct bytes instance_of(const struct broker_member *member)
-{
-    const char *end = strrchr(member->instance, '-');
-    return (struct bytes){member->instance, end == NULL ? strlen(member->instance)
-                                                        : (size_t)(end - member->instance)};
-}
-
 static bool is_own(const struct shape_wait *wait, const struct broker_member *member)
 {
-    return bytes_equal(instance_of(member), bytes_of(wait->program->config->instance));
+    return bytes_equal(broker_member_instance(member), bytes_of(wait->program->config->instance));
 }
 
 static enum status call_roll(const struct shape_wait *wait, struct roll *roll, struct error *error)
@@ -61,10 +53,10 @@ static int32_t name_instances(const struct shape_wait *wait, const struct roll *
     uint32_t instances = 0;
     uint32_t dynamic = 0;
     for (size_t i = 0; i < roll->count; i++) {
-        struct bytes name = instance_of(&roll->members[i]);
+        struct bytes name = broker_member_instance(&roll->members[i]);
         bool counted = roll->own < roll->count && is_own(wait, &roll->members[i]);
         for (size_t k = 0; k < i; k++) {
-            counted = counted || bytes_equal(name, instance_of(&roll->members[k]));
+            counted = counted || bytes_equal(name, broker_member_instance(&roll->members[k]));
         }
         dynamic += name.size == 0;
         if (name.size > 0 && !counted) {

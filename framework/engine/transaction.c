@@ -4,8 +4,9 @@
  *
  *   step 1  transaction_join  Begin. The broker learns of it with the first record or offset.
  *   step 2  transaction_add   Produce the outputs. State changes wait in each task's store, in an
- *                             open LMDB transaction. Repeated writes of a key (task/writes.c) and
- *                             partial aggregates (task/combiner.h) wait in memory until step 3.
+ *                             open LMDB transaction. Repeated writes of a key (task/writes.c),
+ *                             partial aggregates (task/combiner.h) and packs that are not full
+ *                             (packer.h) wait in memory until step 3.
  *   step 3  send_changes      Produce each task's changes and its commit marker (checkpoint.h) to
  *           flush             its changelog. Wait until every record is acknowledged.
  *   step 4  send_offsets      AddOffsetsToTxn and TxnOffsetCommit.
@@ -40,6 +41,7 @@
 #include "engine/checkpoint.h"
 #include "engine/growth.h"
 #include "engine/key_watch.h"
+#include "engine/packer.h"
 #include "engine/partitioners.h"
 #include "engine/task_shape.h"
 #include "engine/watermark.h"
@@ -61,12 +63,15 @@ enum {
 };
 
 /* Each record carries a tag, which the producer gives back if the broker refuses the record: 16
-   bits for the slot of its input, one for a dead letter, and 47 for the input's offset. A timer has
-   the slot SLOT_LIMIT, and its index in `timers` as the offset. TAG_INTERNAL is for changelog
-   records and combined records, which have no single origin. */
+   bits for the slot of its input, one for a dead letter, 12 for the number in a pack, and the
+   low 35 of the input's offset. A timer has the slot SLOT_LIMIT, and its index in `timers` as the
+   offset. TAG_INTERNAL is for changelog records and combined records, and TAG_PACK for packs. These
+   have no single origin. */
 #define TAG_INTERNAL UINT64_MAX
+#define TAG_PACK (UINT64_MAX - 1)
 #define TAG_DEAD_LETTER (UINT64_C(1) << 47)
-#define TAG_OFFSET (TAG_DEAD_LETTER - 1)
+#define TAG_NUMBER_SHIFT (47 - PACK_NUMBER_BITS)
+#define TAG_OFFSET ((UINT64_C(1) << TAG_NUMBER_SHIFT) - 1)
 
 enum state { IDLE, OPEN, FLUSHED, OFFERED, COMMITTED };
 
@@ -89,6 +94,7 @@ struct transaction {
     uint32_t *topics;    /* by index of graph->topics: the producer's number for it */
     int32_t *partitions; /* likewise: the partition count */
     struct routes *routes;
+    struct packer *packer;
 
     /* The open transaction. */
     enum state state;
@@ -121,6 +127,8 @@ static enum status ask_for_route(void *self, struct route *route, struct error *
                           &route->partition_count, error);
 }
 
+static enum status produce(void *self, const struct broker_output *output, struct error *error);
+
 struct transaction *transaction_create(struct environment *env, struct assignment *assignment,
                                        struct inputs *inputs, struct failures *failures)
 {
@@ -143,6 +151,8 @@ struct transaction *transaction_create(struct environment *env, struct assignmen
         }
     }
     transaction->routes = routes_create(env->config, ask_for_route, transaction);
+    transaction->packer =
+        packer_create(env, (struct packer_sender){produce, transaction, TAG_PACK});
     arena_init(&transaction->arena, 4 << 20);
     return transaction;
 }
@@ -153,6 +163,7 @@ void transaction_destroy(struct transaction *transaction)
     producer_close(transaction->producer);
     growth_destroy(transaction->sources);
     routes_destroy(transaction->routes);
+    packer_destroy(transaction->packer);
     arena_finish(&transaction->arena);
     free(transaction->timers);
     free(transaction->topics);
@@ -211,6 +222,11 @@ enum status transaction_await_producer(struct transaction *transaction, int64_t 
 bool transaction_has_sound_producer(const struct transaction *transaction)
 {
     return transaction->producer != NULL && !producer_suspect(transaction->producer);
+}
+
+void transaction_note_rebalance(struct transaction *transaction)
+{
+    packer_note_rebalance(transaction->packer);
 }
 
 const int32_t *transaction_partitions(const struct transaction *transaction)
@@ -346,6 +362,9 @@ enum status transaction_join(struct transaction *transaction, struct assigned_ta
 {
     if (transaction->state != OPEN) {
         ensure(transaction->ready);
+        if (assigned->state == TASK_RUNNING) { /* A claim sends nothing to a repartition. */
+            packer_prepare(transaction->packer);
+        }
         TRY(producer_begin(transaction->producer, error));
         set_state(transaction, OPEN);
         transaction->opened_us = transaction->env->now_us;
@@ -364,24 +383,31 @@ static enum status handle_refusal(struct transaction *transaction, uint64_t tag,
         return error_prefix(error, "an internal topic refused a record (they need "
                                    "max.message.bytes=17825792, and no limit on timestamps)");
     }
+    if (tag == TAG_PACK) {
+        packer_note_refusal(transaction->packer, transaction->work, error->code);
+        return error->status = STATUS_ABORT;
+    }
     if (!exact && transaction->work > 1) {
         transaction->work_limit = transaction->work / 2;
         return error->status = STATUS_ABORT;
     }
-    struct origin origin = {.offset = (int64_t)(tag & TAG_OFFSET)};
+    struct origin origin = {0};
     if (tag >> 48 == SLOT_LIMIT) {
         origin = transaction->timers[tag & TAG_OFFSET];
     } else {
         origin.input = inputs_of_slot(transaction->inputs, (uint32_t)(tag >> 48));
         origin.assigned = origin.input->assigned;
+        uint64_t fetched = (uint64_t)origin.input->fetched;
+        origin.offset = (int64_t)(fetched - ((fetched - tag) & TAG_OFFSET));
+        origin.number = (uint32_t)((tag & (TAG_DEAD_LETTER - 1)) >> TAG_NUMBER_SHIFT);
     }
     return failures_note_refusal(transaction->failures, &origin, (tag & TAG_DEAD_LETTER) != 0,
                                  error);
 }
 
-static enum status produce(struct transaction *transaction, const struct broker_output *output,
-                           struct error *error)
+static enum status produce(void *self, const struct broker_output *output, struct error *error)
 {
+    struct transaction *transaction = self;
     if (transaction->sent_us == 0) {
         transaction->sent_us = transaction->env->now_us;
     }
@@ -404,7 +430,9 @@ static enum status send_output(struct transaction *transaction, const struct tas
         .timestamp_ms = record->timestamp_ms,
         .origin = tag,
     };
-    return produce(transaction, &sent, error);
+    return transaction->env->graph->topics[output->topic].role == TOPIC_REPARTITION
+               ? packer_add(transaction->packer, output->topic, &sent, error)
+               : produce(transaction, &sent, error);
 }
 
 static void hold_output(struct transaction *transaction, const struct task_output *output,
@@ -471,6 +499,7 @@ enum status transaction_add(struct transaction *transaction, const struct origin
     ensure(transaction->state == OPEN && assigned->in_transaction);
     uint64_t tag = origin->input == NULL ? tag_timer(transaction, origin)
                                          : (uint64_t)origin->input->slot << 48 |
+                                               (uint64_t)origin->number << TAG_NUMBER_SHIFT |
                                                ((uint64_t)origin->offset & TAG_OFFSET);
     tag |= failed ? TAG_DEAD_LETTER : 0;
     if (transaction->work == 0) {
@@ -572,7 +601,8 @@ static enum status send_changes(struct transaction *transaction, struct assigned
         arena_take(&task->arena, assigned->input_count * sizeof *offsets);
     for (size_t i = 0; i < assigned->input_count; i++) {
         const struct input *input = &assigned->inputs[i];
-        offsets[i] = (struct marker_offset){input->topic, input->partition, input->next};
+        offsets[i] =
+            (struct marker_offset){input->topic, input->partition, input->next, input->done};
     }
     AUTO(buffer_finish) struct buffer key = {0};
     uint32_t sent = 0;
@@ -718,6 +748,9 @@ static enum status commit_at_broker(struct transaction *transaction, struct erro
         if (assigned->in_transaction && assigned->task->combiner != NULL) {
             TRY(send_combined(transaction, assigned, error));
         }
+    }
+    TRY(packer_flush(transaction->packer, error));
+    FOR_EACH_TASK (assigned, transaction->assignment) {
         if (assigned->in_transaction) {
             watermark_prepare_commit(assigned);
         }
@@ -815,6 +848,7 @@ static void reset(struct transaction *transaction, bool committed)
         assigned->changes_counted = 0;
     }
     failures_end_transaction(transaction->failures, committed);
+    packer_end_transaction(transaction->packer, committed ? transaction->work : 0);
     transaction->work = transaction->timer_count = 0;
     transaction->size = transaction->sent_us = 0;
     transaction->end_soon = false;
@@ -898,6 +932,9 @@ enum status transaction_commit_idle(struct transaction *transaction, struct erro
         enum status status = transaction_commit(transaction, error);
         transaction->growth = 1;
         TRY(status);
+    } else if (transaction->sent_us == 0 && transaction->held == NULL) {
+        /* The first record takes a round trip more, which a quiet job spends while it waits. */
+        TRY(packer_flush(transaction->packer, error));
     }
     return transaction_flush_stores(transaction, false, error);
 }

@@ -512,6 +512,9 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     const struct environment *env = input->assigned->watermark->all->env;
     int64_t least = least_fired(task);
     metadata_write(metadata, env->transactional_id, sequence, least, watermark_record_time(input));
+    if (input->done > 0) {
+        ensure(metadata_add(metadata, METADATA_DONE, 0, input->done));
+    }
     if (!groupings_note(env->graph, &env->graph->topics[input->index], metadata) ||
         !publish_waiting(task, metadata)) {
         return error_set(

@@ -65,6 +65,7 @@ static enum status on_assigned(struct worker *worker, const struct consumer_even
                                struct error *error)
 {
     worker->joined = true;
+    transaction_note_rebalance(worker->transaction);
     recorder_add(worker->env->recorder, COUNTER_REBALANCES, 1);
     assignment_set_membership(worker->assignment, MEMBERSHIP_OFFERED);
     TRY(recovery_assign(worker->recovery, event->partitions, event->partition_count, error));
@@ -138,7 +139,7 @@ static enum status handle_event(struct worker *worker, struct consumer_event *ev
         return process_record(worker->process, worker->consumer, &event->record, error);
     case CONSUMER_END:
     case CONSUMER_OFFSET_LOST:
-        return process_position(worker->process, worker->consumer, event, error);
+        return process_position(worker->process, event, error);
     case CONSUMER_ASSIGNED:
         return on_assigned(worker, event, error);
     case CONSUMER_REVOKED:

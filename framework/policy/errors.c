@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define PREFIX "leat.error."
-enum { ERROR_HEADERS = 8 };
+enum { ERROR_HEADERS = 9 };
 
 struct error_policy {
     const char *component;
@@ -67,9 +67,11 @@ leat_record dead_letter_build(const struct dead_letter *letter, struct arena *ar
     leat_record record = *letter->record;
     char partition[24];
     char offset[24];
+    char number[24];
     char attempts[24];
     (void)snprintf(partition, sizeof partition, "%" PRId32, record.partition);
     (void)snprintf(offset, sizeof offset, "%" PRId64, record.offset);
+    (void)snprintf(number, sizeof number, "%" PRIu32, letter->pack_number);
     (void)snprintf(attempts, sizeof attempts, "%d", letter->attempts);
     const char *const added[ERROR_HEADERS][2] = {
         {PREFIX "text", letter->node ? without_node(letter->why, letter->node) : letter->why},
@@ -79,6 +81,7 @@ leat_record dead_letter_build(const struct dead_letter *letter, struct arena *ar
         {PREFIX "topic", letter->from_topic ? record.topic : NULL},
         {PREFIX "partition", letter->from_topic ? partition : NULL},
         {PREFIX "offset", letter->from_topic ? offset : NULL},
+        {PREFIX "record", letter->pack_number > 0 ? number : NULL},
         {PREFIX "attempts", attempts},
     };
     leat_header *headers =

@@ -35,6 +35,7 @@ struct dead_letter {
     const char *node, *plugin; /* that failed; either may be NULL */
     int attempts;              /* including the first */
     unsigned omit;
+    uint32_t pack_number; /* of the record in its pack; 0: it came alone */
 };
 
 /** The record to send. Its headers are in `arena`; key and value are views of the original. */

@@ -108,7 +108,9 @@ static const leat_answer *find_answer(const struct instance *instance, const lea
     struct batch *batch =
         batch_of(instance, released ? answers_sorter_lane(task) : node_times_input(task->times));
     return take_answer(batch, &batch->next,
-                       released ? (int64_t)task->released->arrival : task->origin->offset, record);
+                       released ? (int64_t)task->released->arrival
+                                : answers_turn_id(task->origin->offset, task->pack_number),
+                       record);
 }
 
 /* ---- Calling the operator ---- */

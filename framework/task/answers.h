@@ -24,6 +24,12 @@ struct turn {
     int64_t id;
 };
 
+/** The id of a turn in an input. The records of a pack share an offset, and differ in `number`. */
+static inline int64_t answers_turn_id(int64_t offset, uint32_t number)
+{
+    return offset ^ (int64_t)number << 48;
+}
+
 static inline uint32_t answers_sorter_lane(const struct task *task)
 {
     return task->sub->input_count;

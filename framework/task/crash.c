@@ -75,6 +75,11 @@ static void add_record(struct line *line, const struct task *task)
     add_number(line, task->partition);
     add(line, " offset ");
     add_number(line, task->origin->offset);
+    uint32_t number = task->releasing != NULL ? task_released_number(task) : task->pack_number;
+    if (number > 0 && task->look == NULL) {
+        add(line, " record ");
+        add_number(line, number);
+    }
 }
 
 /* False if this thread is not calling an operator. */

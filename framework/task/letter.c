@@ -24,6 +24,9 @@ void letter_stage(struct task *task, const struct letter *letter)
         .attempts = letter->attempts,
         .omit = letter->omit,
     };
+    if (read != NULL) {
+        dead.pack_number = letter->record != NULL ? task->pack_number : task_released_number(task);
+    }
     if (letter->node != GRAPH_NONE) {
         const struct graph_node *node = &program->graph->nodes[letter->node];
         dead.node = node->name;

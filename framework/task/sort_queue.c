@@ -25,9 +25,10 @@ enum {
     AT_FLAGS = 2,
     AT_TOPIC = 3,
     AT_OFFSET = 7,
-    AT_TIMESTAMP = 15,
-    AT_HEADERS = 23,
-    FIELDS_SIZE = 27
+    AT_NUMBER = 15,
+    AT_TIMESTAMP = 17,
+    AT_HEADERS = 25,
+    FIELDS_SIZE = 29
 };
 
 struct run {
@@ -137,6 +138,7 @@ struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena)
     to[AT_FLAGS] = (uint8_t)(record->flags << 1 | (item->counts ? 1U : 0U));
     put_u32(to + AT_TOPIC, item->topic_hash);
     put_u64(to + AT_OFFSET, (uint64_t)record->offset);
+    put_u16(to + AT_NUMBER, (uint16_t)item->pack_number);
     put_u64(to + AT_TIMESTAMP, (uint64_t)record->timestamp_ms);
     put_u32(to + AT_HEADERS, record->header_count);
     to = write_bytes(write_bytes(to + FIELDS_SIZE, record->key), record->value);
@@ -158,6 +160,7 @@ static bool decode_item(const uint8_t *encoded, struct arena *arena, struct sort
     item->time_ms = (int64_t)get_u64(encoded + AT_RECORD_TIME);
     item->counts = (fields[AT_FLAGS] & 1) != 0;
     item->topic_hash = get_u32(fields + AT_TOPIC);
+    item->pack_number = get_u16(fields + AT_NUMBER);
     item->record = (leat_record){.input = get_u16(fields + AT_PORT),
                                  .flags = (uint32_t)fields[AT_FLAGS] >> 1,
                                  .offset = (int64_t)get_u64(fields + AT_OFFSET),

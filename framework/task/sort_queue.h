@@ -33,7 +33,8 @@ struct sort_item {
     int64_t time_ms;     /* Its record time. */
     bool counts;         /* As in struct record_time. */
     uint32_t topic_hash; /* It stands for `record.topic`, which is not stored. */
-    leat_record record;  /* Its partition is that of the task, and is not stored either. */
+    uint32_t pack_number; /* With `record.offset` it names the record that was read. */
+    leat_record record;   /* Its partition is that of the task, and is not stored either. */
 };
 
 struct sort_queue;

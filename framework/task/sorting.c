@@ -314,6 +314,7 @@ bool task_sort_record(struct instance *instance, const struct graph_edge *edge,
     if (task->origin != NULL) {
         item.input = (uint16_t)node_times_input(task->times);
         item.topic_hash = task->topic_hashes[item.input];
+        item.pack_number = task->releasing != NULL ? task_released_number(task) : task->pack_number;
     }
     if (record->value.data != NULL && record->timestamp_ms >= 0 &&
         record->timestamp_ms < item.key.time_ms) {
@@ -427,6 +428,11 @@ const leat_record *task_released_record(const struct task *task)
 {
     return task->released != NULL && task->released->record.topic != NULL ? &task->released->record
                                                                           : NULL;
+}
+
+uint32_t task_released_number(const struct task *task)
+{
+    return task->released->pack_number;
 }
 
 /* The results take the time of the release, or they would be late for the next sorter. A record

@@ -215,6 +215,8 @@ struct task {
     struct instance *releasing;                /* whose sorter releases a record in that unit */
     struct sort_item *released;                /* that record, in the arena; or NULL */
 
+    uint32_t pack_number; /* The engine sets it for each record: its number in its pack, or 0. */
+
     /* The running unit. */
     const void *thread; /* who runs it: the address of that thread's crash_task */
     struct arena arena;
@@ -352,6 +354,8 @@ struct sorter_view task_view_sorter(const struct instance *instance);
 void task_drain_sorter(struct instance *instance);
 /** After task_run_timer: the record of a topic that a sorter has released, or NULL. */
 const leat_record *task_released_record(const struct task *task);
+/** If there is such a record: its number in its pack, or 0. */
+uint32_t task_released_number(const struct task *task);
 
 /** Right before task_abort. If the store lags, it takes back what the running transaction wrote and
  * commits the former ones: their changelog may be what is lost. A doomed task keeps nothing. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Prepares statements. statement.c runs them. */
 #include "columns.h"
+#include "record/notes.h"
 #include "shortcut.h"
 #include "statement.h"
 
@@ -137,8 +138,7 @@ static leat_status compile(struct statement *statement, struct draft *draft)
     statement->applies_paths = escapes_concern(draft->tokens);
     statement->uses = draft->database->uses;
     if ((statement->uses & USES_POSITION) != 0) {
-        leat_declare_note(draft->ctx, "its SQL reads partition or offset, which depend on how the "
-                                      "records are spread over partitions");
+        leat_declare_note(draft->ctx, NOTE_READS_POSITION);
     }
     for (const struct token *token = draft->tokens + 1; token->kind != TOKEN_END; token++) {
         if (token_is_one_of(token, "'now' current_time current_timestamp")) {

@@ -30,7 +30,7 @@ foreach(part stores timers units slow graph restart lost formats letters inputs)
     add_dependencies(test_engine_${part} topology engine_script engine_pure engine_newer
         aggregate distinct extract filter split)
 endforeach()
-foreach(part clauses key_guard late_joins local_days long_keys look_ahead natural order partials plan reset_times seconds standby)
+foreach(part clauses key_guard late_joins local_days long_keys look_ahead natural order packs partials plan reset_times seconds standby)
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
 leat_add_script_test(engine_changes LABEL engine COMMAND env LEAT_EVERY=3 "${CMAKE_CURRENT_SOURCE_DIR}/changes.py")

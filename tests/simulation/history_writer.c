@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "history_writer.h"
 
+#include "broker/pack.h"
 #include "scenario.h"
 #include "sim_cluster.h"
 
@@ -26,6 +27,7 @@ struct history_writer {
     int32_t partition;
     const char *reader;
     int64_t position;
+    const struct sim_record *written;
 };
 
 static int64_t now_ms(const struct history_writer *writer)
@@ -50,11 +52,21 @@ static void write_text(struct history_writer *writer, const char *name, struct b
     fputs(letters == NULL ? "" : "\"", writer->file);
 }
 
+/* Each record of a pack needs an offset of its own (tests/history/README.md). */
+static void write_numbered(struct history_writer *writer, const char *event, const char *topic,
+                           int32_t partition, const struct broker_record *record)
+{
+    int64_t offset = strstr(topic, "-repartition") == NULL
+                         ? record->offset
+                         : record->offset << PACK_NUMBER_BITS | record->number;
+    fprintf(writer->file, "{\"event\":\"%s\",\"topic\":\"%s\",\"partition\":%d,\"offset\":%" PRId64,
+            event, topic, (int)partition, offset);
+}
+
 static void write_place(struct history_writer *writer, const char *event, const char *topic,
                         int32_t partition, int64_t offset)
 {
-    fprintf(writer->file, "{\"event\":\"%s\",\"topic\":\"%s\",\"partition\":%d,\"offset\":%" PRId64,
-            event, topic, (int)partition, offset);
+    write_numbered(writer, event, topic, partition, &(struct broker_record){.offset = offset});
 }
 
 /* ---- Readers ---- */
@@ -62,7 +74,7 @@ static void write_place(struct history_writer *writer, const char *event, const 
 static bool write_read(void *context, const struct broker_record *record)
 {
     struct history_writer *writer = context;
-    write_place(writer, "read", writer->topic, writer->partition, record->offset);
+    write_numbered(writer, "read", writer->topic, writer->partition, record);
     write_text(writer, "key", record->key);
     write_text(writer, "value", record->value);
     fprintf(writer->file, ",\"reader\":\"%s\",\"time_ms\":%" PRId64 "}\n", writer->reader,
@@ -157,17 +169,31 @@ static void write_sends(struct history_writer *writer, const char *topic, int32_
     }
 }
 
-static void write_writes(struct history_writer *writer, const char *topic, int32_t partition)
+static bool write_write(void *context, const struct broker_record *record)
 {
+    struct history_writer *writer = context;
+    const struct sim_record *written = writer->written;
     static const char *const outcomes[] = {
         [RECORD_OPEN] = "unknown", [RECORD_COMMITTED] = "committed", [RECORD_ABORTED] = "aborted"};
+    write_numbered(writer, "write", writer->topic, writer->partition, record);
+    fprintf(writer->file, ",\"transaction\":\"%s/%" PRIu64 "\",\"outcome\":\"%s\"}\n",
+            written->owner->id, written->serial, outcomes[written->state]);
+    return true;
+}
+
+static void write_writes(struct history_writer *writer, const char *topic, int32_t partition)
+{
     const struct sim_partition *log = sim_partition_find(writer->cluster, topic, partition);
+    writer->topic = topic;
+    writer->partition = partition;
     for (size_t i = 0; i < log->count; i++) {
-        const struct sim_record *record = log->records[i];
+        const struct sim_record *record = writer->written = log->records[i];
         if (record->kind == RECORD_DATA && record->owner != NULL) {
-            write_place(writer, "write", topic, partition, record->offset);
-            fprintf(writer->file, ",\"transaction\":\"%s/%" PRIu64 "\",\"outcome\":\"%s\"}\n",
-                    record->owner->id, record->serial, outcomes[record->state]);
+            const struct broker_record view = {.key = record->key,
+                                               .value = record->value,
+                                               .offset = record->offset,
+                                               .header_count = record->header_count};
+            (void)sim_visit_records(&view, write_write, writer);
         }
     }
 }

@@ -4,6 +4,7 @@
  * kind of fault are a swarm's: each is off in some seeds, so that none hides another.
  */
 #include "scenario.h"
+#include "sim_cluster.h"
 #include "sim_registry.h"
 
 #include "sim_store.h"
@@ -514,6 +515,10 @@ static void make_topics(const struct scenario *scenario)
     }
     if (is_regrouped(scenario)) {
         sim_topic_make(cluster, "app-by_key-repartition", scenario->regrouped, false);
+        if (!scenario->combines && sim_below(scenario->world->sim, 2) == 0) {
+            /* Packs are then full after a few records. Partials may be larger than this. */
+            sim_topic_find(cluster, "app-by_key-repartition")->facts.max_message_size = 600;
+        }
         sim_topic_make(cluster, "app-by_key-changelog", scenario->regrouped, true);
     }
     if (scenario->topology == TOPOLOGY_WINDOWS) {

@@ -447,7 +447,8 @@ static enum status get_members(struct broker *broker, const char *group, struct 
             partitions[p] = (struct broker_partition){copy_text(arena, member->assigned[p].topic),
                                                       member->assigned[p].partition};
         }
-        all[i] = (struct broker_member){copy_text(arena, member->instance), partitions, assigned};
+        all[i] =
+            (struct broker_member){copy_text(arena, member->instance), partitions, assigned, true};
     }
     *members = all;
     *count = found->member_count;

@@ -68,6 +68,10 @@ void sim_broker_drop(struct broker *broker);
 
 void sim_topic_make(struct sim_cluster *cluster, const char *name, int32_t partitions,
                     bool compacted);
+/** Visits a record, or those of a pack, as sim_read does. False: a visit has returned that. */
+bool sim_visit_records(const struct broker_record *record,
+                       bool (*visit)(void *context, const struct broker_record *record),
+                       void *context);
 /** Groups learn of the new partitions in their next rebalance. */
 void sim_topic_grow(struct sim_cluster *cluster, const char *name, int32_t partitions);
 /** Appends a committed record and returns its offset. */

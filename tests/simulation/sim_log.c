@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Topics and partitions: append, decide, compact, retain, read. */
+#include "broker/pack.h"
 #include "sim_cluster.h"
 
 #include "sim_rows.h"
@@ -275,6 +276,23 @@ int64_t sim_log_stable(struct sim_cluster *cluster, const char *topic, int32_t p
     return sim_partition_stable(must_find(cluster, topic, partition));
 }
 
+bool sim_visit_records(const struct broker_record *record,
+                       bool (*visit)(void *context, const struct broker_record *record),
+                       void *context)
+{
+    if (!pack_is_one(record)) {
+        return visit(context, record);
+    }
+    struct error error;
+    AUTO_FREE struct pack *pack = NULL;
+    ensure(pack_open(record, &pack, &error) == STATUS_OK && pack->count > 1);
+    bool goes_on = true;
+    for (uint32_t i = 0; i < pack->count && goes_on; i++) {
+        goes_on = visit(context, &pack->records[i]);
+    }
+    return goes_on;
+}
+
 static void read_log(struct sim_partition *log, int64_t offset, int64_t end, bool history,
                      bool (*visit)(void *context, const struct broker_record *record),
                      void *context)
@@ -294,7 +312,7 @@ static void read_log(struct sim_partition *log, int64_t offset, int64_t end, boo
                                      .offset = record->offset,
                                      .headers = record->headers,
                                      .header_count = record->header_count};
-        if (!visit(context, &view)) {
+        if (!sim_visit_records(&view, visit, context)) {
             return;
         }
     }

@@ -14,6 +14,10 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+/* Ends the client.id of a member that reads packs. Nothing else that a member can choose shows in
+   DescribeGroups. A client.id of the user is left as it is, because quotas go by it. */
+#define KAFKA_MEMBER_MARK "-packs"
+
 enum {
     KAFKA_REQUEST_MS = 10000,  /* how long a question to the cluster may take */
     KAFKA_FIGURES_MS = 1000,   /* the same, when only a figure waits for the answer */

@@ -20,6 +20,8 @@
 #include "broker/local/environment.h"
 
 enum { LOCAL_MEMBER_SIZE = 33, LOCAL_GROUP_SIZE = 202 }; /* with NUL */
+/* Begins the id of a member that reads packs. Older releases have only hex digits there. */
+enum { LOCAL_MEMBER_MARK = 'p' };
 
 struct local_assigned {
     char *topic;

@@ -39,16 +39,17 @@ static bool is_first_state(const struct assigned_task *assigned)
 /* A stateless task of another name may have put the records into a repartition that nobody reads
    any more. Those must not be skipped, so its offsets explain nothing. */
 static enum fate fate_of_input(const struct input *input, const struct commit_marker *marker,
-                               int64_t offset)
+                               const struct marker_offset *at)
 {
     const struct offset_metadata *metadata = &input->metadata;
-    if (metadata->known && input->committed == offset &&
+    int order = marker_offset_compare(at, input->committed, metadata->done);
+    if (metadata->known && order == 0 &&
         (metadata->sequence == METADATA_NO_SEQUENCE ||
          (uint64_t)metadata->sequence == marker->sequence)) {
         return FATE_AGREES;
     }
     bool elsewhere = names_other_task(input) || (metadata->stateless && names_task(input));
-    return elsewhere && input->committed >= offset ? FATE_READ_ON : FATE_UNEXPLAINED;
+    return elsewhere && order <= 0 ? FATE_READ_ON : FATE_UNEXPLAINED;
 }
 
 /* The stateless task that reads the topic now may have begun first. It began at the marker's
@@ -61,7 +62,8 @@ static enum status fate_of_regrouped(const struct assigned_task *assigned,
     struct offset_metadata metadata;
     TRY(consumer_committed(consumer, &group, 1, ANSWER_MS, error));
     metadata_read(&metadata, group.metadata, assigned->task->program->config->application);
-    bool follows = group.offset == at->offset || (group.offset > at->offset && metadata.stateless);
+    int order = marker_offset_compare(at, group.offset, metadata.done);
+    bool follows = order == 0 || (order < 0 && metadata.stateless);
     *fate = metadata.known && follows ? FATE_REGROUPED : FATE_UNEXPLAINED;
     return STATUS_OK;
 }
@@ -75,7 +77,7 @@ static enum status find_fate(const struct assigned_task *assigned,
     bool regrouped = false;
     FOR_EACH_INPUT (input, assigned) {
         if (input->index == topic && input->partition == at->partition) {
-            *fate = fate_of_input(input, marker, at->offset);
+            *fate = fate_of_input(input, marker, at);
             return STATUS_OK;
         }
         regrouped = regrouped || (input->committed == BROKER_NO_OFFSET &&

@@ -142,7 +142,7 @@ static bool reaches(const struct commit_marker *marker, const struct commit_mark
     for (uint32_t i = 0; i < other->offset_count; i++) {
         const struct marker_offset *at = &other->offsets[i];
         const struct marker_offset *own = marker_find(marker, at->topic, at->partition);
-        if (own == NULL || own->offset < at->offset) {
+        if (own == NULL || marker_offset_compare(own, at->offset, at->done) < 0) {
             return follows(marker, other);
         }
     }
@@ -234,6 +234,10 @@ static enum status choose_offset(const struct check *check, const struct input *
     bool lost = input->committed == BROKER_NO_OFFSET && input->source == NULL;
     int64_t next =
         held != NULL && (check->from == CONTINUE_STATE || lost) ? held->offset : input->committed;
+    /* A tool that commits the same offset again drops the metadata, which the state then fills in. */
+    bool as_held = held != NULL && next == held->offset &&
+                   (check->from == CONTINUE_STATE || !input->metadata.known);
+    uint32_t done = as_held ? held->done : next == input->committed ? input->metadata.done : 0;
     int64_t start = 0;
     int64_t end = 0;
     TRY(broker_log_range(env->broker, input->topic, input->partition, &start, &end, error));
@@ -242,8 +246,9 @@ static enum status choose_offset(const struct check *check, const struct input *
                  "topic %s partition %" PRId32 " was made anew: it is read from its start task=%s",
                  input->topic, input->partition, input->assigned->task->name);
         next = start;
+        done = 0;
     }
-    inputs_seek(input, next);
+    inputs_seek(input, next, done);
     return STATUS_OK;
 }
 

@@ -445,7 +445,8 @@ static bool is_unchanged(const struct assigned_task *assigned, const struct brok
     for (size_t i = 0; i < assigned->input_count; i++) {
         struct offset_metadata metadata;
         metadata_read(&metadata, offsets[i].metadata, env->config->application);
-        if (offsets[i].offset != assigned->inputs[i].next || metadata.sequence != sequence ||
+        if (offsets[i].offset != assigned->inputs[i].next ||
+            metadata.done != assigned->inputs[i].done || metadata.sequence != sequence ||
             strcmp(metadata.id, env->transactional_id) != 0) {
             return false;
         }
