@@ -24,6 +24,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          fetch-depth: 0 # The test of a rolling upgrade builds the last release.
       # Each night simulates other seeds.
       - run: scripts/prove --minutes 60 --first-seed "${GITHUB_RUN_NUMBER}00000"
       - uses: actions/upload-artifact@v4

@@ -136,8 +136,9 @@ static void tell_repartition(struct report *report, size_t first, size_t after)
     for (size_t i = first; i < after; i++) {
         dropped += items[i].lag > 0 ? items[i].lag : 0;
     }
-    buffer_format(&report->text, "  %-11s  %s records between sub-topologies are dropped\n",
-                  items[first].node, count_text(text, dropped));
+    buffer_format(&report->text, "  %-11s  %s records between sub-topologies are dropped%s\n",
+                  items[first].node, count_text(text, dropped),
+                  dropped > 0 ? "; a pack of many counts as one" : "");
     (void)json_array_append_new(
         json_object_get(report->json, "repartitions"),
         json_pack("{s:s, s:I}", "node", items[first].node, "dropped", (json_int_t)dropped));

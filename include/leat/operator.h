@@ -106,7 +106,7 @@ typedef struct leat_record {
     const char *topic;    /**< origin; NULL = made by a timer */
     int32_t partition;    /**< origin */
     uint32_t flags;       /**< 0 */
-    int64_t offset;       /**< origin */
+    int64_t offset;       /**< origin; since 0.4, records of a repartition may share one */
 } leat_record;
 
 typedef int32_t leat_time_kind;

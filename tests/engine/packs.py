@@ -80,6 +80,19 @@ class Backlog(Job):
         self.assertEqual(self.job.consume(self.middle)[-1]["record"], 1)
         self.assertEqual(self.job.consume(self.output)[1]["value_base64"], disguised)
 
+    def test_the_dead_letters_of_a_backlog_are_those_of_single_records(self):
+        def letters(select):
+            self.setUp()
+            self.load(numbered(3000), sql(select), on_error="dead_letter")
+            self.job.run()
+            placed = {f"leat.error.{name}" for name in ("application", "topic", "offset", "record")}
+            return [(letter["key"], letter["value"], letter["timestamp_ms"], "leat.error.record" in headers_of(letter),
+                     [header for header in letter["headers"] if header["name"] not in placed])
+                    for letter in self.job.consume(self.dead)]
+        packed, single = letters(FAILING), letters(FAILING + " WHERE offset >= 0")  # Such SQL gets no packs.
+        self.assertEqual([letter[3] for letter in packed + single], [True] * 3 + [False] * 3)
+        self.assertEqual([letter[:3] + letter[4:] for letter in packed], [letter[:3] + letter[4:] for letter in single])
+
     def test_each_dead_letter_names_its_record(self):
         for node in sql(FAILING), {"use": "sql_keyed", "order": "1ms", "params": {"state": "n", "select": FAILING}}:
             self.setUp()
@@ -111,7 +124,7 @@ class Backlog(Job):
         self.load(numbered(700), sql(FAILING), broker={"membership": "dynamic"})
         self.job.run(code=1)
         self.define(sql("SELECT n FROM record"), broker={"membership": "dynamic"})
-        self.job.call("reset", "--to", "beginning", "--execute")
+        self.assertIn("a pack of many counts as one", self.job.call("reset", "--to", "beginning", "--execute").stdout)
         self.job.run()
         self.assertEqual(self.numbers(self.output), [*range(500), *range(700)])
 

@@ -79,6 +79,13 @@ leat_add_script_test(kafka_rollout_more LABEL kafka prove TIMEOUT 900
 leat_needs_fixture(kafka_rollout kafka)
 leat_needs_fixture(kafka_rollout_more kafka)
 
+# A rolling upgrade from the real program of release 0.2.0.
+set(old_build "${CMAKE_BINARY_DIR}/release_9a006e8")
+leat_add_script_test(kafka_packs LABEL kafka prove TIMEOUT 1200
+    COMMAND sh -c "scripts/build-release 9a006e8 \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/engine/packs.py"
+    "${old_build}" "127.0.0.1:${kafka_port}")
+leat_needs_fixture(kafka_packs kafka)
+
 leat_add_script_test(kafka_example_jumps LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/examples/jumps.py" --kafka "127.0.0.1:${kafka_port}")
 leat_needs_fixture(kafka_example_jumps kafka)
