@@ -164,14 +164,20 @@ class Upgrade(Job):
         self.assertEqual(counts, {f"k{key}": list(range(1, self.fed // 7 + 1)) for key in range(7)})
         return any("record" in record for record in self.job.consume(self.middle))
 
-    def roll(self, **broker):
+    def prepare(self, **broker):
         self.define({"use": "aggregate", "params": {"function": "count"}}, broker=broker)
         self.job.create_topics(partitions=4)
         self.fed = 0
+
+    def settle(self, *instances):
+        for instance in instances:
+            instance.wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * 4)
+
+    def roll(self, **broker):
+        self.prepare(**broker)
         instances = {name: Instance(self.job, name, build=OLD_BUILD) for name in "ab"}
         for name in "ab":
-            for instance in instances.values():
-                instance.wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * 4)
+            self.settle(*instances.values())
             self.assertFalse(self.feed() or self.feed())
             self.job.produce(self.input, numbered(700, self.fed))
             self.fed += 700
@@ -185,6 +191,21 @@ class Upgrade(Job):
 
     def test_dynamic_members_do_so_too(self):
         self.roll(membership="dynamic")
+
+    def test_a_worker_asks_again_when_an_old_member_joins(self):
+        self.prepare(membership="dynamic")
+        new = Instance(self.job, "a")
+        for record in numbered(7):  # It may write packs now, but each of these records is alone.
+            self.job.produce(self.input, [record])
+            self.fed += 1
+            self.job.call("consume", self.output, "--count", self.fed)
+        self.assertNotIn("no packs", new.log())
+        old = Instance(self.job, "b", build=OLD_BUILD)
+        self.settle(new, old)
+        self.assertFalse(self.feed())
+        self.assertIn("no packs", new.log())
+        old.stop()
+        harness.wait_until(self.feed, new.log)
 
 
 if __name__ == "__main__":
