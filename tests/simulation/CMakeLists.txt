@@ -7,7 +7,7 @@ add_library(leat_simulation STATIC sim.c sim_stack.c sim_log.c sim_transaction.c
 set_source_files_properties(sim_stack.c PROPERTIES COMPILE_OPTIONS -U_FORTIFY_SOURCE)
 target_include_directories(leat_simulation PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}"
     "${PROJECT_SOURCE_DIR}/framework" "${PROJECT_SOURCE_DIR}/include")
-target_link_libraries(leat_simulation PRIVATE leat_flags PUBLIC leat_base)
+target_link_libraries(leat_simulation PRIVATE leat_flags PUBLIC leat_broker leat_base)
 
 leat_add_test(sim_broker LABEL simulation LINK leat_simulation)
 if(TARGET leat_state)

@@ -340,6 +340,13 @@ static enum status seam_unstable(struct broker *broker, const char *group,
         broker_committed_unstable(broker_of(broker), group, offsets, count, timeout_ms, error));
 }
 
+static enum status seam_group(struct broker *broker, const char *group, struct arena *arena,
+                              const struct broker_member **members, size_t *count,
+                              struct error *error)
+{
+    return broker_group(broker_of(broker), group, arena, members, count, error);
+}
+
 static enum status seam_group_offsets(struct broker *broker, const char *group, struct arena *arena,
                                       const struct broker_group_offset **offsets, size_t *count,
                                       struct error *error)
@@ -372,6 +379,7 @@ struct broker *seam_broker_take(struct broker *inner)
         .log_range = seam_log_range,
         .delete_records = seam_delete_records,
         .committed_unstable = seam_unstable,
+        .group = seam_group,
         .group_offsets = seam_group_offsets,
         .blocking_header = seam_blocking_header,
         .take_over = seam_take_over,

@@ -116,6 +116,15 @@ static void must_say(const char *wanted)
     cr_assert_not_null(strstr(here.out, wanted), "%s\n%s", here.out, here.err);
 }
 
+/* The words are one pack, or two if a commit has fallen between the two lines. */
+static bool says_words_are_read(void)
+{
+    return strstr(here.out,
+                  "\nby_word     0          1           1           0       -       one\n") ||
+           strstr(here.out,
+                  "\nby_word     0          2           2           0       -       one\n");
+}
+
 Test(position_commands, lag_tells_what_was_never_committed_from_what_is_read)
 {
     cr_assert_eq(RUN("lag", "t.json"), 0, "%s", here.err);
@@ -126,7 +135,7 @@ Test(position_commands, lag_tells_what_was_never_committed_from_what_is_read)
     must_run_to_end();
     cr_assert_eq(RUN("lag", "t.json"), 0);
     must_say("\nlines       0          2           2           0       -       ");
-    must_say("\nby_word     0          5           5           0       -       ");
+    cr_assert(says_words_are_read(), "%s", here.out);
     cr_assert_eq(RUN("produce", "t.json", "lines"), 0);
     cr_assert_eq(RUN("lag", "t.json", "--json"), 0);
     must_say("{\"node\":\"lines\",\"partition\":0,\"committed\":2,\"end\":4,\"lag\":2,"
@@ -245,8 +254,7 @@ Test(position_commands, reset_is_refused_while_an_instance_runs)
     do {
         cr_assert_lt(clock_monotonic_ms(clock_system()), until_ms, "%s", here.out);
         cr_assert_eq(RUN("lag", "t.json"), 0, "%s", here.err);
-    } while (strstr(here.out, "by_word     0          5           5           0       -       "
-                              "one\n") == NULL);
+    } while (!says_words_are_read());
     cr_assert_eq(RUN("reset", "t.json", "--to", "beginning", "--execute"), 1, "%s", here.out);
     cr_assert_not_null(
         strstr(here.err, "app runs as instance one: stop it first; nothing was changed"), "%s",

@@ -66,6 +66,10 @@ FORWARD(enum status, broker, committed_unstable,
 FORWARD(enum status, broker, topic_get,
         (struct broker *self, const char *name, struct broker_topic *topic, struct error *why),
         name, topic, why)
+FORWARD(enum status, broker, group,
+        (struct broker *self, const char *name, struct arena *arena,
+         const struct broker_member **members, size_t *count, struct error *why),
+        name, arena, members, count, why)
 FORWARD(enum status, consumer, poll_restore,
         (struct consumer *self, uint32_t slot, int64_t ms, struct consumer_event *event,
          struct error *why), slot, ms, event, why)
@@ -296,6 +300,7 @@ static void create(const char *nodes, int32_t partitions)
         must(broker_topic_create(broker, topics[i], partitions, -1, NULL, 0, &error));
     }
     static const struct broker_ops ops = {.log_range = log_range,
+                                          .group = forward_group,
                                           .log_starts = log_starts,
                                           .log_ends = log_ends,
                                           .purge = purge,

@@ -234,7 +234,7 @@ static enum status choose_offset(const struct check *check, const struct input *
     bool lost = input->committed == BROKER_NO_OFFSET && input->source == NULL;
     int64_t next =
         held != NULL && (check->from == CONTINUE_STATE || lost) ? held->offset : input->committed;
-    /* A tool that commits the same offset again drops the metadata, which the state then fills in. */
+    /* A tool that commits the same offset again drops the metadata. The state then tells. */
     bool as_held = held != NULL && next == held->offset &&
                    (check->from == CONTINUE_STATE || !input->metadata.known);
     uint32_t done = as_held ? held->done : next == input->committed ? input->metadata.done : 0;
