@@ -57,7 +57,8 @@ class Backlog(Job):
         records = numbered(3000)
         records[1].update(key=None)
         records[2].update(key="", value="")
-        records[3].update(value=None, headers=[{"name": "a", "value": None}, {"name": "", "value": ""}, {"name": "a", "value": "b"}])
+        records[3].update(value=None,
+                          headers=[{"name": "a", "value": None}, {"name": "", "value": ""}, {"name": "a", "value": "b"}])
         records[1500].update(value="x" * 70000)
         self.load(records, {"use": str(OPERATORS / "pure.so"), "params": {"do": "pass"}})
         self.job.run()
