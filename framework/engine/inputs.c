@@ -568,6 +568,7 @@ enum status inputs_push_pack(struct inputs *inputs, const struct input *input,
         return error_prefix(error, "topic %s partition %" PRId32 " offset %" PRId64, input->topic,
                             input->partition, offset);
     }
+    ensure(pack != NULL);
     for (uint32_t i = done; i < pack->count; i++) {
         push(inputs, input,
              &(struct buffered_record){pack->records[i], pack->records[i].timestamp_ms});
