@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "topology/config/read.h"
 
+#include <ctype.h>
 #include <regex.h>
 #include <string.h>
 
@@ -13,9 +14,28 @@ struct config_regex {
 
 /* ---- The keys ---- */
 
+/* The letter of the first escape such as \d, or 0. Java has such classes, but POSIX leaves them
+   undefined, and the C library would take \d for the letter. */
+static char find_class(const char *text)
+{
+    for (const char *at = strchr(text, '\\'); at != NULL && at[1] != 0; at = strchr(at + 2, '\\')) {
+        if (isalpha((unsigned char)at[1])) {
+            return at[1];
+        }
+    }
+    return 0;
+}
+
 static enum status compile(const struct config_reader *reader, const struct config_node *owner,
                            struct config_pattern *pattern, struct error *error)
 {
+    char letter = find_class(pattern->text);
+    if (letter != 0) {
+        return config_node_error(reader, config_node_child(owner, "pattern"), error,
+                                 "expected a POSIX extended expression, found \\%c, which is not; "
+                                 "write [0-9] for a digit, and [A-Za-z0-9_] for a word's character",
+                                 letter);
+    }
     struct config_regex *compiled = config_take(reader->arena, sizeof *compiled);
     int code = regcomp(&compiled->regex, pattern->text, REG_EXTENDED);
     if (code != 0) {

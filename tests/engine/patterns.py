@@ -76,6 +76,8 @@ class Sources(PatternCase):
         database = {"use": "sqlite", "params": {"file": "x.db", "write": "SELECT :key"}}
         for text, parts in (
                 ("a POSIX extended expression", {"source": {"pattern": "a("}}),
+                ("found \\d, which is not; write [0-9]", {"source": {"pattern": r"shop\.\d+"}}),
+                ("found \\w, which is not", {"source": {"pattern": r"shop[\w.]+"}}),
                 ('either "topic" or "pattern"', {"source": {"pattern": "a", "topic": "a"}}),
                 ("topology reset --to end", {"source": {"pattern": "a", "start": "latest"}}),
                 ('set "by" and "partitions" on it', {"n": {"use": "aggregate", "from": "in"}}),
