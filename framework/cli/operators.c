@@ -63,6 +63,13 @@ static void add_operator(json_t *object, const struct plugin *plugin)
     (void)json_object_set_new(object, "timers", json_boolean(plugin->descriptor.timer != NULL));
 }
 
+static bool is_exact(const struct plugin *sink)
+{
+    uint32_t flags = sink->outlet.flags;
+    return (flags & LEAT_OUTLET_POSITIONS) != 0 ||
+           (flags & (LEAT_OUTLET_INTENTS | LEAT_OUTLET_AT_LEAST_ONCE)) == LEAT_OUTLET_INTENTS;
+}
+
 static void print_json(const struct plugin *plugin)
 {
     const leat_operator *descriptor = &plugin->descriptor;
@@ -80,9 +87,7 @@ static void print_json(const struct plugin *plugin)
         json_sprintf("%u.%u", version >> 16, version & 0xffff), "file", json_string(plugin->file),
         "params", params);
     if (outlet) {
-        (void)json_object_set_new(
-            object, "exactly_once",
-            json_boolean(plugin->outlet.flags & (LEAT_OUTLET_POSITIONS | LEAT_OUTLET_INTENTS)));
+        (void)json_object_set_new(object, "exactly_once", json_boolean(is_exact(plugin)));
         (void)json_object_set_new(object, "intents",
                                   json_boolean(plugin->outlet.flags & LEAT_OUTLET_INTENTS));
     } else {
@@ -128,12 +133,8 @@ static void print_text(const struct plugin *plugin)
         print_row(outlet ? "sink" : "operator", descriptor->name, "");
     }
     if (outlet) {
-        bool exact = plugin->outlet.flags & LEAT_OUTLET_POSITIONS;
-        bool intents = plugin->outlet.flags & LEAT_OUTLET_INTENTS;
         print_row("kind", "sink",
-                  exact     ? "writes exactly once"
-                  : intents ? "writes under batch intents"
-                            : "its sink must say \"delivery\"");
+                  is_exact(plugin) ? "writes exactly once" : "its sink must say \"delivery\"");
     }
     print_row("file", plugin->file, "");
     for (uint32_t i = 0; i < plugin->input_count; i++) {

@@ -311,8 +311,8 @@ static enum status copy_struct(const void *from, uint32_t struct_size, size_t le
 static enum status check_outlet_additions(struct plugin *plugin, struct error *error)
 {
     leat_outlet *outlet = &plugin->outlet;
-    if (outlet->abi_version < 4) { /* The bit meant nothing then. */
-        outlet->flags &= ~(uint32_t)LEAT_OUTLET_INTENTS;
+    if (outlet->abi_version < 4) { /* The bits meant nothing then. */
+        outlet->flags &= ~(uint32_t)(LEAT_OUTLET_INTENTS | LEAT_OUTLET_AT_LEAST_ONCE);
     }
     if ((outlet->flags & LEAT_OUTLET_INTENTS) != 0 &&
         (outlet->flags & LEAT_OUTLET_POSITIONS) != 0) {

@@ -64,6 +64,15 @@ static enum status check_kind(const struct config *config, size_t index,
     }
     enum config_delivery delivery = config->sinks[index - config->operator_count].delivery;
     bool intents = (plugin->outlet.flags & LEAT_OUTLET_INTENTS) != 0;
+    if (intents && (plugin->outlet.flags & LEAT_OUTLET_AT_LEAST_ONCE) != 0 &&
+        delivery != CONFIG_AT_LEAST_ONCE) {
+        (void)snprintf(text, sizeof text,
+                       "\"%s\" repeats each batch until it is written, and only the other side can "
+                       "drop a repetition, so it cannot write exactly once or at most once; set "
+                       "\"delivery\" to \"at_least_once\"",
+                       plugin->descriptor.name);
+        return refuse_use(&user, error, text);
+    }
     if (intents && delivery == CONFIG_AT_MOST_ONCE) {
         (void)snprintf(text, sizeof text,
                        "\"%s\" repeats each batch until it is written, so \"delivery\" cannot be "

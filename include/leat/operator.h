@@ -774,7 +774,7 @@ static inline void leat_report_key(leat_context *ctx, leat_bytes key, leat_key_u
  *        LEAT_PARAM_PERIOD. leat_prepare, leat_prepared.
  *        leat_declare_reader, leat_declare_flags, leat_shared, leat_param_path, leat_reject,
  *        leat_load, leat_save, leat_timer_move, LEAT_OPERATOR_HEAD. Secrets for operators.
- *        LEAT_OUTLET_INTENTS, leat_outlet_reject, an outlet's defaults of `commit`.
+ *        LEAT_OUTLET_INTENTS and _AT_LEAST_ONCE, leat_outlet_reject, defaults of `commit`.
  *        An instance is closed and initialised after a failed record or timer for which it wrote
  *        to a store, unless it declares LEAT_NODE_NO_CACHE.
  */

@@ -60,6 +60,8 @@ enum { LEAT_OUTLET_CHECKS = 2 };
  *  is exactly_once, unless `open` refuses that, or at_least_once; the host does the same for both.
  */
 enum { LEAT_OUTLET_INTENTS = 4 };
+/** A flag beside that one: only the other side can drop a repetition, so not exactly_once. */
+enum { LEAT_OUTLET_AT_LEAST_ONCE = 8 };
 /** The offset in `from` of a batch whose position the host keeps itself: store none. */
 enum { LEAT_NOT_KEPT = -2 };
 

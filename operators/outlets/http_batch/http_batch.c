@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define PARAMETER ":batch"
 #define KEY_HEADER "Idempotency-Key: "
@@ -50,9 +51,27 @@ static bool is_batch(const char *colon)
     return strncmp(colon, PARAMETER, size) == 0 && !isalnum((unsigned char)colon[size]);
 }
 
-/* A request holds many records, so a part of one would be sent as plain text. */
-static leat_status refuse_record_parameters(leat_context *ctx, const char *label, const char *from)
+/* A service that gets the same id each time drops all batches but the first. In a path, a colon
+   within a word is usual, as in /events:batch. */
+static void warn_of_misspelling(leat_context *ctx, const char *label, const char *from)
 {
+    const char *path_end = *from == '/' ? from + strcspn(from, "?") : from;
+    for (const char *at = from; (at = strpbrk(at, ":{")) != NULL; at++) {
+        bool in_word = *at == ':' && isalnum((unsigned char)at[-1]);
+        bool is_text = in_word ? at >= path_end : !is_batch(at);
+        if (is_text && strncasecmp(at + 1, "batch", strlen("batch")) == 0) {
+            leat_warn_once(ctx, label,
+                           "\"%s\" has %.*s, which is sent as it stands; the batch's id is written "
+                           ":batch, with no letter or digit before or after it",
+                           label, (int)strcspn(at + 1, "/?&:; ") + 1, at);
+        }
+    }
+}
+
+/* A request holds many records, so a part of one would be sent as plain text. */
+static leat_status check_parameters(leat_context *ctx, const char *label, const char *from)
+{
+    warn_of_misspelling(ctx, label, from);
     for (const char *at = next_colon(from); at != NULL; at = next_colon(at + 1)) {
         if (query_is_parameter(at)) {
             return leat_fail(ctx, LEAT_ERR_FATAL,
@@ -96,11 +115,10 @@ static leat_status configure(struct outlet *outlet, leat_context *ctx)
     const struct web_options options = {.directory = leat_param_string(ctx, "directory")};
     leat_status status = web_service_init(service, ctx, &options);
     if (status == LEAT_OK) {
-        status =
-            refuse_record_parameters(ctx, "url", service->url + template_origin_size(service->url));
+        status = check_parameters(ctx, "url", service->url + template_origin_size(service->url));
     }
     for (size_t i = 0; i < service->header_count && status == LEAT_OK; i++) {
-        status = refuse_record_parameters(ctx, "headers", header_value(service->headers[i].text));
+        status = check_parameters(ctx, "headers", header_value(service->headers[i].text));
     }
     if (status != LEAT_OK) {
         return status;
@@ -119,12 +137,6 @@ static leat_status configure(struct outlet *outlet, leat_context *ctx)
 /* Opening connects to nothing, so it is the check too. */
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
-    if (strcmp(leat_param_string(ctx, "delivery"), "at_least_once") != 0) {
-        return leat_fail(
-            ctx, LEAT_ERR_FATAL,
-            "only the other side can drop a repeated batch, so it cannot write exactly "
-            "once; set \"delivery\" to \"at_least_once\"");
-    }
     if (self == NULL && web_is_placeholder(ctx)) {
         return LEAT_OK;
     }
@@ -245,7 +257,7 @@ static const leat_param params[] = {
 
 static const leat_outlet descriptor = {
     LEAT_OUTLET_SIZES,
-    .flags = LEAT_OUTLET_INTENTS | LEAT_OUTLET_CHECKS,
+    .flags = LEAT_OUTLET_INTENTS | LEAT_OUTLET_AT_LEAST_ONCE | LEAT_OUTLET_CHECKS,
     .name = "http_batch",
     .version = "1.0",
     .summary = "Sends each batch to an address as one request, at least once",

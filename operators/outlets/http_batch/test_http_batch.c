@@ -137,8 +137,6 @@ Test(http_batch, the_proof_notices_a_service_that_takes_repetitions)
 Test(http_batch, refuses_what_cannot_work)
 {
     struct trial trial = {.usual = PARAMS("url", "https://example.org/in")};
-    trial_expect_refused(&trial, NULL, "set \"delivery\" to \"at_least_once\"");
-    trial.delivery = CONFIG_AT_LEAST_ONCE;
     trial_expect_refused(&trial, PARAMS("url", "https://example.org/:key/in"),
                          "\"url\" has :key, but");
     trial_expect_refused(&trial, PARAMS("headers", "X-Id: :value.id"),

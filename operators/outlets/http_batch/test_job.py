@@ -103,9 +103,20 @@ class HttpBatch(unittest.TestCase):
         self.write(commit={"interval": "100ms"})
         self.assertIn("under intents, after 100ms, 10000 records or 4MiB", self.job.call("describe").stdout)
 
-    def test_at_most_once_is_a_mistake(self):
-        self.write(delivery="at_most_once")
-        self.assertIn('"delivery" cannot be "at_most_once"', self.job.call("check", code=2).stderr)
+    def test_it_needs_at_least_once(self):
+        for delivery in "at_most_once", "exactly_once":
+            self.write(delivery=delivery)
+            self.assertIn('set "delivery" to "at_least_once"', self.job.call("check", code=2).stderr)
+        for name, exact in ("http_batch", False), ("files", True):
+            self.assertIs(json.loads(self.job.execute("operators", name, "--json").stdout)["exactly_once"], exact)
+
+    def test_a_misspelled_id_causes_a_warning(self):
+        """A service that gets the same id each time drops all batches but the first."""
+        for path, header in ("/?token=leat:batch", ""), ("/?token=:batchid", ""), ("/{batch}", ""), ("/", "v1:batch"):
+            self.write(path, {"headers": [f"X-Batch: {header}"]})
+            self.assertIn("is sent as it stands", self.job.check(), (path, header))
+        self.write("/events:batch?token=leat-:batch&since=12:30&q=a:b", {"headers": ["X-Batch::batch", "Origin: https://shop"]})
+        self.assertNotIn("level=warn", self.job.check())
 
 
 if __name__ == "__main__":
