@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/try.h"
 #include "outlet/intent.h"
-#include "registry/registry.h"
+#include "outlet/queue.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -24,17 +24,10 @@ enum {
     STUCK_US = 10000000 /* After this time the log and the metrics name that record. */
 };
 
-struct buffered {
-    struct broker_record record;
-    bool handled; /* The record has failed, and `on_error` lets the position pass it. */
-    struct writer_schemas schemas;
-};
-
 struct input {
     const struct sink *sink;
     struct positions *positions;
     struct rejects *rejects;
-    struct partition_metrics *metrics;
 
     leat_position position;
     int64_t asked_us; /* when the destination last confirmed the position */
@@ -44,12 +37,9 @@ struct input {
     bool has_time;         /* as in struct source_reading */
     struct intent intent;
 
-    struct buffered *buffer; /* in order, from `first` on */
-    size_t first, count, capacity, size;
-    int64_t since_us;
-    int64_t end;  /* The offset at which the consumer reached the log's end; -1: it has not. */
-    bool waiting; /* The partition is paused behind `held`, whose schema is not known yet. */
-    struct broker_record held;
+    struct queue queue;
+    int64_t since_us; /* when the oldest record of the queue arrived */
+    int64_t end;      /* The offset at which the consumer reached the log's end; -1: it has not. */
 
     size_t limit;  /* Lowered while a failed record is sought by halving, and after a timeout. */
     size_t failed; /* The index of a buffered record that has failed, or SIZE_MAX. */
@@ -66,13 +56,13 @@ struct input {
 struct input *input_create(const struct sink *sink, struct positions *positions,
                            struct rejects *rejects, const char *topic, int32_t partition)
 {
+    struct partition_metrics *metrics = recorder_partition(
+        sink->options.recorder, sink->options.outlet->node, topic, partition, NULL);
     const struct input input = {sink,
                                 positions,
                                 rejects,
-                                recorder_partition(sink->options.recorder,
-                                                   sink->options.outlet->node, topic, partition,
-                                                   NULL),
                                 .position = {topic, partition},
+                                .queue = {sink, metrics},
                                 .limit = SIZE_MAX,
                                 .failed = SIZE_MAX};
     return memory_copy(&input, sizeof input);
@@ -80,10 +70,9 @@ struct input *input_create(const struct sink *sink, struct positions *positions,
 
 void input_destroy(struct input *input)
 {
-    input_clear(input);
-    gauge_set(&input->metrics->assigned, 0);
+    queue_finish(&input->queue);
+    gauge_set(&input->queue.metrics->assigned, 0);
     intent_finish(&input->intent);
-    free(input->buffer);
     free(input);
 }
 
@@ -94,29 +83,14 @@ static bool is_suspect(const struct input *input)
 
 bool input_is_stuck(const struct input *input)
 {
-    return is_suspect(input) && gauge_get(&input->metrics->retried) >= 0;
+    return is_suspect(input) && gauge_get(&input->queue.metrics->retried) >= 0;
 }
 
-/* ---- The buffer ---- */
+/* ---- The queue ---- */
 
-static struct buffered *at(const struct input *input, size_t index)
+static int64_t offset_at(const struct input *input, size_t index)
 {
-    return &input->buffer[input->first + index];
-}
-
-/* The number of buffered records below the offset. */
-static size_t count_below(const struct input *input, int64_t offset)
-{
-    size_t low = 0;
-    for (size_t high = input->count; low < high;) {
-        size_t middle = low + (high - low) / 2;
-        if (at(input, middle)->record.offset < offset) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return queue_record(&input->queue, index)->offset;
 }
 
 /* Whether the open batch waits for more records. Its last ones may be gone from the log. */
@@ -124,145 +98,74 @@ static bool is_gathering(const struct input *input)
 {
     int64_t end = input->intent.end;
     return intent_is_open(&input->intent) && input->end < end &&
-           !(input->count > 0 && at(input, input->count - 1)->record.offset >= end - 1) &&
-           !(input->waiting && input->held.offset >= end);
+           !(input->queue.count > 0 && offset_at(input, input->queue.count - 1) >= end - 1) &&
+           !(input->queue.waiting && input->queue.held.record.offset >= end);
 }
 
-static void keep(struct input *input, const struct broker_record *record,
-                 struct writer_schemas schemas, int64_t now_us)
+/* A record may be about to enter the queue. */
+static void note_arrival(struct input *input, int64_t now_us)
 {
-    if (input->first + input->count == input->capacity) {
-        if (input->first <= input->count) { /* Too little is free at the front. */
-            input->capacity = input->capacity == 0 ? 256 : 2 * input->capacity;
-            input->buffer = memory_resize(input->buffer, input->capacity * sizeof *input->buffer);
-        }
-        memmove(input->buffer, at(input, 0), input->count * sizeof *input->buffer);
-        input->first = 0;
-    }
-    if (input->count == 0) {
+    if (input->queue.count == 0) {
         /* A failure drops the records of all inputs, so the others go first. */
         input->since_us = now_us + (is_suspect(input) ? SUSPECT_DELAY_MS * 1000 : 0);
     }
-    bool handled =
-        record->offset < input->handled_to || intent_was_rejected(&input->intent, record->offset);
-    *at(input, input->count++) = (struct buffered){*record, handled, schemas};
-    input->size += record->key.size + record->value.size;
 }
 
 static void drop(struct input *input, size_t count)
 {
-    ensure(count <= input->count);
-    for (size_t i = 0; i < count; i++) {
-        struct broker_record *record = &at(input, i)->record;
-        input->size -= record->key.size + record->value.size;
-        consumer_release(input->sink->consumer, record);
-    }
-    input->first += count;
-    input->count -= count;
+    queue_drop(&input->queue, count);
     bool ahead = input->failed != SIZE_MAX && input->failed >= count;
     input->failed = ahead ? input->failed - count : SIZE_MAX;
 }
 
-static void end_wait(struct input *input)
-{
-    input->waiting = false;
-    partition_set_wait(input->metrics, NULL);
-}
-
 void input_clear(struct input *input)
 {
-    if (input->waiting) {
-        consumer_release(input->sink->consumer, &input->held);
-        end_wait(input);
-    }
-    drop(input, input->count);
+    queue_clear(&input->queue);
+    input->failed = SIZE_MAX;
 }
 
 size_t input_size(const struct input *input)
 {
-    return is_gathering(input) ? 0 : input->size;
+    return is_gathering(input) ? 0 : input->queue.size;
 }
 
 int64_t input_due_us(const struct input *input, bool ending)
 {
     const struct config_sink *config = input->sink->config;
     bool open = intent_is_open(&input->intent);
-    if (open ? is_gathering(input) : input->count == 0) {
+    if (open ? is_gathering(input) : input->queue.count == 0) {
         return INT64_MAX;
     }
     if (is_suspect(input)) {
         int64_t ms = config->commit.interval_ms;
         return input->since_us + (ms < SUSPECT_INTERVAL_MS ? ms : SUSPECT_INTERVAL_MS) * 1000;
     }
-    bool full = open || input->count >= (size_t)config->commit.records ||
-                input->size >= (size_t)config->commit.size || input->failed != SIZE_MAX ||
-                input->count >= input->limit || (ending && input->end >= 0);
+    bool full = open || input->queue.count >= (size_t)config->commit.records ||
+                input->queue.size >= (size_t)config->commit.size || input->failed != SIZE_MAX ||
+                input->queue.count >= input->limit || (ending && input->end >= 0);
     return full ? INT64_MIN : input->since_us + config->commit.interval_ms * 1000;
 }
 
 int64_t input_since_us(const struct input *input)
 {
-    return input->count == 0 || is_gathering(input) ? INT64_MAX : input->since_us;
+    return input->queue.count == 0 || is_gathering(input) ? INT64_MAX : input->since_us;
 }
 
 bool input_is_drained(const struct input *input)
 {
-    return input->count == 0 && input->end >= 0;
+    return input->queue.count == 0 && input->end >= 0;
 }
 
 bool input_is_waiting(const struct input *input)
 {
-    return input->waiting;
+    return input->queue.waiting;
 }
 
 bool input_is_pending(const struct input *input, int64_t end)
 {
     return input->unproved || intent_is_open(&input->intent) ||
-           (input->count > 0 && at(input, 0)->record.offset < end) ||
-           (input->waiting && input->held.offset < end);
-}
-
-/* ---- Schemas ---- */
-
-static enum status ask_registry(const struct input *input, const struct broker_record *read,
-                                struct writer_schemas *schemas, struct error *error)
-{
-    const leat_record record = record_view(read, input->position.topic, input->position.partition);
-    return registry_schemas(input->sink->registry, input->sink->formats, record.topic, &record,
-                            schemas, error);
-}
-
-static enum status keep_or_hold(struct input *input, const struct broker_record *record,
-                                int64_t now_us, struct error *error)
-{
-    ensure(!input->waiting); /* A paused partition delivers nothing. */
-    struct writer_schemas schemas = {0};
-    if (input->sink->registry == NULL ||
-        ask_registry(input, record, &schemas, error) == STATUS_OK) {
-        keep(input, record, schemas, now_us);
-        return STATUS_OK;
-    }
-    input->held = *record;
-    input->waiting = true;
-    return consumer_pause(input->sink->consumer, record->slot, true, error);
-}
-
-static enum status take_held(struct input *input, int64_t now_us, struct error *error)
-{
-    struct writer_schemas schemas;
-    enum status status = ask_registry(input, &input->held, &schemas, error);
-    if (status == STATUS_RETRY) {
-        partition_set_wait(input->metrics, error->text);
-        return STATUS_OK;
-    }
-    if (status != STATUS_OK) {
-        return error_prefix(error, "sink \"%s\": topic %s partition %" PRId32 " offset %" PRId64,
-                            input->sink->config->name, input->position.topic,
-                            input->position.partition, input->held.offset);
-    }
-    keep(input, &input->held, schemas, now_us);
-    end_wait(input);
-    return consumer_pause(input->sink->consumer, input->held.slot, false, error);
+           (input->queue.count > 0 && offset_at(input, 0) < end) ||
+           (input->queue.waiting && input->queue.held.record.offset < end);
 }
 
 /* ---- The position ---- */
@@ -375,8 +278,11 @@ enum status input_take(struct input *input, struct consumer_event *event, int64_
     if (event->kind == CONSUMER_END) {
         return STATUS_OK;
     }
-    if (event->record.offset >= input->position.offset) {
-        return keep_or_hold(input, &event->record, now_us, error);
+    int64_t offset = event->record.offset;
+    if (offset >= input->position.offset) {
+        bool handled = offset < input->handled_to || intent_was_rejected(&input->intent, offset);
+        note_arrival(input, now_us);
+        return queue_add(&input->queue, &event->record, handled, error);
     }
     enum status status = unproved ? prove(input, &event->record, error) : STATUS_OK;
     consumer_release(input->sink->consumer, &event->record);
@@ -389,8 +295,8 @@ static enum status check_position(struct input *input, struct error *error)
     leat_position found = input->position;
     TRY(positions_get(input->positions, &found, error));
     input->asked_us = clock_monotonic_us(input->sink->options.clock);
-    size_t passed = count_below(input, found.offset);
-    if (passed > 0 && passed < input->count && found.offset > input->position.offset) {
+    size_t passed = queue_count_below(&input->queue, found.offset);
+    if (passed > 0 && passed < input->queue.count && found.offset > input->position.offset) {
         drop(input, passed);
         input->position = found;
     } else if (found.offset != input->position.offset || found.hash != input->position.hash) {
@@ -403,7 +309,7 @@ struct progress input_progress(const struct input *input)
 {
     const leat_position *own = &input->position;
     int64_t position = input->claimed > own->offset ? input->claimed : own->offset;
-    int64_t next = input->count == 0 ? input->end : at(input, 0)->record.offset;
+    int64_t next = input->queue.count == 0 ? input->end : offset_at(input, 0);
     return (struct progress){
         own->topic,      own->partition,        next > position ? next : position,
         position,        input->mark,           input->mark_ms,
@@ -414,9 +320,9 @@ enum status input_maintain(struct input *input, int64_t now_us, struct error *er
 {
     bool stale = sink_is_transactional(input->sink) && now_us - input->asked_us >= ASK_US;
     enum status status = stale ? check_position(input, error) : STATUS_OK;
-    gauge_set(&input->metrics->committed, input_progress(input).offset);
+    gauge_set(&input->queue.metrics->committed, input_progress(input).offset);
     if (!is_suspect(input)) {
-        gauge_set(&input->metrics->retried, -1);
+        gauge_set(&input->queue.metrics->retried, -1);
     }
     TRY(status);
     if (input->end >= 0 && is_gathering(input)) { /* input_resume applies `on_offset_lost`. */
@@ -424,7 +330,11 @@ enum status input_maintain(struct input *input, int64_t now_us, struct error *er
                          "topic %s partition %" PRId32 " ends within the open batch",
                          input->position.topic, input->position.partition);
     }
-    return input->waiting ? take_held(input, now_us, error) : STATUS_OK;
+    if (!input->queue.waiting) {
+        return STATUS_OK;
+    }
+    note_arrival(input, now_us);
+    return queue_take_held(&input->queue, error);
 }
 
 void input_give_back(struct input *input)
@@ -434,7 +344,7 @@ void input_give_back(struct input *input)
 
 struct partition_metrics *input_metrics(const struct input *input)
 {
-    return input->metrics;
+    return input->queue.metrics;
 }
 
 int64_t input_renew_mark(struct input *input, int64_t wall_ms)
@@ -455,45 +365,14 @@ static size_t smaller(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-static leat_record view(const struct input *input, size_t index)
-{
-    return record_view(&at(input, index)->record, input->position.topic, input->position.partition);
-}
-
-static leat_bytes copy_bytes(struct arena *arena, leat_bytes bytes)
-{
-    return bytes.data == NULL ? bytes
-                              : (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
-}
-
-/* The codec keeps only its last record, so the result is copied. */
-static bool decode(const struct input *input, size_t index, struct arena *arena,
-                   leat_record *record, struct error *why)
-{
-    const struct sink *sink = input->sink;
-    if (codec_decode(sink->codec, sink->formats, at(input, index)->schemas, record, why) !=
-        STATUS_OK) {
-        return false;
-    }
-    record->key = copy_bytes(arena, record->key);
-    record->value = copy_bytes(arena, record->value);
-    leat_header *headers = arena_take(arena, record->header_count * sizeof *headers);
-    for (uint32_t i = 0; i < record->header_count; i++) {
-        headers[i] =
-            (leat_header){record->headers[i].name, copy_bytes(arena, record->headers[i].value)};
-    }
-    record->headers = headers;
-    return true;
-}
-
 /* Makes the buffered record what the plugin gets. False: `why` says why its format or its
    timestamp fails. */
 static inline bool convert(struct input *input, size_t index, bool dated, struct arena *arena,
                            leat_record *record, struct error *why)
 {
     const struct sink *sink = input->sink;
-    *record = view(input, index);
-    if (sink->codec != NULL && !decode(input, index, arena, record, why)) {
+    *record = queue_view(&input->queue, index);
+    if (sink->codec != NULL && !queue_decode(&input->queue, index, arena, record, why)) {
         return false;
     }
     if (dated) {
@@ -522,7 +401,7 @@ static size_t collect(struct input *input, size_t *covered, struct arena *arena,
     bool dated = is_dated(sink);
     size_t count = 0;
     for (size_t i = 0; i < *covered; i++) {
-        if (at(input, i)->handled) {
+        if (queue_is_handled(&input->queue, i)) {
             continue;
         }
         if (!convert(input, i, dated, arena, &records[count], &input->failure)) {
@@ -599,7 +478,7 @@ static void note_written(struct input *input, const leat_batch *batch, size_t co
     sink_count(input->sink, METER_OUT, (int64_t)count);
     recorder_add(options->recorder, COUNTER_BATCHES, 1);
     if (count > 0) {
-        gauge_set(&input->metrics->time_ms, batch->records[count - 1].timestamp_ms);
+        gauge_set(&input->queue.metrics->time_ms, batch->records[count - 1].timestamp_ms);
     }
     input->handled_to = 0;
     result->accepted = true;
@@ -615,7 +494,7 @@ static size_t pass_written(struct input *input, const leat_batch *batch,
         return 0;
     }
     input->position.offset = batch->records[batch->written].offset;
-    size_t passed = count_below(input, input->position.offset);
+    size_t passed = queue_count_below(&input->queue, input->position.offset);
     note_written(input, batch, batch->written, result);
     drop(input, passed);
     result->advanced = true;
@@ -647,7 +526,7 @@ static enum status locate_failure(struct input *input, const leat_batch *batch, 
     }
     int64_t offset = batch->records[known ? batch->bad : 0].offset;
     if (offset >= input->position.offset) { /* Otherwise another writer has dealt with it. */
-        input->failed = count_below(input, offset);
+        input->failed = queue_count_below(&input->queue, offset);
         input->failure = why;
     }
     return STATUS_OK;
@@ -665,7 +544,7 @@ static void note_unanswered(struct input *input, const leat_batch *batch, size_t
     if (input->sink->config->delivery == CONFIG_AT_MOST_ONCE && !batch->unsent) {
         bool one = batch->bad < batch->count; /* The records behind that one were not tried. */
         input->position.offset = one ? batch->records[batch->bad].offset + 1 : batch->to.offset;
-        drop(input, count_below(input, input->position.offset));
+        drop(input, queue_count_below(&input->queue, input->position.offset));
         sink_count(input->sink, METER_SKIPPED, one ? 1 : (int64_t)(batch->count - batch->written));
         result->lost = true;
     } else if (sink_is_transactional(input->sink) && batch->count > 0) {
@@ -682,7 +561,7 @@ static void count_retry(struct input *input, int64_t now_us)
         input->retried_from = input->position.offset;
         input->retried_count = 0;
         input->retried_us = now_us;
-        gauge_set(&input->metrics->retried, -1);
+        gauge_set(&input->queue.metrics->retried, -1);
     }
     input->retried_count++;
 }
@@ -704,7 +583,7 @@ static void note_retry(struct input *input, const leat_batch *batch, size_t cove
         return;
     }
     int64_t offset = batch->records[0].offset;
-    gauge_set(&input->metrics->retried, offset);
+    gauge_set(&input->queue.metrics->retried, offset);
     char skip[96] = "running once with \"delivery\": \"at_most_once\"";
     if (sink_is_transactional(input->sink)) {
         (void)snprintf(skip, sizeof skip,
@@ -732,7 +611,7 @@ static enum status write_batch(struct input *input, leat_batch *batch, size_t co
 {
     const struct sink *sink = input->sink;
     TRY(probe(input, error));
-    const struct broker_record *last = &at(input, covered - 1)->record;
+    const struct broker_record *last = queue_record(&input->queue, covered - 1);
     batch->to.offset = last->offset + 1;
     batch->to.hash = position_hash(last);
     batch->bad = batch->count;
@@ -763,9 +642,9 @@ static enum status write_batch(struct input *input, leat_batch *batch, size_t co
 /* W4: applies `on_error` to the failed record. Nothing is left to write before it. */
 static enum status handle_failure(struct input *input, int64_t now_us, struct error *error)
 {
-    const leat_record record = view(input, input->failed);
+    const leat_record record = queue_view(&input->queue, input->failed);
     TRY(rejects_handle(input->rejects, &record, &input->failure, now_us, error));
-    at(input, input->failed)->handled = true;
+    queue_set_handled(&input->queue, input->failed);
     input->handled_from = input->position.offset;
     input->handled_to = record.offset + 1;
     input->failed = input->limit = SIZE_MAX;
@@ -797,11 +676,11 @@ static enum status reject(struct attempt *attempt, size_t index, const struct er
                          "sink \"%s\": the failed records of a batch outlast \"timeout\"",
                          sink->config->name);
     }
-    const leat_record record = view(input, index);
+    const leat_record record = queue_view(&input->queue, index);
     int64_t began_us = clock_monotonic_us(sink->options.clock);
     TRY(rejects_handle(input->rejects, &record, why, began_us, error));
     attempt->rejecting_us += clock_monotonic_us(sink->options.clock) - began_us;
-    at(input, index)->handled = true;
+    queue_set_handled(&input->queue, index);
     intent_note_rejected(&input->intent, record.offset);
     return STATUS_OK;
 }
@@ -810,8 +689,9 @@ static enum status reject_for_plugin(void *opaque, size_t index, const char *tex
                                      struct error *error)
 {
     struct attempt *attempt = opaque;
-    size_t buffered = count_below(attempt->input, attempt->batch.records[index].offset);
-    if (at(attempt->input, buffered)->handled) {
+    size_t buffered =
+        queue_count_below(&attempt->input->queue, attempt->batch.records[index].offset);
+    if (queue_is_handled(&attempt->input->queue, buffered)) {
         return STATUS_OK;
     }
     struct error why;
@@ -831,7 +711,7 @@ static enum status collect_whole(struct attempt *attempt, struct arena *arena, l
     bool fixed = intent_is_open(&input->intent);
     bool dated = is_dated(input->sink);
     for (size_t i = 0; i < attempt->covered; i++) {
-        if (at(input, i)->handled) {
+        if (queue_is_handled(&input->queue, i)) {
             continue;
         }
         struct error why;
@@ -856,7 +736,7 @@ static void pass(struct input *input, int64_t end, struct write_result *result)
 {
     input->position.offset = end;
     intent_close(&input->intent, end);
-    drop(input, count_below(input, end));
+    drop(input, queue_count_below(&input->queue, end));
     result->advanced = true;
 }
 
@@ -873,7 +753,7 @@ static void note_open_retry(struct attempt *attempt, bool late, struct write_res
         return;
     }
     int64_t offset = attempt->batch.records[0].offset;
-    gauge_set(&input->metrics->retried, offset);
+    gauge_set(&input->queue.metrics->retried, offset);
     const struct error why = *error;
     (void)error_set(error, STATUS_RETRY, why.code,
                     "%.260s; the writer waits at topic %s partition %" PRId32 " offset %" PRId64
@@ -922,7 +802,7 @@ static enum status write_collected(struct attempt *attempt, struct write_result 
 {
     struct input *input = attempt->input;
     bool open = intent_is_open(&input->intent);
-    int64_t end = open ? input->intent.end : at(input, attempt->covered - 1)->record.offset + 1;
+    int64_t end = open ? input->intent.end : offset_at(input, attempt->covered - 1) + 1;
     if (attempt->batch.count == 0) {
         pass(input, end, result);
         return STATUS_OK;
@@ -940,10 +820,10 @@ static enum status pass_refused(struct attempt *attempt, struct write_result *re
                                 struct error *error)
 {
     struct input *input = attempt->input;
-    if (!at(input, 0)->handled) {
+    if (!queue_is_handled(&input->queue, 0)) {
         TRY(reject(attempt, 0, &input->failure, error));
     }
-    pass(input, at(input, 0)->record.offset + 1, result);
+    pass(input, offset_at(input, 0) + 1, result);
     input->limit = SIZE_MAX;
     return STATUS_OK;
 }
@@ -954,12 +834,12 @@ static enum status write_under_intent(struct input *input, size_t most, struct w
 {
     struct attempt attempt = {input, {input->position, input->position}};
     if (intent_is_open(&input->intent)) {
-        attempt.covered = count_below(input, input->intent.end);
+        attempt.covered = queue_count_below(&input->queue, input->intent.end);
     } else if (input->failed == 0) {
         return pass_refused(&attempt, result, error);
     } else {
         attempt.covered =
-            smaller(most, count_below(input, at(input, 0)->record.offset + INTENT_SPAN));
+            smaller(most, queue_count_below(&input->queue, offset_at(input, 0) + INTENT_SPAN));
     }
     leat_record *records = memory_resize(NULL, (attempt.covered + 1) * sizeof *records);
     attempt.batch.records = records;
@@ -979,10 +859,10 @@ static enum status write_under_intent(struct input *input, size_t most, struct w
 enum status input_write(struct input *input, struct write_result *result, struct error *error)
 {
     const struct config_sink *config = input->sink->config;
-    ensure((input->count > 0 || intent_is_open(&input->intent)) && input->limit > 0);
+    ensure((input->queue.count > 0 || intent_is_open(&input->intent)) && input->limit > 0);
     /* What this batch leaves over does not wait for another interval. */
     input->since_us = result->now_us - config->commit.interval_ms * 1000;
-    size_t covered = smaller(smaller(input->count, (size_t)config->commit.records),
+    size_t covered = smaller(smaller(input->queue.count, (size_t)config->commit.records),
                              smaller(input->limit, input->failed));
     if (sink_has_intents(input->sink)) {
         return write_under_intent(input, covered, result, error);
