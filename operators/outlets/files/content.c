@@ -12,31 +12,16 @@ enum {
     MEMORY_LEVEL = 8              /* zlib's default */
 };
 
-/* Makes room for `size` more bytes, and returns where they begin. NULL: memory is short. */
-static char *reserve(struct block *block, size_t size)
-{
-    if (block->capacity - block->size < size) {
-        size_t capacity = block->size + size + block->capacity / 2;
-        char *data = realloc(block->data, capacity);
-        if (data == NULL) {
-            return NULL;
-        }
-        block->data = data;
-        block->capacity = capacity;
-    }
-    return block->data + block->size;
-}
-
 static bool add_line(struct content *content, const leat_record *record)
 {
     size_t room = content->values ? record->value.size : leat_print_record_room(record);
-    char *to = reserve(&content->lines, room + 1);
+    char *to = body_reserve(&content->lines, room + 1);
     if (to == NULL) {
         return false;
     }
     to = content->values ? line_copy(to, record->value) : leat_print_record(to, record);
     *to++ = '\n';
-    content->lines.size = (size_t)(to - content->lines.data);
+    body_set_end(&content->lines, to);
     return true;
 }
 
@@ -59,7 +44,7 @@ static bool pack(struct content *content, bool last)
     content->lines.size = 0;
     int result = Z_OK;
     while (result == Z_OK && (last || stream->avail_in > 0)) {
-        stream->next_out = (Bytef *)reserve(&content->packed, CHUNK_SIZE);
+        stream->next_out = (Bytef *)body_reserve(&content->packed, CHUNK_SIZE);
         if (stream->next_out == NULL) {
             return false;
         }
@@ -82,7 +67,7 @@ leat_status content_make(struct content *content, leat_context *ctx, const struc
             good = pack(content, last);
         }
     }
-    const struct block *made = content->compressed ? &content->packed : &content->lines;
+    const struct body *made = content->compressed ? &content->packed : &content->lines;
     *bytes = (leat_bytes){made->data, made->size};
     return good ? LEAT_OK : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
 }

@@ -4,13 +4,9 @@
 #define LEAT_FILES_CONTENT_H
 
 #include "outlets/files/layout.h"
+#include "outlets/web/body.h"
 
 #include <zlib.h>
-
-struct block {
-    char *data;
-    size_t size, capacity;
-};
 
 /** The plugin sets the first two fields, and leaves the rest zero. It must not move. */
 struct content {
@@ -18,7 +14,7 @@ struct content {
     bool compressed;
     bool deflating; /* `stream` is initialised. */
     z_stream stream;
-    struct block lines, packed;
+    struct body lines, packed;
 };
 
 /** The bytes are valid until the next call. LEAT_ERR_RETRY: memory is short. */
