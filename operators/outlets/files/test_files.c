@@ -351,6 +351,19 @@ Test(s3, stops_the_run_for_a_key_that_it_does_not_know)
     trial_expect_text(&trial, "HTTP status 403 (check \"user\", \"password\"");
 }
 
+/* The mock computes no signatures, so only a real server shows that those above are checked. */
+Test(s3, stops_the_run_for_a_wrong_secret)
+{
+    if (getenv("LEAT_SERVER") == NULL) {
+        s3_refuse(0, 403);
+    }
+    open_sink(PARAMS("password", "not-the-secret"));
+    make_batch(three);
+    write_batch(STATUS_FATAL);
+    trial_expect_text(&trial, "HTTP status 403");
+    cr_assert_str_empty(dump());
+}
+
 Test(mock, gets_one_put_for_each_file_in_byte_order_of_the_names)
 {
     char url[64];
