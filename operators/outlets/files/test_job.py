@@ -46,6 +46,8 @@ class Files(harness.TestCase):
     def test_a_check_finds_mistakes_and_creates_no_folder(self):
         self.write({"path": "../up"})
         self.assertIn('"path" has a segment', self.job.check(code=2))
+        self.write({"path": ":value.shop-logs"})
+        self.assertIn('as in :value."tenant"-logs', self.job.check(code=2))
         self.write({}, delivery="at_most_once")
         self.job.check(code=2)
         self.write({})

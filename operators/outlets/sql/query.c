@@ -127,7 +127,9 @@ static leat_status check_end(leat_context *ctx, const char *name,
                      "field in double quotes, as in :value.\"unit-price\", and write an item of a "
                      "list as :value.items[0]%s",
                      name, parameter->name, (int)(size > 60 ? 60 : size), rest, parameter->name,
-                     dash ? ". To subtract, put spaces around the minus sign" : "");
+                     dash ? ". To subtract, put spaces around the minus sign; before text, end the "
+                            "field with quotes, as in :value.\"tenant\"-logs"
+                          : "");
 }
 
 /* The index of the part that the colon at `at` names, or PART_COUNT. A header needs its name. */
