@@ -10,6 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A usual batch fits, so its scratch memory causes no page faults. */
+enum { SCRATCH_KEPT_SIZE = 8 << 20 };
+
 struct leat_context {
     const leat_host *host; /* first: LEAT_HOST reads it */
     const struct outlet_options *options;
@@ -244,7 +247,7 @@ static struct outlet *create(const struct outlet_options *options)
     outlet->options = *options;
     outlet->context.host = &host;
     outlet->context.options = &outlet->options;
-    arena_init(&outlet->context.arena, 1 << 20);
+    arena_init(&outlet->context.arena, SCRATCH_KEPT_SIZE);
     return outlet;
 }
 

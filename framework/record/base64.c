@@ -5,14 +5,20 @@ void leat_base64_encode(leat_bytes data, char *to)
 {
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     const uint8_t *bytes = data.data;
-    for (size_t i = 0; i < data.size; i += 3, to += 4) {
-        size_t left = data.size - i;
-        uint32_t group = (uint32_t)bytes[i] << 16 | (left > 1 ? (uint32_t)bytes[i + 1] << 8 : 0) |
-                         (left > 2 ? bytes[i + 2] : 0);
+    size_t left = data.size;
+    for (; left >= 3; left -= 3, bytes += 3, to += 4) {
+        uint32_t group = (uint32_t)bytes[0] << 16 | (uint32_t)bytes[1] << 8 | bytes[2];
+        to[0] = digits[group >> 18];
+        to[1] = digits[group >> 12 & 63];
+        to[2] = digits[group >> 6 & 63];
+        to[3] = digits[group & 63];
+    }
+    if (left > 0) {
+        uint32_t group = (uint32_t)bytes[0] << 16 | (left > 1 ? (uint32_t)bytes[1] << 8 : 0);
         to[0] = digits[group >> 18];
         to[1] = digits[group >> 12 & 63];
         to[2] = left > 1 ? digits[group >> 6 & 63] : '=';
-        to[3] = left > 2 ? digits[group & 63] : '=';
+        to[3] = '=';
     }
 }
 
