@@ -20,6 +20,11 @@ foreach(outlet client IN ZIP_LISTS outlets clients)
         leat_add_bench(raw_${outlet} SOURCES raw_${outlet}.c raw_outlet.c LINK RdKafka::RdKafka ${client})
     endif()
 endforeach()
+find_package(OpenSSL QUIET)
+find_package(ZLIB REQUIRED)
+if(TARGET files AND OpenSSL_FOUND)
+    leat_add_bench(raw_http SOURCES raw_http.c raw_outlet.c LINK RdKafka::RdKafka CURL::libcurl OpenSSL::Crypto ZLIB::ZLIB)
+endif()
 
 leat_add_bench(bench_load
     SOURCES load.c load_verify.c load_probe.c workload.c access_kafka.c access_local.c

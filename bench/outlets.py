@@ -33,7 +33,7 @@ NEWEST = "INSERT INTO newest VALUES (:key, :value.amount, :value.id)"
 ROWS, BALANCES = "SELECT account, sum(amount) FROM %s GROUP BY account", "SELECT id, balance FROM account WHERE balance <> 0"
 
 # `write` is what the sink runs. `question` asks for a number of each account, which must be the `answer`: the sum of its
-# amounts, or the last of them. `loop` is the word for it of the hand-written loop, if that can do the same.
+# amounts, or the last of them; or for the amount of each id. `loop` is the word for it of the hand-written loop, if that can do the same.
 Way = collections.namedtuple("Way", "name write question answer loop", defaults=("sum", None))
 
 
@@ -54,8 +54,11 @@ def redis_sum(name, condition, loop=None):
 
 
 class Database:
-    """`aim`: the least share of the loop's speed. A slower one gets a `part` of the records, so that all runs last alike."""
-    batch, aim, part = 10000, 0.9, 1
+    """`aim`: the least share of the loop's speed. A slower one gets a `part` of the records, so that all runs last alike.
+    The plugin and the loop are called like the database, unless `use` and `program` name them."""
+    batch, aim, part = 10000, 0.9, 1.0
+    use, program, delivery = "", "", "exactly_once"
+    compared: tuple[tuple[str, str], ...] = ("wall", "wall time"), ("cpu", "CPU time")
 
     def cpu(self):
         return 0.0
@@ -168,9 +171,10 @@ class Payments:
     def __init__(self, bench, broker, database, count):
         self.bench, self.broker, self.database = bench, broker, database
         self.topic, self.count = bench.fresh("payments"), count
+        self.peak_mib = {}  # of each system, without mapped files
         numbers = random.Random(1)
         payments = [(f"k{numbers.randrange(ACCOUNTS)}", numbers.randrange(1, 1000)) for _ in range(self.count)]
-        self.answers = {"sum": collections.Counter(), "last": dict(payments)}
+        self.answers = {"sum": collections.Counter(), "last": dict(payments), "each": dict(enumerate(n for _, n in payments))}
         for key, amount in payments:
             self.answers["sum"][key] += amount
         broker.create(self.topic, PARTITIONS)
@@ -184,21 +188,23 @@ class Payments:
         file.write_text(json.dumps({
             "application": self.bench.fresh("bench"), "operator_directories": [str(programs / "operators")],
             "sources": {"in": {"topic": self.topic}},
-            "sinks": {"out": {"from": "in", "use": self.database.name, "params": {**self.database.params, "write": way.write},
+            "sinks": {"out": {"from": "in", "use": self.database.use or self.database.name, "delivery": self.database.delivery,
+                              "params": {**self.database.params, **({"write": way.write} if way.write else {})},
                               "commit": {"records": self.database.batch, "interval": "10s"}}}}))
         return [programs / "topology", what, file, "--broker", self.broker.place]
 
     def drain(self, way, system):
         """Seconds from exec to exit."""
         database = self.database
-        argv = [*self.topology("run", way, system), "--until-end"] if system != "loop" else [
-            self.bench.programs / f"raw_{database.name}", self.broker.address, self.topic, PARTITIONS, database.batch, way.loop,
-            database.where]
         database.begin()
+        argv = [*self.topology("run", way, system), "--until-end"] if system != "loop" else [
+            self.bench.programs / (database.program or f"raw_{database.name}"), self.broker.address, self.topic, PARTITIONS,
+            database.batch, way.loop, database.where]
         before = database.cpu()
         process = Process(argv, self.bench.log(self.bench.fresh(system)))
         process.expect(600)
         server = database.cpu() - before
+        self.peak_mib[system] = max(self.peak_mib.get(system, 0), process.anonymous_mib)
         seconds = {"wall": process.ended - process.began, "client": process.cpu, "server": server, "cpu": process.cpu + server}
         exact = database.ask(way.question) == self.answers[way.answer]
         self.bench.exact = self.bench.exact and exact
@@ -225,17 +231,17 @@ def per_record(runs, starts, count):
                                 for name in run if name != "exact"}} for run in done] for system, done in runs.items()}
 
 
-def show(way, runs, aim):
+def show(way, runs, database):
     for system, done in runs.items():
         print(f"{f'{way.name}, {system}':28}" + "".join(f"{median(done, name):12.2f}" for name in ("wall", "client", "server"))
               + f"{1e6 / median(done, 'cpu'):18,.0f}   {'yes' if all(run['exact'] for run in done) else 'NO'}", flush=True)
-    for other, least in ("loop", aim), ("before", 0.9):
+    for other, least in ("loop", database.aim), ("before", 0.9):
         if other in runs:
-            compare(runs, other, least)
+            compare(runs, other, least, database.compared)
 
 
-def compare(runs, other, aim):
-    for name, title in ("wall", "wall time"), ("cpu", "CPU time"):
+def compare(runs, other, aim, compared):
+    for name, title in compared:
         if min(run[name] for run in runs[other] + runs["leat"]) <= 0:
             print(f"    leat / {other}, speed by {title}: not known, a run was no longer than a start; raise --records")
             continue
@@ -245,16 +251,16 @@ def compare(runs, other, aim):
               f"aim >= {aim}: {'met' if ratio >= aim else 'not met'}", flush=True)
 
 
-def measure(bench, kind):
+def measure(bench, kind, further):
     options, broker = bench.options, bench.broker(kind)
-    for make in (Postgresql, Mysql, Sqlite, Redis):
-        if (options.only and make.name not in options.only) or not (bench.programs / f"operators/{make.name}.so").exists():
+    for make in (Postgresql, Mysql, Sqlite, Redis, *further):
+        if (options.only and make.name not in options.only) or not (bench.programs / f"operators/{make.use or make.name}.so").exists():
             continue
         with contextlib.closing(make(bench)) as database:
             many, some = (Payments(bench, broker, database, FEW + 1 + int(options.records * database.part / n)) for n in (1, 4))
             for _ in range(options.warm_up):
                 some.drain(database.ways[0], "leat")
-            topics = {way: many if way.loop == "row" else some for way in database.ways}
+            topics = {way: many if way.loop in ("row", "value") else some for way in database.ways}
             whole = {way: payments.runs(way) for way, payments in topics.items()}
             # Last, when the broker is warm: else too much would be subtracted.
             starts = Payments(bench, broker, database, FEW).runs(database.ways[0])
@@ -266,4 +272,6 @@ def measure(bench, kind):
             for way, payments in topics.items():
                 runs = per_record(whole[way], starts, payments.count - FEW)
                 bench.results[f"outlet {kind} {database.name}: {way.name}"] = runs
-                show(way, runs, database.aim)
+                show(way, runs, database)
+            print("peak memory of leat: " + ", ".join(f"{payments.peak_mib['leat']:.0f} MiB with a backlog of {payments.count}"
+                                                      for payments in (some, many) if payments.peak_mib))

@@ -29,7 +29,7 @@ static int64_t field(const rd_kafka_message_t *record, const char *name)
     return strtoll(found + strlen(name), NULL, 10); /* a comma or a brace ends it */
 }
 
-static void write_held(struct partition *partition, bool sum)
+static void write_held(struct partition *partition, bool sum, bool whole)
 {
     static struct batch batch;
     batch.partition = partition->held[0]->partition;
@@ -42,8 +42,8 @@ static void write_held(struct partition *partition, bool sum)
         batch.key_sizes[i] = record->key_len;
         batch.values[i] = record->payload;
         batch.value_sizes[i] = record->len;
-        batch.ids[i] = sum ? 0 : field(record, "\"id\":");
-        batch.amounts[i] = field(record, "\"amount\":");
+        batch.ids[i] = sum || whole ? 0 : field(record, "\"id\":");
+        batch.amounts[i] = whole ? 0 : field(record, "\"amount\":");
     }
     database_write(&batch);
     for (int i = 0; i < batch.count; i++) {
@@ -82,10 +82,11 @@ static rd_kafka_t *open_topic(const char *address, const char *topic, int partit
 int main(int argc, char **argv)
 {
     static struct partition all[PARTITIONS_MAX];
-    need(argc == 7, "arguments: ADDRESS TOPIC PARTITIONS BATCH row|sum FILE|PORT");
+    need(argc == 7, "arguments: ADDRESS TOPIC PARTITIONS BATCH row|sum|value WHERE");
     long partitions = strtol(argv[3], NULL, 10);
     long size = strtol(argv[4], NULL, 10);
     bool sum = strcmp(argv[5], "sum") == 0;
+    bool whole = strcmp(argv[5], "value") == 0; /* No field is needed. */
     need(partitions >= 1 && partitions <= PARTITIONS_MAX, "PARTITIONS is not in 1..64");
     need(size >= 1 && size <= BATCH_MAX, "BATCH is not in 1..10000");
     database_open(argv[6], sum);
@@ -105,7 +106,7 @@ int main(int argc, char **argv)
             partition->held[partition->count++] = record;
         }
         if (partition->count == size || (end && partition->count > 0)) {
-            write_held(partition, sum);
+            write_held(partition, sum, whole);
         }
     }
     (void)rd_kafka_consumer_close(consumer);

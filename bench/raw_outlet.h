@@ -24,7 +24,8 @@ struct batch {
 /** Ends the program unless `good`. */
 void need(bool good, const char *why);
 
-/** `where`: a file, or a port of scripts/databases. `sum`: add to balances, else write rows. */
+/** `where`: a file, a port of scripts/databases, or as raw_http.c says.
+ * `sum`: add to balances, else write rows. */
 void database_open(const char *where, bool sum);
 
 /** One transaction: the position moves if it still is `from`, and the payments are written. */
