@@ -43,4 +43,12 @@ static inline int64_t calendar_next_weekday(int64_t day, int weekday)
     return day + (weekday + 7 - calendar_weekday(day)) % 7;
 }
 
+/** The month, from 1 on, of a day that lies in that year. */
+static inline int calendar_month(int64_t day, int64_t year)
+{
+    /* No month has more than 31 days, so this is the month or the one before it. */
+    int month = (int)((day - calendar_day(year, 1, 1)) / 31) + 1;
+    return month + (month < 12 && calendar_day(year, month + 1, 1) <= day);
+}
+
 #endif

@@ -17,9 +17,7 @@ static inline int64_t months_start(int64_t month)
 static inline int64_t months_of(int64_t time)
 {
     int64_t day = calendar_divide(time, MONTHS_DAY_MS), year = calendar_year(day);
-    /* No month has more than 31 days, so this is the month or the one before it. */
-    int64_t month = 12 * (year - 1970) + (day - calendar_day(year, 1, 1)) / 31;
-    return month + (months_start(month + 1) <= time);
+    return 12 * (year - 1970) + calendar_month(day, year) - 1;
 }
 
 #endif

@@ -56,7 +56,7 @@ class Cost(unittest.TestCase):
         self.assertLessEqual(each, bound)
 
     def test_five_columns(self):
-        self.expect_at_most(13_000, "q1")
+        self.expect_at_most(8_000, "q1")
 
     def test_a_modulo(self):
         self.expect_at_most(10_500, "q2")

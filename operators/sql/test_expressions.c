@@ -137,8 +137,8 @@ static unsigned roll(uint64_t *dice, unsigned sides)
 /* Operators mostly stand without brackets, so that their precedence counts. */
 static void write_expression(uint64_t *dice, sqlite3_str *text, unsigned depth)
 {
-    static const char *const operands[] = {"a",  "b", "a",    "b",   "0",  "1",
-                                           "-3", "7", "NULL", "'x'", "key"};
+    static const char *const operands[] = {"a", "b",    "a",   "b",   "0",     "1",    "-3",
+                                           "7", "NULL", "'x'", "key", "0.908", "-2.5", "1e3"};
     static const char *const infixes[] = {" OR ", " AND ", " AND NOT ", " IS ", " IS NOT ", "=",
                                           "==",   "!=",    "<>",        "<",    "<=",       ">",
                                           ">=",   "+",     " - ",       "*",    "/",        "%"};
@@ -146,7 +146,8 @@ static void write_expression(uint64_t *dice, sqlite3_str *text, unsigned depth)
     /* In a form, "@" stands for an expression. */
     static const char *const forms[] = {"CAST(@ AS INTEGER)", "CASE WHEN @ THEN @ END",
                                         "CASE WHEN @ THEN abs(@) WHEN @ THEN @ ELSE @ END",
-                                        "CASE WHEN @ THEN @ || @ ELSE @ END"};
+                                        "CASE WHEN @ THEN @ || @ ELSE @ END",
+                                        "date(@, 'unixepoch')"};
     unsigned shape = depth == 0 ? 0 : roll(dice, 11);
     if (shape >= 8) {
         for (const char *at = PICK(dice, forms); *at != 0; at++) {
@@ -171,35 +172,74 @@ static void write_expression(uint64_t *dice, sqlite3_str *text, unsigned depth)
     sqlite3_str_appendall(text, shape <= 2 ? ")" : "");
 }
 
+enum { VALUE_SIZE = 80 };
+
+/* Returns the key. */
+static const char *write_record(uint64_t *dice, char value[VALUE_SIZE])
+{
+    static const char *const values[] = {"0",
+                                         "1",
+                                         "7",
+                                         "-7",
+                                         "2",
+                                         "null",
+                                         "true",
+                                         "false",
+                                         "1.0",
+                                         "0.1",
+                                         "-19.99",
+                                         "1e308",
+                                         "-0.0",
+                                         "[1, 2]",
+                                         "\"\"",
+                                         "\"x\"",
+                                         "\"7\"",
+                                         "\"xy\"",
+                                         "\"\\u0078\"",
+                                         "951868799",
+                                         "253402300799",
+                                         "253402300800",
+                                         "9007199254740993",
+                                         "4611686018427387904",
+                                         "{"};
+    static const char *const keys[] = {"x", "7", "-07", "7x", "-", "", "\"\n", "\xff", NULL};
+    const char *a = PICK(dice, values);
+    (void)snprintf(value, VALUE_SIZE, "{\"a\":%s,\"b\":%s}", a, PICK(dice, values));
+    return PICK(dice, keys);
+}
+
 /* An operator that computes its text as it is, and inside a function, which has no shortcut. */
 static leat_status both_init(leat_context *ctx, void **self)
 {
     const char *text = leat_param_string(ctx, "text");
     char *wrapped = sqlite3_mprintf("coalesce(%s, NULL)", text);
-    const struct expression list[] = {{"label", text, EXPRESSION_KEY},
-                                      {"label", wrapped, EXPRESSION_KEY},
-                                      {"label", text, EXPRESSION_TRUTH},
-                                      {"label", wrapped, EXPRESSION_TRUTH}};
+    const struct expression list[] = {
+        {"label", text, EXPRESSION_KEY},   {"label", wrapped, EXPRESSION_KEY},
+        {"label", text, EXPRESSION_TRUTH}, {"label", wrapped, EXPRESSION_TRUTH},
+        {"label", text, EXPRESSION_JSON},  {"label", wrapped, EXPRESSION_JSON}};
     struct expressions *expressions = NULL;
-    leat_status status = expressions_compile(ctx, list, 4, &expressions);
+    leat_status status = expressions_compile(ctx, list, 6, &expressions);
     sqlite3_free(wrapped);
     *self = expressions;
     return status;
+}
+
+static bool are_same(leat_bytes a, leat_bytes b)
+{
+    return (a.data == NULL) == (b.data == NULL) && a.size == b.size &&
+           (a.data == NULL || memcmp(a.data, b.data, a.size) == 0);
 }
 
 static leat_status both_process(void *self, leat_context *ctx, const leat_record *record)
 {
     leat_status status = LEAT_OK;
     expressions_bind(self, ctx, record);
-    for (size_t i = 0; status == LEAT_OK && i < 4; i += 2) {
+    for (size_t i = 0; status == LEAT_OK && i < 6; i += 2) {
         leat_bytes plain = {0}, wrapped = {0};
         status = expressions_get(self, i, &plain);
         status = status == LEAT_OK ? expressions_get(self, i + 1, &wrapped) : status;
-        cr_assert(status != LEAT_OK ||
-                      ((plain.data == NULL) == (wrapped.data == NULL) &&
-                       plain.size == wrapped.size &&
-                       (plain.data == NULL || memcmp(plain.data, wrapped.data, plain.size) == 0)),
-                  "%s of %.*s", leat_param_string(ctx, "text"), (int)record->value.size,
+        cr_assert(status != LEAT_OK || are_same(plain, wrapped), "%s of %.*s",
+                  leat_param_string(ctx, "text"), (int)record->value.size,
                   (const char *)record->value.data);
     }
     return LEAT_OK;
@@ -210,10 +250,6 @@ Test(sql_expressions, give_with_a_shortcut_what_sqlite_gives)
     static const leat_operator both = {
         LEAT_OPERATOR_SIZES, .name = "both",    .version = "1",          .summary = "both",
         .params = params,    .init = both_init, .process = both_process, .close = probe_close};
-    static const char *const values[] = {
-        "0",   "1",  "7",    "-7",    "2",     "null",   "true",        "false",
-        "1.0", "[]", "\"\"", "\"x\"", "\"7\"", "\"xy\"", "\"\\u0078\"", "4611686018427387904"};
-    static const char *const keys[] = {"x", "7", "-07", "7x", "-", "", "\xff", NULL};
     uint64_t dice = 1;
     for (int i = 0; i < 200; i++) {
         sqlite3_str *text = sqlite3_str_new(NULL);
@@ -223,12 +259,55 @@ Test(sql_expressions, give_with_a_shortcut_what_sqlite_gives)
         leat_driver *driver = leat_driver_create(&both, PARAMS("text", sqlite3_str_value(text)));
         cr_assert_str_empty(leat_driver_error(driver));
         for (int j = 0; j < 30; j++) {
-            char value[80];
-            const char *a = PICK(&dice, values);
-            (void)snprintf(value, sizeof value, "{\"a\":%s,\"b\":%s}", a, PICK(&dice, values));
-            send_text(driver, PICK(&dice, keys), value);
+            char value[VALUE_SIZE];
+            send_text(driver, write_record(&dice, value), value);
         }
         leat_driver_destroy(driver);
+        sqlite3_free(sqlite3_str_finish(text));
+    }
+}
+
+/* The second of the two statements has a LIMIT, so SQLite makes its rows. */
+static void expect_same_rows(uint64_t *dice, const char *select)
+{
+    char *limited = sqlite3_mprintf("%s LIMIT 1", select);
+    leat_driver *drivers[] = {open_driver(PARAMS("select", select)),
+                              open_driver(PARAMS("select", limited))};
+    for (int i = 0; i < 40; i++) {
+        char value[VALUE_SIZE];
+        const char *key = write_record(dice, value);
+        const leat_record record = {.key = {key, key == NULL ? 0 : strlen(key)},
+                                    .value = {value, strlen(value)}};
+        leat_status status = leat_driver_send(drivers[0], NULL, &record);
+        cr_assert_eq(leat_driver_send(drivers[1], NULL, &record), status, "%s of %s", select,
+                     value);
+        cr_assert_str_eq(leat_driver_error(drivers[0]), leat_driver_error(drivers[1]));
+        leat_record rows[2] = {0};
+        bool found = leat_driver_read(drivers[0], NULL, &rows[0]);
+        cr_assert(leat_driver_read(drivers[1], NULL, &rows[1]) == found &&
+                      are_same(rows[0].key, rows[1].key) && are_same(rows[0].value, rows[1].value),
+                  "%s of %s", select, value);
+    }
+    static const char *const ids[] = {"string:a", "string:b", "divided:a", "divided:b"};
+    for (size_t i = 0; i < sizeof ids / sizeof *ids; i++) {
+        expect_warning(drivers[0], ids[i], leat_driver_warning(drivers[1], "test", ids[i]));
+    }
+    leat_driver_destroy(drivers[0]);
+    leat_driver_destroy(drivers[1]);
+    sqlite3_free(limited);
+}
+
+Test(sql_expressions, give_as_a_plain_row_what_sqlite_gives)
+{
+    static const char *const keys[] = {"", "", "key, ", "a AS key, ", "b + 1 AS key, "};
+    static const char *const conditions[] = {"", " WHERE b IS NOT NULL", " WHERE key IS NOT 'x'"};
+    uint64_t dice = 2;
+    for (int i = 0; i < 150; i++) {
+        sqlite3_str *text = sqlite3_str_new(NULL);
+        sqlite3_str_appendf(text, "SELECT %sa, absent, ", PICK(&dice, keys));
+        write_expression(&dice, text, roll(&dice, 3));
+        sqlite3_str_appendf(text, " AS c, b AS d FROM record%s", PICK(&dice, conditions));
+        expect_same_rows(&dice, sqlite3_str_value(text));
         sqlite3_free(sqlite3_str_finish(text));
     }
 }

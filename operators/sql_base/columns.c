@@ -38,6 +38,7 @@ void columns_free(struct result_column *columns, int count)
     for (int i = 0; columns != NULL && i < count; i++) {
         free(columns[i].name);
         free(columns[i].before.data);
+        free(columns[i].shortcut);
     }
     free(columns);
 }

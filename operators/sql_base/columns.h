@@ -14,6 +14,9 @@ struct result_column {
     struct json_text before;   /* what stands before a member's value: `{"name":` or `,"name":` */
     int field;                 /* the field that a member is alone, or -1 */
     const struct token *token; /* that names it, while the draft is open; NULL for one of `*` */
+    /* For plain_row.c, a column has a shortcut, or else is this field alone. */
+    struct shortcut *shortcut;
+    int plain_field;
 };
 
 /** Whether each column is key, value, timestamp or a header. */

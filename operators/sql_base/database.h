@@ -104,6 +104,8 @@ int escapes_add(struct database *database);
 void record_table_result(sqlite3_context *context, leat_bytes bytes);
 /** Reads a JSON number that has neither fraction nor exponent, and fits 64 bits. */
 bool record_table_integer(leat_bytes text, int64_t *integer);
+/** Reads any number as a REAL. False if SQLite fails. */
+bool record_table_real(struct database *database, leat_bytes text, double *real);
 /** Reads a field of the row. `*found` is NULL if it is absent or null. Returns NULL, or a message
  *  if the column that holds it is no JSON, or if the field is a gap (gaps.c) that is needed. */
 const char *record_table_field(struct database *database, int field,

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/decimal.h"
 #include "shortcut.h"
 #include "statement.h"
 #include "tokens.h"
@@ -152,6 +151,28 @@ static leat_status read_row(struct compiled *item, leat_context *ctx, leat_bytes
     return LEAT_OK;
 }
 
+/* Returns whether the shortcut has the answer. */
+static bool take_shortcut(struct database *database, struct compiled *item, leat_bytes *result)
+{
+    const struct shortcut *shortcut = item->statement.shortcut;
+    if (item->form == EXPRESSION_TRUTH) {
+        int64_t truth;
+        bool known = shortcut_compute(shortcut, database, &truth) >= SHORTCUT_NULL;
+        *result = known && truth != 0 ? (leat_bytes){"1", 1} : (leat_bytes){0};
+        return known;
+    }
+    if (item->form == EXPRESSION_KEY) {
+        return shortcut_compute_bytes(shortcut, database, result);
+    }
+    struct json_text *json = &item->statement.json;
+    json->size = 0;
+    bool known = shortcut_compute_json(shortcut, database, json) && !json->failed;
+    if (known && json->size > 0) {
+        *result = scratch_copy(database->row.ctx, json->data, json->size);
+    }
+    return known;
+}
+
 leat_status expressions_get(struct expressions *expressions, size_t index, leat_bytes *result)
 {
     struct database *database = &expressions->database;
@@ -162,15 +183,7 @@ leat_status expressions_get(struct expressions *expressions, size_t index, leat_
     if (item->statement.field >= 0) {
         return get_field(database, item, result);
     }
-    int64_t integer;
-    enum shortcut_answer answer = shortcut_compute(item->statement.shortcut, database, &integer);
-    if (answer >= SHORTCUT_NULL) {
-        if (item->form == EXPRESSION_TRUTH) {
-            *result = integer == 0 ? *result : (leat_bytes){"1", 1};
-        } else if (answer == SHORTCUT_INTEGER) {
-            char *text = leat_scratch(ctx, DECIMAL_SIZE);
-            *result = (leat_bytes){text, decimal_write(integer, 0, text)};
-        }
+    if (take_shortcut(database, item, result)) {
         return LEAT_OK;
     }
     leat_status status = statement_next(&item->statement, ctx);

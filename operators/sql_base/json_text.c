@@ -76,9 +76,14 @@ static void add_decimal(struct json_text *text, bool negative, uint64_t magnitud
     json_text_add(text, at, (size_t)(end - at));
 }
 
+void json_text_add_integer(struct json_text *text, int64_t integer)
+{
+    add_decimal(text, integer < 0, integer < 0 ? -(uint64_t)integer : (uint64_t)integer, 0);
+}
+
 /* SQLite takes 900 instructions to write 15 digits. A number that is within a quarter of the 15th
  * digit of a short decimal has that decimal's text, with one place at least. */
-static bool add_short_real(struct json_text *text, double real)
+bool json_text_add_short_real(struct json_text *text, double real)
 {
     double magnitude = fabs(real);
     if (magnitude < 1e-3 || magnitude >= 1e12) {
@@ -121,17 +126,15 @@ static const char *add_text(struct json_text *text, sqlite3_value *result)
 const char *json_text_add_result(struct json_text *text, sqlite3_value *result)
 {
     switch (sqlite3_value_type(result)) {
-    case SQLITE_INTEGER: {
-        int64_t integer = sqlite3_value_int64(result);
-        add_decimal(text, integer < 0, integer < 0 ? -(uint64_t)integer : (uint64_t)integer, 0);
+    case SQLITE_INTEGER:
+        json_text_add_integer(text, sqlite3_value_int64(result));
         return NULL;
-    }
     case SQLITE_FLOAT: {
         double real = sqlite3_value_double(result);
         if (isinf(real)) {
             return "an infinite number";
         }
-        if (!add_short_real(text, real)) {
+        if (!json_text_add_short_real(text, real)) {
             leat_bytes digits = json_text_bytes(result);
             json_text_add(text, digits.data, digits.size);
         }

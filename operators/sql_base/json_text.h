@@ -17,6 +17,9 @@ struct json_text {
 void json_text_add(struct json_text *text, const void *data, size_t size);
 /** Adds UTF-8 in quotes, with the escapes that SQLite writes. */
 void json_text_add_string(struct json_text *text, leat_bytes string);
+void json_text_add_integer(struct json_text *text, int64_t integer);
+/** Adds a finite number as SQLite writes it, if that takes few digits. Else it returns false. */
+bool json_text_add_short_real(struct json_text *text, double real);
 /** Adds the field with the digits and escapes that it has in the record. */
 void json_text_add_field(struct json_text *text, const struct leat_json_pick *field);
 /** A text or blob as it is, and a number as SQLite writes it. */

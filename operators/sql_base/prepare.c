@@ -226,6 +226,7 @@ static leat_status prepare(struct statement *statement, struct database *databas
         statement->field = kind == DRAFT_EXPRESSION ? field_alone(&draft) : -1;
         const struct token *start = find_shortcut(&draft, kind);
         statement->shortcut = start == NULL ? NULL : shortcut_compile(&draft, start);
+        statement->has_plain_row = has_columns && plain_row_compile(statement, &draft);
         status = compile(statement, &draft);
     }
     (void)sqlite3_finalize(resolved);

@@ -119,24 +119,30 @@ bool record_table_integer(leat_bytes text, int64_t *integer)
 }
 
 /* strtod differs from SQLite in the last bit at times, and then `price = 0.1` would be false. */
+bool record_table_real(struct database *database, leat_bytes text, double *real)
+{
+    (void)sqlite3_bind_text64(database->real, 1, text.data, text.size, SQLITE_STATIC, SQLITE_UTF8);
+    bool read = sqlite3_step(database->real) == SQLITE_ROW;
+    *real = read ? sqlite3_column_double(database->real, 0) : 0;
+    (void)sqlite3_reset(database->real);
+    (void)sqlite3_stmt_status(database->real, SQLITE_STMTSTATUS_VM_STEP, true);
+    return read;
+}
+
 static void result_number(sqlite3_context *context, struct database *database, int field,
                           leat_bytes text)
 {
     int64_t integer = 0;
+    double real = 0;
     bool whole = record_table_integer(text, &integer);
     database_report(database, field, whole ? HOLDS_INTEGER : HOLDS_REAL, text);
     if (whole) {
         sqlite3_result_int64(context, integer);
-        return;
-    }
-    (void)sqlite3_bind_text64(database->real, 1, text.data, text.size, SQLITE_STATIC, SQLITE_UTF8);
-    if (sqlite3_step(database->real) == SQLITE_ROW) {
-        sqlite3_result_double(context, sqlite3_column_double(database->real, 0));
+    } else if (record_table_real(database, text, &real)) {
+        sqlite3_result_double(context, real);
     } else {
         sqlite3_result_error(context, sqlite3_errmsg(database->connection), -1);
     }
-    (void)sqlite3_reset(database->real);
-    (void)sqlite3_stmt_status(database->real, SQLITE_STMTSTATUS_VM_STEP, true);
 }
 
 /* A copy belongs to SQLite, since a statement may read the field any number of times. */

@@ -1,20 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shortcut.h"
 
+#include "base/decimal.h"
+#include "record/time_calendar.h"
 #include "record/utf8.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { INSTRUCTION_LIMIT = 64, TEXT_LIMIT = 1024 * 1024 };
+enum { INSTRUCTION_LIMIT = 64 };
 
 /* Of TYPE_OTHER only this is known: it is not NULL. So it is with TYPE_STATE, which is the column
- * `state` if that is no integer. */
-enum type { TYPE_NULL, TYPE_INTEGER, TYPE_TEXT, TYPE_OTHER, TYPE_STATE };
+ * `state` if that is no integer. TYPE_DIGITS is a REAL that is still the text of its field, since
+ * reading it is a step of SQLite. */
+enum type { TYPE_NULL, TYPE_INTEGER, TYPE_TEXT, TYPE_OTHER, TYPE_STATE, TYPE_REAL, TYPE_DIGITS };
 
 struct operand {
     enum type type;
-    int64_t integer; /* or the size of the text */
+    union {
+        int64_t integer; /* or the size of the text */
+        double real;
+    };
     const char *text;
 };
 
@@ -24,6 +31,7 @@ enum operation {
     OP_STATE,
     OP_CONSTANT,
     OP_CAST,
+    OP_DATE,
     OP_UNLESS, /* Takes a condition, and jumps if it is not true. */
     OP_JUMP,
     OP_GIVE_UP, /* It stands for a result of CASE that is not plain. */
@@ -54,9 +62,22 @@ struct instruction {
 /* A program for a stack of operands. */
 struct shortcut {
     int count;
+    /* It reads fields that SQLite would pass over, as after a false operand of AND. With this it
+       warns of no type, and has no answer for a value that a type watch wants to see. */
+    bool leaves_warnings;
     struct instruction program[INSTRUCTION_LIMIT];
     char text[]; /* A copy of the draft's text, which holds the strings. */
 };
+
+static struct operand integer_of(int64_t integer)
+{
+    return (struct operand){TYPE_INTEGER, {integer}, ""};
+}
+
+static struct operand text_of(const char *text, size_t size)
+{
+    return (struct operand){TYPE_TEXT, {(int64_t)size}, text};
+}
 
 /* ---- Compiling. SQLite has accepted the text, so false only means that it is not plain. ---- */
 
@@ -172,6 +193,40 @@ static bool parse_case(struct parser *parser)
     return plain;
 }
 
+/* A number with a fraction or an exponent. */
+static bool parse_real(struct parser *parser, leat_bytes text, bool negative)
+{
+    struct operand constant = {TYPE_REAL};
+    const char *at = text.data;
+    if (strspn(at, "0123456789.eE+-") < text.size || strcspn(at, ".eE") >= text.size ||
+        !record_table_real(parser->draft->database, text, &constant.real)) {
+        return false;
+    }
+    constant.real = negative ? -constant.real : constant.real;
+    parser->shortcut->leaves_warnings = true;
+    return emit(parser, (struct instruction){OP_CONSTANT, .constant = constant});
+}
+
+static bool parse_constant(struct parser *parser, const struct token *token, bool negative)
+{
+    struct operand constant = {TYPE_NULL};
+    const leat_bytes text = {token->at, (size_t)token->size};
+    if (token->kind == TOKEN_NUMBER) {
+        if (!record_table_integer(text, &constant.integer)) {
+            return parse_real(parser, text, negative);
+        }
+        constant.type = TYPE_INTEGER;
+        constant.integer *= negative ? -1 : 1;
+    } else if (token->kind == TOKEN_STRING && *token->at == '\'' &&
+               memchr(token->at + 1, '\'', text.size - 2) == NULL) {
+        constant =
+            text_of(parser->shortcut->text + (token->at + 1 - parser->draft->text), text.size - 2);
+    } else if (!token_is(token, "null")) {
+        return false;
+    }
+    return emit(parser, (struct instruction){OP_CONSTANT, .constant = constant});
+}
+
 static bool parse_operand(struct parser *parser)
 {
     if (take(parser, "case")) {
@@ -182,13 +237,18 @@ static bool parse_operand(struct parser *parser)
         return parse(parser, LEVEL_OR) && take(parser, "as") && take(parser, "integer") &&
                take(parser, ")") && emit(parser, (struct instruction){OP_CAST});
     }
+    if (token_is(parser->token, "date") && token_is(parser->token + 1, "(")) {
+        parser->token += 2;
+        parser->shortcut->leaves_warnings = true;
+        return parse(parser, LEVEL_OR) && take(parser, ",") && take(parser, "'unixepoch'") &&
+               take(parser, ")") && emit(parser, (struct instruction){OP_DATE});
+    }
     if (take(parser, "(")) {
         return parse(parser, LEVEL_OR) && take(parser, ")");
     }
     bool negative = take(parser, "-");
     const struct token *token = parser->token;
     int field = draft_mark(parser->draft, token)->field;
-    struct operand constant = {TYPE_NULL};
     if (token->kind == TOKEN_END || (negative && token->kind != TOKEN_NUMBER)) {
         return false;
     }
@@ -199,18 +259,7 @@ static bool parse_operand(struct parser *parser)
     if (token_is(token, "key") || (token_is(token, "state") && parser->draft->database->keyed)) {
         return emit(parser, (struct instruction){token_is(token, "key") ? OP_KEY : OP_STATE});
     }
-    if (token->kind == TOKEN_NUMBER &&
-        record_table_integer((leat_bytes){token->at, (size_t)token->size}, &constant.integer)) {
-        constant.type = TYPE_INTEGER;
-        constant.integer *= negative ? -1 : 1;
-    } else if (token->kind == TOKEN_STRING && *token->at == '\'' &&
-               memchr(token->at + 1, '\'', (size_t)token->size - 2) == NULL) {
-        constant = (struct operand){TYPE_TEXT, token->size - 2,
-                                    parser->shortcut->text + (token->at + 1 - parser->draft->text)};
-    } else if (!token_is(token, "null")) {
-        return false;
-    }
-    return emit(parser, (struct instruction){OP_CONSTANT, .constant = constant});
+    return parse_constant(parser, token, negative);
 }
 
 static bool parse_list(struct parser *parser, int *length)
@@ -249,7 +298,9 @@ static bool parse(struct parser *parser, enum level level)
     return false;
 }
 
-struct shortcut *shortcut_compile(const struct draft *draft, const struct token *start)
+/* `end` is the place in the draft's text before which the expression ends. */
+static struct shortcut *compile(const struct draft *draft, const struct token *start,
+                                const char *end, bool leaves_warnings)
 {
     size_t size = strlen(draft->text) + 1;
     struct parser parser = {draft, start, calloc(1, sizeof *parser.shortcut + size)};
@@ -257,21 +308,42 @@ struct shortcut *shortcut_compile(const struct draft *draft, const struct token 
         return NULL;
     }
     memcpy(parser.shortcut->text, draft->text, size);
-    if (parse(&parser, LEVEL_OR) && parser.token->at >= draft->end) {
+    parser.shortcut->leaves_warnings = leaves_warnings;
+    if (parse(&parser, LEVEL_OR) && parser.token->at >= end) {
         return parser.shortcut;
     }
     free(parser.shortcut);
     return NULL;
 }
 
-/* ---- Computing. False means that there is no answer. ---- */
-
-static struct operand integer_of(int64_t integer)
+struct shortcut *shortcut_compile(const struct draft *draft, const struct token *start)
 {
-    return (struct operand){TYPE_INTEGER, integer, ""};
+    return compile(draft, start, draft->end, false);
 }
 
-static bool read_field(struct database *database, int field, struct operand *operand)
+struct shortcut *shortcut_compile_column(const struct draft *draft, const struct token *start)
+{
+    const struct token *behind = token_column_end(start);
+    return compile(draft, start, behind[token_is(behind - 2, "as") ? -2 : 0].at, true);
+}
+
+/* ---- Computing. False means that there is no answer. ---- */
+
+static inline bool report(const struct shortcut *shortcut, struct database *database, int field,
+                          enum holds holds, leat_bytes text)
+{
+    struct type_watch *watch = database->type_watches[field];
+    if (!type_watch_wants(watch, holds, text)) {
+        return true;
+    }
+    if (!shortcut->leaves_warnings) {
+        type_watch_examine(watch, database->row.ctx, holds, text);
+    }
+    return !shortcut->leaves_warnings;
+}
+
+static bool read_field(const struct shortcut *shortcut, struct database *database, int field,
+                       struct operand *operand)
 {
     const struct leat_json_pick *pick = NULL;
     if (record_table_field(database, field, &pick) != NULL) {
@@ -282,25 +354,27 @@ static bool read_field(struct database *database, int field, struct operand *ope
         return true;
     }
     const leat_json_field *value = &pick->value;
+    bool known = true;
     if (value->kind == LEAT_JSON_NUMBER && record_table_integer(value->text, &operand->integer)) {
         operand->type = TYPE_INTEGER;
-        database_report(database, field, HOLDS_INTEGER, value->text);
+        known = report(shortcut, database, field, HOLDS_INTEGER, value->text);
     } else if (value->kind == LEAT_JSON_NUMBER) {
-        database_report(database, field, HOLDS_REAL, value->text);
+        *operand = (struct operand){TYPE_DIGITS, {(int64_t)value->text.size}, value->text.data};
+        known = report(shortcut, database, field, HOLDS_REAL, value->text);
     } else if (value->kind == LEAT_JSON_STRING && !value->escaped) {
-        database_report(database, field, HOLDS_STRING, value->text);
-        *operand = (struct operand){TYPE_TEXT, (int64_t)value->text.size, value->text.data};
+        *operand = text_of(value->text.data, value->text.size);
+        known = report(shortcut, database, field, HOLDS_STRING, value->text);
     } else if (value->kind == LEAT_JSON_TRUE || value->kind == LEAT_JSON_FALSE) {
         *operand = integer_of(value->kind == LEAT_JSON_TRUE);
     }
-    return value->text.size < TEXT_LIMIT; /* SQLite refuses a text from some size on. */
+    return known && value->text.size < SHORTCUT_TEXT_LIMIT;
 }
 
 static bool read_key(leat_bytes key, struct operand *operand)
 {
-    *operand =
-        (struct operand){key.data == NULL ? TYPE_NULL : TYPE_TEXT, (int64_t)key.size, key.data};
-    return key.data == NULL || (key.size < TEXT_LIMIT && leat_utf8_is_text(key.data, key.size));
+    *operand = key.data == NULL ? (struct operand){TYPE_NULL} : text_of(key.data, key.size);
+    return key.data == NULL ||
+           (key.size < SHORTCUT_TEXT_LIMIT && leat_utf8_is_text(key.data, key.size));
 }
 
 static bool read_state(leat_bytes state, struct operand *operand)
@@ -309,7 +383,7 @@ static bool read_state(leat_bytes state, struct operand *operand)
     if (state.data != NULL && leat_json_is_number(state)) {
         operand->type = record_table_integer(state, &operand->integer) ? TYPE_INTEGER : TYPE_OTHER;
     }
-    return state.size < TEXT_LIMIT;
+    return state.size < SHORTCUT_TEXT_LIMIT;
 }
 
 static bool apply_cast(struct operand *a)
@@ -320,6 +394,27 @@ static bool apply_cast(struct operand *a)
     const leat_bytes text = {a->text, (size_t)a->integer};
     a->type = TYPE_INTEGER;
     return text.size > 0 && record_table_integer(text, &a->integer);
+}
+
+/* date(a, 'unixepoch'), from 1970 to the year 9999, where the dates of SQLite end. */
+static bool apply_date(struct operand *a, leat_context *ctx)
+{
+    if (a->type != TYPE_INTEGER || a->integer < 0 ||
+        a->integer >= calendar_day(10000, 1, 1) * CALENDAR_DAY_S) {
+        return a->type == TYPE_NULL;
+    }
+    int64_t day = a->integer / CALENDAR_DAY_S, year = calendar_year(day);
+    int month = calendar_month(day, year);
+    int64_t digits = (year * 100 + month) * 100 + day - calendar_day(year, month, 1) + 1;
+    const size_t size = strlen("YYYY-MM-DD");
+    char *text = leat_scratch(ctx, size);
+    for (size_t i = size; i-- > 0;) {
+        bool dash = i == 4 || i == 7;
+        text[i] = (char)(dash ? '-' : '0' + digits % 10);
+        digits /= dash ? 1 : 10;
+    }
+    *a = text_of(text, size);
+    return true;
 }
 
 /* Neither is NULL. */
@@ -392,7 +487,50 @@ static bool apply_arithmetic(enum operation operation, int64_t *a, int64_t b)
     }
 }
 
-static bool apply(enum operation operation, struct operand *a, const struct operand *b)
+/* SQLite compares an INTEGER with a REAL exactly, so one that a double rounds is left to it. */
+static bool read_real(struct database *database, const struct operand *a, double *real)
+{
+    if (a->type == TYPE_DIGITS) {
+        return record_table_real(database, (leat_bytes){a->text, (size_t)a->integer}, real);
+    }
+    *real = a->type == TYPE_REAL ? a->real : (double)a->integer;
+    return a->type == TYPE_REAL || (a->type == TYPE_INTEGER && fabs(*real) < 0x1p53);
+}
+
+/* What the comparison gives for operands of that order. */
+static struct operand truth_of(enum operation operation, int order)
+{
+    static const bool truths[][3] = {
+        [OP_IS] = {0, 1, 0},      [OP_EQUAL] = {0, 1, 0},   [OP_UNEQUAL] = {1, 0, 1},
+        [OP_LESS] = {1, 0, 0},    [OP_AT_MOST] = {1, 1, 0}, [OP_GREATER] = {0, 0, 1},
+        [OP_AT_LEAST] = {0, 1, 1}};
+    return integer_of(truths[operation][(order >= 0) + (order > 0)]);
+}
+
+/* One of the two is a REAL, and neither is NULL. */
+__attribute__((noinline)) static bool apply_to_reals(struct database *database,
+                                                     enum operation operation, struct operand *a,
+                                                     const struct operand *b)
+{
+    double x = 0, y = 0;
+    if (operation == OP_REMAINDER || !read_real(database, a, &x) || !read_real(database, b, &y) ||
+        (operation == OP_DIVIDE && y == 0)) {
+        return false;
+    }
+    if (operation < OP_ADD) {
+        *a = truth_of(operation, (x > y) - (x < y));
+        return true;
+    }
+    a->type = TYPE_REAL;
+    a->real = operation == OP_ADD        ? x + y
+              : operation == OP_SUBTRACT ? x - y
+              : operation == OP_MULTIPLY ? x * y
+                                         : x / y;
+    return isfinite(a->real);
+}
+
+static bool apply(struct database *database, enum operation operation, struct operand *a,
+                  const struct operand *b)
 {
     if (operation == OP_OR || operation == OP_AND) {
         return apply_logic(a, b, operation == OP_OR);
@@ -401,20 +539,18 @@ static bool apply(enum operation operation, struct operand *a, const struct oper
         *a = operation == OP_IS ? integer_of(a->type == b->type) : (struct operand){TYPE_NULL};
         return true;
     }
+    if (a->type >= TYPE_REAL || b->type >= TYPE_REAL) {
+        return apply_to_reals(database, operation, a, b);
+    }
     if (operation >= OP_ADD) {
         return a->type == TYPE_INTEGER && b->type == TYPE_INTEGER &&
                apply_arithmetic(operation, &a->integer, b->integer);
     }
-    /* What each comparison gives for less, equal and greater. */
-    static const bool truths[][3] = {
-        [OP_IS] = {0, 1, 0},      [OP_EQUAL] = {0, 1, 0},   [OP_UNEQUAL] = {1, 0, 1},
-        [OP_LESS] = {1, 0, 0},    [OP_AT_MOST] = {1, 1, 0}, [OP_GREATER] = {0, 0, 1},
-        [OP_AT_LEAST] = {0, 1, 1}};
     int order = 0;
     if (!compare(a, b, &order)) {
         return false;
     }
-    *a = integer_of(truths[operation][(order >= 0) + (order > 0)]);
+    *a = truth_of(operation, order);
     return true;
 }
 
@@ -429,7 +565,7 @@ static bool run(const struct shortcut *shortcut, struct database *database, stru
         const struct instruction *instruction = &shortcut->program[i++];
         switch (instruction->operation) {
         case OP_FIELD:
-            known = read_field(database, instruction->number, ++top);
+            known = read_field(shortcut, database, instruction->number, ++top);
             break;
         case OP_KEY:
             known = read_key(database->row.record->key, ++top);
@@ -442,6 +578,9 @@ static bool run(const struct shortcut *shortcut, struct database *database, stru
             break;
         case OP_CAST:
             known = apply_cast(top);
+            break;
+        case OP_DATE:
+            known = apply_date(top, database->row.ctx);
             break;
         case OP_UNLESS:
             known = top->type <= TYPE_INTEGER;
@@ -464,7 +603,7 @@ static bool run(const struct shortcut *shortcut, struct database *database, stru
             break;
         default:
             top--;
-            known = apply(instruction->operation, top, top + 1);
+            known = apply(database, instruction->operation, top, top + 1);
         }
     }
     *result = *top;
@@ -484,4 +623,47 @@ enum shortcut_answer shortcut_compute(const struct shortcut *shortcut, struct da
     return known && result.type == TYPE_STATE && leat_utf8_is_text(state.data, state.size)
                ? SHORTCUT_STATE
                : SHORTCUT_NONE;
+}
+
+bool shortcut_compute_bytes(const struct shortcut *shortcut, struct database *database,
+                            leat_bytes *bytes)
+{
+    struct operand result;
+    if (!run(shortcut, database, &result) || result.type > TYPE_TEXT) {
+        return false;
+    }
+    *bytes = (leat_bytes){0};
+    if (result.type == TYPE_INTEGER) {
+        char *text = leat_scratch(database->row.ctx, DECIMAL_SIZE);
+        *bytes = (leat_bytes){text, decimal_write(result.integer, 0, text)};
+    } else if (result.type == TYPE_TEXT) {
+        *bytes = scratch_copy(database->row.ctx, result.text, (size_t)result.integer);
+    }
+    return true;
+}
+
+bool shortcut_compute_json(const struct shortcut *shortcut, struct database *database,
+                           struct json_text *json)
+{
+    struct operand result;
+    if (!run(shortcut, database, &result)) {
+        return false;
+    }
+    switch (result.type) {
+    case TYPE_NULL:
+        return true;
+    case TYPE_INTEGER:
+        json_text_add_integer(json, result.integer);
+        return true;
+    case TYPE_REAL:
+        return json_text_add_short_real(json, result.real);
+    case TYPE_TEXT:
+        if (!leat_utf8_is_text(result.text, (size_t)result.integer)) {
+            return false;
+        }
+        json_text_add_string(json, (leat_bytes){result.text, (size_t)result.integer});
+        return true;
+    default:
+        return false;
+    }
 }

@@ -208,16 +208,9 @@ static leat_status read_row(struct statement *statement, leat_context *ctx, bool
     return status;
 }
 
-leat_status statement_forward(struct statement *statement, leat_context *ctx,
-                              const leat_record *own, uint64_t *count)
+static leat_status forward_rows(struct statement *statement, leat_context *ctx,
+                                const leat_record *own, bool has_gaps, uint64_t *count)
 {
-    int64_t truth;
-    *count = 0;
-    if (shortcut_compute(statement->shortcut, statement->database, &truth) >= SHORTCUT_NULL &&
-        truth == 0) {
-        return LEAT_OK;
-    }
-    bool has_gaps = statement->member_count > 0 && unchanged_note(own).data != NULL;
     leat_header *headers = NULL;
     if (statement->header_count > 0) {
         size_t most = own->header_count + (size_t)statement->header_count;
@@ -248,4 +241,25 @@ leat_status statement_forward(struct statement *statement, leat_context *ctx,
     }
     statement_reset(statement);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+leat_status statement_forward(struct statement *statement, leat_context *ctx,
+                              const leat_record *own, uint64_t *count)
+{
+    int64_t truth = 1;
+    bool decided =
+        statement->shortcut == NULL ||
+        shortcut_compute(statement->shortcut, statement->database, &truth) >= SHORTCUT_NULL;
+    *count = 0;
+    if (decided && truth == 0) {
+        return LEAT_OK;
+    }
+    bool has_gaps = statement->member_count > 0 && unchanged_note(own).data != NULL;
+    leat_record out = *own;
+    if (!decided || !statement->has_plain_row || has_gaps || !plain_row_make(statement, &out)) {
+        return forward_rows(statement, ctx, own, has_gaps, count);
+    }
+    leat_status status = leat_forward(ctx, 0, &out);
+    *count = status == LEAT_OK;
+    return status;
 }

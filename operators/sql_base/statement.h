@@ -24,6 +24,7 @@ struct statement {
     bool names_key;            /* The column key is not just that of `record.*`. */
     int field;                 /* the field that an expression is alone, or -1 */
     struct shortcut *shortcut; /* an expression, or the WHERE of a SELECT, if it is plain */
+    bool has_plain_row;        /* plain_row.c can make its row. */
     bool one_row;              /* Its owner sets this to make a second row a bad record. */
     int *inputs; /* The fields that alone decide its result, ended by -1. NULL if more does. */
     struct gap_path *paths; /* the fields that SQLite reads by itself */
@@ -65,6 +66,12 @@ leat_status statement_forward(struct statement *statement, leat_context *ctx,
                               const leat_record *own, uint64_t *count);
 
 struct draft;
+/** Gives the columns their shortcuts, once the statement has its own. False if it is not plain. */
+bool plain_row_compile(struct statement *statement, const struct draft *draft);
+/** Changes what the row says of the record, whose condition is true and which has no gaps. The
+ *  value lives until the next row. False if SQLite must make the row. */
+bool plain_row_make(struct statement *statement, leat_record *out);
+
 /** For gaps.c, once the columns have been read. False if memory is short. */
 bool gaps_add_statement(struct statement *statement, const struct draft *draft);
 /** Whether this member of the present result is a gap. */

@@ -30,15 +30,21 @@ bool type_watch_want(struct type_watch **watch, leat_bytes name, unsigned wanted
 void type_watch_examine(struct type_watch *watch, leat_context *ctx, enum holds holds,
                         leat_bytes text);
 
-/** Reports HOLDS_INTEGER, HOLDS_REAL or HOLDS_STRING with the field's text, as scanned. Takes
- *  NULL. */
-static inline void type_watch_report(struct type_watch *watch, leat_context *ctx, enum holds holds,
-                                     leat_bytes text)
+/** Whether it would examine this HOLDS_INTEGER, HOLDS_REAL or HOLDS_STRING with the field's text,
+ *  as scanned. Takes NULL. */
+static inline bool type_watch_wants(const struct type_watch *watch, enum holds holds,
+                                    leat_bytes text)
 {
     /* A number or a date begins with a digit, a sign or a point. An empty string has its quote. */
     const char *first = text.data;
-    if ((holds != HOLDS_STRING || (*first >= '+' && *first <= '9')) && watch != NULL &&
-        (watch->wanted & holds) != 0) {
+    return (holds != HOLDS_STRING || (*first >= '+' && *first <= '9')) && watch != NULL &&
+           (watch->wanted & holds) != 0;
+}
+
+static inline void type_watch_report(struct type_watch *watch, leat_context *ctx, enum holds holds,
+                                     leat_bytes text)
+{
+    if (type_watch_wants(watch, holds, text)) {
         type_watch_examine(watch, ctx, holds, text);
     }
 }
