@@ -9,6 +9,7 @@
 #include "task/declare.h"
 #include "task/look_ahead.h"
 #include "task/shared.h"
+#include "task/store_format.h"
 #include "task/timer.h"
 
 #include <stdio.h>
@@ -584,6 +585,9 @@ static const void *host_extension(leat_context *context, const char *id)
     static const struct leat_sightings sightings = {host_sight};
     if (strcmp(id, LEAT_PARTS) == 0) {
         return &declare_parts;
+    }
+    if (strcmp(id, LEAT_STORE_FORMAT) == 0) {
+        return &store_format_extension;
     }
     if (strcmp(id, LEAT_SIGHTINGS) == 0) {
         return &sightings;

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/try.h"
 #include "task/crash.h"
+#include "task/store_format.h"
 #include "task/trial.h"
 
 #include <inttypes.h>
@@ -79,14 +80,10 @@ static enum status find_tables(struct task *task, struct store *store, struct er
 static enum status check_format(const struct task *task, const struct task_table *table,
                                 struct error *error)
 {
-    struct store_table *formats = task->tables[FORMAT_TABLE].table;
-    struct bytes value = {0};
-    enum status status =
-        formats == NULL ? STATUS_OK : store_get(formats, bytes_of(table->name), &value, error);
-    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
-    uint32_t held = value.size == 4 ? get_u32(value.data) : 0;
+    uint32_t held = 0;
+    TRY(store_format_read(task, table, &held, error));
     uint64_t keys = 0;
-    if (held != table->format && table->table != NULL) {
+    if (!store_format_fits(task, table, held) && table->table != NULL) {
         TRY(store_count(table->table, &keys, error));
     }
     return keys == 0 ? STATUS_OK

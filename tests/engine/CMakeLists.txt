@@ -22,6 +22,7 @@ target_sources(engine_preparing_keyed PRIVATE preparing.c)
 target_compile_definitions(engine_preparing_keyed PRIVATE KEYED)
 target_compile_definitions(engine_pure PRIVATE PURE)
 target_compile_definitions(engine_newer PRIVATE FORMAT=1)
+target_include_directories(engine_newer PRIVATE "${PROJECT_SOURCE_DIR}/framework")
 
 set(slow_options prove timed) # Its sessions and transactions last 100 to 500 ms.
 set(units_options TIMED)

@@ -28,12 +28,16 @@
  *   kill F                     SIGKILL, once (file F)
  *   sleep MS, slow F N MS      sleep; sleep the first N times
  *   commit, count NAME N
+ *   older, raise S             "newer" only: in init, reads lower formats; raises the format
  *   on T                       skip the next statement unless the record's value, or the
  *                              timer's key, is T
  *   try                        the next statement's status is ignored
  *   same V                     forward "same" if timestamp, headers are as the test sends them
  */
 #include <leat/operator.h>
+#ifdef FORMAT
+#include "record/store_format.h"
+#endif
 
 #include <signal.h>
 #include <stdlib.h>
@@ -368,6 +372,15 @@ static leat_status store_statement(struct call *call, const char *word)
                    ? status
                    : leat_fail(call->ctx, LEAT_ERR_RECORD, "no %s", arg(call, 2));
     }
+#ifdef FORMAT
+    if (strcmp(word, "older") == 0) {
+        leat_declare_older_formats(call->ctx);
+        return LEAT_OK;
+    }
+    if (strcmp(word, "raise") == 0) {
+        return leat_raise_format(call->ctx, store_at(call, 1));
+    }
+#endif
     if (strcmp(word, "copy") == 0) {
         return copy(call);
     }

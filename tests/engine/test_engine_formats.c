@@ -138,3 +138,24 @@ Test(engine_formats, change_in_a_store_without_keys)
     run_all(&run, NULL);
     run_expect(&run, "out", "k=one\nt=stream 1 150 t\nk=x=1\nk=y=2\nk=y=2\nk=x=4\n");
 }
+
+Test(engine_formats, stay_until_an_operator_that_reads_older_ones_raises_them)
+{
+    const char *newer = "'sources': {'s': {'topic': 'in'}}, 'operators': {'n': {'use': 'newer', "
+                        "'from': 's', 'params': {'init': 'older'}, 'on_error': 'skip'}},"
+                        "'sinks': {'k': {'topic': 'out', 'from': 'n'}}";
+    run_topology(&run, newer);
+    say(200, "raise a;bad");
+    run_all(&run, NULL);
+    use("script");
+    run_all(&run, NULL);
+    run_topology(&run, newer);
+    say(200, "raise a");
+    run_all(&run, NULL);
+    say(200, "get a x");
+    run_all(&run, NULL);
+    run_expect(&run, "out", "k=one\nt=stream 1 150 t\nk=x=1\nk=y=2\nk=x=1\n");
+    use("script");
+    cr_assert_eq(run_to_end(&run, NULL), 2, "%s", run.log);
+    run_expect_log(&run, "store n/a holds data of format 1, but its operator declares format 0");
+}

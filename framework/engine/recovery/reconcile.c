@@ -8,6 +8,7 @@
 #include "engine/recovery/replacement.h"
 #include "engine/task_shape.h"
 #include "engine/watermark.h"
+#include "task/store_format.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -389,21 +390,17 @@ void reconciler_give_up(struct reconciler *reconciler)
 
 /* ---- The claim ---- */
 
-/* FORMAT_TABLE maps "NODE/STORE" to 4 bytes. No entry means format 0. */
 static enum status check_format(struct reconciler *reconciler, const struct task_table *table,
                                 enum continue_from from, struct error *error)
 {
     struct task *task = reconciler->assigned->task;
-    struct bytes value;
+    uint32_t held = 0;
     uint64_t keys = 0;
-    enum status status =
-        store_get(task->tables[FORMAT_TABLE].table, bytes_of(table->name), &value, error);
-    uint32_t held = status == STATUS_OK && value.size == 4 ? get_u32(value.data) : 0;
-    if ((status != STATUS_OK && status != STATUS_NOT_FOUND) ||
+    if (store_format_read(task, table, &held, error) != STATUS_OK ||
         (held != table->format && store_count(table->table, &keys, error) != STATUS_OK)) {
         return task_store_failed(task, error);
     }
-    if (held == table->format) {
+    if (store_format_fits(task, table, held)) {
         return STATUS_OK;
     }
     if (keys > 0 && from != CONTINUE_STATE && from != CONTINUE_EMPTY) {
@@ -429,10 +426,7 @@ static enum status check_format(struct reconciler *reconciler, const struct task
         replace_state(reconciler, NULL);
         return STATUS_OK;
     }
-    uint8_t number[4];
-    put_u32(number, table->format);
-    value = table->format == 0 ? (struct bytes){0} : (struct bytes){number, sizeof number};
-    return task_put(task, FORMAT_TABLE, bytes_of(table->name), value, error);
+    return store_format_write(task, table, error);
 }
 
 /* The claim commits the signatures, and the file that wrote the state is refused from then on. So

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/store_format.h"
+
+#include "task/declare.h"
+
+/* It stands among the LEAT_NODE_ flags, which the plan hands on to the graph. */
+enum { NODE_OLDER_FORMATS = 1 << 30 };
+
+enum status store_format_read(const struct task *task, const struct task_table *table,
+                              uint32_t *format, struct error *error)
+{
+    struct store_table *formats = task->tables[FORMAT_TABLE].table;
+    struct bytes value = {0};
+    enum status status = formats == NULL ? STATUS_NOT_FOUND
+                                         : store_get(formats, bytes_of(table->name), &value, error);
+    *format = status == STATUS_OK && value.size == 4 ? get_u32(value.data) : 0;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* A claim asks before any init, and a reader's graph has no flags, so both places count. */
+bool store_format_fits(const struct task *task, const struct task_table *table, uint32_t format)
+{
+    for (size_t i = 0; format < table->format && i < task->instance_count; i++) {
+        const struct instance *instance = &task->instances[i];
+        for (uint32_t s = 0; s < instance->plugin->store_count; s++) {
+            if (&task->tables[instance->stores[s].table] == table) {
+                return ((instance->flags | instance->graph_node->flags) & NODE_OLDER_FORMATS) != 0;
+            }
+        }
+    }
+    return format == table->format;
+}
+
+enum status store_format_write(struct task *task, const struct task_table *table,
+                               struct error *error)
+{
+    uint8_t number[4];
+    put_u32(number, table->format);
+    struct bytes value = {number, sizeof number};
+    return task_put(task, FORMAT_TABLE, bytes_of(table->name),
+                    table->format == 0 ? (struct bytes){0} : value, error);
+}
+
+static void declare_older(leat_context *context)
+{
+    struct instance *instance = context->instance;
+    struct declared *declared = instance->task->program->declaring;
+    ensure(instance->phase == INSTANCE_INIT);
+    instance->flags |= NODE_OLDER_FORMATS;
+    if (declared != NULL) {
+        declared->flags |= NODE_OLDER_FORMATS;
+    }
+}
+
+static leat_status raise_format(leat_store *store)
+{
+    struct task *task = store->instance->task;
+    const struct task_table *table = &task->tables[store->table];
+    ensure(store->instance->phase == INSTANCE_CALLBACK);
+    uint32_t held = 0;
+    struct error error;
+    enum status status = task->doom;
+    if (status == STATUS_OK && store_format_read(task, table, &held, &error) != STATUS_OK) {
+        status = task_store_failed(task, &error);
+    }
+    if (status == STATUS_OK && held != table->format) {
+        status = store_format_write(task, table, &error);
+    }
+    return status == STATUS_OK ? LEAT_OK : status == STATUS_FATAL ? LEAT_ERR_FATAL : LEAT_ERR_RETRY;
+}
+
+const struct leat_store_format store_format_extension = {declare_older, raise_format};
