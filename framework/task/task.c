@@ -126,6 +126,7 @@ void task_destroy(struct task *task)
     free(task->instances);
     free(task->by_node);
     free(task->undo);
+    buffer_finish(&task->step);
     combiner_destroy(task->combiner);
     codec_destroy(task->codec);
     node_times_destroy(task->times);
@@ -307,6 +308,7 @@ void task_abort(struct task *task)
     task->writing = false;
     task->commit_requested = false;
     task->doom = STATUS_OK;
+    task->stepping = NULL;
     changes_reset(&task->changes);
     combiner_clear(task->combiner);
     task_end_unit(task);
@@ -326,6 +328,7 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
                             int64_t wall_ms, struct error *error)
 {
     ensure(task->doom == STATUS_OK);
+    TRY(task->stepping == NULL ? STATUS_OK : task_save_step(task, error));
     task_begin_unit(task, wall_ms);
     task->record_time = node_times_begin_record(task->times);
     if (task->sorts) {

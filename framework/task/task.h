@@ -200,6 +200,11 @@ struct task {
     bool assigned;                  /* the running unit has assigned time */
     int64_t quiet_until_ms; /* no timer is due before this wall time; INT64_MIN: not known */
 
+    /* The key of a step (record/parts.h) that is not in TIMER_TABLE yet, and the instance that has
+       set it; or NULL. timer.c writes them, and an abort ends them. */
+    struct buffer step;
+    struct instance *stepping;
+
     bool closing; /* The input is complete, and windows are being closed. */
 
     bool prepares;     /* An instance has called leat_prepare. */
@@ -389,8 +394,8 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
 /** The same, and gives the error. */
 enum status task_put(struct task *task, uint32_t table, struct bytes key, struct bytes value,
                      struct error *error);
-/** Gives the store what waits in sorters, and the values that are in `changes` alone. It is due
- *  before each commit. */
+/** Gives the store what waits in sorters, a step, and the values that are in `changes` alone. It is
+ *  due before each commit. */
 enum status task_write_deferred(struct task *task, struct error *error);
 /** Dooms the transaction with what the store said; returns the status it is doomed to. */
 enum status task_store_failed(struct task *task, const struct error *error);
@@ -404,6 +409,8 @@ enum status instance_open(struct instance *instance, struct error *error);
 void instance_close(struct instance *instance);
 /** renew.c. After an undo: closes and opens the instances that wrote. A failure dooms the task. */
 void task_renew_writers(struct task *task);
+/** timer.c. Gives the store the step, if there is one. No undo takes that back. */
+enum status task_save_step(struct task *task, struct error *error);
 /** Undoes the unit if it failed, and returns its status. */
 enum status task_finish_unit(struct task *task, struct error *error);
 /** Notes a failure of the running unit, the first one only; returns its status. */

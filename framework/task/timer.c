@@ -100,10 +100,44 @@ static enum status timer_write(struct instance *instance, leat_time_kind kind, u
                                : status;
 }
 
+static enum status hold_step(struct instance *instance, int64_t time_ms, leat_bytes key)
+{
+    TRY(timer_check(instance, LEAT_STREAM_TIME, key));
+    struct task *task = instance->task;
+    struct bytes stored =
+        timer_key(instance, LEAT_STREAM_TIME, LEAT_PARTS_TIMER_STEP, time_ms, key);
+    task->step.size = 0;
+    buffer_append(&task->step, stored.data, stored.size);
+    task->stepping = instance;
+    return STATUS_OK;
+}
+
+/* Puts a timer into the store for good, whatever becomes of the running unit. */
+static enum status keep_timer(struct task *task, struct bytes stored, struct error *error)
+{
+    size_t undo_count = task->undo_count;
+    enum status status = task_put(task, TIMER_TABLE, stored, (struct bytes){"", 0}, error);
+    task->undo_count = undo_count;
+    return status;
+}
+
+enum status task_save_step(struct task *task, struct error *error)
+{
+    bool held = task->stepping != NULL;
+    task->stepping = NULL;
+    return held ? keep_timer(task, (struct bytes){task->step.data, task->step.size}, error)
+                : STATUS_OK;
+}
+
 enum status timer_set(struct instance *instance, leat_time_kind kind, uint32_t id, int64_t time_ms,
                       leat_bytes key)
 {
-    enum status status = timer_write(instance, kind, id, time_ms, key, (struct bytes){"", 0});
+    bool holds = id == LEAT_PARTS_TIMER_STEP && kind == LEAT_STREAM_TIME &&
+                 instance->task->firing == instance && instance->task->stepping == NULL &&
+                 time_ms == instance->next_timer[kind].time_ms;
+    enum status status = holds
+                             ? hold_step(instance, time_ms, key)
+                             : timer_write(instance, kind, id, time_ms, key, (struct bytes){"", 0});
     if (status == STATUS_OK && time_ms <= instance->next_timer[kind].time_ms) {
         instance->next_timer[kind] = (struct next_timer){time_ms, true};
         instance->task->quiet_until_ms = INT64_MIN;
@@ -316,7 +350,8 @@ static bool look_for_due(struct task *task, int64_t wall_ms)
 
 bool task_timer_due(struct task *task, int64_t wall_ms)
 {
-    return wall_ms >= task->quiet_until_ms && look_for_due(task, wall_ms);
+    return wall_ms >= task->quiet_until_ms &&
+           (task->stepping != NULL || look_for_due(task, wall_ms));
 }
 
 int64_t task_next_wall(struct task *task, int64_t wall_ms)
@@ -444,9 +479,24 @@ bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms)
            (own == NULL || task_next_result(own) == INT64_MAX);
 }
 
+/* Each pane is the first of a window that is open. The timers of an earlier release, which `*count`
+   has, may be for the same windows. */
+static enum status count_panes(const struct instance *instance, int64_t *count, struct error *error)
+{
+    for (uint32_t s = 0; s < instance->plugin->store_count; s++) {
+        uint64_t keys = 0;
+        if (strcmp(instance->plugin->stores[s].name, LEAT_PARTS_PANES) == 0) {
+            TRY(store_count(instance->task->tables[instance->stores[s].table].table, &keys, error));
+        }
+        *count = larger(*count, (int64_t)keys);
+    }
+    return STATUS_OK;
+}
+
 enum status task_count_timers(struct task *task, int64_t *counts, struct error *error)
 {
     uint8_t end = LEAT_WALL_TIME + 1; /* A key begins with its kind. */
+    AUTO_FREE bool *shares = memory_allocate(task->program->graph->node_count * sizeof *shares);
     struct store_cursor *cursor = NULL;
     struct bytes key;
     struct bytes value;
@@ -455,12 +505,20 @@ enum status task_count_timers(struct task *task, int64_t *counts, struct error *
     while (status == STATUS_OK && (status = store_next(cursor, &key, &value, error)) == STATUS_OK) {
         leat_timer timer;
         const struct instance *owner = timer_parse(task, key, &timer);
-        if (owner != NULL && !leat_parts_is_expiry(&timer)) {
+        if (owner != NULL && timer.id == LEAT_PARTS_TIMER_WINDOW) {
+            shares[owner->node] = true;
+        } else if (owner != NULL && !leat_parts_is_expiry(&timer)) {
             counts[2 * owner->node + (timer.kind == LEAT_WALL_TIME)] += 1;
         }
     }
     store_cursor_close(cursor);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct instance *instance = &task->instances[i];
+        TRY(shares[instance->node] ? count_panes(instance, &counts[2 * instance->node], error)
+                                   : STATUS_OK);
+    }
+    return STATUS_OK;
 }
 
 /* The search goes on in the next call, so no commit waits for the timers of other nodes. */
@@ -581,6 +639,13 @@ static enum status run_tick(struct task *task, const struct due *due,
     return status;
 }
 
+/* The undo of a unit takes back the step that it has set. */
+static enum status finish_timer(struct task *task, struct error *error)
+{
+    task->stepping = task->failed ? NULL : task->stepping;
+    return task_finish_unit(task, error);
+}
+
 static enum status run_durable(struct instance *instance, leat_time_kind kind,
                                const struct task_barred *barred, struct error *error)
 {
@@ -599,7 +664,34 @@ static enum status run_durable(struct instance *instance, leat_time_kind kind,
         task_write(task, TIMER_TABLE, task->timer, (struct bytes){0}) == STATUS_OK) {
         (void)timer_call(instance, &timer);
     }
-    return task_finish_unit(task, error);
+    return finish_timer(task, error);
+}
+
+/* A failed timer stays due, so a failed step goes to the store. */
+static enum status run_step(struct task *task, const struct task_barred *barred,
+                            struct error *error)
+{
+    struct instance *instance = task->stepping;
+    leat_timer timer;
+    task->stepping = NULL;
+    instance->next_timer[LEAT_STREAM_TIME].exact = false;
+    task->timer =
+        (struct bytes){arena_copy(&task->arena, task->step.data, task->step.size), task->step.size};
+    (void)timer_parse(task, task->timer, &timer);
+    task->given = timer_record(&timer);
+    if (!is_barred(task, barred)) {
+        (void)timer_call(instance, &timer);
+    }
+    enum status status = finish_timer(task, error);
+    TRY(status == STATUS_BAD_RECORD ? keep_timer(task, task->timer, error) : STATUS_OK);
+    return status;
+}
+
+static bool is_step(const struct task *task, const struct due *due, leat_time_kind kind)
+{
+    return task->stepping != NULL && due->instance == task->stepping && kind == LEAT_STREAM_TIME &&
+           due->schedule == NULL && !due->release &&
+           due->instance->next_timer[kind].time_ms == timer_time(task->step.data);
 }
 
 static enum status run_release(struct instance *instance, const struct task_barred *barred,
@@ -622,12 +714,17 @@ enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task
     task_begin_unit(task, wall_ms);
     struct due due;
     if (find_continuation(task, &due)) {
+        TRY(task_save_step(task, error));
         return run_durable(due.instance, LEAT_WALL_TIME, barred, error);
     }
     for (leat_time_kind kind = LEAT_STREAM_TIME; kind <= LEAT_WALL_TIME; kind++) {
         if (find_due(task, kind, wall_ms, &due, error) != STATUS_OK) {
             return task_store_failed(task, error);
         }
+        if (is_step(task, &due, kind)) {
+            return run_step(task, barred, error);
+        }
+        TRY(task_save_step(task, error));
         if (due.release) {
             return run_release(due.instance, barred, error);
         }
@@ -656,6 +753,14 @@ enum status task_drop_timer(struct task *task, uint32_t flags, struct error *err
         return task_finish_unit(task, error);
     }
     (void)task_write(task, TIMER_TABLE, task->timer, (struct bytes){0});
+    leat_timer timer;
+    struct instance *owner = timer_parse(task, task->timer, &timer);
+    if (timer.id == LEAT_PARTS_TIMER_STEP) {
+        (void)task_write(
+            task, TIMER_TABLE,
+            timer_key(owner, timer.kind, LEAT_PARTS_TIMER_SKIP, timer.time_ms, timer.key),
+            (struct bytes){"", 0});
+    }
     task_forget_timers(task);
     return task_finish_unit(task, error);
 }

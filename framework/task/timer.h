@@ -8,6 +8,8 @@
  *  - Its key is its identity, in order of firing:
  *      kind, time, node, NUL, id, null mark, key
  *    The sign bit of the time is flipped, so that byte order is numeric order.
+ *  - A *step* (record/parts.h) stays in memory if it fires next. It is written before any other
+ *    unit runs, when its own unit fails, and before a commit.
  *  - Firing removes the entry in the same unit that runs the callback.
  *  - A timer of stream time is due when the watermark of its node has reached its time plus the
  *    node's extra grace. That sum is its *due time*, and orders it among the timers of the task.

@@ -153,6 +153,7 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
 
 enum status task_write_deferred(struct task *task, struct error *error)
 {
+    TRY(task_save_step(task, error));
     TRY(task_save_sorters(task, error));
     for (size_t i = 0; task->changes.deferred_count > 0; i++) {
         const struct change *change = &task->changes.items[i];
