@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # What aggregate shares with its halves before a repartition: part_rows for a table, and part_combine for a stream.
 add_library(operators_aggregate STATIC arguments.c arrivals.c columns.c declarations.c deviation.c entries.c equality.c
-    fill.c functions.c groups.c lists.c numbers.c panes.c parameters.c percentile.c ranks.c reader.c results.c
-    sessions.c sliding.c sorted.c syntax.c tables.c top.c totals.c ttl.c values.c windows.c)
+    functions.c groups.c lists.c numbers.c old_panes.c pane_closing.c pane_merge.c pane_reading.c panes.c parameters.c
+    percentile.c ranks.c reader.c results.c sessions.c sliding.c sorted.c syntax.c tables.c top.c
+    totals.c ttl.c values.c windows.c)
 set_target_properties(operators_aggregate PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_aggregate PUBLIC operators_sql PRIVATE leat_flags)
 
@@ -18,5 +19,6 @@ if(LEAT_TESTS)
     add_dependencies(test_columns aggregate part_clause part_combine part_rows sql) # test_jobs.c loads them
     leat_add_script_test(aggregate_model LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_model.py")
     leat_add_script_test(aggregate_changes LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_changes.py")
+    leat_add_script_test(aggregate_closing LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_closing.py")
     leat_add_cases(aggregate_cases cases)
 endif()

@@ -6,7 +6,10 @@
  */
 #include "base/stored.h"
 #include "declarations.h"
+#include "pane_closing.h"
 #include "reader.h"
+#include "record/parts.h"
+#include "record/store_format.h"
 #include "sliding.h"
 #include "tables.h"
 #include "ttl.h"
@@ -98,6 +101,7 @@ static leat_status aggregate_read(void *self, leat_context *ctx, leat_bytes from
 
 static leat_status aggregate_init(leat_context *ctx, void **self)
 {
+    leat_declare_older_formats(ctx);
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     int64_t ttl = leat_param_int(ctx, "ttl");
     /* A key lives for up to an eighth longer, since its time is rounded up. */
@@ -237,6 +241,10 @@ static leat_status aggregate_process(void *self, leat_context *ctx, const leat_r
 static leat_status aggregate_timer(void *self, leat_context *ctx, const leat_timer *timer)
 {
     const struct aggregate *aggregate = self;
+    if (closing_owns(timer)) {
+        return aggregate->windows.panes != NULL ? windows_timer(&aggregate->windows, ctx, timer)
+                                                : LEAT_OK;
+    }
     if (timer->id >= TTL_TIMER_TOMBSTONE) {
         return ttl_timer(&aggregate->expiry, &aggregate->windows, ctx, timer);
     }
@@ -256,11 +264,12 @@ static const leat_port outputs[] = {
 
 static const leat_store_spec stores[] = {
     {"state", "the record key -> its running result, decimal text", 0},
-    {"windows", "the record key and a time -> what the columns have so far", 0},
-    {"entries", "counted values, the last windows for `fill`, and the results that failed `having`",
-     0},
+    {"windows", "the record key and a time -> what the columns have so far", 1},
+    {"entries", "counted values, and the results that failed `having`", 0},
     {"touched", EXPIRY_TOUCHED, 0},
     {"settings", EXPIRY_SETTINGS, 0},
+    {LEAT_PARTS_PANES, "in tumbling and hopping windows: a time and the record key -> its columns",
+     0},
     {0},
 };
 

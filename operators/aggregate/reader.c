@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* K sorts as the record keys do, and all entries of a key begin with it. So the reader goes from
- * key to key with one search each, however many panes or records lie between. */
+ * key to key with one search each, however many sessions or records lie between. */
 #include "reader.h"
 
 #include "base/stored.h"
@@ -80,8 +80,7 @@ static leat_status read_key(const struct windows *windows, const struct expiry *
     if (windows->kind == WINDOW_NONE) {
         return read_running(windows, expiry, ctx, row);
     }
-    return windows->kind == WINDOW_SESSION ? session_read(windows, ctx, row)
-                                           : pane_read(windows, ctx, row);
+    return session_read(windows, ctx, row);
 }
 
 leat_status reader_forward(const struct windows *windows, const struct expiry *expiry,
@@ -89,6 +88,9 @@ leat_status reader_forward(const struct windows *windows, const struct expiry *e
 {
     struct windows plain = *windows;
     plain.results = NULL;
+    if (windows->panes != NULL) {
+        return pane_read(&plain, ctx, from, to);
+    }
     leat_bytes place = bound_of(ctx, from), end = bound_of(ctx, to);
     leat_record row = {.timestamp_ms = -1};
     leat_status status = LEAT_OK;

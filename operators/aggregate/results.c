@@ -146,9 +146,11 @@ leat_status results_withdraw(const struct results *results, leat_context *ctx,
 leat_status results_forget(const struct results *results, leat_context *ctx, leat_bytes key,
                            int64_t start)
 {
-    return results == NULL || results->entries == NULL
-               ? LEAT_OK
-               : leat_remove(results->entries, failed_key(ctx, key, start));
+    if (results == NULL || results->entries == NULL) {
+        return LEAT_OK;
+    }
+    leat_bytes stored_key = failed_key(ctx, key, start);
+    return stored_key.size > STORED_KEY_LIMIT ? LEAT_OK : leat_remove(results->entries, stored_key);
 }
 
 leat_status results_expire(const struct results *results, leat_context *ctx, leat_bytes key,

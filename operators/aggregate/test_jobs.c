@@ -540,6 +540,7 @@ Test(windows, of_each_kind_survive_failures_with_every_column_and_leave_nothing_
         cr_assert_eq(send_at(driver, "", "{}", 5000), LEAT_OK);
         cr_assert(leat_driver_read(driver, "out", &(leat_record){0}));
         cr_assert_eq(leat_driver_count(driver, "test/windows"), 1);
+        cr_assert_leq(leat_driver_count(driver, "test/panes"), 1);
         cr_assert_eq(leat_driver_count(driver, "test/entries"), 0);
         finish(driver);
     }

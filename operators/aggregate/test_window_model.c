@@ -239,6 +239,7 @@ static void check_run(struct run *run, uint64_t seed)
     }
     cr_assert_not(leat_driver_read(driver, "late", &record), "seed %" PRIu64, seed);
     cr_assert_eq(leat_driver_count(driver, "windows"), 1, "seed %" PRIu64, seed);
+    cr_assert_eq(leat_driver_count(driver, "panes"), run->gap == 0, "seed %" PRIu64, seed);
     cr_assert_eq(leat_driver_timer_count(driver), 1, "seed %" PRIu64, seed);
     expect_proved(driver, seed);
     leat_driver_destroy(driver);

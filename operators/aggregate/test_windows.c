@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Columns and windows by cases that were worked out by hand. */
+#include "pane_merge.h"
+#include "record/parts.h"
 #include "test_expect.h"
 #include "windows.h"
 
@@ -210,7 +212,7 @@ Test(windows, tumbling_ones_close_after_grace)
     expect_late(driver, "late, whatever it is", 12);
     cr_assert_eq(leat_driver_counted(driver, "test", "late"), 1);
     expect_nothing(driver);
-    cr_assert(leat_driver_count(driver, "windows") == 1 && leat_driver_timer_count(driver) == 1);
+    cr_assert(leat_driver_count(driver, "panes") == 1 && leat_driver_timer_count(driver) == 1);
     leat_driver_destroy(driver);
 }
 
@@ -237,7 +239,7 @@ Test(windows, update_gives_the_result_so_far)
     expect_at(driver, "a", "{\"window_start\":10,\"window_end\":20,\"n\":2,\"sum\":3}", 11);
     expect_at(driver, "a", "{\"window_start\":20,\"window_end\":30,\"n\":1,\"sum\":3}", 20);
     expect_nothing(driver);
-    cr_assert_eq(leat_driver_count(driver, "windows"), 1);
+    cr_assert_eq(leat_driver_count(driver, "panes"), 1);
     leat_driver_destroy(driver);
 }
 
@@ -254,7 +256,7 @@ Test(windows, hopping_ones_overlap)
     expect_at(driver, "a", "{\"window_start\":100,\"window_end\":130,\"l\":[1,3,2]}", 129);
     expect_at(driver, "a", "{\"window_start\":110,\"window_end\":140,\"l\":[2]}", 139);
     expect_nothing(driver);
-    cr_assert(leat_driver_count(driver, "windows") == 1 && leat_driver_timer_count(driver) == 1);
+    cr_assert(leat_driver_count(driver, "panes") == 1 && leat_driver_timer_count(driver) == 1);
     leat_driver_destroy(driver);
 }
 
@@ -331,28 +333,75 @@ Test(windows, take_any_key_that_a_store_takes)
     static char zeros[65536];
     leat_record record = {.key = {"", 0}}, out;
     cr_assert_eq(leat_driver_send(driver, NULL, &record), LEAT_OK);
-    record.key = (leat_bytes){zeros, 32763}; /* each takes two bytes, and 10 are needed */
+    record.key = (leat_bytes){zeros, 65528}; /* 8 are needed for the time */
     cr_assert_eq(leat_driver_send(driver, NULL, &record), LEAT_OK);
     record.key.size++;
     cr_assert_eq(leat_driver_send(driver, NULL, &record), LEAT_ERR_RECORD);
-    cr_assert_neq(strstr(leat_driver_error(driver), "a key of 65538 bytes"), NULL);
+    cr_assert_neq(strstr(leat_driver_error(driver), "a key of 65537 bytes"), NULL);
     send_at(driver, "b", NULL, 10);
     cr_assert(leat_driver_read(driver, NULL, &out) && out.key.data != NULL && out.key.size == 0);
-    cr_assert(leat_driver_read(driver, NULL, &out) && out.key.size == 32763);
+    cr_assert(leat_driver_read(driver, NULL, &out) && out.key.size == 65528);
     cr_assert_eq(memcmp(out.key.data, zeros, out.key.size), 0);
+    leat_driver_destroy(driver);
+}
+
+/* Many keys share their first 8 bytes, and differ only in the number of bytes 00 at the end. */
+static leat_bytes key_of_number(unsigned char room[16], int number)
+{
+    memset(room, 0, 16);
+    room[7] = (unsigned char)(number / 8 + 1);
+    return (leat_bytes){room, 8 + (size_t)number % 8};
+}
+
+Test(windows, close_in_the_order_of_the_keys_beyond_what_is_read_ahead)
+{
+    enum { KEYS = 400 };
+    leat_driver *driver =
+        open_driver(PARAMS("window", "hopping", "size", "20ms", "advance", "10ms"));
+    unsigned char room[16];
+    for (int pane = 0; pane < 2; pane++) {
+        for (int i = KEYS - 1; i >= 0; i--) {
+            const leat_record record = {.key = key_of_number(room, i),
+                                        .timestamp_ms = 100 + 10 * pane};
+            cr_assert(i % (2 + pane) == 0 || leat_driver_send(driver, NULL, &record) == LEAT_OK);
+        }
+    }
+    cr_assert_eq(leat_driver_timer_count(driver), 1);
+    send_at(driver, "z", NULL, 200);
+    for (int end = 110; end <= 130; end += 10) {
+        for (int i = 0; i < KEYS; i++) {
+            int count = (end < 130 && i % 2 != 0) + (end > 110 && i % 3 != 0);
+            char value[64];
+            (void)snprintf(value, sizeof value,
+                           "{\"window_start\":%d,\"window_end\":%d,\"count\":%d}", end - 20, end,
+                           count);
+            leat_record out;
+            if (count > 0) {
+                leat_bytes key = key_of_number(room, i);
+                cr_assert(leat_driver_read(driver, NULL, &out));
+                cr_assert(out.key.size == key.size && memcmp(out.key.data, room, key.size) == 0);
+                expect_bytes(out.value, value);
+            }
+        }
+    }
+    expect_nothing(driver);
     leat_driver_destroy(driver);
 }
 
 /* ---- Stores ---- */
 
-#define STORED_KEY ((leat_bytes){"a\0\0\0\0\0\0\0\0\0\x0a", 11})
+#define PANE_KEY                                                                                   \
+    ((leat_bytes){"\0\0\0\0\0\0\0\x0a"                                                             \
+                  "a",                                                                             \
+                  9})
+#define STORED_KEY ((leat_bytes){"a\0\0\0\0\0\0\0\0\0\x0a", 11}) /* of release 0.2.0 */
 
 /* What a driver with these parameters stores for the key a and the time 10 to 19. */
 static leat_driver *open_stored(const char *const *params, leat_bytes *value)
 {
     leat_driver *driver = open_driver(params);
     send_at(driver, "a", "{\"v\":1.5}", 12);
-    cr_assert_eq(leat_driver_get(driver, "windows", STORED_KEY, value), LEAT_OK);
+    cr_assert_eq(leat_driver_get(driver, "panes", PANE_KEY, value), LEAT_OK);
     return driver;
 }
 
@@ -402,7 +451,7 @@ Test(windows, refuse_a_store_of_other_parameters)
     }
     leat_driver *driver =
         open_driver(PARAMS("columns", "max(v) AS s", "window", "tumbling", "size", "10ms"));
-    leat_driver_put(driver, "windows", STORED_KEY, value);
+    leat_driver_put(driver, "panes", PANE_KEY, value);
     cr_assert_eq(leat_driver_send_text(driver, NULL, "a", "{}", 10), LEAT_ERR_FATAL);
     cr_assert_neq(strstr(leat_driver_error(driver), text), NULL);
     leat_driver_destroy(driver);
@@ -442,6 +491,11 @@ static leat_status open_changed(leat_context *ctx, void **self)
 
 static leat_status process_changed(void *self, leat_context *ctx, const leat_record *record)
 {
+    if (record->header_count > 0) { /* It stands for a timer of release 0.2.0: see put_old. */
+        const int64_t *given = record->headers[0].value.data;
+        return leat_timer_set(ctx, LEAT_STREAM_TIME, (uint32_t)given[0], given[1] + given[2],
+                              pane_key(ctx, given[1], record->key));
+    }
     struct arrivals arrivals;
     (void)arrivals_open(&arrivals, ctx, record, false, 0, NULL);
     return windows_process(self, ctx, &arrivals);
@@ -450,7 +504,8 @@ static leat_status process_changed(void *self, leat_context *ctx, const leat_rec
 static leat_status time_changed(void *self, leat_context *ctx, const leat_timer *timer)
 {
     leat_status status = windows_timer(self, ctx, timer);
-    return bad ? leat_fail(ctx, LEAT_ERR_RECORD, "bad") : status;
+    bool reports = timer->id != LEAT_PARTS_TIMER_WINDOW && timer->id != LEAT_PARTS_TIMER_SKIP;
+    return bad && reports ? leat_fail(ctx, LEAT_ERR_RECORD, "bad") : status;
 }
 
 static void close_changed(void *self)
@@ -499,7 +554,15 @@ Test(windows, are_reported_when_grace_shrinks)
     leat_driver_destroy(driver);
 }
 
-Test(windows, warn_if_a_later_one_overtakes_them_when_grace_shrinks)
+static void expect_count(leat_driver *driver, const char *key, int start, int end, int count)
+{
+    char value[80];
+    (void)snprintf(value, sizeof value, "{\"window_start\":%d,\"window_end\":%d,\"count\":%d}",
+                   start, end, count);
+    expect_at(driver, key, value, end - 1);
+}
+
+Test(windows, keep_their_order_when_grace_shrinks_by_several_steps)
 {
     new_grace = 25;
     leat_driver *driver = open_changing(PARAMS("window", "tumbling", "size", "10ms"));
@@ -508,7 +571,28 @@ Test(windows, warn_if_a_later_one_overtakes_them_when_grace_shrinks)
     cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
     send_at(driver, "a", NULL, 15);
     send_at(driver, "b", NULL, 100);
-    expect_warning(driver, "grace", "`grace` was lowered");
+    expect_count(driver, "a", 0, 10, 1);
+    expect_count(driver, "a", 10, 20, 1);
+    expect_nothing(driver);
+    leat_driver_destroy(driver);
+}
+
+Test(windows, stay_closed_when_grace_grows)
+{
+    leat_driver *driver =
+        open_changing(PARAMS("window", "hopping", "size", "20ms", "advance", "10ms"));
+    send_at(driver, "a", NULL, 15);
+    send_at(driver, "a", NULL, 20);
+    expect_count(driver, "a", 0, 20, 1);
+    new_grace = 100;
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+    send_at(driver, "b", "both windows are closed", 5);
+    expect_late(driver, "both windows are closed", 5);
+    send_at(driver, "c", NULL, 15);
+    send_at(driver, "z", NULL, 130);
+    expect_count(driver, "a", 10, 30, 2);
+    expect_count(driver, "c", 10, 30, 1);
+    expect_nothing(driver);
     leat_driver_destroy(driver);
 }
 
@@ -525,19 +609,93 @@ Test(windows, a_session_whose_result_was_bad_comes_with_its_next_record)
     leat_driver_destroy(driver);
 }
 
-Test(windows, a_pane_whose_result_was_bad_goes_with_the_next)
+Test(windows, a_pane_whose_result_was_bad_goes_all_the_same)
 {
     leat_driver *driver = open_changing(PARAMS("window", "tumbling", "size", "10ms"));
     send_at(driver, "a", NULL, 5);
+    send_at(driver, "b", NULL, 5);
     bad = true;
     cr_assert_eq(leat_driver_send_text(driver, NULL, "a", NULL, 15), LEAT_ERR_RECORD);
     bad = false;
-    cr_assert_eq(leat_driver_count(driver, "windows"), 2);
+    cr_assert_eq(leat_driver_count(driver, "panes"), 1);
     send_at(driver, "a", NULL, 25);
-    expect_at(driver, "a", "{\"window_start\":10,\"window_end\":20,\"count\":1}", 19);
+    expect_count(driver, "a", 10, 20, 1);
     expect_nothing(driver);
-    cr_assert_eq(leat_driver_count(driver, "windows"), 1);
     leat_driver_destroy(driver);
+}
+
+/* ---- The panes and timers of release 0.2.0 ---- */
+
+#define OLD_HOPPING PARAMS("window", "hopping", "size", "20ms", "advance", "10ms")
+enum { OLD_REPORT, OLD_NEXT };
+
+/* Gives a key of one letter a pane with one record. */
+static void put_old(leat_driver *driver, char key, unsigned char start)
+{
+    leat_driver *source = open_driver(OLD_HOPPING);
+    leat_bytes value;
+    send_at(source, "a", NULL, 12);
+    cr_assert_eq(leat_driver_get(source, "panes", PANE_KEY, &value), LEAT_OK);
+    const unsigned char stored[11] = {(unsigned char)key, [10] = start};
+    leat_driver_put(driver, "windows", (leat_bytes){stored, sizeof stored}, value);
+    leat_driver_destroy(source);
+    cr_assert_eq(leat_driver_restart(driver), LEAT_OK);
+}
+
+static void set_old_timer(leat_driver *driver, const char *key, int id, int end, int grace)
+{
+    const int64_t given[] = {id, end, grace};
+    const leat_header header = {"timer", {given, sizeof given}};
+    const leat_record record = {
+        .key = {key, 1}, .headers = &header, .header_count = 1, .timestamp_ms = 1};
+    cr_assert_eq(leat_driver_send(driver, NULL, &record), LEAT_OK);
+}
+
+Test(old_panes, go_on_in_the_middle_of_a_window)
+{
+    leat_driver *driver = open_changing(OLD_HOPPING);
+    put_old(driver, 'a', 110); /* Its window [100, 120) is reported. */
+    set_old_timer(driver, "a", OLD_NEXT, 130, 0);
+    put_old(driver, 'b', 100);
+    put_old(driver, 'b', 110);
+    set_old_timer(driver, "b", OLD_REPORT, 120, 0);
+    set_old_timer(driver, "b", OLD_NEXT, 130, 0);
+    put_old(driver, 'c', 100);
+    set_old_timer(driver, "c", OLD_NEXT, 120, 0);
+    put_old(driver, 'd', 50); /* Its last result was bad, so it has no timer. */
+    send_at(driver, "a", NULL, 120);
+    expect_count(driver, "b", 100, 120, 2);
+    expect_count(driver, "c", 100, 120, 1);
+    cr_assert_eq(leat_driver_count(driver, "windows"), 1);
+    send_at(driver, "z", NULL, 200);
+    expect_count(driver, "a", 110, 130, 2);
+    expect_count(driver, "b", 110, 130, 1);
+    expect_count(driver, "a", 120, 140, 1);
+    expect_nothing(driver);
+    cr_assert_eq(leat_driver_count(driver, "panes"), 1);
+    expect_warning(driver, "grace", NULL);
+    leat_driver_destroy(driver);
+}
+
+Test(old_panes, take_records_and_close_with_a_lower_grace)
+{
+    for (int grace = 10; grace <= 25; grace += 15) {
+        leat_driver *driver = open_changing(OLD_HOPPING);
+        put_old(driver, 'a', 100);
+        set_old_timer(driver, "a", OLD_NEXT, 110, grace);
+        put_old(driver, 'b', 100);
+        set_old_timer(driver, "b", OLD_NEXT, 110, grace);
+        send_at(driver, "b", NULL, grace == 10 ? 105 : 115);
+        send_at(driver, "z", NULL, 200);
+        if (grace == 10) {
+            expect_count(driver, "a", 90, 110, 1);
+            expect_count(driver, "b", 90, 110, 2);
+        }
+        expect_count(driver, "a", 100, 120, 1);
+        expect_count(driver, "b", 100, 120, 2);
+        expect_warning(driver, "grace", grace == 10 ? NULL : "`grace` was lowered");
+        leat_driver_destroy(driver);
+    }
 }
 
 /* ---- Local days ---- */

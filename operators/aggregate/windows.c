@@ -11,6 +11,13 @@
 enum { HASH_SIZE = 4, TIME_SIZE = 8 };
 enum { OUTPUT_LATE = 1, OUTPUT_NONE = 2 /* There is no such output, so it counts as dropped. */ };
 
+/* The members `window_start` and `window_end` of the last result. */
+struct bounds {
+    int64_t start, end;
+    size_t size;
+    char text[2 * (sizeof "\"window_start\":," + DECIMAL_SIZE)];
+};
+
 /* ---- Parameters ---- */
 
 static leat_status open_zone(leat_context *ctx, struct windows *windows)
@@ -37,6 +44,7 @@ static void read_parameters(leat_context *ctx, struct windows *windows)
     }
     windows->gap = leat_param_int(ctx, "gap");
     windows->grace = leat_param_int(ctx, "grace");
+    windows->fill_ms = leat_param_int(ctx, "fill");
     windows->update = parameters_update(ctx);
 }
 
@@ -102,9 +110,9 @@ leat_status windows_take_hash(const struct windows *windows, leat_context *ctx, 
 }
 
 /* One value is enough to find a change in state that has no signature, before anything is written.
- * With `size` only a value of that size has a hash. LEAT_NOT_FOUND: the store is empty. */
+ * LEAT_NOT_FOUND: the store is empty. */
 static leat_status open_store(const struct windows *windows, leat_context *ctx, const char *name,
-                              size_t size, leat_store **store)
+                              leat_store **store)
 {
     leat_cursor *cursor = NULL;
     leat_bytes key, value;
@@ -115,25 +123,11 @@ static leat_status open_store(const struct windows *windows, leat_context *ctx, 
     if (status == LEAT_OK) {
         status = leat_next(cursor, &key, &value);
     }
-    if (status == LEAT_OK && (size == 0 || value.size == size)) {
+    if (status == LEAT_OK) {
         status = windows_take_hash(windows, ctx, &value, &(size_t){0});
     }
     leat_cursor_close(cursor);
     return status;
-}
-
-/* When all panes are gone, the marks of `fill` alone know the parameters. They are also looked
- * after if `fill` was removed since. */
-static leat_status open_entries(leat_context *ctx, struct windows *windows)
-{
-    leat_store *entries = NULL;
-    leat_status status = open_store(windows, ctx, "entries", FILL_MARK_SIZE, &entries);
-    windows->entries = (windows->columns.traits & IN_ENTRIES) != 0 ? entries : NULL;
-    windows->fill = (struct fill){NULL, leat_param_int(ctx, "fill"), windows->hash};
-    if (windows->fill.length_ms > 0 || status == LEAT_OK) {
-        windows->fill.entries = entries;
-    }
-    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
 bool windows_are_used(leat_context *ctx)
@@ -154,7 +148,8 @@ leat_status windows_plan(leat_context *ctx, struct windows *windows)
         return status;
     }
     windows->one = calloc(windows->columns.count, sizeof *windows->one);
-    if (windows->one == NULL) {
+    windows->bounds = calloc(1, sizeof *windows->bounds);
+    if (windows->one == NULL || windows->bounds == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     for (size_t i = 0; i < windows->columns.shown; i++) {
@@ -170,7 +165,7 @@ static leat_status open_with(leat_context *ctx, const char *store, struct window
         const struct columns *columns = &windows->columns;
         leat_declare_state(ctx, windows->hash, columns->hashes,
                            columns->table ? 0 : (uint32_t)columns->shown - 1);
-        status = open_store(windows, ctx, store, 0, &windows->store);
+        status = open_store(windows, ctx, store, &windows->store);
     }
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
@@ -178,7 +173,11 @@ static leat_status open_with(leat_context *ctx, const char *store, struct window
 leat_status windows_open(leat_context *ctx, struct windows *windows)
 {
     leat_status status = open_with(ctx, "windows", windows);
-    return status == LEAT_OK ? open_entries(ctx, windows) : status;
+    if (status == LEAT_OK && (windows->columns.traits & IN_ENTRIES) != 0) {
+        status = leat_store_open(ctx, "entries", &windows->entries);
+    }
+    bool panes = windows->kind == WINDOW_TUMBLING || windows->kind == WINDOW_HOPPING;
+    return status == LEAT_OK && panes ? closing_open(ctx, windows) : status;
 }
 
 leat_status windows_open_rows(leat_context *ctx, struct windows *windows)
@@ -188,8 +187,10 @@ leat_status windows_open_rows(leat_context *ctx, struct windows *windows)
 
 void windows_close(struct windows *windows)
 {
+    closing_close(windows->closing);
     results_close(windows->results);
     free(windows->one);
+    free(windows->bounds);
     columns_close(&windows->columns);
     leat_zone_close(windows->zone);
 }
@@ -244,8 +245,10 @@ leat_status windows_process(const struct windows *windows, leat_context *ctx,
 
 leat_status windows_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
 {
-    return windows->kind == WINDOW_SESSION ? session_timer(windows, ctx, timer)
-                                           : pane_timer(windows, ctx, timer);
+    if (windows->panes != NULL) {
+        return closing_timer(windows, ctx, timer);
+    }
+    return windows->kind == WINDOW_SESSION ? session_timer(windows, ctx, timer) : LEAT_OK;
 }
 
 /* ---- For panes, sessions and tables ---- */
@@ -332,17 +335,25 @@ leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
     return status == LEAT_OK ? totals_add(ctx, &windows->columns, totals, one) : status;
 }
 
+/* Results of the same window often follow each other. snprintf would take 1,000 instructions. */
+static leat_bytes write_bounds(struct bounds *bounds, int64_t start, int64_t end)
+{
+    if (bounds->size == 0 || bounds->start != start || bounds->end != end) {
+        char *to = stpcpy(bounds->text, "\"window_start\":");
+        to = stpcpy(to + decimal_write(start, 0, to), ",\"window_end\":");
+        to = stpcpy(to + decimal_write(end, 0, to), ",");
+        bounds->start = start;
+        bounds->end = end;
+        bounds->size = (size_t)(to - bounds->text);
+    }
+    return (leat_bytes){bounds->text, bounds->size};
+}
+
 leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
                             int64_t start, int64_t end, struct total *totals, bool first)
 {
-    char bounds[2 * (sizeof "\"window_start\":," + DECIMAL_SIZE)];
-    char *to = bounds;
-    if (windows->kind != WINDOW_NONE) { /* snprintf would take a thousand instructions. */
-        to = stpcpy(to, "\"window_start\":");
-        to = stpcpy(to + decimal_write(start, 0, to), ",\"window_end\":");
-        to = stpcpy(to + decimal_write(end, 0, to), ",");
-    }
-    leat_bytes members = {bounds, (size_t)(to - bounds)};
+    leat_bytes members = windows->kind == WINDOW_NONE ? (leat_bytes){"", 0}
+                                                      : write_bounds(windows->bounds, start, end);
     if (windows->columns.ranking != NULL) {
         return ranks_forward(&windows->columns, windows->results, ctx, record, totals, members);
     }

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Closing: the timers of tumbling and hopping windows (pane_times.h). */
+#ifndef LEAT_AGGREGATE_PANE_CLOSING_H
+#define LEAT_AGGREGATE_PANE_CLOSING_H
+
+#include "windows.h"
+
+/** Call it before a record changes a pane. */
+void closing_forget(struct closing *closing);
+/** For a record that finds no pane. Sets `*found` if the key had old panes, which have moved. */
+leat_status closing_find_old(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                             bool *found);
+/** Sees to it that the windows of a new pane close. Sets `*late` if they all have, which a raised
+ *  `grace` hides. */
+leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, int64_t start,
+                             bool *late);
+/** Whether the timer is one of these windows alone. The ids 0 and 1 are also those of others. */
+bool closing_owns(const leat_timer *timer);
+
+#endif

@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""One timer closes a window for all keys. In the engine, each result still fails, is retried and is committed by itself."""
+import json
+import unittest
+
+import harness
+
+KEYS = [f"{n:02}" for n in range(30)]
+BAD = ["00", "13", "14", "29"]  # the first, two in a row, and the last
+ENDS = [110, 120]
+
+
+class Closing(harness.TestCase):
+    def write(self, on_error, result):
+        """`result` is what the node after the windows makes of the keys in BAD."""
+        select = f"SELECT window_end, count, iif(key IN ({str(BAD)[1:-1]}), {result}, 0) AS more FROM record"
+        self.job.write({
+            "application": "closing", "broker": {"kind": "local", "directory": "data"}, "commit": {"records": 7},
+            "on_error": on_error, **({"dead_letter": "dead"} if on_error == "dead_letter" else {}),
+            "sources": {"in": {"topic": "in"}},
+            "operators": {
+                "counts": {"use": "aggregate", "from": "in",
+                           "params": {"window": "hopping", "size": "20ms", "advance": "10ms"}},
+                "shown": {"use": "sql", "from": "counts", "retries": 1, "backoff": "0ms", "params": {"select": select}}},
+            "sinks": {"out": {"topic": "out", "from": "shown"}}})
+
+    def fill(self):
+        self.job.create_topics()
+        self.job.produce("in", [{"key": key, "value": {}, "timestamp_ms": 100} for key in reversed(KEYS)])
+
+    def results(self):
+        return [(json.loads(record["value"])["window_end"], record["key"]) for record in self.job.consume("out")]
+
+    def expect_letters(self, result, attempts):
+        self.write("dead_letter", result)
+        self.fill()
+        self.job.run("--close-windows")
+        self.assertEqual(self.results(), [(end, key) for end in ENDS for key in KEYS if key not in BAD])
+        letters = self.job.consume("dead")
+        self.assertEqual([header["value"] for letter in letters for header in letter["headers"]
+                          if header["name"] == "leat.error.attempts"], [attempts] * len(ENDS) * len(BAD))
+        self.assertNotIn("still open", self.job.run())
+        self.job.call("verify")
+
+    def test_a_result_that_fails_goes_alone(self):
+        self.expect_letters("json('{')", "2")
+
+    def test_a_result_that_the_broker_refuses_goes_alone(self):
+        self.expect_letters("hex(zeroblob(600000))", "1")
+
+    def test_a_run_that_stopped_at_a_result_goes_on_there(self):
+        self.write("fail", "iif(key = '13', json('{'), 0)")
+        self.fill()
+        self.assertIn('30 windows of node "counts" are still open', self.job.run())
+        self.job.run("--close-windows", code=1)
+        self.assertEqual(self.results(), [(110, key) for key in KEYS[:13]])
+        self.write("fail", "0")
+        self.job.run("--close-windows")
+        self.assertEqual(self.results(), [(end, key) for end in ENDS for key in KEYS])
+
+
+if __name__ == "__main__":
+    unittest.main()
