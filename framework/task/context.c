@@ -11,6 +11,7 @@
 #include "task/shared.h"
 #include "task/store_format.h"
 #include "task/timer.h"
+#include "task/write_buffer.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -588,6 +589,9 @@ static const void *host_extension(leat_context *context, const char *id)
     }
     if (strcmp(id, LEAT_STORE_FORMAT) == 0) {
         return &store_format_extension;
+    }
+    if (strcmp(id, LEAT_WRITE_BUFFER) == 0) {
+        return &write_buffer_extension;
     }
     if (strcmp(id, LEAT_SIGHTINGS) == 0) {
         return &sightings;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Store format: the number of the layout that a store's data have. FORMAT_TABLE maps "NODE/STORE" to
- * 4 bytes, and no entry means format 0.
+ * Store format: the number of the layout that a store's data have. FORMAT_TABLE maps "NODE/STORE"
+ * to 4 bytes, and no entry means format 0.
  */
 #ifndef LEAT_TASK_STORE_FORMAT_H
 #define LEAT_TASK_STORE_FORMAT_H

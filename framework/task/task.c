@@ -216,6 +216,7 @@ enum status instance_open(struct instance *instance, struct error *error)
     instance->time_ms = NO_TIME;
     instance->fail_text[0] = 0;
     instance->flags = instance->declarations = 0;
+    instance->buffer = NULL;
     loans_open(instance);
     if (instance->plugin->descriptor.init != NULL) {
         returned = instance->plugin->descriptor.init(&instance->context, &instance->self);

@@ -39,6 +39,7 @@
 struct task;
 struct instance;
 struct exact_loan;
+struct leat_write_buffer;
 
 /** Memory that each leat_next of a cursor uses again. */
 struct cursor_view {
@@ -132,6 +133,7 @@ struct instance {
     uint32_t input;          /* of the record that it handles, or handled last */
     struct sorter *sorter;   /* NULL: it has none, or is closed. sorting.c writes it. */
     struct answers *answers; /* NULL: it does not prepare. answers.c writes it. */
+    const struct leat_write_buffer *buffer; /* as init has declared it, or NULL */
     struct instance_keys keys;
     int busy_before;           /* what the worker did before the running callback */
     int64_t time_ms;           /* of what the running callback handles; < 0 = it has none */
@@ -194,6 +196,9 @@ struct task {
     uint32_t table_count;
     struct changes changes;
     size_t unflushed; /* changes of former transactions that the store has not committed yet */
+
+    bool has_buffers; /* An instance has declared a write buffer. write_buffer.c writes it. */
+    size_t indexed;   /* Operators write it: see record/write_buffer.h. */
 
     struct node_times *times;
     struct record_time record_time; /* at the node whose callback runs */
@@ -394,8 +399,8 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
 /** The same, and gives the error. */
 enum status task_put(struct task *task, uint32_t table, struct bytes key, struct bytes value,
                      struct error *error);
-/** Gives the store what waits in sorters, a step, and the values that are in `changes` alone. It is
- *  due before each commit. */
+/** Gives the store what waits in sorters and write buffers, a step, and the values that are in
+ *  `changes` alone. It is due before each commit. */
 enum status task_write_deferred(struct task *task, struct error *error);
 /** Dooms the transaction with what the store said; returns the status it is doomed to. */
 enum status task_store_failed(struct task *task, const struct error *error);

@@ -14,6 +14,7 @@
 #include "base/try.h"
 #include "task/crash.h"
 #include "task/task.h"
+#include "task/write_buffer.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -155,6 +156,7 @@ enum status task_write_deferred(struct task *task, struct error *error)
 {
     TRY(task_save_step(task, error));
     TRY(task_save_sorters(task, error));
+    TRY(write_buffers_flush(task, error));
     for (size_t i = 0; task->changes.deferred_count > 0; i++) {
         const struct change *change = &task->changes.items[i];
         if (change->deferred && write_store(task, change, change->value, error) != STATUS_OK) {
@@ -288,6 +290,9 @@ enum status task_finish_unit(struct task *task, struct error *error)
     meters_end_unit(task->meters, clean);
     if (task->sorts) {
         task_finish_sorting(task, clean);
+    }
+    if (task->has_buffers) {
+        write_buffers_settle(task, clean);
     }
     if (task->assigned) {
         task->assigned = false;

@@ -53,8 +53,9 @@ struct leat_driver {
     size_t output_count, delivered;
     struct driver_call *calls;
     size_t call_count;
-    bool has_put; /* leat_driver_put was called, which cannot be repeated */
-    bool twin;    /* config and program are another driver's, but for program->shared */
+    bool has_put;      /* leat_driver_put was called, which cannot be repeated */
+    bool twin;         /* config and program are another driver's, but for program->shared */
+    bool buffers_last; /* A twin flushes its write buffers at driver_commit only. */
     struct error error;
 };
 

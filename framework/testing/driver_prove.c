@@ -294,7 +294,8 @@ static bool run_transaction(const leat_driver *driver, struct trial *trial, stru
     return true;
 }
 
-/* With `calm`, which runs undisturbed beside it, the first difference is found. */
+/* `calm` runs undisturbed beside the trial, and finds the first difference. What write buffers
+   store depends on where they are flushed, so it commits with the trial if they last. */
 static bool run_trial(const leat_driver *driver, uint64_t seed, leat_driver *calm,
                       struct trial *trial, struct error *error)
 {
@@ -309,7 +310,9 @@ static bool run_trial(const leat_driver *driver, uint64_t seed, leat_driver *cal
         same = run_transaction(driver, trial, &random);
         for (size_t i = before; calm != NULL && same && i < trial->done; i++) {
             (void)repeat(calm, &driver->calls[i]);
-            (void)driver_commit(calm); /* Only then do its stores have the deferred values. */
+            if (!calm->buffers_last || i + 1 == trial->done) {
+                (void)driver_commit(calm); /* Only then do its stores have the deferred values. */
+            }
         }
         if (same && calm != NULL && trial->done > before &&
             !same_drivers(calm, trial->twin, error)) {
@@ -321,13 +324,20 @@ static bool run_trial(const leat_driver *driver, uint64_t seed, leat_driver *cal
         (void)error_set(error, STATUS_FATAL, ERROR_OPERATOR, "expected %s failure, found %s",
                         *why == 0 ? "a" : "no", *why == 0 ? "none" : why);
     }
-    return same && same_drivers(driver, trial->twin, error);
+    return same && (trial->twin->buffers_last ? same_outputs(driver, trial->twin, error)
+                                              : same_drivers(driver, trial->twin, error));
 }
 
-static bool try_seed(const leat_driver *driver, uint64_t seed, bool closely, struct error *error)
+/* Every seed runs QUICKLY, and CLOSELY if that fails. There, write buffers are flushed after each
+   record and timer, as in the driver, so all stores must equal the driver's. If the topology has
+   such buffers, the seed runs once more, BUFFERED, in which they last as long as in a run. */
+enum manner { QUICKLY, CLOSELY, BUFFERED };
+
+static bool try_seed(const leat_driver *driver, uint64_t seed, enum manner manner,
+                     struct error *error)
 {
     const struct graph *graph = driver->program->graph;
-    leat_driver *calm = closely ? driver_twin(driver) : NULL;
+    leat_driver *calm = manner != QUICKLY ? driver_twin(driver) : NULL;
     struct trial trial = {
         .twin = driver_twin(driver),
         .most = 1 + seed % TRANSACTION_CALLS,
@@ -336,6 +346,9 @@ static bool try_seed(const leat_driver *driver, uint64_t seed, bool closely, str
     };
     for (uint32_t i = 0; i < graph->sub_topology_count; i++) {
         trial.times[i] = node_times_create(graph, i);
+    }
+    if (manner == BUFFERED) {
+        calm->buffers_last = trial.twin->buffers_last = true;
     }
     bool same = run_trial(driver, seed, calm, &trial, error);
     if (!same) {
@@ -351,6 +364,15 @@ static bool try_seed(const leat_driver *driver, uint64_t seed, bool closely, str
     }
     free(trial.times);
     return same;
+}
+
+static bool has_buffers(const leat_driver *driver)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < driver->program->graph->sub_topology_count; i++) {
+        found = found || driver->tasks[i]->has_buffers;
+    }
+    return found;
 }
 
 bool leat_driver_prove(leat_driver *driver, uint64_t first, uint64_t last)
@@ -375,8 +397,11 @@ bool leat_driver_prove(leat_driver *driver, uint64_t first, uint64_t last)
         }
     }
     for (uint64_t seed = first; seed <= last; seed++) {
-        if (!try_seed(driver, seed, false, &driver->error)) {
-            (void)try_seed(driver, seed, true, &driver->error); /* names the first difference */
+        if (!try_seed(driver, seed, QUICKLY, &driver->error)) {
+            (void)try_seed(driver, seed, CLOSELY, &driver->error); /* names the first difference */
+            return false;
+        }
+        if (has_buffers(driver) && !try_seed(driver, seed, BUFFERED, &driver->error)) {
             return false;
         }
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/try.h"
 #include "task/letter.h"
+#include "task/write_buffer.h"
 #include "testing/driver.h"
 #include "topology/patterns.h"
 #include "topology/source_time.h"
@@ -109,7 +110,9 @@ static enum status settle(leat_driver *driver, struct task *task, enum status st
     }
     task_end_unit(task);
     if (status == STATUS_OK || status == STATUS_BAD_RECORD) {
-        enum status committed = driver->twin ? STATUS_OK : commit(task, &error);
+        enum status committed = !driver->twin          ? commit(task, &error)
+                                : driver->buffers_last ? STATUS_OK
+                                                       : write_buffers_flush(task, &error);
         return committed == STATUS_OK ? status : tell(driver, committed, &error);
     }
     /* As after an abort: what the instances remember may be of what was undone. */

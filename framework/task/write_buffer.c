@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/write_buffer.h"
+
+static void declare_buffer(leat_context *context, const struct leat_write_buffer *buffer)
+{
+    struct instance *instance = context->instance;
+    ensure(instance->phase == INSTANCE_INIT && (instance->flags & LEAT_NODE_NO_CACHE) != 0);
+    instance->buffer = buffer;
+    instance->task->has_buffers = true;
+}
+
+static size_t *find_indexed(leat_context *context)
+{
+    return &context->instance->task->indexed;
+}
+
+const struct leat_write_buffers write_buffer_extension = {declare_buffer, find_indexed};
+
+static bool is_buffering(const struct instance *instance)
+{
+    return instance->buffer != NULL && instance->phase == INSTANCE_IDLE;
+}
+
+void write_buffers_settle(struct task *task, bool succeeded)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct instance *instance = &task->instances[i];
+        if (is_buffering(instance)) {
+            instance->buffer->settle(instance->self, succeeded);
+        }
+    }
+}
+
+/* The task may still hold the failure of its last record, so task_leave cannot judge this callback.
+   And no undo of that record may take these writes back. */
+static void flush_instance(struct instance *instance)
+{
+    struct task *task = instance->task;
+    size_t undo_count = task->undo_count;
+    instance->phase = INSTANCE_CALLBACK;
+    instance->fail_text[0] = 0;
+    leat_status returned = instance->buffer->flush(instance->self, &instance->context);
+    instance->phase = INSTANCE_IDLE;
+    task_end_callback(instance);
+    task->undo_count = undo_count;
+    if (returned != LEAT_OK && task->doom == STATUS_OK) {
+        task->failed = true;
+        task->doom = error_set(&task->failure, STATUS_FATAL, ERROR_OPERATOR,
+                               "node \"%s\" cannot write its state before the commit: %s",
+                               instance->graph_node->name, instance->fail_text);
+    }
+    instance->buffer->settle(instance->self, task->doom == STATUS_OK);
+}
+
+enum status write_buffers_flush(struct task *task, struct error *error)
+{
+    for (size_t i = 0; task->has_buffers && i < task->instance_count; i++) {
+        if (!is_buffering(&task->instances[i])) {
+            continue;
+        }
+        flush_instance(&task->instances[i]);
+        if (task->doom != STATUS_OK) {
+            *error = task->failure;
+            return task->doom;
+        }
+    }
+    return STATUS_OK;
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Write buffer: the host's side of record/write_buffer.h. */
+#ifndef LEAT_TASK_WRITE_BUFFER_H
+#define LEAT_TASK_WRITE_BUFFER_H
+
+#include "record/write_buffer.h"
+#include "task/task.h"
+
+extern const struct leat_write_buffers write_buffer_extension;
+
+/** Tells the instances with a write buffer how the running record or timer has ended. */
+void write_buffers_settle(struct task *task, bool succeeded);
+/** Lets them write their buffers, between two records. After a failure the task must abort. */
+enum status write_buffers_flush(struct task *task, struct error *error);
+
+#endif
