@@ -5,11 +5,17 @@
  *
  * Invariants
  *  - A record is held from its arrival to its deadline, and joined with what is held then.
- *  - A record that may be reported has its own timer. The others of one key and slice of time share
- *    one, so they stay in the store a little longer than they are held.
- *  - It is reported without a partner only when it leaves, so never before or beside a match.
+ *  - A record that may be reported is a *single*: an entry of the store, with a timer of its own.
+ *  - The others lie in blocks (blocks.h). If those refuse one, it is a single that shares a timer
+ *    with its key's slice of time. Both kinds stay in the store longer than they are held.
+ *  - Partners are joined by time, and then by arrival. Among the records of one key and time, those
+ *    in blocks came before the singles.
+ *  - A record is reported without a partner only when it leaves, so never before or beside a match.
  */
 #include "base/joined.h"
+#include "blocks.h"
+#include "record/store_format.h"
+#include "record/write_buffer.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,19 +23,24 @@
 enum { OUT, LATE, LATE_LEFT, LATE_RIGHT };
 
 /* A timer's key is the input and the place of a record. With SLICE_FLAG added to the input, the
- * place is the key, the start of a slice and its length. */
-enum { SLICE_FLAG = 2, REMOVALS_PER_TIMER = 1000 };
+ * place is the key, the start of a slice and its length. With BLOCK_FLAG it is the number of a
+ * block, and with UNPACK_FLAG there is none. */
+enum { SLICE_FLAG = 2, BLOCK_FLAG = 4, UNPACK_FLAG = 6, REMOVALS_PER_TIMER = 1000 };
+enum { FORMAT_WITH_BLOCKS = 1 };
 enum { SLICES_PER_WAIT = 8, SLICE_LEAST_MS = 1000, SLICE_LIMIT_MS = 8000 };
 
 struct side {
     leat_store *held;
     int64_t back, ahead; /* how far a partner may lie before and behind a record of this side */
     bool reported;       /* also without a partner */
+    bool has_singles;    /* False saves the search for them. */
+    struct blocks blocks;
 };
 
 struct join_streams {
     struct side sides[2]; /* by input */
     int64_t grace;
+    int64_t opened_at; /* the stream time in init, or 0 */
     struct matching matching;
 };
 
@@ -48,17 +59,105 @@ static void declare_ports(const struct join_streams *join, leat_context *ctx)
     }
 }
 
+/* A side has both after `type` has changed. */
+static bool is_reported_with_blocks(const struct side *side)
+{
+    return side->reported && index_count(&side->blocks.index) > 0;
+}
+
+/* The timer is due at once and before all others, and its time says when `type` has changed. */
+static leat_status set_unpack_timer(leat_context *ctx, uint32_t input, int64_t changed_at)
+{
+    unsigned char head = (unsigned char)(UNPACK_FLAG + input);
+    return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, changed_at, (leat_bytes){&head, 1});
+}
+
+/* Init cannot set timers, so each other callback begins with this. */
+static inline leat_status begin_unpacking(const struct join_streams *join, leat_context *ctx)
+{
+    leat_status status = LEAT_OK;
+    for (uint32_t input = 0; input < 2 && status == LEAT_OK; input++) {
+        if (is_reported_with_blocks(&join->sides[input])) {
+            status = set_unpack_timer(ctx, input, join->opened_at);
+        }
+    }
+    return status;
+}
+
+static void streams_settle(void *self, bool succeeded)
+{
+    struct join_streams *join = self;
+    for (uint32_t input = 0; input < 2; input++) {
+        if (blocks_have_changed(&join->sides[input].blocks)) {
+            blocks_settle(&join->sides[input].blocks, succeeded);
+        }
+    }
+}
+
+static leat_status streams_flush(void *self, leat_context *ctx)
+{
+    struct join_streams *join = self;
+    leat_status status = begin_unpacking(join, ctx);
+    status = status == LEAT_OK ? blocks_flush(&join->sides[JOINED_LEFT].blocks, ctx) : status;
+    return status == LEAT_OK ? blocks_flush(&join->sides[JOINED_RIGHT].blocks, ctx) : status;
+}
+
+static void streams_close(void *self)
+{
+    struct join_streams *join = self;
+    blocks_free(&join->sides[JOINED_LEFT].blocks);
+    blocks_free(&join->sides[JOINED_RIGHT].blocks);
+    free(join);
+}
+
+static leat_status look_for_singles(struct side *side)
+{
+    leat_status status = blocks_find_other_key(&side->blocks);
+    side->has_singles = status != LEAT_NOT_FOUND;
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+static leat_status open_side(struct join_streams *join, leat_context *ctx,
+                             const struct leat_write_buffers *buffers, uint32_t input)
+{
+    static const struct leat_write_buffer buffer = {streams_settle, streams_flush};
+    struct side *side = &join->sides[input];
+    leat_status status = leat_store_open(ctx, input == JOINED_LEFT ? "left" : "right", &side->held);
+    if (status == LEAT_OK) {
+        status =
+            blocks_load(&side->blocks, ctx,
+                        (struct blocks_options){.store = side->held,
+                                                .indexed = buffers->indexed(ctx),
+                                                .wait = side->ahead + join->grace + 1,
+                                                .width = side->back + side->ahead + 1,
+                                                .timer_head = (unsigned char)(BLOCK_FLAG + input)});
+    }
+    if (status != LEAT_OK) {
+        return status;
+    }
+    if (!side->reported || is_reported_with_blocks(side)) {
+        buffers->declare(ctx, &buffer);
+    }
+    return look_for_singles(side);
+}
+
 static leat_status streams_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
+    leat_declare_older_formats(ctx);
     const char *type = leat_param_string(ctx, "type");
     leat_declare_time(ctx, strcmp(type, "inner") == 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES, 0);
     int64_t before = joined_duration(ctx, "before"), after = joined_duration(ctx, "after");
+    const struct leat_write_buffers *buffers = leat_extension(ctx, LEAT_WRITE_BUFFER);
+    if (buffers == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "this join_streams needs the Leat that it came with");
+    }
     struct join_streams *join = calloc(1, sizeof *join);
     if (join == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     join->grace = joined_duration(ctx, "grace");
+    join->opened_at = leat_stream_time(ctx) < 0 ? 0 : leat_stream_time(ctx);
     leat_declare_keys(ctx, 0);
     leat_declare_state(ctx, 1, NULL, 0); /* It stores records as they came. */
     join->sides[JOINED_LEFT] =
@@ -66,17 +165,19 @@ static leat_status streams_init(leat_context *ctx, void **self)
     join->sides[JOINED_RIGHT] =
         (struct side){.back = after, .ahead = before, .reported = strcmp(type, "outer") == 0};
     declare_ports(join, ctx);
-    leat_status status = leat_store_open(ctx, "left", &join->sides[JOINED_LEFT].held);
+    leat_status status = open_side(join, ctx, buffers, JOINED_LEFT);
     if (status == LEAT_OK) {
-        status = leat_store_open(ctx, "right", &join->sides[JOINED_RIGHT].held);
+        status = open_side(join, ctx, buffers, JOINED_RIGHT);
     }
     if (status != LEAT_OK) {
-        free(join);
+        streams_close(join);
         return status;
     }
     *self = join;
     return LEAT_OK;
 }
+
+/* ---- Holding ---- */
 
 /* Timers fire ahead of the record that makes them due, which may still be a partner: hence + 1. */
 static int64_t deadline(const struct join_streams *join, const leat_record *record)
@@ -104,54 +205,6 @@ static leat_status take_held(leat_context *ctx, leat_bytes place, leat_bytes *st
     return joined_held(ctx, place, *stored, record);
 }
 
-/* Joins a record with one that is held on the other side, and notes that there. */
-static leat_status join_with(const struct side *other, leat_context *ctx, const leat_record *record,
-                             leat_bytes place, leat_bytes stored)
-{
-    leat_record partner;
-    bool joined = false;
-    leat_status status = take_held(ctx, place, &stored, &joined, &partner);
-    if (status != LEAT_OK) {
-        return status;
-    }
-    bool is_left = record->input == JOINED_LEFT;
-    const leat_record *left = is_left ? record : &partner, *right = is_left ? &partner : record;
-    leat_record result = *left;
-    if (result.timestamp_ms < right->timestamp_ms) {
-        result.timestamp_ms = right->timestamp_ms;
-    }
-    status = joined_forward(ctx, &result, joined_side(ctx, left), joined_side(ctx, right));
-    return status == LEAT_OK && other->reported && !joined
-               ? hold(ctx, other->held, place, true, stored)
-               : status;
-}
-
-static leat_status join_all(const struct join_streams *join, leat_context *ctx,
-                            const leat_record *record, bool *joined)
-{
-    const struct side *side = &join->sides[record->input];
-    const struct side *other = &join->sides[1 - record->input];
-    int64_t time = record->timestamp_ms;
-    struct stored_key from = stored_key_begin(ctx, record->key, sizeof time);
-    struct stored_key to = stored_key_begin(ctx, record->key, sizeof time);
-    int64_t earliest = time > side->back ? time - side->back : 0;
-    if (!other->reported && leat_stream_time(ctx) > earliest + other->ahead + join->grace) {
-        earliest = leat_stream_time(ctx) - other->ahead - join->grace;
-    }
-    stored_key_add_time(&from, earliest);
-    stored_key_add_time(&to, time + side->ahead + 1);
-    leat_cursor *cursor = NULL;
-    leat_bytes place, stored;
-    leat_status status =
-        leat_scan(other->held, stored_key_bytes(&from), stored_key_bytes(&to), 0, &cursor);
-    while (status == LEAT_OK && (status = leat_next(cursor, &place, &stored)) == LEAT_OK) {
-        *joined = true;
-        status = join_with(other, ctx, record, place, stored);
-    }
-    leat_cursor_close(cursor);
-    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
-}
-
 /* Sets the timer of the record's slice, at the deadline of the last record that it may get. */
 static leat_status set_slice_timer(const struct join_streams *join, leat_context *ctx,
                                    const leat_record *record, int64_t length)
@@ -165,9 +218,8 @@ static leat_status set_slice_timer(const struct join_streams *join, leat_context
                           joined_bytes(ctx, (leat_bytes){&head, 1}, stored_key_bytes(&slice)));
 }
 
-/* Most records are the only one of their key and time. A get finds that out faster than a scan, and
- * prepares the put. */
-static leat_status find_place(leat_context *ctx, leat_store *held, const leat_record *record,
+/* LEAT_NOT_FOUND if no single has the key and time of the record. `place` is that of the first. */
+static leat_status find_first(leat_context *ctx, leat_store *held, const leat_record *record,
                               leat_bytes *place)
 {
     struct stored_key first =
@@ -176,24 +228,32 @@ static leat_status find_place(leat_context *ctx, leat_store *held, const leat_re
     stored_key_add_time(&first, record->timestamp_ms);
     stored_key_add_number(&first, 0);
     *place = stored_key_bytes(&first);
-    leat_status status = leat_get(held, *place, &taken);
+    return leat_get(held, *place, &taken);
+}
+
+/* Most records are the only one of their key and time. A get finds that out faster than a scan, and
+ * prepares the put. */
+static leat_status find_place(leat_context *ctx, leat_store *held, const leat_record *record,
+                              leat_bytes *place)
+{
+    leat_status status = find_first(ctx, held, record, place);
     if (status == LEAT_OK) {
         return joined_place(ctx, held, record, place);
     }
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
-/* Holds a record until its deadline, for partners that come later. */
-static leat_status wait_for_partners(const struct join_streams *join, leat_context *ctx,
-                                     const leat_record *record, bool joined)
+static leat_status hold_single(struct join_streams *join, leat_context *ctx,
+                               const leat_record *record, bool joined, leat_bytes stored)
 {
-    const struct side *side = &join->sides[record->input];
+    struct side *side = &join->sides[record->input];
+    side->has_singles = true;
     leat_store *held = side->held;
     unsigned char input = (unsigned char)record->input;
     leat_bytes place;
     leat_status status = find_place(ctx, held, record, &place);
     if (status == LEAT_OK) {
-        status = hold(ctx, held, place, joined, stored_record(ctx, record, 0));
+        status = hold(ctx, held, place, joined, stored);
     }
     if (status != LEAT_OK) {
         return status;
@@ -204,6 +264,169 @@ static leat_status wait_for_partners(const struct join_streams *join, leat_conte
     }
     return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, deadline(join, record),
                           joined_bytes(ctx, (leat_bytes){&input, 1}, place));
+}
+
+/* Holds a record until its deadline, for partners that come later. */
+static leat_status wait_for_partners(struct join_streams *join, leat_context *ctx,
+                                     const leat_record *record, bool joined)
+{
+    struct side *side = &join->sides[record->input];
+    const struct block_item item = {.time = record->timestamp_ms,
+                                    .joined = joined,
+                                    .key = record->key,
+                                    .stored = stored_record(ctx, record, 0)};
+    if (!side->reported && blocks_accept(&side->blocks, &item)) {
+        leat_bytes place;
+        leat_status status =
+            side->has_singles ? find_first(ctx, side->held, record, &place) : LEAT_NOT_FOUND;
+        if (status != LEAT_OK) {
+            return status == LEAT_NOT_FOUND ? blocks_add(&side->blocks, ctx, &item) : status;
+        }
+    }
+    return hold_single(join, ctx, record, joined, item.stored);
+}
+
+static leat_status record_of(leat_context *ctx, const struct block_item *item, leat_record *record)
+{
+    *record = (leat_record){.key = item->key, .timestamp_ms = item->time};
+    return stored_record_take(ctx, item->stored, record)
+               ? LEAT_OK
+               : leat_fail(ctx, LEAT_ERR_FATAL, "a block holds what is no record");
+}
+
+/* ---- After a change of `type`: the blocks of a side that is now reported become singles ---- */
+
+/* The records whose wait had ended by `changed_at` were only kept for the sake of their block. */
+static leat_status unpack_block(struct join_streams *join, leat_context *ctx, uint32_t input,
+                                uint64_t number, int64_t changed_at)
+{
+    struct blocks *blocks = &join->sides[input].blocks;
+    leat_bytes rest;
+    leat_status status = blocks_get(blocks, ctx, number, &rest);
+    if (status != LEAT_OK) {
+        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    }
+    rest = joined_bytes(ctx, rest, (leat_bytes){"", 0}); /* The first write ends the view. */
+    while (status == LEAT_OK && rest.size > 0) {
+        struct block_item item;
+        leat_record record = {0};
+        status = blocks_take_item(ctx, &rest, &item);
+        status = status == LEAT_OK ? record_of(ctx, &item, &record) : status;
+        record.input = input;
+        if (status == LEAT_OK && deadline(join, &record) > changed_at) {
+            status = hold_single(join, ctx, &record, item.joined, item.stored);
+        }
+    }
+    return status == LEAT_OK ? blocks_remove(blocks, number) : status;
+}
+
+static leat_status unpack_next(struct join_streams *join, leat_context *ctx, uint32_t input,
+                               int64_t changed_at)
+{
+    const struct side *side = &join->sides[input];
+    uint64_t number = 0;
+    leat_status status = side->reported ? blocks_first(&side->blocks, &number) : LEAT_NOT_FOUND;
+    if (status != LEAT_OK) {
+        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    }
+    status = unpack_block(join, ctx, input, number, changed_at);
+    return status == LEAT_OK ? set_unpack_timer(ctx, input, changed_at) : status;
+}
+
+/* ---- Joining ---- */
+
+/* The search for the partners of a record. */
+struct partners {
+    const leat_record *record;
+    int64_t earliest, latest;
+    struct block_item *items; /* those in blocks that are not joined yet */
+    size_t count;
+    bool found;
+};
+
+static leat_status forward_pair(leat_context *ctx, const leat_record *record,
+                                const leat_record *partner)
+{
+    bool is_left = record->input == JOINED_LEFT;
+    const leat_record *left = is_left ? record : partner, *right = is_left ? partner : record;
+    leat_record result = *left;
+    if (result.timestamp_ms < right->timestamp_ms) {
+        result.timestamp_ms = right->timestamp_ms;
+    }
+    return joined_forward(ctx, &result, joined_side(ctx, left), joined_side(ctx, right));
+}
+
+static leat_status join_items_until(leat_context *ctx, struct partners *partners, int64_t time)
+{
+    leat_status status = LEAT_OK;
+    for (; status == LEAT_OK && partners->count > 0 && partners->items->time <= time;
+         partners->items++, partners->count--) {
+        leat_record partner;
+        partners->found = true;
+        status = record_of(ctx, partners->items, &partner);
+        status = status == LEAT_OK ? forward_pair(ctx, partners->record, &partner) : status;
+    }
+    return status;
+}
+
+/* Joins with a single of the other side, and notes that there. Earlier partners come first. */
+static leat_status join_single(const struct side *other, leat_context *ctx,
+                               struct partners *partners, leat_bytes place, leat_bytes stored)
+{
+    leat_record partner;
+    bool joined = false;
+    partners->found = true;
+    leat_status status = take_held(ctx, place, &stored, &joined, &partner);
+    status = status == LEAT_OK ? join_items_until(ctx, partners, partner.timestamp_ms) : status;
+    status = status == LEAT_OK ? forward_pair(ctx, partners->record, &partner) : status;
+    return status == LEAT_OK && other->reported && !joined
+               ? hold(ctx, other->held, place, true, stored)
+               : status;
+}
+
+static leat_status join_singles(const struct side *other, leat_context *ctx,
+                                struct partners *partners)
+{
+    struct stored_key from = stored_key_begin(ctx, partners->record->key, sizeof(int64_t));
+    struct stored_key to = stored_key_begin(ctx, partners->record->key, sizeof(int64_t));
+    stored_key_add_time(&from, partners->earliest);
+    stored_key_add_time(&to, partners->latest + 1);
+    leat_cursor *cursor = NULL;
+    leat_bytes place, stored;
+    leat_status status =
+        leat_scan(other->held, stored_key_bytes(&from), stored_key_bytes(&to), 0, &cursor);
+    while (status == LEAT_OK && (status = leat_next(cursor, &place, &stored)) == LEAT_OK) {
+        status = join_single(other, ctx, partners, place, stored);
+    }
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+static leat_status join_all(struct join_streams *join, leat_context *ctx, const leat_record *record,
+                            bool *joined)
+{
+    uint32_t other_input = 1 - record->input;
+    const struct side *side = &join->sides[record->input], *other = &join->sides[other_input];
+    int64_t time = record->timestamp_ms, now = leat_stream_time(ctx);
+    struct partners partners = {.record = record,
+                                .earliest = time > side->back ? time - side->back : 0,
+                                .latest = time + side->ahead};
+    if (!other->reported && now > partners.earliest + other->ahead + join->grace) {
+        partners.earliest = now - other->ahead - join->grace;
+    }
+    leat_status status = blocks_find(&other->blocks, ctx, record->key, partners.earliest,
+                                     partners.latest, &partners.items, &partners.count);
+    /* Only a single can note that it has had a partner. */
+    for (; status == LEAT_OK && other->reported && partners.count > 0; partners.count--) {
+        status =
+            unpack_block(join, ctx, other_input, partners.items++->place.block, join->opened_at);
+    }
+    if (status == LEAT_OK && other->has_singles) {
+        status = join_singles(other, ctx, &partners);
+    }
+    status = status == LEAT_OK ? join_items_until(ctx, &partners, INT64_MAX) : status;
+    *joined = partners.found;
+    return status;
 }
 
 static leat_status forward_alone(leat_context *ctx, const leat_record *record, bool is_left)
@@ -256,6 +479,7 @@ static leat_status streams_process(void *self, leat_context *ctx, const leat_rec
 {
     struct join_streams *join = self;
     leat_status status = joined_check_time(ctx, record);
+    status = status == LEAT_OK ? begin_unpacking(join, ctx) : status;
     if (status != LEAT_OK) {
         return status;
     }
@@ -278,6 +502,8 @@ static leat_status streams_process(void *self, leat_context *ctx, const leat_rec
     }
     return take_keyed(join, ctx, record);
 }
+
+/* ---- Expiry ---- */
 
 static leat_status expire(struct join_streams *join, leat_context *ctx, uint32_t input,
                           leat_bytes place, leat_bytes stored)
@@ -329,18 +555,61 @@ static leat_status expire_slice(struct join_streams *join, leat_context *ctx, ui
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
+static leat_status expire_block(struct join_streams *join, leat_context *ctx, uint32_t input,
+                                const leat_timer *timer)
+{
+    struct side *side = &join->sides[input];
+    leat_bytes rest = {(const char *)timer->key.data + 1, timer->key.size - 1};
+    uint64_t number = 0;
+    if (!stored_take(&rest, &number, sizeof number)) {
+        return LEAT_OK; /* one of an operator that the node had before */
+    }
+    if (side->reported) {
+        return unpack_block(join, ctx, input, number, join->opened_at);
+    }
+    leat_record latest = {.input = input};
+    size_t count = 0;
+    leat_status status = blocks_get(&side->blocks, ctx, number, &rest);
+    for (; status == LEAT_OK && rest.size > 0; count++) {
+        struct block_item item = {0};
+        status = blocks_take_item(ctx, &rest, &item);
+        latest.timestamp_ms = item.time > latest.timestamp_ms ? item.time : latest.timestamp_ms;
+    }
+    if (status != LEAT_OK) {
+        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    }
+    if (deadline(join, &latest) > timer->time_ms) { /* It was open, or the parameters have grown. */
+        return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, deadline(join, &latest), timer->key);
+    }
+    for (; input == JOINED_LEFT && count > 0; count--) {
+        matching_give_up(&join->matching, ctx);
+    }
+    status = side->has_singles ? look_for_singles(side) : LEAT_OK; /* They may be gone by now. */
+    return status == LEAT_OK ? blocks_remove(&side->blocks, number) : status;
+}
+
 static leat_status streams_timer(void *self, leat_context *ctx, const leat_timer *timer)
 {
     struct join_streams *join = self;
     const unsigned char *head = timer->key.data;
-    if (timer->key.size == 0 || *head > SLICE_FLAG + JOINED_RIGHT) {
+    if (timer->key.size == 0 || *head > UNPACK_FLAG + JOINED_RIGHT) {
         return LEAT_OK; /* one of an operator that the node had before */
+    }
+    if (*head >= UNPACK_FLAG) {
+        return unpack_next(join, ctx, *head - UNPACK_FLAG, timer->time_ms);
+    }
+    leat_status status = begin_unpacking(join, ctx);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    if (*head >= BLOCK_FLAG) {
+        return expire_block(join, ctx, *head - BLOCK_FLAG, timer);
     }
     if (*head >= SLICE_FLAG) {
         return expire_slice(join, ctx, *head - SLICE_FLAG, timer);
     }
     leat_bytes place = {head + 1, timer->key.size - 1}, stored;
-    leat_status status = leat_get(join->sides[*head].held, place, &stored);
+    status = leat_get(join->sides[*head].held, place, &stored);
     if (status != LEAT_OK) {
         return status == LEAT_NOT_FOUND ? LEAT_OK : status;
     }
@@ -373,8 +642,8 @@ static const leat_port outputs[] = {
 };
 
 static const leat_store_spec stores[] = {
-    {"left", "key, time, number -> a left record that waits for partners", 0},
-    {"right", "key, time, number -> a right record that waits for partners", 0},
+    {"left", "the left records that wait for partners, singly or in blocks", FORMAT_WITH_BLOCKS},
+    {"right", "the right records that wait for partners, singly or in blocks", FORMAT_WITH_BLOCKS},
     {0},
 };
 
@@ -390,7 +659,7 @@ static const leat_operator join_streams_operator = {
     .init = streams_init,
     .process = streams_process,
     .timer = streams_timer,
-    .close = free,
+    .close = streams_close,
 };
 
 const leat_operator *leat_operator_entry(void)

@@ -1,9 +1,43 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/stored.h"
+#include "blocks.h"
+#include "record/write_buffer.h"
 #include "test_joined.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+/* ---- The operator with a limited index. It fails after it has held a value "0.0..." ---- */
+
+static size_t room;
+
+static leat_status init_with_room(leat_context *ctx, void **self)
+{
+    const struct leat_write_buffers *buffers = leat_extension(ctx, LEAT_WRITE_BUFFER);
+    *buffers->indexed(ctx) = BLOCKS_INDEX_LIMIT - room;
+    return leat_operator_entry()->init(ctx, self);
+}
+
+static leat_status process_and_fail(void *self, leat_context *ctx, const leat_record *record)
+{
+    leat_status status = leat_operator_entry()->process(self, ctx, record);
+    return status == LEAT_OK && record->value.size >= 3 && memcmp(record->value.data, "0.0", 3) == 0
+               ? leat_fail(ctx, LEAT_ERR_RECORD, "it fails at last")
+               : status;
+}
+
+static leat_driver *open_with_room(size_t records, const char *const *params)
+{
+    static leat_operator descriptor;
+    descriptor = *leat_operator_entry();
+    descriptor.init = init_with_room;
+    descriptor.process = process_and_fail;
+    room = records;
+    leat_driver *driver = leat_driver_create(&descriptor, params);
+    cr_assert_str_empty(leat_driver_error(driver));
+    return driver;
+}
 
 Test(join_streams, joins_what_lies_between_before_and_after)
 {
@@ -137,6 +171,25 @@ Test(join_streams, holds_records_by_key_time_and_number)
                                         "\0\0\0\0"
                                         "3",
                                         6) == 0);
+    leat_driver_destroy(driver);
+}
+
+Test(join_streams, holds_what_is_never_reported_in_blocks)
+{
+    static const char item[] = "\0\0\0\0\0\0\3\xe8"
+                               "\1"
+                               "\0\1"
+                               "\0\5"
+                               "a"
+                               "\0\0\0\0"
+                               "3";
+    leat_driver *driver = open_driver(PARAMS("type", "left", "before", "1s"));
+    leat_bytes found, key = {"\0\2\0\0\0\0\0\0\0\1", 10};
+    send_at(driver, "right", 1000, "b", "1");
+    send_at(driver, "left", 1000, "a", "2");
+    send_at(driver, "right", 1000, "a", "3");
+    cr_assert_eq(leat_driver_get(driver, "right", key, &found), LEAT_OK);
+    cr_assert(found.size == sizeof item - 1 && memcmp(found.data, item, found.size) == 0);
     leat_driver_destroy(driver);
 }
 
@@ -296,6 +349,56 @@ Test(join_streams, equals_brute_force_over_records_out_of_order)
     cr_assert(late > 100 && unmatched > 100, "late %d, unmatched %d", late, unmatched);
 }
 
+/* ---- Blocks against singles ---- */
+
+/* Many records have equal keys and times. Some fail, some fill a third of a block, and some exceed
+   one. The answer is a hash of all results in their order. */
+static uint32_t hash_results(uint64_t seed, size_t records_in_blocks, int *count)
+{
+    static const size_t paddings[] = {0, 0, 0, 0, 0, 12000, 12000, 33000};
+    static char value[33100];
+    leat_driver *driver =
+        open_with_room(records_in_blocks, PARAMS("type", seed % 3 == 0 ? "left" : "inner", "before",
+                                                 "2ms", "after", "3ms", "grace", "1ms"));
+    uint64_t state = seed;
+    for (int i = 0; i < 80; i++) {
+        bool fails = random_number(&state, 6) == 0;
+        int padding = (int)paddings[random_number(&state, 8)];
+        (void)snprintf(value, sizeof value, "%s%d%*s", fails ? "0.0" : "", i, padding, "");
+        const char *side = random_number(&state, 2) == 0 ? "left" : "right";
+        const char *key = random_number(&state, 2) == 0 ? "a" : "b";
+        int64_t time = 100 + i / 8 + i / 40 * 20 - random_number(&state, 3);
+        cr_assert_eq(leat_driver_send_text(driver, side, key, value, time),
+                     fails ? LEAT_ERR_RECORD : LEAT_OK);
+    }
+    uint32_t hash = STORED_HASH_START;
+    leat_record result;
+    for (*count = 0; leat_driver_read(driver, "out", &result); ++*count) {
+        const char *text = result.value.data;
+        char pair[64];
+        (void)snprintf(pair, sizeof pair, "%ld %ld %" PRId64, strtol(text + 8, NULL, 10),
+                       strtol((const char *)memchr(text, ',', result.value.size) + 9, NULL, 10),
+                       result.timestamp_ms);
+        hash = stored_hash(hash, pair);
+    }
+    if (records_in_blocks > 0) {
+        expect_proved(driver, 8 * seed + 7); /* Such seeds have the longest transactions. */
+    }
+    leat_driver_destroy(driver);
+    return hash;
+}
+
+Test(join_streams, gives_the_same_rows_in_the_same_order_from_blocks_and_singles)
+{
+    for (uint64_t seed = 1; seed <= 6; seed++) {
+        int count = 0;
+        uint32_t of_singles = hash_results(seed, 0, &count);
+        cr_assert_gt(count, 100);
+        cr_assert_eq(hash_results(seed, 6, &count), of_singles, "seed %" PRIu64, seed);
+        cr_assert_eq(hash_results(seed, 1000, &count), of_singles, "seed %" PRIu64, seed);
+    }
+}
+
 Test(join_streams, matches_nothing_with_a_null_or_empty_key)
 {
     static const char *const types[] = {"inner", "left", "outer"};
@@ -365,7 +468,7 @@ Test(join_streams, gives_late_records_by_their_side_too)
 
 Test(join_streams, shares_a_timer_in_a_slice_and_keeps_each_deadline)
 {
-    leat_driver *driver = open_driver(PARAMS("after", "80s")); /* slices of 8 s */
+    leat_driver *driver = open_with_room(0, PARAMS("after", "80s")); /* slices of 8 s */
     for (int i = 0; i < 2500; i++) {
         send_at(driver, "left", 8000, "a", "1");
     }

@@ -23,9 +23,11 @@ OPERATORS = {
     **{f"{side}_once": {"use": "distinct", "from": side, "params": {"field": "id", "ttl": f"{TTL}ms"}} for side in SIDES},
     "streams": {"use": "join_streams", "from": {side: f"{side}_once" for side in SIDES},
                 "params": {"type": "outer", "before": f"{NEAR}ms", "after": f"{NEAR}ms", "grace": f"{GRACE}ms"}},
+    "inner": {"use": "join_streams", "from": {side: f"{side}_once" for side in SIDES},
+              "params": {"before": f"{NEAR}ms", "after": f"{NEAR}ms", "grace": f"{GRACE}ms"}},
     "table": {"use": "join_table", "from": {side: f"{side}_copy" for side in SIDES}, "params": {"type": "left"}},
     "tables": {"use": "join_tables", "from": {side: side for side in SIDES}, "params": {"type": "outer"}}}
-OUTPUTS = ("streams", "streams.late", "table", "tables")
+OUTPUTS = ("streams", "streams.late", "inner", "table", "tables")
 Record = collections.namedtuple("Record", "time side key id")
 
 
@@ -67,6 +69,7 @@ def recompute(left, right):
             partners = [other.id for other in records if other.side != one.side and abs(other.time - one.time) <= NEAR]
             if one.side == "left":
                 yield from (("streams", one.id, partner) for partner in partners or [None])
+                yield from (("inner", one.id, partner) for partner in partners)
             elif not partners:
                 yield "streams", None, one.id
     rows = {}

@@ -42,6 +42,7 @@ def make_topology():
              "regrouped": node("aggregate", "groups", columns=COLUMNS[:4], window="tumbling", size=SIZE, grace=GRACE),
              "recent": node("distinct", "events", field="id", ttl=TTL),
              "pairs": node("join_streams", {"left": "events", "right": "others"}, type="outer", before=NEAR, after=NEAR),
+             "matches": node("join_streams", {"left": "events", "right": "others"}, before=NEAR, after=NEAR),
              "looked_up": node("join_table", {"left": "events", "right": "rows"}, type="left", wait=WAIT),
              "tables": node("join_tables", {"left": "events", "right": "accounts"}, key="owner"),
              "silent": node("sql_keyed", "events", state="timestamp", select="", until=f"state + {SILENCE}",
@@ -114,6 +115,7 @@ def recompute(parts, abi):
                     for key, run in sessions(events, GAP)],
         "silent": [(key, run[-1].time) for key, run in sessions(events, SILENCE)],
         "pairs": pairs(events, topics["others"]), "tables": tables(events, topics["accounts"]),
+        "matches": [(key, pair) for key, pair in pairs(events, topics["others"]) if None not in pair.values()],
         "looked_up": [(record.key, {"left": record.value, "right": newest(rows, record.key, record.time)})
                       for record in events if record.time < END]}
 

@@ -2,11 +2,11 @@
 # The deterministic simulator: sim (time, fibers), sim_broker (Kafka as it is), sim_store, world (instances).
 add_library(leat_simulation STATIC sim.c sim_stack.c sim_log.c sim_transaction.c sim_group.c
     sim_member.c sim_consumer.c sim_producer.c sim_producer_end.c sim_broker.c sim_rows.c sim_disk.c sim_store.c
-    sim_outlet.c world.c)
+    sim_outlet.c world.c ../../operators/join_streams/blocks.c ../../operators/join_streams/index.c)
 # Jumps between stacks look like an overflow to the checks of FORTIFY.
 set_source_files_properties(sim_stack.c PROPERTIES COMPILE_OPTIONS -U_FORTIFY_SOURCE)
 target_include_directories(leat_simulation PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}"
-    "${PROJECT_SOURCE_DIR}/framework" "${PROJECT_SOURCE_DIR}/include")
+    "${PROJECT_SOURCE_DIR}/framework" "${PROJECT_SOURCE_DIR}/include" "${PROJECT_SOURCE_DIR}/operators")
 target_link_libraries(leat_simulation PRIVATE leat_flags PUBLIC leat_broker leat_base)
 
 leat_add_test(sim_broker LABEL simulation LINK leat_simulation)
@@ -21,7 +21,7 @@ leat_add_test(sim_loop LABEL simulation SOURCES loop.c LINK leat_simulation)
 # The engine in it. The stores are sim_store's, the broker is sim_broker's, so neither is linked.
 if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET leat_state)
     add_executable(simulate simulate.c history_writer.c rollout.c scenario.c scenario_setup.c scenario_life.c epilogue.c epilogue_reset.c sim_lmdb.c sim_registry.c marks.c oracle.c judge.c judge_state.c
-        judge_order.c judge_wall.c judge_windows.c chain.c chain_front.c chain_order.c chain_prepare.c chain_wall.c chain_windows.c scenario_windows.c scenario_intents.c scenario_outlets.c scenario_standby.c judge_outlets.c)
+        judge_order.c judge_wall.c judge_windows.c chain.c chain_blocks.c chain_front.c chain_order.c chain_prepare.c chain_wall.c chain_windows.c scenario_windows.c scenario_intents.c scenario_outlets.c scenario_standby.c judge_outlets.c)
     target_link_libraries(simulate PRIVATE leat_flags leat_simulation)
     if(TARGET leat_broker)
         target_link_libraries(simulate PRIVATE leat_outlet leat_engine)

@@ -283,7 +283,7 @@ static void describe(struct scenario *scenario, struct verdict *verdict)
     const struct sim_faults *faults = &options->faults;
     snprintf(
         verdict->setup, sizeof verdict->setup,
-        "%s%s%s%s%s%s%s, %u instances (%s%s%s), %d partitions, %d records, transactions %" PRId64
+        "%s%s%s%s%s%s%s%s, %u instances (%s%s%s), %d partitions, %d records, transactions %" PRId64
         " s%s%s; slow %u broken %u late %" PRId64 " refused %u init %u markers %" PRId64
         " fence %" PRId64 " rebalance %" PRId64 " compact %" PRId64 " points %" PRIu64
         " crash %u pause %u",
@@ -294,7 +294,8 @@ static void describe(struct scenario *scenario, struct verdict *verdict)
         scenario->levels > 0 && scenario->joined ? " of two sources" : "",
         scenario->backlog ? " of a backlog" : "", fronts[scenario->front],
         scenario->combines ? ", combined" : "", scenario->closes ? ", closed" : "",
-        options->instance_count, scenario->static_membership ? "static" : "dynamic",
+        chain_has_blocks(scenario) ? ", blocks" : "", options->instance_count,
+        scenario->static_membership ? "static" : "dynamic",
         standby_in(scenario->seed, 0) ? ", standby" : "", scenario->lonely ? ", one left" : "",
         (int)scenario->partitions, (int)scenario->records, scenario->transaction_ms / 1000,
         scenario->bad_records ? ", bad records" : "",

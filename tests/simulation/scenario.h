@@ -279,7 +279,10 @@ const leat_operator *chain_operator(void);
 /** The same, and each record sets a timer of stream time that adds a link too. */
 const leat_operator *timer_chain_operator(void);
 int64_t chain_timer_ms(int64_t timestamp_ms);
-/** The same with a timer of wall time a record, counted when it fires: chain_wall.c. */
+/** Whether the chain of this seed also holds its records in blocks: chain_blocks.c. */
+bool chain_has_blocks(const struct scenario *scenario);
+const leat_operator *chain_with_blocks(const leat_operator *inner);
+/** A chain with a timer of wall time a record, counted when it fires: chain_wall.c. */
 const leat_operator *wall_chain_operator(bool schedules);
 /** Windows of an hour, closed by stream time: chain_windows.c. */
 const leat_operator *windows_chain_operator(void);

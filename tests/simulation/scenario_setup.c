@@ -130,7 +130,7 @@ static void make_program(struct scenario *scenario, struct process *process, con
                                       .input_count = 1,
                                       .outputs = outputs,
                                       .output_count = scenario->chain->output_count,
-                                      .store_count = 1,
+                                      .store_count = scenario->chain->store_count,
                                       .timers = scenario->chain->descriptor.timer != NULL};
     ensure(plan_add_parts(process->config, NULL, &error) == STATUS_OK);
     static const char *const front_inputs[] = {"in", "table"};
@@ -556,7 +556,9 @@ void scenario_set_up(struct scenario *scenario, enum scenario_store store, bool 
     struct sim_disk_faults disk = choose_disk(scenario);
     sim_store_attach(scenario->world->sim, &disk);
     struct error error;
-    ensure(plugin_adopt(choose_operator(scenario), "chain", &scenario->chain, &error) == STATUS_OK);
+    const leat_operator *chain = choose_operator(scenario);
+    ensure(plugin_adopt(chain_has_blocks(scenario) ? chain_with_blocks(chain) : chain, "chain",
+                        &scenario->chain, &error) == STATUS_OK);
     if (scenario->front != FRONT_NONE) {
         ensure(plugin_adopt(front_operator(scenario->front, scenario->combines), "front",
                             &scenario->front_plugin, &error) == STATUS_OK);
