@@ -85,6 +85,11 @@ leat_add_script_test(kafka_packs LABEL kafka prove TIMEOUT 1200
     COMMAND sh -c "scripts/build-release 9a006e8 \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/engine/packs.py"
     "${old_build}" "127.0.0.1:${kafka_port}")
 leat_needs_fixture(kafka_packs kafka)
+leat_add_script_test(kafka_join_upgrade LABEL kafka prove TIMEOUT 1200
+    COMMAND sh -c "scripts/build-release 9a006e8 \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/engine/join_upgrade.py"
+    "${old_build}" "127.0.0.1:${kafka_port}")
+leat_needs_fixture(kafka_join_upgrade kafka)
+set_property(TEST kafka_packs kafka_join_upgrade APPEND PROPERTY RESOURCE_LOCK release_9a006e8)
 
 leat_add_script_test(kafka_example_jumps LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/examples/jumps.py" --kafka "127.0.0.1:${kafka_port}")
