@@ -27,11 +27,27 @@ static inline bool reserve(struct json_text *text, size_t size)
     return size < text->room - text->size || grow(text, size);
 }
 
+static inline void append(struct json_text *text, const void *data, size_t size)
+{
+    text->size += size;
+    memcpy(text->data + text->size - size, data, size);
+}
+
+/* It stands apart so that the usual case, which each column meets twice, saves no registers. */
+__attribute__((noinline)) static void grow_and_append(struct json_text *text, const void *data,
+                                                      size_t size)
+{
+    if (grow(text, size)) {
+        append(text, data, size);
+    }
+}
+
 void json_text_add(struct json_text *text, const void *data, size_t size)
 {
-    if (reserve(text, size)) {
-        memcpy(text->data + text->size, data, size);
-        text->size += size;
+    if (size < text->room - text->size) {
+        append(text, data, size);
+    } else {
+        grow_and_append(text, data, size);
     }
 }
 
