@@ -201,6 +201,9 @@ static leat_status judge_failure(struct web_transfer *transfer, leat_context *ct
         return fail(transfer, ctx, LEAT_ERR_FATAL, "%s (%s)", explained ? transfer->reason : kind,
                     cures[fault]);
     }
+    if (code == CURLE_SEND_FAIL_REWIND) { /* curl wanted to repeat a request that has `once`. */
+        return fail(transfer, ctx, LEAT_ERR_RETRY, "the connection was closed without an answer");
+    }
     if (code == CURLE_URL_MALFORMAT) { /* The reason may quote the address. */
         return fail(transfer, ctx, LEAT_ERR_FATAL, "%s", kind);
     }
