@@ -107,12 +107,16 @@ class Trial:
             for instance in self.running.values():
                 expect(instance.alive(), f"instance {instance.name} ended by itself:\n{instance.tail()}")
 
+    def lag(self):
+        time.sleep(0.2)  # It is polled, and each call is a process.
+        return harness.objects(self.application.run_command("lag", "--json", seconds=WAIT_S))
+
     def catch_up(self):
         def is_done():
             self.check_alive()
-            rows = harness.objects(self.application.run_command("lag", "--json", seconds=WAIT_S))
+            rows = self.lag()
             return rows and all(row["lag"] == 0 or row["end"] == 0 for row in rows)
-        wait_until(lambda: is_done() or time.sleep(0.2), WAIT_S, "the sinks have no lag")
+        wait_until(is_done, WAIT_S, "the sinks have no lag")
 
     # ---- Faults ----
 
@@ -188,15 +192,16 @@ class Trial:
 
         if self.kafka:
             add_partitions(self.kafka.spec.removeprefix("kafka:"), self.source, MANY)
-            wait_until(lambda: f'"partition":{MANY - 1}' in self.application.run_command("lag", "--json").replace(" ", ""),
-                       WAIT_S, "Kafka has the new partitions")
+            # A kill before the rebalance would leave them unassigned (docs/kafka.md).
+            wait_until(lambda: sum(row["committed"] is not None for row in self.lag()) == 2 * MANY, WAIT_S,
+                       "both sinks have the new partitions")
         self.partitions = MANY
         self.strike("late_request")
         self.compare("added partitions")
 
         self.stop()
         self.application.run_command("topics", "delete", self.source)
-        self.application.create_topic(self.source, FEW)
+        self.application.create_topic(self.source, MANY)  # Kafka gives a static member its old assignment back.
         self.partitions = FEW
         self.strike("kill_after")
         self.stop()
