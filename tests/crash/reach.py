@@ -192,7 +192,7 @@ class Trial:
 
         if self.kafka:
             add_partitions(self.kafka.spec.removeprefix("kafka:"), self.source, MANY)
-            # A kill before the rebalance would leave them unassigned (docs/kafka.md).
+            # The running instances notice them before the next kill.
             wait_until(lambda: sum(row["committed"] is not None for row in self.lag()) == 2 * MANY, WAIT_S,
                        "both sinks have the new partitions")
         self.partitions = MANY
