@@ -3,7 +3,9 @@
 
 import argparse
 import collections
+import copy
 import json
+import re
 import select
 import shutil
 import statistics
@@ -20,6 +22,9 @@ from measure import ROOT, Failure, memory_mib, now
 SCRIPTS = ROOT / "bench/flink/queries"
 QUERIES = [query for query in nexmark.QUERIES if (SCRIPTS / f"{query}.sql").exists()]
 SYSTEMS = ("leat", "flink", "leat-w2")
+RATIOS = (("leat", "flink", "cpu", "CPU an event"), ("leat-w2", "flink", "rate", "events/s"),
+          ("leat-w2", "flink", "peak_mib", "peak memory"), ("leat", "before", "cpu", "CPU an event"),
+          ("leat", "before", "rate", "events/s"), ("leat", "before", "broker_cpu", "CPU of the broker"))
 WARM_UP = ("q20", "q17")
 PARTITIONS = 2
 STEADY_FROM = 0.3  # of the input
@@ -95,16 +100,30 @@ class Flink:
                 "peak_mib": memory_mib(self.jvm.pid, "VmHWM")}
 
 
+def earlier(leat: nexmark.Nexmark, build: Path) -> nexmark.Nexmark:
+    """The program of another build on the same events, with the job files of the tree that it was built from."""
+    source = re.search(r"^CMAKE_HOME_DIRECTORY:INTERNAL=(.*)$", (build / "CMakeCache.txt").read_text(), re.MULTILINE)
+    if source is None:
+        raise Failure(f"{build} is no build directory of CMake")
+    other = copy.copy(leat)
+    other.topology, other.folder = build / "topology", Path(source[1]) / "bench/nexmark"
+    return other
+
+
 class Comparison:
     def __init__(self, bench: Any) -> None:
         self.bench, self.broker = bench, bench.broker("kafka")
         events = bench.work / "events.jsonl"
         write_events(events, bench.options.records)
         self.leat = nexmark.Nexmark(bench.programs / "topology", self.broker.place, bench.work, events, PARTITIONS)
+        self.programs = {"leat": self.leat, "leat-w2": self.leat}
+        if bench.options.before:
+            self.programs["before"] = earlier(self.leat, ROOT / bench.options.before)
+        self.systems = (*SYSTEMS, "before") if bench.options.before else SYSTEMS
         self.flink = Flink(bench.work, self.broker.address, self.leat.events)
 
-    def run_leat(self, query: str, name: str, *settings: str) -> Figures:
-        process = self.leat.start(query, name, *settings)
+    def run_leat(self, query: str, name: str, system: str) -> Figures:
+        process = self.programs[system].start(query, name, *(("--set", "workers=2") if system == "leat-w2" else ()))
         limit = now() + nexmark.RUN_LIMIT_S
         while "task running" not in process.log.read_text() and not process.poll() and now() < limit:
             time.sleep(0.005)
@@ -119,10 +138,7 @@ class Comparison:
         name = self.bench.fresh(f"{query}-{system}").replace("-", "_")
         self.leat.create(name)
         before = self.broker.cpu()
-        if system == "flink":
-            figures = self.flink.run(query, name)
-        else:
-            figures = self.run_leat(query, name, *(("--set", "workers=2") if system == "leat-w2" else ()))
+        figures = self.flink.run(query, name) if system == "flink" else self.run_leat(query, name, system)
         figures["broker_cpu"] = (self.broker.cpu() - before) / self.leat.events * 1e6
         rows = self.leat.rows(query, name) if read else None
         topics = [json.loads(line)["topic"] for line in self.leat.call("topics", "q0", "list", "--json").splitlines()]
@@ -134,10 +150,10 @@ class Comparison:
 
     def compare(self, query: str, repetitions: int) -> dict[str, list[Figures]]:
         """The rows of the first repetition are compared, since reading them takes longer than the runs."""
-        runs: dict[str, list[Figures]] = {system: [] for system in SYSTEMS}
+        runs: dict[str, list[Figures]] = {system: [] for system in self.systems}
         rows = {}
         for repetition in range(repetitions):
-            for system in SYSTEMS:
+            for system in self.systems:
                 figures, found = self.run(query, system, read=repetition == 0)
                 runs[system].append(figures)
                 if found is not None:
@@ -147,7 +163,7 @@ class Comparison:
                 self.bench.exact = False
                 print(f"NOT EXACT: {query}: {system} wrote {found.total()} rows, Flink {rows['flink'].total()}; "
                       f"only {system}: {list(found - rows['flink'])[:2]}; only Flink: {list(rows['flink'] - found)[:2]}")
-        for system in SYSTEMS:
+        for system in self.systems:
             print(f"{query:5}{system:9}{median(runs[system], 'rate') / 1e3:12.0f}" +
                   "".join(f"{median(runs[system], name):12.2f}" for name in ("seconds", "cpu", "broker_cpu")) +
                   f"{median(runs[system], 'peak_mib'):12.0f}{rows[system].total():12}", flush=True)
@@ -159,10 +175,11 @@ def median(runs: list[Figures], name: str) -> float:
 
 
 def summary(results: dict[str, dict[str, list[Figures]]]) -> Iterator[str]:
-    for system, name, title in (("leat", "cpu", "CPU an event"), ("leat-w2", "rate", "events/s"),
-                                ("leat-w2", "peak_mib", "peak memory")):
-        ratios = {query: median(runs[system], name) / median(runs["flink"], name) for query, runs in results.items()}
-        yield (f"{system} / flink, {title}: geometric mean {statistics.geometric_mean(ratios.values()):.2f}; " +
+    for system, other, name, title in RATIOS:
+        if any(other not in runs for runs in results.values()):
+            continue
+        ratios = {query: median(runs[system], name) / median(runs[other], name) for query, runs in results.items()}
+        yield (f"{system} / {other}, {title}: geometric mean {statistics.geometric_mean(ratios.values()):.2f}; " +
                ", ".join(f"{query} {ratio:.2f}" for query, ratio in ratios.items()))
 
 
