@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LEAST_LIMIT = 4096, PROBE_MS = 1000 };
+enum { LEAST_LIMIT = 4096, PROBE_MS = 5000 };
 
 /* ---- What curl calls ---- */
 
