@@ -375,14 +375,16 @@ static inline enum status broker_group(struct broker *broker, const char *group,
 {
     return broker->ops->group(broker, group, arena, members, count, error);
 }
-/** Whether the group has assigned partitions, but none of this topic. */
+/** Whether the group has assigned partitions, but not this one; -1 stands for any of the topic. */
 static inline bool broker_members_lack(const struct broker_member *members, size_t count,
-                                       const char *topic)
+                                       const char *topic, int32_t partition)
 {
     bool assigned = false;
     for (size_t i = 0; i < count; i++) {
         for (size_t p = 0; p < members[i].partition_count; p++) {
-            if (bytes_equal(bytes_of(members[i].partitions[p].topic), bytes_of(topic))) {
+            const struct broker_partition *held = &members[i].partitions[p];
+            if ((partition < 0 || held->partition == partition) &&
+                bytes_equal(bytes_of(held->topic), bytes_of(topic))) {
                 return false;
             }
             assigned = true;

@@ -5,5 +5,5 @@ leat_room(engine
         settings.c sort_limits.c state_page.c transaction.c until_end.c watermark.c worker.c
         recovery/fence.c recovery/follower.c recovery/local_store.c recovery/reconcile.c recovery/recovery.c
         recovery/replacement.c recovery/restore.c recovery/standby.c recovery/warm_up.c
-        growth.c judgement.c packer.c peers.c shape.c shape_wait.c task_shape.c recovery/file_change.c
+        former_members.c growth.c judgement.c packer.c peers.c shape.c shape_wait.c task_shape.c recovery/file_change.c
     LINK leat_registry leat_task leat_policy leat_metrics leat_topology leat_plugin leat_broker leat_state leat_base)

@@ -2,6 +2,7 @@
 #include "engine/shape_wait.h"
 
 #include "base/log.h"
+#include "engine/former_members.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -11,9 +12,7 @@ enum {
     ASK_MS = 1000,
     AGAIN_MS = 100,
     WARN_MS = 60000,
-    GRACE_MS = 5000, /* With until_end, the wait lasts so much longer than a session. */
-    JOIN_MS = 5000,
-    POLL_MS = 10
+    GRACE_MS = 5000 /* With until_end, the wait lasts so much longer than a session. */
 };
 
 /* The members of the group at one moment. */
@@ -31,7 +30,7 @@ static void roll_finish(struct roll *roll)
 
 static bool is_own(const struct shape_wait *wait, const struct broker_member *member)
 {
-    return bytes_equal(broker_member_instance(member), bytes_of(wait->program->config->instance));
+    return former_member_is_own(wait->program->config, member);
 }
 
 static enum status call_roll(const struct shape_wait *wait, struct roll *roll, struct error *error)
@@ -80,58 +79,17 @@ static bool lacks_input(const struct shape_wait *wait, const struct roll *roll)
     const struct graph *graph = wait->program->graph;
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         if (graph_is_input(&graph->topics[t]) &&
-            broker_members_lack(roll->members, roll->count, graph->topics[t].name)) {
+            broker_members_lack(roll->members, roll->count, graph->topics[t].name, -1)) {
             return true;
         }
     }
     return false;
 }
 
-static bool is_assigned(struct consumer *consumer)
+static struct former_members former_of(const struct shape_wait *wait,
+                                       const struct prepared_topics *topics)
 {
-    struct consumer_event event = {.kind = CONSUMER_NOTHING};
-    struct error ignored;
-    return consumer_poll(consumer, POLL_MS, &event, &ignored) == STATUS_OK &&
-           event.kind == CONSUMER_ASSIGNED;
-}
-
-/* All join before the first one leaves, or the rebalance would wait for the others. A member with
-   which this fails expires after its session timeout. */
-static void dismiss_own(const struct shape_wait *wait, const struct roll *roll,
-                        const struct prepared_topics *topics)
-{
-    const struct graph *graph = wait->program->graph;
-    AUTO_FREE const char **names =
-        (const char **)memory_allocate(graph->topic_count * sizeof *names);
-    AUTO_FREE struct consumer **consumers =
-        (struct consumer **)memory_allocate(roll->count * sizeof(struct consumer *));
-    AUTO_FREE bool *done = memory_allocate(roll->count * sizeof *done);
-    struct consumer_options options = {.group = graph->config->application, .topics = names};
-    for (uint32_t t = 0; t < graph->topic_count; t++) {
-        if (graph_is_input(&graph->topics[t]) && !topics->items[t].missing) {
-            names[options.topic_count++] = graph->topics[t].name;
-        }
-    }
-    log_info("group", "the file has changed: this instance's former members leave members=%zu",
-             roll->count);
-    for (size_t i = 0; i < roll->count; i++) {
-        struct error ignored;
-        options.instance_id = roll->members[i].instance;
-        done[i] = consumer_open(wait->broker, &options, &consumers[i], &ignored) != STATUS_OK;
-        consumers[i] = done[i] ? NULL : consumers[i];
-    }
-    int64_t until_ms = clock_monotonic_ms(wait->clock) + JOIN_MS;
-    for (bool all = false; !all && clock_monotonic_ms(wait->clock) < until_ms;) {
-        all = true;
-        for (size_t i = 0; i < roll->count; i++) {
-            done[i] = done[i] || is_assigned(consumers[i]);
-            all = all && done[i];
-        }
-        clock_sleep_ms(wait->clock, 1); /* A poll that fails does not wait. */
-    }
-    for (size_t i = 0; i < roll->count; i++) {
-        consumer_leave(consumers[i]);
-    }
+    return (struct former_members){wait->program->graph, topics, wait->broker, wait->clock};
 }
 
 /* ---- The wait ---- */
@@ -185,7 +143,10 @@ static enum status look(struct waiting *waiting, bool *may_join, struct error *e
     TRY(call_roll(wait, &roll, error));
     if (!waiting->dismissed && roll.count > 0 && roll.own == roll.count &&
         (!judgement->same_shape || lacks_input(wait, &roll))) {
-        dismiss_own(wait, &roll, waiting->topics);
+        const struct former_members former = former_of(wait, waiting->topics);
+        log_info("group", "the file has changed: this instance's former members leave members=%zu",
+                 roll.count);
+        former_members_dismiss(&former, roll.members, roll.count);
         waiting->dismissed = waiting->waited = true;
         TRY(call_roll(wait, &roll, error));
     }
@@ -254,6 +215,8 @@ enum status shape_wait_and_prepare(const struct shape_wait *wait, struct prepare
     }
     if (status == STATUS_OK) {
         judgement_warn(&topics->judgement);
+        const struct former_members former = former_of(wait, topics);
+        former_members_dismiss_outgrown(&former);
     }
     return status;
 }

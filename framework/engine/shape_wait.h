@@ -3,11 +3,8 @@
  * Shape wait: takes a process from its topology file to the point where its workers may join the
  * group. The file is judged first. If its shape is not the current one (shape.h), the process waits
  * until the group is empty or that shape has become current, and the file is judged again. Only
- * then are topics created.
- *
- * A static member that returns with other topics causes no rebalance, and is never assigned them
- * (KAFKA-12759). So if only this instance's former members are left, the process joins as them and
- * leaves.
+ * then are topics created. If only this instance's former members are left, they are dismissed
+ * (former_members.h).
  */
 #ifndef LEAT_ENGINE_SHAPE_WAIT_H
 #define LEAT_ENGINE_SHAPE_WAIT_H

@@ -198,7 +198,8 @@ static void ask_group(struct watch *watch, struct broker *broker)
                                     &error) == STATUS_OK &&
                        count > 0;
         }
-        unassigned = !read && answered && broker_members_lack(members, count, topic) ? topic : NULL;
+        unassigned =
+            !read && answered && broker_members_lack(members, count, topic, -1) ? topic : NULL;
     }
     arena_finish(&arena);
     ensure(pthread_mutex_lock(&watch->lock) == 0);

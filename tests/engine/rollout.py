@@ -6,8 +6,10 @@ LEAT_TEST_KAFKA=HOST:PORT runs the tests on that Kafka; LEAT_ROUNDS repeats the 
 LEAT_OLD_BUILD adds an upgrade from that build.
 """
 import collections
+import contextlib
 import json
 import os
+import sqlite3
 import subprocess
 import sys
 import threading
@@ -147,6 +149,25 @@ class Rollout(harness.TestCase):
                             "repartitions": {"orders": {"from": "orders_in", "partitions": PARTITIONS}}})
             self.job.run("--set", "instance=a")
             self.assert_exact()
+
+    @unittest.skipUnless(KAFKA, "only Kafka keeps the members of a process that has ended")
+    def test_partitions_that_are_added_within_the_session_timeout_are_read(self):
+        job = {**self.topology(), "workers": 2, "operators": {}}
+        job["sinks"] = {"out": {"topic": f"{self.name}-out", "from": "orders"},
+                        "rows": {"use": "sqlite", "from": "orders",
+                                 "params": {"file": "rows.db", "write": "INSERT INTO t VALUES (:key)"}}}
+        self.job.write(job)
+        database = self.enterContext(contextlib.closing(sqlite3.connect(self.job.folder / "rows.db")))
+        database.execute("CREATE TABLE t (key)")
+        self.feed()
+        self.job.run()
+        add_partitions(KAFKA, f"{self.name}-orders", PARTITIONS + 3)
+        harness.wait_until(lambda: f'"partition":{PARTITIONS + 2}' in self.job.call("lag", "--json").stdout.replace(" ", ""),
+                           lambda: "Kafka does not show the new partitions")
+        self.feed()
+        self.job.run()
+        self.assertEqual(self.counts("--until-end"), {key: [1, 1] for key in KEYS})
+        self.assertEqual(database.execute("SELECT count(*) FROM t").fetchall(), [(2 * len(KEYS),)])
 
     @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
     def test_an_unchanged_file_rolls_from_a_release_and_back(self):
