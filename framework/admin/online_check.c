@@ -18,6 +18,7 @@ static struct outlet_options options_of(const struct program *program, size_t in
         .directory = program->config->directory,
         .timeout_ms = sink->timeout_ms,
         .delivery = sink->delivery,
+        .pattern_feed = graph_pattern_feed(program->graph, graph_find(program->graph, sink->name)),
         .clock = clock_system(),
         .warnings = program->warnings,
     };

@@ -4,6 +4,7 @@
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "record/sink_pattern.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -156,9 +157,12 @@ static const char *host_node(leat_context *context)
 }
 static const void *host_extension(leat_context *context, const char *id)
 {
-    (void)context;
-    (void)id;
-    return NULL;
+    static const struct leat_sink_pattern upstream = {false}, direct = {true};
+    enum graph_pattern_feed feed = context->options->pattern_feed;
+    if (feed == GRAPH_NO_PATTERN || strcmp(id, LEAT_SINK_PATTERN) != 0) {
+        return NULL;
+    }
+    return feed == GRAPH_PATTERN_DIRECT ? &direct : &upstream;
 }
 
 static void host_warn_once(leat_context *context, const char *id, const char *text)

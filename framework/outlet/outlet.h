@@ -10,7 +10,7 @@
 #include "base/status.h"
 #include "base/warnings.h"
 #include "plugin/plugin.h"
-#include "topology/config.h"
+#include "topology/graph.h"
 
 /** What an instance is made of; all of it outlives the instance. */
 struct outlet_options {
@@ -20,6 +20,7 @@ struct outlet_options {
     const char *directory; /* of the topology file: what relative paths begin at */
     int64_t timeout_ms;
     enum config_delivery delivery;
+    enum graph_pattern_feed pattern_feed;
     struct clock *clock;
     /** Adds to a count of the outlet; NULL = nobody counts. */
     void (*count)(void *opaque, const char *name, int64_t delta);

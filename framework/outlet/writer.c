@@ -358,6 +358,7 @@ static enum status start_reading(struct writer *writer, struct error *error)
         .directory = sink->options.graph->config->directory,
         .timeout_ms = sink->config->timeout_ms,
         .delivery = sink->config->delivery,
+        .pattern_feed = graph_pattern_feed(sink->options.graph, sink->options.outlet->node),
         .clock = sink->options.clock,
         .count = count,
         .opaque = sink->options.recorder,

@@ -212,6 +212,9 @@ bool graph_sets_partitions(const struct graph *graph, const struct graph_topic *
                            const struct graph_topic *topic);
 /** Works out again what depends on `time_use` of the nodes. No task may exist yet. */
 void graph_plan_time(struct graph *graph);
+enum graph_pattern_feed { GRAPH_NO_PATTERN, GRAPH_PATTERN_UPSTREAM, GRAPH_PATTERN_DIRECT };
+/** Whether and how the records of a source with a pattern reach the node. */
+enum graph_pattern_feed graph_pattern_feed(const struct graph *graph, uint32_t node);
 bool graph_reaches(const struct graph *graph, uint32_t from, uint32_t to, enum graph_reach how);
 /** Whether the node is an operator with a timer callback that may use event time. */
 static inline bool graph_has_event_timers(const struct graph_node *node)

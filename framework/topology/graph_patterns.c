@@ -46,3 +46,22 @@ enum status graph_check_patterns(const struct graph_build *build)
     }
     return status;
 }
+
+enum graph_pattern_feed graph_pattern_feed(const struct graph *graph, uint32_t node)
+{
+    enum graph_pattern_feed feed = GRAPH_NO_PATTERN;
+    for (uint32_t s = 0; s < graph->config->source_count; s++) {
+        if (graph->config->sources[s].pattern.text == NULL ||
+            !graph_reaches(graph, s, node, GRAPH_ANYWHERE)) {
+            continue;
+        }
+        const struct graph_output *output = &graph->nodes[s].outputs[0];
+        for (uint32_t e = 0; e < output->edge_count; e++) {
+            if (output->edges[e].node == node) {
+                return GRAPH_PATTERN_DIRECT;
+            }
+        }
+        feed = GRAPH_PATTERN_UPSTREAM;
+    }
+    return feed;
+}

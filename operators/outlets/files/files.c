@@ -7,6 +7,7 @@
 #include "outlets/files/bucket.h"
 #include "outlets/files/content.h"
 #include "outlets/files/folder.h"
+#include "record/sink_pattern.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -80,6 +81,10 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     outlet->content.compressed = strcmp(leat_param_string(ctx, "compression"), "gzip") == 0;
     outlet->layout.values = outlet->content.values;
     outlet->layout.suffix = outlet->content.compressed ? ".jsonl.gz" : ".jsonl";
+    const struct leat_sink_pattern *pattern = leat_extension(ctx, LEAT_SINK_PATTERN);
+    if (!outlet->content.values && pattern != NULL && pattern->is_direct) {
+        leat_warn_of_lost_topic(ctx, "the field \"topic\" of each line");
+    }
     leat_status status = choose_destination(outlet, ctx, self == NULL);
     status = status == LEAT_OK ? layout_init(&outlet->layout, ctx) : status;
     if (status == LEAT_OK && self != NULL && outlet->folder != NULL) {

@@ -4,6 +4,7 @@
 #include "base/unchanged.h"
 #include "record/json.h"
 #include "record/similar.h"
+#include "record/sink_pattern.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -155,6 +156,9 @@ leat_status query_add(struct query *query, leat_context *ctx, const char *name, 
     bool path = whole > first;
     if (i == PART_COUNT || (path ? !parts[i].path : parts[i].part == QUERY_HEADER)) {
         return refuse(ctx, name, at + 1, first, whole);
+    }
+    if (parts[i].part == QUERY_TOPIC && leat_extension(ctx, LEAT_SINK_PATTERN) != NULL) {
+        leat_warn_of_lost_topic(ctx, ":topic");
     }
     char *spelling = make_room(query) ? strndup(at, whole + 1) : NULL;
     if (spelling == NULL) {

@@ -59,7 +59,13 @@ static void host_warn_once(leat_context *ctx, const char *id, const char *text)
     (void)id;
     (void)text;
 }
-static const leat_host host = {.warn_once = host_warn_once,
+static const void *host_extension(leat_context *ctx, const char *id)
+{
+    (void)ctx, (void)id;
+    return NULL;
+}
+static const leat_host host = {.extension = host_extension,
+                               .warn_once = host_warn_once,
                                .expect = host_expect,
                                .expect_text = host_expect_text,
                                .param_string = host_param_string,

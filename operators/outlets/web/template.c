@@ -112,7 +112,7 @@ leat_status template_read(leat_context *ctx, const struct template_rules *rules,
     for (; at < template->size; at++) {
         in_path = in_path && text[at] != '?';
         if (text[at] == '{') {
-            warn_of_braces(ctx, rules->label, text + at, in_path);
+            warn_of_braces(ctx, rules->label, text + at, in_path || rules->kind == TEMPLATE_NAME);
         }
         bool code = rules->dated && text[at] == '%';
         if (!code &&
