@@ -137,11 +137,14 @@ static leat_status process_answered(struct instance *instance, const leat_record
                                     const leat_answer *answer)
 {
     leat_context *context = &instance->context;
+    if (answer->status != LEAT_OK && answer->bytes.data == NULL) {
+        return leat_fail(context, answer->status,
+                         "prepare gave no reason; put it into the answer's bytes");
+    }
     if (answer->status != LEAT_OK) {
-        const char *text = answer->bytes.data == NULL ? "" : answer->bytes.data;
-        size_t size = answer->bytes.data == NULL ? 0 : answer->bytes.size;
-        size =
-            leat_utf8_prefix(text, (size_t)smaller((int64_t)size, sizeof instance->fail_text - 1));
+        const char *text = answer->bytes.data;
+        size_t size = leat_utf8_prefix(
+            text, (size_t)smaller((int64_t)answer->bytes.size, sizeof instance->fail_text - 1));
         return leat_fail(context, answer->status, "%.*s", (int)size, text);
     }
     instance->fail_text[0] = 0;

@@ -57,3 +57,32 @@ Test(driver_batches, finds_answers_that_do)
                        leat_driver_error(driver));
     leat_driver_destroy(driver);
 }
+
+static leat_status prepare_without_text(void *self, leat_context *ctx, const leat_record *records,
+                                        leat_answer *answers, size_t count)
+{
+    (void)self, (void)records, (void)count;
+    answers[0].status = leat_fail(ctx, LEAT_ERR_RECORD, "lost");
+    return LEAT_OK;
+}
+
+static leat_status init_without_text(leat_context *ctx, void **self)
+{
+    (void)self;
+    return leat_prepare(ctx, prepare_without_text, 1);
+}
+
+Test(driver_batches, says_where_the_text_of_an_answer_belongs)
+{
+    static const leat_operator mute = {LEAT_OPERATOR_SIZES,
+                                       .name = "mute",
+                                       .version = "1",
+                                       .summary = "fails each record",
+                                       .init = init_without_text,
+                                       .process = process};
+    leat_driver *driver = leat_driver_create(&mute, NULL);
+    cr_assert_eq(leat_driver_send_text(driver, NULL, "k", "v", 1), LEAT_ERR_RECORD);
+    cr_assert_not_null(strstr(leat_driver_error(driver), "into the answer's bytes"), "%s",
+                       leat_driver_error(driver));
+    leat_driver_destroy(driver);
+}
