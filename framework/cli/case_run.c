@@ -282,6 +282,11 @@ static void compare_step(const struct case_run *run, struct step *step)
         compare_topic(run, step, names[i]);
     }
     free(names);
+    if (step->different && !run->bless && !run->json && run->driver->skipped.text[0] != 0) {
+        (void)printf("%s:%d: on_error has skipped a failed record here: %s\n", run->steps->file,
+                     step->lines->number, run->driver->skipped.text);
+    }
+    run->driver->skipped.text[0] = 0;
 }
 
 /* Does what the line asks for. Without a timestamp a record has the present time, as from a

@@ -13,6 +13,7 @@
 #include "task/timer.h"
 #include "task/write_buffer.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -490,12 +491,29 @@ static void host_cursor_close(leat_cursor *cursor)
 
 /* ---- Timers ---- */
 
+/* A duration, or seconds since 1970, would fire at once and give plausible results. The time 0 is
+   the usual way to say "at once". */
+static void warn_of_early_timer(leat_context *context, leat_time_kind kind, int64_t time_ms)
+{
+    static const int64_t april_1970_ms = 10000000000, march_1973_ms = 100000000000;
+    const struct instance *instance = instance_of(context);
+    int64_t now_ms = kind == LEAT_WALL_TIME ? instance->task->wall_ms : instance->time_ms;
+    if (time_ms < april_1970_ms && time_ms > 0 && now_ms >= march_1973_ms) {
+        leat_warn_once(context, "early_timer",
+                       "a timer is set for %" PRId64 ", which lies in 1970, so it fires at once; "
+                       "give milliseconds since 1970, such as the present time %" PRId64
+                       " plus a duration",
+                       time_ms, now_ms);
+    }
+}
+
 static leat_status host_timer_set(leat_context *context, leat_time_kind kind, uint32_t id,
                                   int64_t time_ms, leat_bytes key)
 {
     if (!allowed(instance_of(context), false, true, "leat_timer_set")) {
         return LEAT_ERR_FATAL;
     }
+    warn_of_early_timer(context, kind, time_ms);
     return answer(timer_set(instance_of(context), kind, id, time_ms, key));
 }
 

@@ -57,6 +57,8 @@ struct leat_driver {
     bool twin;         /* config and program are another driver's, but for program->shared */
     bool buffers_last; /* A twin flushes its write buffers at driver_commit only. */
     struct error error;
+    struct error
+        skipped; /* why on_error has last skipped a record or timer; its reader clears it */
 };
 
 /** As leat_driver_load_with, for a file that was read already: the driver takes `config` over.

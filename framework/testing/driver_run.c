@@ -161,6 +161,8 @@ static enum status judge(leat_driver *driver, struct task *task, const leat_reco
         const struct letter letter = {
             .record = record, .node = task->failed_node, .why = why, .attempts = attempts};
         letter_stage(task, &letter);
+    } else if (on_error == CONFIG_ON_ERROR_SKIP) {
+        driver->skipped = *why;
     }
     return on_error == CONFIG_ON_ERROR_FAIL ? STATUS_BAD_RECORD : STATUS_OK;
 }

@@ -58,6 +58,9 @@ leat_status call_init(struct caller *caller, leat_context *ctx)
                          MOST_BATCH, batch);
     }
     caller->script = script_get(ctx);
+    if (caller->script != NULL && caller->script->ignores_args) {
+        leat_warn_once(ctx, "args", "\"args\" is ignored, because the file defines no init(args)");
+    }
     return caller->script == NULL            ? LEAT_ERR_FATAL
            : caller->script->prepare == NULL ? LEAT_OK
                                              : leat_prepare(ctx, prepare, (size_t)batch);
@@ -113,6 +116,10 @@ leat_status call_process(const struct caller *caller, struct call *call)
         record != NULL
             ? run(script, call, script->process, record)
             : report(call->ctx, script_take_exception(script, call->ctx, script->process));
+    if (script->prepare == NULL && record != NULL && record_answer_was_read(record)) {
+        leat_warn_once(call->ctx, "answer",
+                       "record.answer is None, because the file defines no prepare(records)");
+    }
     Py_XDECREF(record);
     PyGILState_Release(lock);
     return status == LEAT_OK ? forward_results(call) : status;

@@ -97,6 +97,12 @@ static PyObject *emit(PyObject *self, PyObject *arguments, PyObject *keywords)
         return PyErr_Format(PyExc_ValueError, "output must be \"out\" or \"rest\", not \"%s\"",
                             output);
     }
+    /* Kafka's clients take the key first. */
+    if (PyTuple_GET_SIZE(arguments) > 1 && PyDict_Check(key) && !PyDict_Check(value)) {
+        leat_warn_once(call->ctx, "swapped",
+                       "ctx.emit takes the value first, so a dict has become the key; write "
+                       "ctx.emit(value, key=key)");
+    }
     struct result *result = leat_scratch(call->ctx, sizeof *result);
     *result = (struct result){.output = rest, .key = call->origin->key};
     if (!value_write_result(call->ctx, value, &result->value) ||
@@ -125,6 +131,11 @@ static PyObject *set_timer(PyObject *self, PyObject *arguments, PyObject *keywor
     if (!((struct context *)self)->call->has_timer) {
         return PyErr_Format(PyExc_RuntimeError,
                             "ctx.set_timer needs a function timer(ctx) in the file");
+    }
+    if (!PyIndex_Check(time)) {
+        return PyErr_Format(PyExc_TypeError,
+                            "ctx.set_timer takes whole milliseconds since 1970, not a %s%s",
+                            Py_TYPE(time)->tp_name, PyFloat_Check(time) ? "; use int()" : "");
     }
     long long time_ms = PyLong_AsLongLong(time);
     if (time_ms < 0 || time_ms > latest_timer_ms) {

@@ -9,6 +9,7 @@ struct record {
     PyObject ob_base;
     PyObject *key, *raw, *timestamp, *answer;
     PyObject *value, *headers; /* NULL until they are needed */
+    bool answer_was_read;
 };
 
 static void destroy(PyObject *self)
@@ -48,6 +49,19 @@ static PyObject *get_headers(PyObject *self, void *unused)
     return Py_XNewRef(record->headers);
 }
 
+static PyObject *get_answer(PyObject *self, void *unused)
+{
+    (void)unused;
+    struct record *record = (struct record *)self;
+    record->answer_was_read = true;
+    return Py_NewRef(record->answer != NULL ? record->answer : Py_None);
+}
+
+bool record_answer_was_read(const PyObject *self)
+{
+    return ((const struct record *)self)->answer_was_read;
+}
+
 static PyObject *represent(PyObject *self)
 {
     const struct record *record = (const struct record *)self;
@@ -59,11 +73,11 @@ static PyMemberDef members[] = {
     {"key", T_OBJECT, offsetof(struct record, key), READONLY},
     {"raw", T_OBJECT, offsetof(struct record, raw), READONLY},
     {"timestamp", T_OBJECT, offsetof(struct record, timestamp), READONLY},
-    {"answer", T_OBJECT, offsetof(struct record, answer), READONLY},
     {0},
 };
 
-static PyGetSetDef properties[] = {{"value", get_value}, {"headers", get_headers}, {0}};
+static PyGetSetDef properties[] = {
+    {"value", get_value}, {"headers", get_headers}, {"answer", get_answer}, {0}};
 
 static PyTypeObject type = {
     .ob_base = {.ob_base = {.ob_refcnt = 1}},

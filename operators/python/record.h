@@ -9,5 +9,6 @@
 bool record_ready(void);
 /** `answer` is a pickle, or null for None. */
 PyObject *record_create(const leat_record *record, leat_bytes answer);
+bool record_answer_was_read(const PyObject *self);
 
 #endif

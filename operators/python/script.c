@@ -118,6 +118,7 @@ static bool run_file(struct script *script, leat_context *ctx)
         (void)leat_fail(ctx, LEAT_ERR_FATAL, "%s", (const char *)failure.bytes.data);
         return false;
     }
+    script->ignores_args = done == Py_True;
     Py_DECREF(done);
     script->process = find_function(script, "process");
     script->timer = find_function(script, "timer");

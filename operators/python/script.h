@@ -9,6 +9,7 @@
 struct script {
     PyObject *object;                    /* the Script of support.py */
     PyObject *process, *timer, *prepare; /* The last two are NULL unless the file defines them. */
+    bool ignores_args;                   /* The node has `args`, but the file has no init. */
     bool has_traced, has_warned_of_return;
 };
 

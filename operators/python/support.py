@@ -16,6 +16,8 @@ from typing import Any
 
 # These flags of a code object mean a generator or a coroutine, whose body a call does not run.
 SUSPENDS = 0x20 | 0x80 | 0x200
+HAS_VARARGS = 0x04
+PARAMETERS = {"init": ["args"], "process": ["record", "ctx"], "timer": ["ctx"], "prepare": ["records"]}
 # The host keeps 511 bytes of a failure's text, and the place stands at its end.
 MESSAGE_SIZE = 320
 VERSION = "{}.{}".format(*sys.version_info)
@@ -67,8 +69,9 @@ class Packages:
             with open(os.path.join(folder, "pyvenv.cfg"), encoding="utf-8", errors="replace") as file:
                 settings = {name.strip(): value.strip() for name, _, value in (line.partition("=") for line in file)}
         except OSError as error:
-            raise Mistake(f"venv: {origin} is no virtual environment: {error.filename}: {error.strerror}; "
-                          f"make one with {sys.executable} -m venv {folder}") from None
+            cure = ("give the folder that holds pyvenv.cfg" if os.path.isfile(folder)
+                    else f"make one with {sys.executable} -m venv {folder}")
+            raise Mistake(f"venv: {origin} is no virtual environment: {error.filename}: {error.strerror}; {cure}") from None
         version = settings.get("version") or settings.get("version_info") or VERSION
         if version.split(".")[:2] != VERSION.split("."):
             raise Mistake(f"venv: {origin} is {folder}, which is for Python {version}, but Leat embeds Python {VERSION}; "
@@ -81,6 +84,18 @@ class Packages:
         if settings.get("include-system-site-packages", "").lower() == "true":
             site.addsitepackages(set(sys.path), [sys.base_prefix])
         site.setquit()
+
+    def cure(self) -> str:
+        """What to do about a module that is missing."""
+        if self.venv:
+            return f"install it with {self.venv}/bin/python -m pip"
+        return f'install it for {sys.executable}, or name a virtual environment that has it in "venv"'
+
+
+def takes(function: types.FunctionType, count: int) -> bool:
+    code = function.__code__
+    least = code.co_argcount - len(function.__defaults__ or ())
+    return least <= count and (count <= code.co_argcount or bool(code.co_flags & HAS_VARARGS))
 
 
 def read_args(items: list[str]) -> dict[str, str]:
@@ -108,7 +123,8 @@ class Script:
         self.timer: Function | None = None
         self.prepare: Function | None = None
 
-    def run(self, venv: str, items: list[str]) -> None:
+    def run(self, venv: str, items: list[str]) -> bool:
+        """Returns whether there are args that no init has taken."""
         args = read_args(items)
         if venv or os.environ.get("VIRTUAL_ENV"):
             packages.use_venv(venv or os.environ["VIRTUAL_ENV"], '"venv"' if venv else "$VIRTUAL_ENV")
@@ -126,12 +142,17 @@ class Script:
         self.process, self.timer, self.prepare = map(self.function, ("process", "timer", "prepare"))
         if self.process is None:
             raise Mistake(f"file: {self.path} defines no function process(record, ctx)")
+        return bool(args) and init is None
 
     def function(self, name: str) -> Function | None:
         found = vars(self.module).get(name)
         if isinstance(found, types.FunctionType) and found.__code__.co_flags & SUSPENDS:
             raise Mistake(f"file: {name} is async or has a yield, so a call would not run it; write a plain function, "
                           f"and give results to ctx.emit (at {self.place(None, found)})")
+        # Otherwise each record would fail, and "on_error" could skip them all.
+        if isinstance(found, types.FunctionType) and not takes(found, len(PARAMETERS[name])):
+            raise Mistake(f"file: {name} has the wrong number of parameters; it must be written "
+                          f"{name}({', '.join(PARAMETERS[name])}) (at {self.place(None, found)})")
         return found if callable(found) else None
 
     def close(self) -> None:
@@ -170,8 +191,9 @@ class Script:
             message = error.msg if isinstance(error, SyntaxError) else str(error)
             text = type(error).__name__ + (f": {message}" if message else "")
         text = text.encode(errors="backslashreplace")[:MESSAGE_SIZE].decode(errors="ignore").replace("\0", " ")
+        cure = f"; {packages.cure()}" if isinstance(error, ModuleNotFoundError) else ""
         # Without a function the file is still being run.
-        return f"{'' if function else 'file: '}{text} (at {self.place(error, function)})".encode(errors="backslashreplace")
+        return f"{'' if function else 'file: '}{text} (at {self.place(error, function)}){cure}".encode(errors="backslashreplace")
 
     def trace(self, error: BaseException) -> list[bytes]:
         """The lines of the traceback without the frames of this file, or none if it would say nothing new."""

@@ -122,6 +122,23 @@ class Calls(Case):
         self.assertIn("process has returned a value", log)
         self.assertRegex(log, "seen=40")
 
+    def test_slips_that_raise_nothing_cause_warnings(self):
+        for body, params, text in (("ctx.emit(record.key, record.value)", {}, "ctx.emit takes the value first"),
+                                   ("record.answer", {}, "record.answer is None, because the file defines no prepare"),
+                                   ("pass", {"args": ["a=1"]}, '"args" is ignored, because the file defines no init')):
+            self.write(f"def process(record, ctx): {body}", **params)
+            self.assertIn(text, self.job.test([to("in", "k", {"a": 1})], "--bless").stderr)
+        self.write("""
+            def prepare(records): return [None]
+            def process(record, ctx, spare=1): ctx.emit(record.key, key=record.value), ctx.emit(record.answer, 'k')""")
+        self.assertEqual(self.job.test([to("in", "k", {"a": 1}), out('{"a":1}', "k"), out("k", None)]).stderr, "")
+
+    def test_a_case_that_differs_names_the_skipped_record(self):
+        self.write("def process(record, ctx): ctx.emit(1 // record.value)", {"on_error": "skip"})
+        printed = self.job.test([to("in", "k", "0"), to("in", "k", "1"), to("in", "k", "0"), out("k", "0")], code=4).stdout
+        self.assertEqual(printed.count("skipped"), 1)
+        self.assertRegex(printed, r":3: on_error has skipped .*ZeroDivisionError")
+
     def test_retry_replays_and_exit_stops(self):
         self.write("""
             import leat, sys
@@ -186,7 +203,10 @@ class Loading(Case):
         good = "def process(record, ctx): pass"
         for source, params, text in (
                 ("x = 1\ndef process(:", {}, r"job.json:\d+.*SyntaxError: .* \(at f.py:2\)"),
-                ("x = 1\nimport absent", {}, r"ModuleNotFoundError: No module named 'absent' \(at f.py:2\)"),
+                ("x = 1\nimport absent", {}, r'ModuleNotFoundError: No module named .absent. \(at f.py:2\); .*"venv"'),
+                ("def process(record): pass", {}, r"must be written process\(record, ctx\) \(at f.py:1\)"),
+                (good + "\ndef prepare(records, ctx): pass", {}, r"must be written prepare\(records\) \(at f.py:2\)"),
+                (good, {"args": {"a": 1}}, r'expected a list such as \["name=text"\], found an object'),
                 ("", {}, "defines no function process"), ("def process(record, ctx): yield", {}, "has a yield"),
                 (good, {"file": "g.py"}, "cannot read .*g.py"), (good, {"args": ["a"]}, 'expected "name=text"'),
                 (good, {"batch": 0}, "1 to 10000"), (good, {"venv": "absent"}, "is no virtual environment")):

@@ -168,6 +168,13 @@ static bool write_other(struct writer *writer, PyObject *value, int depth)
                            "JSON cannot hold a %s; convert it to a dict, list, str, number or bool",
                            Py_TYPE(value)->tp_name);
     }
+    /* Both have the operators + and *, with other meanings, so nothing would raise. */
+    if (writer->is_state && plain != NULL && PyList_Check(plain)) {
+        leat_warn_once(writer->ctx, "array",
+                       "a %s in ctx.state comes back as a list; store its tolist(), and convert "
+                       "that when you read it",
+                       Py_TYPE(value)->tp_name);
+    }
     bool written = plain != NULL && write_value(writer, plain, depth);
     Py_XDECREF(plain);
     return written;

@@ -72,6 +72,12 @@ class State(Case):
                  to("in", None, "ctx.emit('keyless')"), out(None, "keyless")]
         self.job.test(steps, "--restart-between")
 
+    def test_an_array_that_comes_back_as_a_list_causes_a_warning(self):
+        self.write(OBEDIENT)
+        store = "import array; ctx.state = {'a': array.array('i', [1])%s}"
+        self.assertIn("array.array in ctx.state comes back as a list", self.job.test([to("in", "a", store % "")]).stderr)
+        self.assertEqual(self.job.test([to("in", "a", store % ".tolist()")]).stderr, "")
+
     def test_it_can_be_read_from_outside_and_needs_a_key(self):
         self.write(OBEDIENT)
         self.job.create_topics()
@@ -94,6 +100,13 @@ class Timers(Case):
                  *(out(key, "timer", timestamp_ms=ms)
                    for key, ms in (("earlier", 20), ("twice", 25), ("later", 30), ("twice", 50)))]
         self.job.test(steps, "--restart-between")
+
+    def test_a_time_that_is_no_milliseconds_since_1970(self):
+        self.write(OBEDIENT)
+        for time, warns in (("60_000", True), ("ctx.time // 1000 + 60", True), ("ctx.time - 1", False), ("0", False)):
+            log = self.job.test([to("in", "a", f"ctx.set_timer({time})", 1_700_000_000_000)], "--bless").stderr
+            self.assertEqual("lies in 1970" in log, warns, time)
+        self.assertIn("not a float; use int()", self.job.test([to("in", "a", "ctx.set_timer(6e4)")], code=4).stdout)
 
     def test_a_skipped_timer_does_not_fail_the_records_of_its_key(self):
         self.write(OBEDIENT, on_error="skip")

@@ -123,6 +123,10 @@ static enum status read_param(const struct config_reader *reader, const struct c
         return config_node_error(reader, node, error,
                                  "expected a list such as [\"Name: value\"], found an object");
     }
+    if (object && !secret && node->count > 0 && strcmp(node->key, "args") == 0) {
+        return config_node_error(reader, node, error,
+                                 "expected a list such as [\"name=text\"], found an object");
+    }
     if (secret || (object && node->count == 1)) { /* One other key may be a misspelt one. */
         param->secret = true;
         value->kind = VALUE_STRING;
