@@ -18,6 +18,8 @@ enum {
     FETCH_TO_END_MS = 20, /* also while a record waits for a table */
     FAILED_FACTOR = 10,   /* the pause after a fetch without an answer is so many times as long, */
     FAILED_SHARE = 4,     /* and so many times as long as that fetch took: records need the time */
+    BUSY_SHARE = 19,      /* While input waits, the pause is so many times as long as the fetch, */
+    BUSY_LIMIT_MS = 5000, /* but no longer than this. */
     STALLED_MS = 60000,   /* after this, the log names the partition that holds a watermark back */
     SLEPT_US = 1000000,   /* a longer gap between two turns means that the process was suspended */
     LOOK_US = 1000000,
@@ -43,6 +45,7 @@ struct watermarks {
     const struct assignment *assignment;
     struct fetch_history *history;
     int64_t next_us;
+    int64_t busy_us;             /* While input waits, no fetch begins before this. */
     int64_t soon_us, at_once_us; /* in place of next_us while a record waits: enum table_wait */
     struct topic_watch *topics;  /* by index of graph->topics */
 };
@@ -897,9 +900,11 @@ static enum status fetch_for(const struct watermarks *all, struct fetch *fetch, 
     return STATUS_OK;
 }
 
-static int64_t next_fetch_us(const struct watermarks *all)
+/* A fetch blocks the worker for two round trips, and librdkafka 2.0 cannot ask where logs end
+   without waiting. So a worker that has records to process asks a distant broker less often. */
+static int64_t next_fetch_us(const struct watermarks *all, bool drained)
 {
-    int64_t next_us = all->next_us;
+    int64_t next_us = drained ? all->next_us : larger(all->next_us, all->busy_us);
     FOR_EACH_TASK (assigned, all->assignment) {
         enum table_wait wait =
             assigned->task->sub->awaits ? table_wait_of(assigned) : TABLE_NOT_WAITED_FOR;
@@ -910,25 +915,26 @@ static int64_t next_fetch_us(const struct watermarks *all)
     return next_us;
 }
 
-void watermarks_fetch(struct watermarks *all)
+void watermarks_fetch(struct watermarks *all, bool drained)
 {
     struct error error;
     bool until_end = all->options->until_end;
     int64_t began_us = all->env->now_us;
     int64_t least_ms = FETCH_TO_END_MS;
-    if (began_us < next_fetch_us(all)) {
+    if (began_us < next_fetch_us(all, drained)) {
         return;
     }
     bool answered = until_end || find_idle_sources(all, &error) == STATUS_OK;
     AUTO(fetch_end) struct fetch fetch = fetch_begin(all->history);
     answered = fetch_for(all, &fetch, &least_ms, &error) == STATUS_OK && answered;
     env_tick(all->env);
+    int64_t took_us = all->env->now_us - began_us;
     int64_t wait_ms = until_end ? least_ms : larger(least_ms, FETCH_MS);
     if (!answered) { /* the watermarks stand */
-        least_ms = wait_ms =
-            larger(wait_ms * FAILED_FACTOR, (all->env->now_us - began_us) / 1000 * FAILED_SHARE);
+        least_ms = wait_ms = larger(wait_ms * FAILED_FACTOR, took_us / 1000 * FAILED_SHARE);
     }
     all->next_us = all->env->now_us + wait_ms * 1000;
+    all->busy_us = all->env->now_us + smaller(BUSY_SHARE * took_us, (int64_t)BUSY_LIMIT_MS * 1000);
     all->soon_us = all->env->now_us + least_ms * 1000;
     all->at_once_us = answered ? all->env->now_us : all->soon_us;
 }

@@ -45,8 +45,9 @@ struct watermarks;
 
 struct watermarks *watermarks_create(struct environment *env, const struct assignment *assignment);
 void watermarks_destroy(struct watermarks *all);
-/** Fetches the watermarks of the repartitions that the tasks read, if it is time to. */
-void watermarks_fetch(struct watermarks *all);
+/** Fetches the watermarks of the repartitions that the tasks read, if it is time to.
+ * `drained` says that the last poll has found nothing. */
+void watermarks_fetch(struct watermarks *all, bool drained);
 /** With until_end: clears `done` while some timed node, in any instance, has not committed the time
  * of its inputs, or is still to be closed. */
 enum status watermarks_done(struct watermarks *all, bool *done, struct error *error);

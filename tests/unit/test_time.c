@@ -203,7 +203,7 @@ static void look_for(int seconds)
     for (int i = 0; i < seconds; i++) {
         now_us += 1000000;
         env_tick(env);
-        watermarks_fetch(watermarks);
+        watermarks_fetch(watermarks, true);
     }
 }
 
@@ -309,11 +309,32 @@ Test(time, is_asked_for_seldom_while_a_broker_does_not_say_where_a_silent_source
     for (int i = 0; i < 1000; i++) {
         now_us += 100000;
         env_tick(env);
-        watermarks_fetch(watermarks);
+        watermarks_fetch(watermarks, true);
     }
     cr_expect_leq(asked, 6);
     cr_expect_geq(asked, 4);
     end_task(assigned);
+}
+
+/* How often the worker asks in 20 s. */
+static int count_fetches(bool drained)
+{
+    asked = 0;
+    for (int64_t until_us = now_us + 20000000; now_us < until_us; now_us += 1000) {
+        env_tick(env);
+        watermarks_fetch(watermarks, drained);
+    }
+    return asked;
+}
+
+Test(time, takes_a_twentieth_of_a_busy_worker_when_the_broker_is_far_away)
+{
+    cr_expect_eq(count_fetches(false), 100);
+    answer_us = 100000;
+    cr_expect_eq(count_fetches(false), 10);
+    cr_expect_eq(count_fetches(true), 67);
+    answer_us = 5000000; /* The pause has a limit. */
+    cr_expect_eq(count_fetches(false), 2);
 }
 
 /* The worker goes round every 100 ms. */
@@ -350,11 +371,11 @@ Test(time, goes_on_by_the_clock_from_the_last_record_of_the_sources_and_not_from
     input->end_us = now_us;
     for (int second = 0; second < 20; second++) {
         parts[1].committed = parts[1].end += 1; /* records for other tasks */
-        watermarks_fetch(watermarks);
+        watermarks_fetch(watermarks, true);
         idle_for(1);
     }
     for (int second = 0; second < 9; second++) {
-        watermarks_fetch(watermarks);
+        watermarks_fetch(watermarks, true);
         idle_for(1);
     }
     cr_expect_eq(watermark_of(reader, "one"), 1000);
