@@ -85,6 +85,14 @@ static leat_status load_progress(const struct windows *windows, leat_context *ct
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
+leat_status closing_find_last(const struct windows *windows, leat_context *ctx, int64_t *end)
+{
+    struct progress progress;
+    leat_status status = load_progress(windows, ctx, &progress);
+    *end = progress.closed;
+    return status;
+}
+
 static leat_status save_progress(const struct windows *windows, leat_context *ctx,
                                  struct progress progress)
 {

@@ -14,6 +14,9 @@ leat_status closing_find_old(const struct windows *windows, leat_context *ctx, l
  *  `grace` hides. */
 leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, int64_t start,
                              bool *late);
+/** Finds the end of the last window that has begun to close, or INT64_MIN. After `grace` was raised
+ *  such a window looks open by its time, but lacks panes. */
+leat_status closing_find_last(const struct windows *windows, leat_context *ctx, int64_t *end);
 /** Whether the timer is one of these windows alone. The ids 0 and 1 are also those of others. */
 bool closing_owns(const leat_timer *timer);
 

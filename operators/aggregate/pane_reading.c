@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The open windows of panes, for the reader. It may not write, so old panes stay old. */
 #include "old_panes.h"
+#include "pane_closing.h"
 #include "pane_times.h"
 
 /* All panes of a key, and a window that moves over them, with those from `first` to before `end`.
@@ -8,6 +9,7 @@
  * pane is added twice, however many windows overlap. */
 struct reading {
     size_t count, first, split, end;
+    int64_t closed; /* See closing_find_last. */
     int64_t *times;
     struct total **panes, *rest;
 };
@@ -56,7 +58,7 @@ static leat_status read_window(const struct windows *windows, leat_context *ctx,
 {
     int64_t end = pane_plus(windows, start, windows->size);
     int64_t from = pane_instant(windows, start), to = pane_instant(windows, end);
-    if (to + windows->grace <= leat_stream_time(ctx) || from == to) {
+    if (end <= reading->closed || to + windows->grace <= leat_stream_time(ctx) || from == to) {
         return LEAT_OK;
     }
     struct total *totals = totals_none(ctx, &windows->columns);
@@ -74,7 +76,8 @@ static leat_status read_key(const struct windows *windows, leat_context *ctx, le
 {
     const leat_record row = {.key = key, .timestamp_ms = -1};
     struct reading reading = {.count = count};
-    leat_status status = count > 0 ? load_all(windows, ctx, panes, &reading) : LEAT_OK;
+    leat_status status = closing_find_last(windows, ctx, &reading.closed);
+    status = status == LEAT_OK && count > 0 ? load_all(windows, ctx, panes, &reading) : status;
     int64_t start = INT64_MIN;
     for (; status == LEAT_OK && reading.first < reading.count; reading.first++) {
         int64_t pane = pane_local_start(windows, reading.times[reading.first]);

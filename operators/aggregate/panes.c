@@ -38,15 +38,20 @@ static leat_status update_windows(const struct windows *windows, leat_context *c
                                   const leat_record *record, int64_t pane, bool begins)
 {
     const struct columns *columns = &windows->columns;
-    int64_t start = pane - windows->size + windows->advance;
-    while (pane_due_time(windows, start + windows->size) <= leat_stream_time(ctx)) {
+    int64_t start = pane - windows->size + windows->advance, closed = INT64_MIN;
+    leat_status status = closing_find_last(windows, ctx, &closed);
+    if (status != LEAT_OK || pane + windows->size <= closed) {
+        return status;
+    }
+    while (start + windows->size <= closed ||
+           pane_due_time(windows, start + windows->size) <= leat_stream_time(ctx)) {
         start += windows->advance;
     }
     size_t overlap = (size_t)(windows->size / windows->advance);
     size_t own = (size_t)((pane - start) / windows->advance);
     size_t size = (own + overlap) * sizeof(struct total *);
     struct total **panes = memset(leat_scratch(ctx, size), 0, size);
-    leat_status status = load_panes(windows, ctx, record->key, start, pane + windows->size, panes);
+    status = load_panes(windows, ctx, record->key, start, pane + windows->size, panes);
     size_t alone = own; /* The windows from this one on have no pane before the record's. */
     while (alone > 0 && panes[alone - 1] == NULL) {
         alone--;

@@ -59,6 +59,28 @@ class Closing(harness.TestCase):
         self.job.run("--close-windows")
         self.assertEqual(self.results(), [(end, key) for end in ENDS for key in KEYS])
 
+    def test_a_higher_grace_shows_no_closed_window_again(self):
+        """Such a window has lost its first panes, so its count would be too low."""
+        params = {"window": "hopping", "size": "30ms", "advance": "10ms", "emit": "update"}
+        for grace, times in ("0ms", [105, 115, 125, 135]), ("100ms", [126]):
+            self.job.write({
+                "application": "closing", "broker": {"kind": "local", "directory": "data"}, "sources": {"in": {"topic": "in"}},
+                "operators": {"counts": {"use": "aggregate", "from": "in", "params": {**params, "grace": grace}}},
+                "sinks": {"out": {"topic": "out", "from": "counts"}}})
+            if grace == "0ms":
+                self.job.create_topics()
+            self.job.produce("in", [{"key": "k", "value": {}, "timestamp_ms": ms} for ms in times])
+            self.job.run()
+
+        def counts(values):
+            return [(row["window_end"], row["count"]) for row in map(json.loads, values)]
+        with self.subTest("updates"):
+            updates = [record["value"] for record in self.job.consume("out") if record["timestamp_ms"] == 126]
+            self.assertEqual(counts(updates), [(140, 4), (150, 3)])
+        with self.subTest("reader"):
+            lines = self.job.call("state", "get", "counts", "k").stdout.splitlines()
+            self.assertEqual(counts(line.removeprefix("k\t") for line in lines), [(140, 4), (150, 3), (160, 1)])
+
 
 if __name__ == "__main__":
     unittest.main()
