@@ -23,6 +23,7 @@ from measure import ROOT, command, cpu_seconds
 from outlets import Database, Way
 
 Payment = tuple[int, int]  # its id and its amount
+FILE_BATCH = 100000  # 2.6 MB of lines, which is still far below the default of `files`
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -64,6 +65,7 @@ class Destination(Database):
 
 class Folder(Destination):
     name, use, kind, aim, part = "folder", "files", "folder", 0.8, 4.0
+    batch = FILE_BATCH
 
     def __init__(self, bench: Any) -> None:
         self.folder = bench.work / "lake"
@@ -102,6 +104,7 @@ class Served(Destination):
 
 class S3(Served):
     name, use, kind, server, part = "s3", "files", "s3", "seaweedfs", 4.0
+    batch = FILE_BATCH
 
     @property
     def params(self) -> dict[str, Any]:

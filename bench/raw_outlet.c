@@ -88,7 +88,7 @@ int main(int argc, char **argv)
     bool sum = strcmp(argv[5], "sum") == 0;
     bool whole = strcmp(argv[5], "value") == 0; /* No field is needed. */
     need(partitions >= 1 && partitions <= PARTITIONS_MAX, "PARTITIONS is not in 1..64");
-    need(size >= 1 && size <= BATCH_MAX, "BATCH is not in 1..10000");
+    need(size >= 1 && size <= BATCH_MAX, "BATCH is not in 1..100000");
     database_open(argv[6], sum);
     rd_kafka_t *consumer = open_topic(argv[1], argv[2], (int)partitions);
     for (int ended = 0; ended < partitions;) {

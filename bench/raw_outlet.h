@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { BATCH_MAX = 10000 };
+enum { BATCH_MAX = 100000 };
 
 /** Payments of one partition, as columns. No text ends with a NUL. */
 struct batch {
