@@ -311,6 +311,10 @@ static void take_log(void *opaque, const char *line)
     const char *text = strchr(line, ' ');
     marks_note(&scenario->marks, line);
     scenario_watch_standby(scenario, line);
+    /* No producer's clock is wrong here, and the limit would hide a sorter that is stuck. */
+    if (strstr(line, "has waited a minute") != NULL) {
+        scenario_fail(scenario, "a sorter has reached the limit of its wait");
+    }
     sim_note(scenario->world->sim, "  log: %s", text == NULL ? line : text + 1);
 }
 
