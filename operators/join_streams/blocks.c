@@ -351,7 +351,7 @@ static leat_status search_slice(const struct blocks *blocks, leat_context *ctx,
         }
         if (item.time >= search->earliest && item.time <= search->latest &&
             item.time / blocks->options.width == slice && item.key.size == search->key.size &&
-            memcmp(item.key.data, search->key.data, item.key.size) == 0) {
+            (item.key.size == 0 || memcmp(item.key.data, search->key.data, item.key.size) == 0)) {
             keep_item(ctx, search, &item);
         }
     }

@@ -41,6 +41,7 @@ static leat_status remember(struct names *names, leat_context *ctx, const char *
 {
     if (names->known == NULL) {
         names->known = calloc(MOST_NAMES, sizeof *names->known);
+        names->count = 0;
     }
     char *copy = names->known == NULL ? NULL : strdup(text);
     if (copy == NULL) {

@@ -396,7 +396,7 @@ Test(wire, a_record_that_could_change_the_request_is_not_sent)
         {"id", ":key", "a", "[]", "not a JSON object"},
         {"id", ":key", "a", "{}{}", "not a JSON object"},
         {"id", ":key", "a", "", "not a JSON object"},
-        {"id", ":value.n", "a", N(1) "\n{}", "not a JSON object"},
+        {"id", ":value.n", "a", (N(1) "\n{}"), "not a JSON object"},
         {"id", ":value.n", "a", "{\"n\":1,\"m\":}", "not a JSON object"},
         {"id", ":key", "", "{}", "\"id\" gives 0 bytes"},
         {"id", ":key", long_id, "{}", "\"id\" gives 513 bytes"},
@@ -410,10 +410,10 @@ Test(wire, a_record_that_could_change_the_request_is_not_sent)
         {"index", ":key", ".hidden", "{}", "begins with ."},
         {"index", ":value.\"t\"-logs", "a", "{\"t\":\"\"}", "begins with -"},
         {"index", ":key", long_name, "{}", "256 bytes"},
-        {"version", ":value.n", "a", N(-1), "is -1, not a whole number"},
-        {"version", ":value.n", "a", N(1.5), "is 1.5"},
-        {"version", ":value.n", "a", N(9223372036854775808), "not a whole number"},
-        {"version", ":value.n", "a", N(true), "is true"},
+        {"version", ":value.n", "a", (N(-1)), "is -1, not a whole number"},
+        {"version", ":value.n", "a", (N(1.5)), "is 1.5"},
+        {"version", ":value.n", "a", (N(9223372036854775808)), "not a whole number"},
+        {"version", ":value.n", "a", (N(true)), "is true"},
         {"version", ":value.n", "a", "{}", "null or absent"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         reopen(PARAMS(cases[i][0], cases[i][1]));
