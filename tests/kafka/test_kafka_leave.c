@@ -9,6 +9,7 @@
 
 #include <criterion/criterion.h>
 #include <stdatomic.h>
+#include <string.h>
 
 static struct error error;
 static struct broker *broker;
@@ -138,4 +139,43 @@ Test(kafka_leave, an_unanswered_loss_does_not_hang_the_close)
         consumer_close(member);
         broker_close(hasty);
     }
+}
+
+static atomic_bool missed;
+
+/* A consumer is not told of a deletion, so only librdkafka's log shows that it has seen one. */
+static void note_deletion(void *opaque, const char *line)
+{
+    (void)opaque;
+    if (strstr(line, "partition count changed from 2 to 0") != NULL) {
+        atomic_store(&missed, true);
+    }
+}
+
+static void delete_topic_under(struct consumer *consumer)
+{
+    atomic_store(&missed, false);
+    (void)cluster_await(consumer, CONSUMER_END);
+    cr_assert_eq(broker_topic_delete(broker, topic, &error), STATUS_OK, "%s", error.text);
+    int64_t end = cluster_now_ms() + PATIENCE_MS;
+    while (!atomic_load(&missed)) {
+        cr_assert_lt(cluster_now_ms(), end, "the topic is not missed");
+        clock_sleep_ms(clock_system(), 10);
+    }
+}
+
+Test(kafka_leave, a_deleted_topic_does_not_hang_the_close)
+{
+    log_set_sink(note_deletion, NULL);
+    for (size_t i = 0; i < 2; i++) {
+        struct consumer *member = first_member(instances[i]);
+        struct consumer_event event = cluster_await(member, CONSUMER_ASSIGNED);
+        cluster_take(member, &event, NULL);
+        delete_topic_under(member);
+        consumer_close(member);
+        cluster_topic(broker, topic, 2, NULL, 0);
+    }
+    struct consumer *reader = cluster_reader(broker, topic, 0, 0, false);
+    delete_topic_under(reader);
+    consumer_close(reader);
 }

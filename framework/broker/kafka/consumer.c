@@ -326,10 +326,16 @@ static bool goes_on(struct kafka_slot *was, struct kafka_slots *fresh)
     return true;
 }
 
+static struct kafka_handle *handle_of(struct kafka_consumer *consumer,
+                                      const struct kafka_slot *slot)
+{
+    return through_reader(consumer, slot) ? &consumer->reader : &consumer->member;
+}
+
 static void pause_in_handle(struct kafka_consumer *consumer, const struct kafka_slot *slot,
                             bool paused)
 {
-    rd_kafka_t *rk = through_reader(consumer, slot) ? consumer->reader.rk : consumer->member.rk;
+    rd_kafka_t *rk = handle_of(consumer, slot)->rk;
     ensure(rk != NULL);
     AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
@@ -427,8 +433,12 @@ static enum status kafka_assign(struct consumer *base, const struct consumer_ass
     TRY(replace_slots(consumer, assignment, count, error));
     TRY(consumer->member.rk != NULL ? kafka_group_assign(consumer, error) : STATUS_OK);
     for (size_t i = 0; i < consumer->slots.count; i++) {
-        if (consumer->slots.items[i].paused) {
-            pause_in_handle(consumer, &consumer->slots.items[i], true);
+        const struct kafka_slot *slot = &consumer->slots.items[i];
+        struct kafka_handle *handle = handle_of(consumer, slot);
+        kafka_fetch_queues_keep(&handle->fetch_queues, handle->rk, rd_kafka_topic_name(slot->topic),
+                                slot->partition);
+        if (slot->paused) {
+            pause_in_handle(consumer, slot, true);
         }
     }
     consumer->rebalance = CONSUMER_NOTHING;

@@ -410,6 +410,12 @@ static rd_kafka_resp_err_t on_request(rd_kafka_t *rk, int fd, const char *name, 
     return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
 
+static rd_kafka_resp_err_t on_destroy(rd_kafka_t *rk, void *opaque)
+{
+    kafka_fetch_queues_finish(&((struct kafka_handle *)opaque)->fetch_queues, rk);
+    return RD_KAFKA_RESP_ERR_NO_ERROR;
+}
+
 static rd_kafka_resp_err_t on_new(rd_kafka_t *rk, const rd_kafka_conf_t *conf, void *opaque,
                                   char *words, size_t size)
 {
@@ -417,6 +423,8 @@ static rd_kafka_resp_err_t on_new(rd_kafka_t *rk, const rd_kafka_conf_t *conf, v
     (void)conf, (void)words, (void)size;
     rd_kafka_resp_err_t code =
         rd_kafka_interceptor_add_on_request_sent(rk, "leat", on_request, opaque);
+    ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
+    code = rd_kafka_interceptor_add_on_destroy(rk, "leat", on_destroy, opaque);
     ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
     return rd_kafka_interceptor_add_on_response_received(rk, "leat", on_response, opaque);
 }

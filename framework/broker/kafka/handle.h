@@ -9,6 +9,7 @@
 #define LEAT_BROKER_KAFKA_HANDLE_H
 
 #include "broker/broker.h"
+#include "broker/kafka/fetch_queues.h"
 
 #include <librdkafka/rdkafka.h>
 #include <pthread.h>
@@ -53,6 +54,7 @@ struct kafka_handle {
        yet), and whether it refused them. */
     atomic_llong added_us;
     atomic_bool refused;
+    struct kafka_fetch_queues fetch_queues;
 };
 
 struct kafka_property_list {

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "broker/kafka/fetch_queues.h"
+
+#include "base/bytes.h"
+#include "base/status.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct kafka_fetch_queue {
+    struct kafka_fetch_queue *next;
+    char *topic;
+    int32_t partition;
+    rd_kafka_queue_t *queue;
+};
+
+void kafka_fetch_queues_keep(struct kafka_fetch_queues *queues, rd_kafka_t *rk, const char *topic,
+                             int32_t partition)
+{
+    for (const struct kafka_fetch_queue *kept = queues->first; kept != NULL; kept = kept->next) {
+        if (kept->partition == partition && strcmp(kept->topic, topic) == 0) {
+            return;
+        }
+    }
+    struct kafka_fetch_queue *fresh = memory_allocate(sizeof *fresh);
+    *fresh = (struct kafka_fetch_queue){queues->first, memory_text(topic), partition,
+                                        rd_kafka_queue_get_partition(rk, topic, partition)};
+    ensure(fresh->queue != NULL);
+    queues->first = fresh;
+}
+
+void kafka_fetch_queues_finish(struct kafka_fetch_queues *queues, rd_kafka_t *rk)
+{
+    if (queues->first == NULL) { /* A handle that could not be made ends here too. */
+        return;
+    }
+    /* Forwarding moves the entries without serving them, and they end with the queue. */
+    rd_kafka_queue_t *waste = rd_kafka_queue_new(rk);
+    while (queues->first != NULL) {
+        struct kafka_fetch_queue *kept = queues->first;
+        queues->first = kept->next;
+        rd_kafka_queue_forward(kept->queue, waste);
+        rd_kafka_queue_destroy(kept->queue);
+        free(kept->topic);
+        free(kept);
+    }
+    rd_kafka_queue_destroy(waste);
+}
