@@ -71,7 +71,7 @@ struct store_ops {
     enum status (*copy)(struct store *, const char *directory, struct error *);
     void (*end_views)(struct store *); /* It is called only while `held` is set. */
     enum status (*snapshot)(struct store *, struct store **, struct error *); /* may be NULL */
-    int64_t (*read_ahead)(struct store *, int64_t writes, int64_t from);      /* may be NULL */
+    int64_t (*read_ahead)(struct store *, int64_t writes, size_t, int64_t);   /* may be NULL */
 };
 
 struct store {
@@ -115,13 +115,14 @@ static inline enum status store_snapshot(struct store *store, struct store **sna
     return store->ops->snapshot(store, snapshot, error);
 }
 /** Before so many writes at random places, asks the system to read the store into its cache, if
- * that is quicker than page by page and there is memory for it. One call does a part: begin with
- * `from` 0, and go on with the result until it is STORE_READ_AHEAD_DONE. */
+ * that is quicker than page by page and there is memory for so many `stores` of its size. One call
+ * does a part: begin with `from` 0, and go on with the result until it is STORE_READ_AHEAD_DONE. */
 enum { STORE_READ_AHEAD_DONE = -1 };
-static inline int64_t store_read_ahead(struct store *store, int64_t writes, int64_t from)
+static inline int64_t store_read_ahead(struct store *store, int64_t writes, size_t stores,
+                                       int64_t from)
 {
     return store->ops->read_ahead == NULL ? STORE_READ_AHEAD_DONE
-                                          : store->ops->read_ahead(store, writes, from);
+                                          : store->ops->read_ahead(store, writes, stores, from);
 }
 /** Creates it when missing (read_only: STATUS_NOT_FOUND). Lives until store_close; the same name
  * gives the same table. Not inside a transaction. */

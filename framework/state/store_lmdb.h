@@ -124,7 +124,7 @@ void lmdb_finish(struct lmdb_store *store);
 /* store_lmdb_ahead.c */
 
 /** See store_read_ahead. */
-int64_t lmdb_read_ahead(struct store *store, int64_t writes, int64_t from);
+int64_t lmdb_read_ahead(struct store *store, int64_t writes, size_t stores, int64_t from);
 
 /* store_lmdb_snapshot.c */
 

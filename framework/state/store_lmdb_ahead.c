@@ -45,18 +45,19 @@ static int64_t free_memory_size(void)
                    limit - number_in("/sys/fs/cgroup/memory.stat", "anon ", 0));
 }
 
-int64_t lmdb_read_ahead(struct store *store, int64_t writes, int64_t from)
+int64_t lmdb_read_ahead(struct store *store, int64_t writes, size_t stores, int64_t from)
 {
     const struct lmdb_store *lmdb = (const struct lmdb_store *)store;
     MDB_envinfo info;
     MDB_stat stat;
     ensure(mdb_env_info(lmdb->env, &info) == 0 && mdb_env_stat(lmdb->env, &stat) == 0);
     int64_t pages = (int64_t)info.me_last_pgno + 1, size = pages * stat.ms_psize;
-    if (from == 0 && (writes <= pages / PAGES_PER_WRITE || size > free_memory_size() / 2)) {
+    if (from >= size || (from == 0 && (writes <= pages / PAGES_PER_WRITE ||
+                                       size > free_memory_size() / 2 / (int64_t)stores))) {
         return STORE_READ_AHEAD_DONE;
     }
     for (int64_t end = smaller(from + PART_SIZE, size); from < end; from += REQUEST_SIZE) {
         (void)posix_fadvise(lmdb->file, from, REQUEST_SIZE, POSIX_FADV_WILLNEED);
     }
-    return from < size ? from : STORE_READ_AHEAD_DONE;
+    return from;
 }

@@ -111,7 +111,7 @@ class Count(harness.TestCase):
     def lock_a_task(self, instance):
         """The instance gets no copy of that task until the file is closed."""
         directory = self.job.folder / "state" / self.name / instance / "in-3"
-        directory.mkdir(parents=True)
+        directory.mkdir(parents=True, exist_ok=True)
         lock = (directory / "lock").open("w", encoding="utf-8")
         fcntl.flock(lock, fcntl.LOCK_EX)
         return lock
@@ -150,6 +150,19 @@ class Standby(Count):
         a.stop()
         self.assertNotIn("left, since", a.log())  # The last one stays a member, and so restarts without a rebalance.
         self.job.call("verify")
+
+    def test_a_restarted_instance_reads_its_copies_ahead(self):
+        a, b = Instance(self.job, "a"), Instance(self.job, "b")
+        self.settle(a, b)
+        self.count_all_keys()
+        self.await_copies(b)
+        b.stop()
+        self.settle(a)
+        with self.lock_a_task("b"):  # It cannot join meanwhile.
+            b = Instance(self.job, "b")
+            harness.wait_until(lambda: b.log().count("read the copy ahead") == PARTITIONS - 1, b.log)
+        self.settle(a, b)
+        self.count_all_keys()
 
     def test_an_instance_joins_only_with_all_copies(self):
         a = Instance(self.job, "a")

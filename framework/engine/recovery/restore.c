@@ -5,6 +5,7 @@
 #include "engine/audit.h"
 #include "engine/checkpoint.h"
 #include "engine/open_stores.h"
+#include "engine/recovery/standby.h"
 #include "state/sorted_load.h"
 
 #include <inttypes.h>
@@ -604,16 +605,32 @@ static enum status handle_event(struct restore *restore, struct consumer *consum
     }
 }
 
-/* A replay writes at random places, and so would read a cold store page by page. */
+bool restore_is_reading_ahead(const struct restore *restore)
+{
+    return restore->ahead != STORE_READ_AHEAD_DONE && restore->sorted == NULL &&
+           restore->outcome == RESTORE_REPLAYING;
+}
+
+/* A replay writes at random places, and so would read a cold store page by page. So would the tasks
+   of an instance that joins its group with cold copies, however little these lack. */
 static void read_ahead(struct restore *restore, int64_t until_us)
 {
     const struct assigned_task *assigned = restore->assigned;
-    while (restore->ahead != STORE_READ_AHEAD_DONE && restore->sorted == NULL &&
-           restore->outcome == RESTORE_REPLAYING && restore->env->now_us < until_us) {
-        restore->ahead = store_read_ahead(
-            assigned->task->store, assigned->changelog->target - restore->first, restore->ahead);
+    struct standby *standby = restore->env->options.standby;
+    while (restore_is_reading_ahead(restore) && restore->env->now_us < until_us) {
+        bool warming = restore->follows && !standby_may_join(standby);
+        int64_t writes = warming ? INT64_MAX : assigned->changelog->target - restore->first;
+        int64_t from = restore->ahead;
+        size_t stores = 1;
+        if (warming) {
+            (void)standby_tasks(standby, &stores);
+        }
+        restore->ahead = store_read_ahead(assigned->task->store, writes, stores, from);
         if (restore->ahead != STORE_READ_AHEAD_DONE) {
             env_tick(restore->env);
+        } else if (warming && from > 0) {
+            log_info("standby", "read the copy ahead bytes=%" PRId64 " task=%s", from,
+                     assigned->task->name);
         }
     }
 }

@@ -58,6 +58,8 @@ void restore_report(const struct restore *restore);
 bool restore_has_caught_up(const struct restore *restore);
 /** Whether a build is under way that can finish without a takeover. */
 bool restore_is_building(const struct restore *restore);
+/** Whether the store is still to be read into the system's cache. */
+bool restore_is_reading_ahead(const struct restore *restore);
 /** Whether changes were read whose commit marker is yet to come. */
 bool restore_is_between_markers(const struct restore *restore);
 /** Says that the store had all committed changes at that wall time (R6). */

@@ -38,7 +38,7 @@ struct standby_task {
     /* follower.c */
     atomic_int state;   /* enum copy_state */
     atomic_llong next;  /* the offset of its changelog that is read next */
-    atomic_llong built; /* grows while its store is being built */
+    atomic_llong built; /* grows while its store is being built, or read ahead */
 };
 
 struct standby;
