@@ -38,6 +38,9 @@ struct open_stores {
     struct broker *broker;
     int64_t sampled_us; /* Only the caller of open_stores_sample uses it. */
 
+    /* No store is unlisted while a snapshot begins. It is taken before `lock`. */
+    pthread_mutex_t beginning;
+
     pthread_mutex_t lock;   /* of all that follows */
     int32_t *partitions;    /* by sub-topology; 0 if it is stateless */
     struct entry **entries; /* by sub-topology and partition */
@@ -62,6 +65,7 @@ struct open_stores *open_stores_create(const struct program *program, struct clo
                                    .sampled_us = NEVER,
                                    .partitions = memory_allocate(count * sizeof(int32_t)),
                                    .entries = memory_allocate(count * sizeof(struct entry *))};
+    ensure(pthread_mutex_init(&stores->beginning, NULL) == 0);
     ensure(pthread_mutex_init(&stores->lock, NULL) == 0);
     return stores;
 }
@@ -74,6 +78,7 @@ void open_stores_destroy(struct open_stores *stores)
     for (uint32_t s = 0; s < stores->graph->sub_topology_count; s++) {
         free(stores->entries[s]);
     }
+    ensure(pthread_mutex_destroy(&stores->beginning) == 0);
     ensure(pthread_mutex_destroy(&stores->lock) == 0);
     free((void *)stores->entries);
     free(stores->partitions);
@@ -160,12 +165,14 @@ static struct entry *entry_of(const struct open_stores *stores, const struct tas
 static void unlist(void *self)
 {
     struct entry *entry = self;
+    ensure(pthread_mutex_lock(&entry->stores->beginning) == 0);
     lock(entry->stores);
     entry->store->closing = NULL;
     entry->store = NULL;
     entry->sequence = 0;
     entry->current_us = NEVER;
     unlock(entry->stores);
+    ensure(pthread_mutex_unlock(&entry->stores->beginning) == 0);
 }
 
 void open_stores_note(struct open_stores *stores, const struct task *task, uint64_t sequence,
@@ -324,14 +331,17 @@ void open_stores_find(struct open_stores *stores, uint32_t sub_topology, int32_t
     unlock(stores);
 }
 
-/* The lock keeps the store from closing until the snapshot does. */
+/* A snapshot waits while its store is mapped anew. Each commit of each worker takes `lock`, so that
+   must be free meanwhile. */
 enum status open_stores_snapshot(struct open_stores *stores, uint32_t sub_topology,
                                  int32_t partition, struct open_store *found,
                                  struct store **snapshot, struct error *error)
 {
+    ensure(pthread_mutex_lock(&stores->beginning) == 0);
     lock(stores);
     struct store *store = describe(stores, sub_topology, partition, found);
-    enum status status = store == NULL ? STATUS_NOT_FOUND : store_snapshot(store, snapshot, error);
     unlock(stores);
+    enum status status = store == NULL ? STATUS_NOT_FOUND : store_snapshot(store, snapshot, error);
+    ensure(pthread_mutex_unlock(&stores->beginning) == 0);
     return status;
 }

@@ -189,3 +189,30 @@ Test(open_stores, a_snapshot_stays_one_commit_and_only_growth_waits_for_it)
     cr_expect(has(snapshot, "second") && atomic_load(&grown));
     store_close(snapshot);
 }
+
+static void *note_commit(void *unused)
+{
+    open_stores_note(stores, &task, 2, 20);
+    return unused;
+}
+
+/* A real store makes a snapshot wait while its holder maps it anew. */
+static enum status let_a_worker_commit(struct store *store, struct store **snapshot,
+                                       struct error *failure)
+{
+    (void)store, (void)snapshot, (void)failure;
+    pthread_t thread;
+    cr_assert_eq(pthread_create(&thread, NULL, note_commit, NULL), 0);
+    cr_assert_eq(pthread_join(thread, NULL), 0);
+    return STATUS_OK;
+}
+
+Test(open_stores, a_reader_that_waits_for_a_store_holds_up_no_commit, .timeout = 10)
+{
+    const struct store_ops *real = task.store->ops;
+    open_stores_note(stores, &task, 1, 10);
+    open_stores_note_current(stores, &task, 0);
+    task.store->ops = &(const struct store_ops){.snapshot = let_a_worker_commit};
+    cr_expect_null(take_snapshot());
+    task.store->ops = real;
+}
