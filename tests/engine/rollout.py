@@ -169,6 +169,46 @@ class Rollout(harness.TestCase):
         self.assertEqual(self.counts("--until-end"), {key: [1, 1] for key in KEYS})
         self.assertEqual(database.execute("SELECT count(*) FROM t").fetchall(), [(2 * len(KEYS),)])
 
+    @unittest.skipUnless(KAFKA, "only Kafka keeps the members of a process that has ended")
+    def test_only_the_former_members_of_an_instance_are_dismissed(self):
+        job = {**self.topology(), "operators": {}, "sinks": {"out": {"topic": f"{self.name}-out", "from": "orders"}}}
+        self.job.write(job)
+        a, b = self.start("a", "a-1")
+        a.stop()
+        a = Instance(self.job, "a")
+        a.wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * 2)
+        self.assertNotIn("former members", a.log())
+        a.stop()
+        add_partitions(KAFKA, f"{self.name}-orders", PARTITIONS + 2)
+        harness.wait_until(lambda: f'"partition":{PARTITIONS + 1}' in self.job.call("lag", "--json").stdout.replace(" ", ""),
+                           lambda: "Kafka does not show the new partitions")
+        a = Instance(self.job, "a")
+        for instance in a, b:
+            instance.wait(lambda status: [task["state"] for task in status["tasks"]] == ["running"] * 3)
+        self.feed()
+        self.assertEqual(self.counts("--count", len(KEYS)), {key: [1] for key in KEYS})
+        self.assertNotRegex(b.log(), "(?i)fenced|was lost")
+
+    @unittest.skipUnless(KAFKA, "it takes a session timeout")
+    def test_a_table_is_rolled_out_to_three_static_instances(self):
+        self.job.write(self.topology(session_timeout="6s"))
+        instances = [Instance(self.job, name) for name in "abc"]
+        for instance in instances:
+            instance.wait(lambda status: len(status["tasks"]) in (1, 2))
+        self.feed("users")
+        self.job.write(self.topology(table=True, session_timeout="6s"))
+        for index, name in enumerate("abc"):
+            self.feed()
+            self.assert_exact()
+            instances[index].stop()
+            instances[index] = Instance(self.job, name)
+        for instance in instances:
+            instance.wait(lambda status: len(status["tasks"]) in (1, 2))
+        self.feed()
+        self.assert_exact()
+        joined = harness.objects(self.job.call("consume", f"{self.name}-joined", "--format", "json", "--count", len(KEYS)).stdout)
+        self.assertEqual([json.loads(record["value"])["right"] for record in joined], [1] * len(KEYS))
+
     @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
     def test_an_unchanged_file_rolls_from_a_release_and_back(self):
         self.job.write(self.topology(membership="dynamic"))
