@@ -3,6 +3,7 @@
 #include "admin/reset.h"
 #include "base/clock.h"
 #include "cli/cli.h"
+#include "engine/prepare.h"
 #include "leat/json.h"
 
 #include <inttypes.h>
@@ -286,6 +287,9 @@ static enum status reset_job(const struct command_line *line, const struct comma
                              struct reset_target to, struct error *error)
 {
     bool execute = command_flag(line, "execute");
+    if (execute && to.sink == NULL) {
+        TRY(prepare_reset(job->program, job->broker, error));
+    }
     struct reset reset;
     enum status status = reset_plan(&reset, job->program, job->broker, to, error);
     if (status == STATUS_OK && execute) {

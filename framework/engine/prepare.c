@@ -572,15 +572,117 @@ static enum status read_group(const struct survey *survey, struct error *error)
     return foreign && !topics->begun ? find_state(survey, error) : STATUS_OK;
 }
 
-static enum status check_all(const struct survey *survey, struct error *error)
+/* ---- A reset ----
+ *
+ * A reset marks the inputs of a state. If a new repartition has taken the place of a source
+ * (growth.h), only its own mark reaches the state: the task that now reads the source drops that
+ * topic's mark with its claim.
+ */
+
+static bool has_no_offsets(const struct survey *survey, const struct graph_sub_topology *sub)
 {
+    for (uint32_t i = 0; i < sub->input_count; i++) {
+        if (survey->topics->items[sub->inputs[i]].committed) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool has_changelog(const struct survey *survey, const struct graph_sub_topology *sub)
+{
+    return sub->stateful && !survey->topics->items[sub->changelog_topic].missing;
+}
+
+static enum status read_first_offset(const struct survey *survey, uint32_t topic,
+                                     struct offset_metadata *metadata, struct error *error)
+{
+    const char *application = survey->program->config->application;
+    struct broker_offset offset = {survey->graph->topics[topic].name, 0, BROKER_NO_OFFSET, ""};
+    if (!survey->topics->items[topic].missing) {
+        TRY(broker_committed_unstable(survey->broker, application, &offset, 1, ANSWER_MS, error));
+    }
+    metadata_read(metadata, offset.metadata, application);
+    return STATUS_OK;
+}
+
+static enum status check_reset(const struct survey *survey, const struct graph_sub_topology *sub,
+                               uint32_t source, struct error *error)
+{
+    struct offset_metadata metadata;
+    bool written = false;
+    TRY(read_first_offset(survey, source, &metadata, error));
+    TRY(metadata.reset ? was_written(survey->broker, sub->changelog, 0, &written, error)
+                       : STATUS_OK);
+    if (!written) {
+        return STATUS_OK;
+    }
+    TRY(read_first_offset(survey, sub->inputs[0], &metadata, error));
+    if (metadata.known) {
+        return STATUS_OK; /* Another instance has just begun. */
+    }
+    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                     "topic %s was reset with a file in which the state in %s had other inputs, so "
+                     "that state would stay. To go on: topology reset with this file. Nothing was "
+                     "processed.",
+                     survey->graph->topics[source].name, sub->changelog);
+}
+
+static enum status check_resets(const struct survey *survey, struct error *error)
+{
+    const struct graph *graph = survey->graph;
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        const struct graph_sub_topology *sub = &graph->sub_topologies[s];
+        bool unmarked = has_changelog(survey, sub) && has_no_offsets(survey, sub);
+        for (uint32_t t = 0; unmarked && graph->topics[t].role == TOPIC_SOURCE; t++) {
+            bool feeds = false;
+            for (uint32_t i = 0; i < sub->input_count; i++) {
+                feeds = feeds || growth_regroups(graph, t, sub->inputs[i]);
+            }
+            TRY(feeds ? check_reset(survey, sub, t, error) : STATUS_OK);
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status survey_topics(const struct survey *survey, struct error *error)
+{
+    survey->topics->count = survey->graph->topic_count;
+    survey->topics->items = memory_allocate(survey->topics->count * sizeof *survey->topics->items);
     for (uint32_t t = 0; t < survey->graph->topic_count; t++) {
         TRY(survey_topic(survey, t, error));
     }
+    return STATUS_OK;
+}
+
+enum status prepare_reset(const struct program *program, struct broker *broker, struct error *error)
+{
+    AUTO(prepare_finish) struct prepared_topics topics = {0};
+    const struct survey survey = {program, program->graph, broker, &topics};
+    if (survey_topics(&survey, error) != STATUS_OK) {
+        return STATUS_OK; /* A reset is never refused, and check_resets guards the next run. */
+    }
+    for (uint32_t t = 0; t < survey.graph->topic_count; t++) {
+        const struct graph_topic *topic = &survey.graph->topics[t];
+        if (topic->role == TOPIC_REPARTITION && topics.items[t].missing &&
+            has_changelog(&survey, &survey.graph->sub_topologies[topic->sub_topology])) {
+            TRY(create_topic(&survey, t, error));
+        }
+    }
+    return STATUS_OK;
+}
+
+/* ---- All checks ---- */
+
+static enum status check_all(const struct survey *survey, enum continue_from from,
+                             struct error *error)
+{
+    TRY(survey_topics(survey, error));
     if (survey->graph->sub_topology_count > 0) { /* Tasks need transactions. */
         TRY(broker_check_cluster(survey->broker, error));
     }
-    return read_group(survey, error);
+    TRY(read_group(survey, error));
+    return from == CONTINUE_NOTHING ? check_resets(survey, error) : STATUS_OK;
 }
 
 /* The file is judged after a mismatch too, so that `check --online` can show all verdicts. */
@@ -593,9 +695,7 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
     const struct survey survey = {program, program->graph, broker, topics, &regrouped};
     struct judgement *judgement = &topics->judgement;
     prepare_finish(topics);
-    topics->count = survey.graph->topic_count;
-    topics->items = memory_allocate(topics->count * sizeof *topics->items);
-    enum status status = check_all(&survey, error);
+    enum status status = check_all(&survey, from, error);
     if (status == STATUS_OK) {
         TRY(judgement_make(judgement, survey.graph, broker, topics->items, from, error));
         return judgement_enforce(judgement, error);

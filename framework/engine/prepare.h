@@ -29,6 +29,10 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
 /** After prepare_survey: creates the missing topics. With `ends` it notes where the sources end. */
 enum status prepare_create(const struct program *program, struct broker *broker, bool ends,
                            struct prepared_topics *topics, struct error *error);
+/** Before a reset: creates the missing repartitions that an existing state reads, so that they get
+ *  its mark. */
+enum status prepare_reset(const struct program *program, struct broker *broker,
+                          struct error *error);
 void prepare_finish(struct prepared_topics *topics);
 
 /** The first input of a sub-topology that has the most partitions, and so one for each task. */

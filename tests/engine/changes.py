@@ -195,6 +195,16 @@ class Changes(harness.TestCase):
         self.go_on(job(table="users"))  # The offsets of the table still have the old signature.
         self.assert_counts(3)
 
+    def test_a_reset_reaches_a_state_whose_source_gets_a_repartition(self):
+        leaves = {"broker": {"membership": "dynamic"}}
+        self.start({**job(), **leaves})
+        self.job.call("reset", "--to", "end", "--execute")
+        self.job.write({**recipe(), **leaves})
+        self.assertIn("topology reset with this file", self.job.run(code=1))
+        self.job.call("reset", "--to", "end", "--execute")
+        self.go_on({**recipe(), **leaves})
+        self.assert_counts(1)
+
     def test_a_reset_deletes_the_state_of_a_removed_node(self):
         leaves = {"broker": {"membership": "dynamic"}}  # A reset waits for static members.
         without, both = {**job({}, name="sums"), **leaves}, {**job({}, name="sums", beside={"use": "aggregate"}), **leaves}
