@@ -387,6 +387,61 @@ static void judge_inputs(const struct hearing *hearing, const struct witness *wi
                     sub->changelog, witness->offset->topic, sub->name);
 }
 
+/* ---- A new node whose lookup table the job has read before ---- */
+
+static bool has_run(const struct hearing *hearing, const struct graph_node *node)
+{
+    EACH_WITNESS(witness, hearing)
+    {
+        if (witness->counts &&
+            metadata_find(witness->offset->metadata, METADATA_STATE, node->name_hash, -1) >= 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The node would find no row for most keys, and say no more than that. */
+static void judge_table(const struct hearing *hearing, uint32_t table,
+                        const struct graph_node *node)
+{
+    const struct graph *graph = hearing->graph;
+    struct node_change *change = find_change(hearing->judgement, node->name_hash);
+    if (change->verdict != VERDICT_NEW || has_run(hearing, node)) {
+        return;
+    }
+    EACH_WITNESS(witness, hearing)
+    {
+        const struct graph_topic *topic =
+            witness->topic == GRAPH_NONE ? NULL : &graph->topics[witness->topic];
+        if (topic != NULL && topic->role == TOPIC_SOURCE && witness->metadata.known &&
+            witness->offset->offset > 0 &&
+            (topic->node == table || graph_reaches(graph, topic->node, table, GRAPH_ANYWHERE))) {
+            (void)snprintf(change->text, sizeof change->text,
+                           "its table lacks the rows of topic %s that the job has read before; "
+                           "write them again, or use topology reset",
+                           topic->name);
+            return;
+        }
+    }
+}
+
+static void judge_tables(const struct hearing *hearing)
+{
+    const struct graph *graph = hearing->graph;
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        for (uint32_t o = 0; o < graph->nodes[n].output_count; o++) {
+            const struct graph_output *output = &graph->nodes[n].outputs[o];
+            for (uint32_t e = 0; e < output->edge_count; e++) {
+                const struct graph_node *node = &graph->nodes[output->edges[e].node];
+                if (output->edges[e].lookup && shape_is_stateful(node)) {
+                    judge_table(hearing, n, node);
+                }
+            }
+        }
+    }
+}
+
 enum status judgement_make(struct judgement *judgement, const struct graph *graph,
                            struct broker *broker, const struct topic_facts *topics,
                            enum continue_from from, struct error *error)
@@ -414,6 +469,7 @@ enum status judgement_make(struct judgement *judgement, const struct graph *grap
             judge_inputs(&hearing, witness, topics);
         }
     }
+    judge_tables(&hearing);
     judgement->made = true;
     return STATUS_OK;
 }
@@ -454,7 +510,7 @@ void judgement_warn(const struct judgement *judgement)
         const struct node_change *change = &judgement->changes[i];
         if (change->node == NULL) {
             log_warn("runtime", "%s", change->text);
-        } else if (change->verdict == VERDICT_EXTENDED || change->verdict == VERDICT_UNUSED) {
+        } else if (*change->text != 0) {
             log_warn("runtime", "node \"%s\": %s", change->node, change->text);
         }
     }

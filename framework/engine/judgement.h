@@ -48,7 +48,7 @@ enum status judgement_compare_shape(struct judgement *judgement, const struct gr
 void judgement_refuse(struct judgement *judgement, const struct graph_node *node, const char *text);
 /** STATUS_BAD_CONFIG for the first refused node, or else `lost_input`. */
 enum status judgement_enforce(const struct judgement *judgement, struct error *error);
-/** Logs a warning for each state that is extended or unused. */
+/** Logs a warning for each state that is extended or unused, and each table that lacks rows. */
 void judgement_warn(const struct judgement *judgement);
 const char *judgement_verdict_name(enum change_verdict verdict);
 

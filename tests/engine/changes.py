@@ -205,6 +205,17 @@ class Changes(harness.TestCase):
         self.go_on({**recipe(), **leaves})
         self.assert_counts(1)
 
+    def test_a_new_node_says_that_its_table_was_read_before(self):
+        copying = job()
+        copying["sources"]["users"] = {"topic": "people"}
+        copying["sinks"]["copies"] = {"topic": "side", "from": "users"}
+        self.start(copying)
+        self.job.write(job(table="users"))
+        said = "its table lacks the rows of topic people that the job has read before"
+        self.assertIn(f"other  new  {said}", self.job.call("check", "--online").stdout)
+        self.assertIn(said, self.job.run())
+        self.assertIn("other  new\n", self.job.call("check", "--online").stdout)
+
     def test_a_reset_deletes_the_state_of_a_removed_node(self):
         leaves = {"broker": {"membership": "dynamic"}}  # A reset waits for static members.
         without, both = {**job({}, name="sums"), **leaves}, {**job({}, name="sums", beside={"use": "aggregate"}), **leaves}
