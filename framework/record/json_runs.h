@@ -2,7 +2,7 @@
 /*
  * The two loops in which the JSON scanner spends most of its time: over the plain bytes of a string
  * and over digits. They take 16 bytes a step with SSE2 or NEON, which every x86-64 and AArch64 has.
- * The scalar forms serve other processors and the end of a text, and are the reference in tests.
+ * The scalar forms serve other processors and the last bytes of a text, and are the reference in tests.
  */
 #ifndef LEAT_RECORD_JSON_RUNS_H
 #define LEAT_RECORD_JSON_RUNS_H
@@ -36,11 +36,11 @@ static inline const char *json_digits_end_scalar(const char *at, const char *end
 static inline uint64_t json_plain_mask(const char *at)
 {
     __m128i bytes = _mm_loadu_si128((const void *)at);
-    __m128i marks = _mm_or_si128(_mm_cmpeq_epi8(bytes, _mm_set1_epi8('"')),
-                                 _mm_cmpeq_epi8(bytes, _mm_set1_epi8('\\')));
-    /* The sum has its sign set below a blank, and the byte itself beyond ASCII. */
-    __m128i signs = _mm_or_si128(_mm_add_epi8(bytes, _mm_set1_epi8(-' ')), bytes);
-    return (uint32_t)_mm_movemask_epi8(_mm_or_si128(marks, signs));
+    /* Flipping one bit swaps the quote with the blank. Bytes beyond ASCII are negative. */
+    __m128i swapped = _mm_xor_si128(bytes, _mm_set1_epi8('"' ^ ' '));
+    __m128i low = _mm_subs_epi8(swapped, _mm_set1_epi8(' ' + 1));
+    return (uint32_t)_mm_movemask_epi8(
+        _mm_or_si128(low, _mm_cmpeq_epi8(bytes, _mm_set1_epi8('\\'))));
 }
 
 static inline uint64_t json_digits_mask(const char *at)
@@ -75,11 +75,16 @@ static inline uint64_t json_digits_mask(const char *at)
 static inline const char *json_plain_end(const char *at, const char *end)
 {
 #ifdef JSON_MASK_BITS
-    for (; end - at >= 16; at += 16) {
-        uint64_t mask = json_plain_mask(at);
-        if (mask != 0) {
-            return at + (unsigned)__builtin_ctzll(mask) / JSON_MASK_BITS;
+    if (end - at >= 16) {
+        const char *last = end - 16; /* The last step overlaps the one before it. */
+        for (; at < last; at += 16) {
+            uint64_t mask = json_plain_mask(at);
+            if (mask != 0) {
+                return at + (unsigned)__builtin_ctzll(mask) / JSON_MASK_BITS;
+            }
         }
+        uint64_t mask = json_plain_mask(last);
+        return mask == 0 ? end : last + (unsigned)__builtin_ctzll(mask) / JSON_MASK_BITS;
     }
 #endif
     return json_plain_end_scalar(at, end);
