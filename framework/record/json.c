@@ -28,6 +28,7 @@ struct scan {
     /* The last backslash and the last white space so far, or else the beginning of the text. */
     const char *escape, *space;
     uint64_t number; /* of this scan, for picks */
+    struct json_shapes *shapes;
 };
 
 static struct scan scan_of(leat_bytes text)
@@ -348,11 +349,11 @@ static const char *scan_array(struct scan *scan, const char *at, int depth)
     return at;
 }
 
-static const char *scan_object(struct scan *scan, const char *at, int depth)
+/* From the name of a member to behind the closing brace. */
+static HOT const char *scan_members(struct scan *scan, const char *at, int depth)
 {
     const char *end = scan->end;
-    bool more;
-    for (at = scan_open(scan, at, depth, '}', &more); more;) {
+    for (bool more = true; more;) {
         leat_bytes name;
         at = scan_name(scan, at, end, &name);
         if (at == NULL) {
@@ -361,6 +362,13 @@ static const char *scan_object(struct scan *scan, const char *at, int depth)
         at = scan_onward(scan, scan_value(scan, at, end, depth), end, '}', &more);
     }
     return at;
+}
+
+static const char *scan_object(struct scan *scan, const char *at, int depth)
+{
+    bool more;
+    at = scan_open(scan, at, depth, '}', &more);
+    return more ? scan_members(scan, at, depth) : at;
 }
 
 /* Ends the scan of a whole text, whose value ends at `at`. Returns NULL or what is wrong. */
@@ -450,6 +458,18 @@ static const char *search_object(struct scan *scan, const char *at, int depth,
 static const char *pick_below(struct scan *scan, const char *at, int depth,
                               const struct leat_json_pick *parent);
 
+/* Gives `pick` the value that has just been scanned, and returns `behind`. Takes NULL for that. */
+static HOT const char *pick_take(const struct scan *scan, const char *start, const char *behind,
+                                 struct leat_json_pick *pick)
+{
+    if (behind != NULL) {
+        describe(scan, start, behind, &pick->value);
+        pick->spaced = scan->space > start;
+        pick->scan = scan->number;
+    }
+    return behind;
+}
+
 /* Scans a value, and gives it to `pick` unless that is NULL or has one. */
 static HOT const char *pick_value(struct scan *scan, const char *start, const char *end, int depth,
                                   struct leat_json_pick *pick)
@@ -460,12 +480,7 @@ static HOT const char *pick_value(struct scan *scan, const char *start, const ch
     bool below = pick->children != NULL && (is_at(start, end, '{') || is_at(start, end, '['));
     const char *behind =
         below ? pick_below(scan, start, depth + 1, pick) : scan_value(scan, start, end, depth);
-    if (behind != NULL) {
-        describe(scan, start, behind, &pick->value);
-        pick->spaced = scan->space > start;
-        pick->scan = scan->number;
-    }
-    return behind;
+    return pick_take(scan, start, behind, pick);
 }
 
 static const char *pick_items(struct scan *scan, const char *at, int depth,
@@ -496,15 +511,12 @@ static HOT struct leat_json_pick *pick_named(const struct scan *scan, leat_bytes
     return pick;
 }
 
-static const char *pick_below(struct scan *scan, const char *at, int depth,
-                              const struct leat_json_pick *parent)
+/* From the name of a member to behind the closing brace. */
+static const char *pick_members(struct scan *scan, const char *at, int depth,
+                                const struct leat_json_pick *parent)
 {
-    if (*at == '[') {
-        return pick_items(scan, at, depth, parent);
-    }
     const char *end = scan->end;
-    bool more;
-    for (at = scan_open(scan, at, depth, '}', &more); more;) {
+    for (bool more = true; more;) {
         leat_bytes name;
         at = scan_name(scan, at, end, &name);
         if (at == NULL) {
@@ -514,6 +526,105 @@ static const char *pick_below(struct scan *scan, const char *at, int depth,
         at = scan_onward(scan, at, end, '}', &more);
     }
     return at;
+}
+
+static const char *pick_below(struct scan *scan, const char *at, int depth,
+                              const struct leat_json_pick *parent)
+{
+    if (*at == '[') {
+        return pick_items(scan, at, depth, parent);
+    }
+    bool more;
+    at = scan_open(scan, at, depth, '}', &more);
+    return more ? pick_members(scan, at, depth, parent) : at;
+}
+
+/* ---- Picks by shape -------------------------------------------------------------------------- */
+
+/* An object that is being scanned by shape. */
+struct shaped {
+    const char *start;
+    int depth;
+    const struct leat_json_pick *parent; /* may be NULL */
+};
+
+/* Scans a lead that is not at `*place`, and adds it there. Returns it with `*at` at its value. NULL:
+ * the object has ended or was scanned to its end without shapes, and `*at` is the result. */
+static struct json_lead *learn_lead(struct scan *scan, const char **at, const struct shaped *object,
+                                    struct json_lead **place)
+{
+    const char *from = *at;
+    bool more;
+    const char *member = from == object->start ? scan_open(scan, from, object->depth, '}', &more)
+                                               : scan_onward(scan, from, scan->end, '}', &more);
+    leat_bytes name;
+    *at = more ? scan_name(scan, member, scan->end, &name) : member;
+    if (!more || *at == NULL) {
+        return NULL;
+    }
+    struct json_lead *lead = json_shapes_add(scan->shapes, place, from, (size_t)(*at - from));
+    if (lead == NULL) {
+        *at = object->parent == NULL ? scan_members(scan, member, object->depth)
+                                     : pick_members(scan, member, object->depth, object->parent);
+        return NULL;
+    }
+    /* The place in the trie tells all earlier names, so a repeated name is always one here. */
+    struct leat_json_pick *pick =
+        object->parent == NULL ? NULL : pick_named(scan, name, object->parent);
+    lead->pick = pick == NULL || pick->scan == scan->number ? NULL : pick;
+    lead->spaced = scan->space >= from && is_space(*scan->space);
+    return lead;
+}
+
+static const char *pick_shaped(struct scan *scan, const struct shaped *object,
+                               struct json_lead **place);
+
+/* Scans the value behind a lead, of any kind and after any more white space. */
+__attribute__((noinline)) static const char *follow_lead(struct scan *scan, const char *at,
+                                                         int depth, struct json_lead *lead)
+{
+    at = scan_space(scan, at, scan->end);
+    if (!is_at(at, scan->end, '{')) {
+        return pick_value(scan, at, scan->end, depth, lead->pick);
+    }
+    const struct shaped inner = {at, depth + 1, lead->pick};
+    const char *behind = pick_shaped(scan, &inner, &lead->inner);
+    return lead->pick == NULL ? behind : pick_take(scan, at, behind, lead->pick);
+}
+
+static const char *pick_shaped(struct scan *scan, const struct shaped *object,
+                               struct json_lead **place)
+{
+    const char *at = object->start, *end = scan->end;
+    while (at != NULL && !is_at(at, end, '}')) {
+        struct json_lead *lead = json_lead_find(*place, at, end);
+        const char *start = at;
+        if (USUALLY(lead != NULL)) {
+            if (lead->spaced) {
+                scan->space = at + 1; /* Any place between the two values serves. */
+            }
+            start += lead->size;
+        } else {
+            const char *behind = at;
+            if ((lead = learn_lead(scan, &behind, object, place)) == NULL) {
+                return behind;
+            }
+            start = behind;
+        }
+        place = &lead->next;
+        if (is_at(start, end, '"')) {
+            at = scan_string(scan, start, end);
+        } else if (start < end && *start >= '1' && *start <= '9') {
+            at = scan_number(scan, start, end);
+        } else {
+            at = follow_lead(scan, start, object->depth, lead);
+            continue;
+        }
+        if (lead->pick != NULL) {
+            (void)pick_take(scan, start, at, lead->pick);
+        }
+    }
+    return at == NULL ? NULL : at + 1;
 }
 
 /* ---- What is exported ------------------------------------------------------------------------ */
@@ -540,11 +651,17 @@ void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *ch
     parent->sizes |= UINT64_C(1) << child->name.size % 64;
 }
 
-const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root, size_t *at)
+const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root, struct json_shapes *shapes,
+                           size_t *at)
 {
     struct scan scan = scan_of(text);
     scan.number = ++root->scan;
+    scan.shapes = shapes;
     const char *start = scan_space(&scan, text.data, scan.end);
+    if (shapes != NULL && is_at(start, scan.end, '{') && json_shapes_begin_scan(shapes)) {
+        const struct shaped object = {start, 1, root};
+        return scan_finish(&scan, text, pick_shaped(&scan, &object, &shapes->first), at);
+    }
     const char *behind = is_at(start, scan.end, '{') || is_at(start, scan.end, '[')
                              ? pick_below(&scan, start, 1, root)
                              : scan_value(&scan, start, scan.end, 0);

@@ -4,6 +4,7 @@
 #define LEAT_RECORD_JSON_H
 
 #include "leat/json.h"
+#include "record/json_shapes.h"
 
 /** The object or array that a scanned text is. For other values the kind is LEAT_JSON_ABSENT. */
 leat_json_field leat_json_root(leat_bytes text);
@@ -30,7 +31,8 @@ struct leat_json_pick {
 
 /** No two children have the same name or index. */
 void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *child);
-/** As leat_json_scan, for the picks below `root`. */
-const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root, size_t *at);
+/** As leat_json_scan, for the picks below `root`. `shapes` changes only the speed, and may be NULL. */
+const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root, struct json_shapes *shapes,
+                           size_t *at);
 
 #endif

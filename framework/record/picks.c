@@ -12,7 +12,7 @@ static bool is_pick_of(const struct leat_json_pick *pick, const struct leat_path
     return leat_json_same(pick->name, false, step->name, step->escaped);
 }
 
-struct leat_json_pick *leat_picks_step(struct leat_json_pick *parent,
+struct leat_json_pick *leat_picks_step(struct leat_picks *picks, struct leat_json_pick *parent,
                                        const struct leat_path_step *step)
 {
     for (struct leat_json_pick *child = parent->children; child != NULL; child = child->next) {
@@ -32,26 +32,34 @@ struct leat_json_pick *leat_picks_step(struct leat_json_pick *parent,
         made->name = (leat_bytes){memcpy(name, step->name.data, step->name.size), step->name.size};
     }
     leat_json_pick_add(parent, made);
+    json_shapes_clear(&picks->shapes);
     return made;
 }
 
-void leat_picks_free(struct leat_json_pick *parent)
+static void free_children(struct leat_json_pick *parent)
 {
     while (parent->children != NULL) {
         struct leat_json_pick *child = parent->children;
         parent->children = child->next;
-        leat_picks_free(child);
+        free_children(child);
         free(child);
     }
 }
 
-static bool add_twins(const struct leat_json_pick *own, struct leat_json_pick *shared)
+void leat_picks_clear(struct leat_picks *picks)
+{
+    json_shapes_clear(&picks->shapes);
+    free_children(&picks->root);
+}
+
+static bool add_twins(const struct leat_json_pick *own, struct leat_picks *shared,
+                      struct leat_json_pick *parent)
 {
     for (struct leat_json_pick *child = own->children; child != NULL; child = child->next) {
         const struct leat_path_step step = {.name = child->name, .index = child->index};
-        struct leat_json_pick *twin = leat_picks_step(shared, &step);
+        struct leat_json_pick *twin = leat_picks_step(shared, parent, &step);
         child->twin = twin;
-        if (twin == NULL || !add_twins(child, twin)) {
+        if (twin == NULL || !add_twins(child, shared, twin)) {
             return false;
         }
     }
@@ -61,5 +69,5 @@ static bool add_twins(const struct leat_json_pick *own, struct leat_json_pick *s
 bool leat_picks_share(struct leat_picks *own, struct leat_picks *shared)
 {
     shared->scanned = NULL;
-    return add_twins(&own->root, &shared->root);
+    return add_twins(&own->root, shared, &shared->root);
 }

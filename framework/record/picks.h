@@ -14,30 +14,31 @@
 /** All zero is an empty tree. */
 struct leat_picks {
     struct leat_json_pick root;
+    struct json_shapes shapes;
     const void *scanned; /* The text of the last scan. Set it to NULL when the text may change. */
     const char *wrong;   /* NULL if that text is JSON. */
     size_t wrong_at;
 };
 
 /** The child of `parent` for this step. It is added if it is missing. NULL if memory is short. */
-struct leat_json_pick *leat_picks_step(struct leat_json_pick *parent,
+struct leat_json_pick *leat_picks_step(struct leat_picks *picks, struct leat_json_pick *parent,
                                        const struct leat_path_step *step);
-/** Frees all below `parent`. */
-void leat_picks_free(struct leat_json_pick *parent);
+/** Leaves an empty tree. */
+void leat_picks_clear(struct leat_picks *picks);
 
 /** Whether the text, which is not null, is JSON. */
 static inline bool leat_picks_scan(struct leat_picks *picks, leat_bytes text)
 {
     if (picks->scanned != text.data) {
         picks->scanned = text.data;
-        picks->wrong = leat_json_pick(text, &picks->root, &picks->wrong_at);
+        picks->wrong = leat_json_pick(text, &picks->root, &picks->shapes, &picks->wrong_at);
     }
     return picks->wrong == NULL;
 }
 
 /** For leat_extension. It is no part of the ABI: raise the number when one of the structs changes,
  *  and plugins of other versions scan by themselves. */
-#define LEAT_SHARED_PICKS "leat.shared_picks/1"
+#define LEAT_SHARED_PICKS "leat.shared_picks/2"
 
 struct leat_shared_picks {
     leat_bytes value; /* of the record that the task has read; null in a timer */

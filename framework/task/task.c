@@ -294,7 +294,7 @@ void task_close_instances(struct task *task)
         }
     }
     task_close_sorters(task);
-    leat_picks_free(&task->shared.picks.root);
+    leat_picks_clear(&task->shared.picks);
     crash_task = NULL; /* the task may end now */
 }
 

@@ -74,7 +74,7 @@ struct record_fields *record_fields_create(struct leat_shared_picks *shared)
 void record_fields_destroy(struct record_fields *fields)
 {
     for (int i = 0; fields != NULL && i < FIELD_SOURCES; i++) {
-        leat_picks_free(&fields->sources[i].own.root);
+        leat_picks_clear(&fields->sources[i].own);
     }
     while (fields != NULL && fields->watches != NULL) {
         struct watch *watch = fields->watches;
@@ -95,16 +95,17 @@ void record_fields_destroy(struct record_fields *fields)
 static bool add_path(struct record_fields *fields, const char *name, bool exact,
                      struct field *field)
 {
-    struct leat_json_pick *root = &fields->sources[field->source].own.root, *pick = root;
+    struct leat_picks *picks = &fields->sources[field->source].own;
+    struct leat_json_pick *pick = &picks->root;
     struct leat_path_step step = {.name = {name, strlen(name)}};
-    field->path = field->member = leat_picks_step(root, &step);
+    field->path = field->member = leat_picks_step(picks, pick, &step);
     if (exact || !leat_path_is_valid(name)) {
         return field->member != NULL;
     }
     const char *at = name;
     for (int count = 0; pick != NULL && *at != 0 && count < STEP_LIMIT; count++) {
         at = leat_path_step(name, at, &step);
-        pick = leat_picks_step(pick, &step);
+        pick = leat_picks_step(picks, pick, &step);
     }
     field->path = pick;
     return field->path != NULL && field->member != NULL;

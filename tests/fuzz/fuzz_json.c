@@ -4,7 +4,7 @@
  * refuse the same, and a field that was found has the kind and the text that jansson gives it. Left
  * out is what jansson limits (the size of numbers, NUL in names) and what the scanner limits
  * (depth). The first line of an input is the name of a field. The vector loops must equal the
- * scalar ones, and a tree of picks a list of fields.
+ * scalar ones, a tree of picks a list of fields, and a scan by shape the plain one.
  */
 #include "record/json.h"
 #include "record/json_runs.h"
@@ -128,11 +128,57 @@ static void check_other_ways(const char *name, const char *text, size_t size)
     leat_json_pick_add(&root, &pick);
     leat_json_pick_add(&pick, &item);
     const char *wrong = leat_json_scan((leat_bytes){text, size}, &field, 1, &scanned);
-    const char *also = leat_json_pick((leat_bytes){text, size}, &root, &picked);
+    const char *also = leat_json_pick((leat_bytes){text, size}, &root, NULL, &picked);
     ensure((wrong == NULL) == (also == NULL) && scanned == picked);
     ensure(wrong != NULL ||
            (field.kind == pick.value.kind && field.escaped == pick.value.escaped &&
             field.text.data == pick.value.text.data && field.text.size == pick.value.text.size));
+}
+
+enum { PICKS = 4 };
+
+static void compare_scans(struct leat_json_pick picks[PICKS], struct json_shapes *shapes,
+                          struct bytes part)
+{
+    char *text = fuzz_exact(part);
+    size_t plain_at = 0, at = 0;
+    struct leat_json_pick plain[PICKS];
+    const char *plain_wrong = leat_json_pick((leat_bytes){text, part.size}, picks, NULL, &plain_at);
+    memcpy(plain, picks, sizeof plain);
+    const char *wrong = leat_json_pick((leat_bytes){text, part.size}, picks, shapes, &at);
+    ensure(at == plain_at && (wrong == NULL) == (plain_wrong == NULL));
+    ensure(wrong == NULL || strcmp(wrong, plain_wrong) == 0);
+    for (size_t i = 1; i < PICKS; i++) {
+        const leat_json_field *is = &picks[i].value, *was = &plain[i].value;
+        ensure((picks[i].scan == picks->scan) == (plain[i].scan == plain->scan));
+        ensure(picks[i].spaced == plain[i].spaced && is->kind == was->kind &&
+               is->escaped == was->escaped && is->text.data == was->text.data &&
+               is->text.size == was->text.size);
+    }
+    free(text);
+}
+
+/* The shapes come from the text itself, its beginnings and its lines. */
+static void check_shapes(const char *name, const char *text, size_t size)
+{
+    const leat_bytes named = {name, strlen(name)};
+    struct leat_json_pick picks[PICKS] = {
+        {.index = 0}, {.name = named}, {.name = named}, {.index = 1}};
+    struct json_shapes shapes = {0};
+    leat_json_pick_add(&picks[0], &picks[1]);
+    leat_json_pick_add(&picks[1], &picks[2]);
+    leat_json_pick_add(&picks[1], &picks[3]);
+    for (size_t cut = 0; cut <= size; cut += 1 + size / 16) {
+        compare_scans(picks, &shapes, (struct bytes){text, size});
+        compare_scans(picks, &shapes, (struct bytes){text, size - cut});
+    }
+    for (size_t start = 0, at = 0; at <= size; at++) {
+        if (at == size || text[at] == '\n') {
+            compare_scans(picks, &shapes, (struct bytes){text + start, at - start});
+            start = at + 1;
+        }
+    }
+    json_shapes_clear(&shapes);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -143,6 +189,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *text = fuzz_exact(rest);
     check(name, text, rest.size);
     check_other_ways(name, text, rest.size);
+    check_shapes(name, text, rest.size);
     free(text);
     free(name);
     free(scratch_memory);
