@@ -453,6 +453,8 @@ struct consumer_assignment {
     int64_t offset; /* where reading begins; never BROKER_NO_OFFSET */
     bool restore;   /* a changelog: its events come from consumer_poll_restore only */
     bool paused;    /* never a changelog */
+    /* The group has an offset of this partition, so consumer_commit can notice its loss. */
+    bool has_committed;
 };
 
 enum consumer_event_kind {
@@ -556,7 +558,10 @@ static inline enum status consumer_committed(struct consumer *consumer,
 }
 /** Commits offsets with their metadata outside of a transaction, for who needs none.
  * STATUS_ABORT/ERROR_NOT_OWNER: the group has gone on without this member, and nothing was changed.
- * STATUS_RETRY: a request was not answered; it may have been done, or be done later. count > 0. */
+ * STATUS_RETRY: a request was not answered; it may have been done, or be done later. count > 0.
+ * STATUS_ABORT also refuses the offset of a topic that was deleted since consumer_assign. Kafka
+ * tells that by the group's own offset, which is gone (ERROR_NO_TOPIC) or has gone back
+ * (ERROR_OFFSET_LOST). No rebalance need follow these two, and they last until consumer_assign. */
 static inline enum status consumer_commit(struct consumer *consumer,
                                           const struct broker_offset *offsets, size_t count,
                                           int64_t timeout_ms, struct error *error)

@@ -71,15 +71,32 @@ void former_members_dismiss(const struct former_members *former,
     dismiss(former, NULL, members, count);
 }
 
+/* Whether a member holds a partition that the topic has lost, since it was recreated with fewer. */
+static bool holds_beyond(const struct broker_member *members, size_t count, const char *topic,
+                         int32_t partition_count)
+{
+    for (size_t i = 0; i < count; i++) {
+        for (size_t p = 0; p < members[i].partition_count; p++) {
+            const struct broker_partition *held = &members[i].partitions[p];
+            if (held->partition >= partition_count && strcmp(held->topic, topic) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* A group in a rebalance shows no assignment, and will assign all partitions anyway. */
 static bool is_outgrown(const struct former_members *former, const struct graph_outlet *outlet,
                         const struct broker_member *members, size_t count)
 {
     const struct graph *graph = former->graph;
     for (uint32_t t = 0; t < graph->topic_count; t++) {
+        const char *topic = graph->topics[t].name;
+        int32_t partitions = former->topics->items[t].partition_count;
         if (reads(graph, outlet, t) &&
-            broker_members_lack(members, count, graph->topics[t].name,
-                                former->topics->items[t].partition_count - 1)) {
+            (broker_members_lack(members, count, topic, partitions - 1) ||
+             holds_beyond(members, count, topic, partitions))) {
             return true;
         }
     }
@@ -99,7 +116,8 @@ static void dismiss_if_outgrown(const struct former_members *former,
         log_debug("group", "%s", error.text);
     } else if (is_outgrown(former, outlet, members, count)) {
         log_info("group",
-                 "partitions are unassigned: this instance's former members leave group=%s", group);
+                 "a topic has other partitions: this instance's former members leave group=%s",
+                 group);
         dismiss(former, outlet, members, count);
     }
 }

@@ -185,12 +185,16 @@ static enum status begin_topic(struct positions *positions, const struct progres
             "offsets; if they are empty, run --continue-from empty",
             sink->config->name, group->topic);
     }
+    /* Offsets that vanish under a run belong to a topic that was recreated, so no record is old. */
+    bool recreated = *settled(positions, group->topic) && sink->source != NULL &&
+                     sink->source->start == CONFIG_START_LATEST && !sink_is_transactional(sink);
+    bool added = recreated || (known && go_on != WRITER_FROM_START);
     for (int32_t p = count; p-- > 0;) {
         const leat_position none = {.topic = group->topic, .partition = p, .offset = -1};
         bool kept = group[p].offset != BROKER_NO_OFFSET &&
                     (!sink_is_transactional(sink) || (known && go_on == WRITER_FROM_OFFSETS));
         if (!kept) {
-            TRY(store_first(positions, &none, known && go_on != WRITER_FROM_START, error));
+            TRY(store_first(positions, &none, added, error));
         } else if (sink_is_transactional(sink)) {
             TRY(store(positions, &none, group[p].position, error));
         }
@@ -244,7 +248,8 @@ static enum status find_position(struct positions *positions, leat_position *pos
         return STATUS_OK;
     }
     return error_set(error, STATUS_RETRY, ERROR_OTHER,
-                     "sink \"%s\": the first position of topic %s is not there yet",
+                     "sink \"%s\": the first position of topic %s is not there yet; if that lasts, "
+                     "restart the instance that has partition 0",
                      positions->sink->config->name, position->topic);
 }
 

@@ -21,6 +21,7 @@ enum {
     LOG_US = 10000000,                   /* between two log lines about one outage */
     FLAKY_US = 2000000,
     MAINTAIN_US = 10000,
+    WRITING_US = 1000000, /* After so long, no further write begins before the next poll. */
     PUBLISH_US = 1000000,
     PURGE_US = 60000000,
     FENCED_US = 60000000, /* A writer that is fenced FENCED_LIMIT times within this gives up. */
@@ -36,10 +37,11 @@ struct writer {
 
     struct input **inputs; /* by slot of the consumer */
     size_t input_count;
-    size_t buffered;  /* bytes, in all inputs */
-    bool assigned;    /* The group has assigned `inputs`, which may be none. */
-    bool reading;     /* Their positions are known, and the consumer fetches from there. */
-    bool uncommitted; /* The group does not know the last positions. */
+    size_t buffered;   /* bytes, in all inputs */
+    bool assigned;     /* The group has assigned `inputs`, which may be none. */
+    bool reading;      /* Their positions are known, and the consumer fetches from there. */
+    bool uncommitted;  /* The group does not know the last positions. */
+    size_t next_input; /* where write_due goes on */
     int64_t scanned_us, maintained_us, published_us, purged_us, end_checked_us;
 
     int64_t backoff_ms; /* 0 unless the last try has failed */
@@ -50,6 +52,7 @@ struct writer {
     int64_t outage_logged_us, partial_logged_us, broker_logged_us;
     int64_t fenced_us; /* when `fenced` began to count */
     int fenced;
+    struct error recreated; /* STATUS_FATAL once note_recreated has been called */
 
     struct progress *ends; /* The log ends at the time the workers ended; NULL before that. */
     size_t end_count;
@@ -128,7 +131,7 @@ static void forget_inputs(struct writer *writer)
     }
     free(writer->inputs);
     writer->inputs = NULL;
-    writer->input_count = writer->buffered = 0;
+    writer->input_count = writer->buffered = writer->next_input = 0;
     writer->assigned = writer->reading = writer->uncommitted = writer->write_failed = false;
     recorder_set_state(writer->sink.options.recorder, THREAD_WAITING);
 }
@@ -185,6 +188,21 @@ static struct progress *list_progress(const struct writer *writer)
     return items;
 }
 
+/* The consumer may have read on in a new topic at the old position, which W2 cannot tell once such
+   records are written. `why` says that the group has lost an offset. */
+static void note_recreated(struct writer *writer, const struct error *why)
+{
+    const struct sink *sink = &writer->sink;
+    const leat_position first = {.topic = topic_name(writer, 0)};
+    char command[sizeof why->text];
+    positions_spell_move(sink, &first, true, command, sizeof command);
+    (void)error_set(&writer->recreated, STATUS_FATAL, ERROR_MISMATCH,
+                    "sink \"%s\": %s, as when a topic is recreated, so records may have been "
+                    "skipped. To write all again, %s and say in the same transaction: %s",
+                    sink->config->name, why->text,
+                    sink_is_redis(sink) ? "delete your keys" : "empty the tables", command);
+}
+
 /* W8: commits the progress of all inputs to the group. */
 static enum status publish(struct writer *writer, struct error *error)
 {
@@ -195,6 +213,10 @@ static enum status publish(struct writer *writer, struct error *error)
     enum status status = positions_commit(writer->positions, items, writer->input_count,
                                           POSITIONS_TIMEOUT_MS, error);
     free(items);
+    if (status == STATUS_ABORT && error->code == ERROR_NO_TOPIC &&
+        sink_is_transactional(&writer->sink)) {
+        note_recreated(writer, error);
+    }
     return status;
 }
 
@@ -316,6 +338,7 @@ static enum status resume_inputs(struct writer *writer, struct error *error)
         status = positions_fetch(sink, items, writer->input_count, error);
     }
     for (size_t i = 0; i < writer->input_count && status == STATUS_OK; i++) {
+        all[i].has_committed = items[i].offset != BROKER_NO_OFFSET;
         status = input_adopt(writer->inputs[i], &items[i], error);
     }
     if (status == STATUS_OK) {
@@ -458,18 +481,25 @@ static enum status write_input(struct writer *writer, struct input *input, struc
     return STATUS_OK;
 }
 
-/* W3: writes at most one batch of each input, because the group must be polled too. After a record,
-   the other inputs are checked once per millisecond. */
+/* W3: writes at most one batch of each input, because the group must be polled too. For the same
+   reason a long write leaves the other inputs to the next turn. After a record, they are checked
+   once per millisecond. */
 static enum status write_due(struct writer *writer, const struct consumer_event *event,
                              struct error *error)
 {
     bool all = event->kind == CONSUMER_NOTHING || writer->now_us - writer->scanned_us >= 1000;
-    size_t first = !all && event->kind == CONSUMER_RECORD ? event->slot : 0;
+    size_t first = all ? writer->next_input : event->kind == CONSUMER_RECORD ? event->slot : 0;
     size_t end = all ? writer->input_count : event->kind == CONSUMER_RECORD ? first + 1 : 0;
     writer->scanned_us = all ? writer->now_us : writer->scanned_us;
+    writer->next_input = 0;
     for (size_t i = first; i < end; i++) {
-        if (writer->now_us >= input_due_us(writer->inputs[i], writer->ends != NULL)) {
-            TRY(write_input(writer, writer->inputs[i], error));
+        if (writer->now_us < input_due_us(writer->inputs[i], writer->ends != NULL)) {
+            continue;
+        }
+        TRY(write_input(writer, writer->inputs[i], error));
+        if (writer->now_us - writer->scanned_us >= WRITING_US) {
+            writer->next_input = (i + 1) % writer->input_count;
+            return STATUS_OK;
         }
     }
     /* Together the inputs buffer no more than one of them may. */
@@ -550,9 +580,13 @@ static enum status maintain(struct writer *writer, struct error *error)
     bool ending = writer->ends != NULL && !is_pending(writer);
     if (writer->uncommitted &&
         writer->now_us - writer->published_us >= (ending ? PUBLISH_US / 50 : PUBLISH_US)) {
-        struct error ignored;
         writer->published_us = writer->now_us;
-        writer->uncommitted = publish(writer, &ignored) != STATUS_OK;
+        enum status status = publish(writer, error);
+        writer->uncommitted = status != STATUS_OK;
+        if (status == STATUS_ABORT &&
+            (error->code == ERROR_NO_TOPIC || error->code == ERROR_OFFSET_LOST)) {
+            return status; /* The topic was recreated, and no rebalance need follow. */
+        }
     }
     if (writer->now_us - writer->purged_us >= PURGE_US) {
         purge(writer);
@@ -676,7 +710,8 @@ enum status writer_run(struct writer *writer, const atomic_int *stop, const atom
     enum status status = STATUS_OK;
     writer->rejects = rejects_create(sink);
     writer->now_us = writer->purged_us = clock_monotonic_us(sink->options.clock);
-    while (status == STATUS_OK && !ended && atomic_load(stop) == 0) {
+    while (status == STATUS_OK && !ended && atomic_load(stop) == 0 &&
+           writer->recreated.status == STATUS_OK) {
         recorder_heartbeat(sink->options.recorder, writer->now_us);
         status = turn(writer, error);
         if (status == STATUS_OK && atomic_load(fed)) {
@@ -693,6 +728,10 @@ enum status writer_run(struct writer *writer, const atomic_int *stop, const atom
         }
     }
     give_back(writer);
+    if (status == STATUS_OK && writer->recreated.status != STATUS_OK) {
+        *error = writer->recreated;
+        status = error->status;
+    }
     leave(writer);
     rejects_destroy(writer->rejects);
     outlet_close(sink->outlet);

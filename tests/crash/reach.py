@@ -192,16 +192,13 @@ class Trial:
 
         if self.kafka:
             add_partitions(self.kafka.spec.removeprefix("kafka:"), self.source, MANY)
-            # The running instances notice them before the next kill.
-            wait_until(lambda: sum(row["committed"] is not None for row in self.lag()) == 2 * MANY, WAIT_S,
-                       "both sinks have the new partitions")
         self.partitions = MANY
         self.strike("late_request")
         self.compare("added partitions")
 
         self.stop()
         self.application.run_command("topics", "delete", self.source)
-        self.application.create_topic(self.source, MANY)  # Kafka gives a static member its old assignment back.
+        self.application.create_topic(self.source, FEW)
         self.partitions = FEW
         self.strike("kill_after")
         self.stop()

@@ -79,6 +79,10 @@ leat_add_script_test(kafka_rollout_more LABEL kafka prove TIMEOUT 900
 leat_needs_fixture(kafka_rollout kafka)
 leat_needs_fixture(kafka_rollout_more kafka)
 
+leat_add_script_test(kafka_recreated LABEL kafka
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${CMAKE_CURRENT_SOURCE_DIR}/recreated.py")
+leat_needs_fixture(kafka_recreated kafka)
+
 # A rolling upgrade from the real program of release 0.2.0.
 set(old_build "${CMAKE_BINARY_DIR}/release_9a006e8")
 leat_add_script_test(kafka_packs LABEL kafka prove TIMEOUT 1200

@@ -31,6 +31,7 @@ struct kafka_consumer {
         uintptr_t sent, ended;
         rd_kafka_resp_err_t code; /* of the one that was sent last */
         bool answered;            /* that one is */
+        bool may_go_back;         /* One has failed, and may yet arrive after a later one. */
     } commits;                    /* of offsets, outside of a transaction */
     size_t records;
     struct broker_partition *partitions; /* of the last assignment */

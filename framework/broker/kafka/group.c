@@ -228,6 +228,64 @@ static enum status left_behind(const struct kafka_consumer *consumer, struct err
                      "the group %s has gone on without this member", consumer->group);
 }
 
+/* NULL if the partition is not assigned. */
+static struct kafka_slot *slot_of(const struct kafka_consumer *consumer,
+                                  const struct broker_offset *offset)
+{
+    for (size_t i = 0; i < consumer->slots.count; i++) {
+        struct kafka_slot *slot = &consumer->slots.items[i];
+        if (slot->partition == offset->partition &&
+            strcmp(rd_kafka_topic_name(slot->topic), offset->topic) == 0) {
+            return slot;
+        }
+    }
+    return NULL;
+}
+
+/* librdkafka 2.0.2 knows no topic ids (KIP-516), and reads on at its old offset in a topic that was
+   recreated. But Kafka deletes a group's offsets with their topic, and a commit would cover that
+   trace. Another member may have stored the new topic's first offset by now. */
+static enum status check_topics(struct kafka_consumer *consumer,
+                                const struct broker_offset *offsets, size_t count,
+                                int64_t timeout_ms, struct error *error)
+{
+    /* No topic is deleted and created again so fast, so tiny batches are spared the request. */
+    enum { RECENT_MS = 10 };
+    int64_t recent_ms = clock_monotonic_ms(clock_system()) - RECENT_MS;
+    AUTO_FREE struct broker_offset *found = memory_allocate(count * sizeof *found);
+    size_t known = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct kafka_slot *slot = slot_of(consumer, &offsets[i]);
+        if (slot != NULL && slot->committed != BROKER_NO_OFFSET && slot->committed_ms < recent_ms) {
+            found[known++] =
+                (struct broker_offset){offsets[i].topic, slot->partition, BROKER_NO_OFFSET, ""};
+        }
+    }
+    TRY(kafka_committed(&consumer->base, found, known, timeout_ms, error));
+    for (const struct broker_offset *one = found; one < found + known; one++) {
+        if (one->offset < slot_of(consumer, one)->committed) {
+            bool gone = one->offset == BROKER_NO_OFFSET;
+            return error_set(error, STATUS_ABORT, gone ? ERROR_NO_TOPIC : ERROR_OFFSET_LOST,
+                             "the offset of topic %s partition %d in group %s %s", one->topic,
+                             one->partition, consumer->group, gone ? "is gone" : "has gone back");
+        }
+    }
+    return STATUS_OK;
+}
+
+static void note_commit(struct kafka_consumer *consumer, const struct broker_offset *offsets,
+                        size_t count, bool done, int64_t sent_ms)
+{
+    consumer->commits.may_go_back |= !done;
+    for (size_t i = 0; i < count; i++) {
+        struct kafka_slot *slot = slot_of(consumer, &offsets[i]);
+        if (slot != NULL && (done || slot->committed != BROKER_NO_OFFSET)) {
+            slot->committed = consumer->commits.may_go_back ? 0 : offsets[i].offset;
+            slot->committed_ms = done ? sent_ms : 0;
+        }
+    }
+}
+
 enum status kafka_commit_offsets(struct consumer *base, const struct broker_offset *offsets,
                                  size_t count, int64_t timeout_ms, struct error *error)
 {
@@ -236,9 +294,11 @@ enum status kafka_commit_offsets(struct consumer *base, const struct broker_offs
     if (!kafka_owns(base) && consumer->rebalance != CONSUMER_REVOKED) {
         return left_behind(consumer, error);
     }
+    TRY(check_topics(consumer, offsets, count, timeout_ms, error));
     AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);
     atomic_store(&consumer->member.suspect, false);
+    int64_t sent_ms = clock_monotonic_ms(clock_system());
     rd_kafka_resp_err_t code = commit(consumer, list, timeout_ms);
     /* librdkafka has sent the request again, and reports only the answer to the last copy. */
     if (code == RD_KAFKA_RESP_ERR_NO_ERROR && atomic_load(&consumer->member.suspect)) {
@@ -248,6 +308,9 @@ enum status kafka_commit_offsets(struct consumer *base, const struct broker_offs
                  code == RD_KAFKA_RESP_ERR_UNKNOWN_MEMBER_ID ||
                  code == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS ||
                  code == RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID;
+    if (!stale || atomic_load(&consumer->member.suspect)) {
+        note_commit(consumer, offsets, count, code == RD_KAFKA_RESP_ERR_NO_ERROR, sent_ms);
+    }
     return stale ? left_behind(consumer, error)
                  : kafka_status(error, code, NULL, "commit of group %s", consumer->group);
 }

@@ -54,7 +54,13 @@ enum status kafka_list_offsets(struct kafka_handle *handle,
                 kafka_partition_count(handle->broker, partitions[i].topic, &known, error);
             TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
         }
-        if (partitions[i].partition >= known) {
+        if (known > 0 && partitions[i].partition >= known) {
+            return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC,
+                             "topic %s has no partition %d any more: it was recreated with only "
+                             "%d. Stop all instances, and then start them again",
+                             partitions[i].topic, partitions[i].partition, known);
+        }
+        if (known == 0) {
             at = i;
             break;
         }

@@ -32,6 +32,7 @@ void kafka_slots_init(struct kafka_slots *slots, const struct consumer_assignmen
                                 .topic = rd_kafka_topic_new(handle, from->topic, NULL),
                                 .partition = from->partition,
                                 .next = from->offset,
+                                .committed = from->has_committed ? 0 : BROKER_NO_OFFSET,
                                 .restore = from->restore,
                                 .paused = from->paused};
         slots->slot_end = from->slot < slots->slot_end ? slots->slot_end : (size_t)from->slot + 1;

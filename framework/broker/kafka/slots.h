@@ -13,7 +13,9 @@ struct kafka_slot {
     uint32_t slot;
     rd_kafka_topic_t *topic; /* of the handle that reads it; one reference a slot */
     int32_t partition;
-    int64_t next; /* lowest offset that may still be delivered */
+    int64_t next;         /* lowest offset that may still be delivered */
+    int64_t committed;    /* The group's offset is at least this; BROKER_NO_OFFSET: not known. */
+    int64_t committed_ms; /* when the last acknowledged commit was sent (monotonic), or 0 */
     bool restore, paused;
     struct kafka_queue *queue; /* its own: restore slots; else NULL */
     struct kafka_refill refill;

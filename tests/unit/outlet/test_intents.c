@@ -239,6 +239,52 @@ Test(intents, a_batch_that_gets_further_is_tried_again_at_once)
     cr_assert_eq(call_count, 60);
 }
 
+/* Each turn of the writer begins with a heartbeat and a poll of the group. */
+static leat_status take_a_minute(void *self, leat_context *ctx, leat_batch *batch)
+{
+    (void)self;
+    static int64_t last_us;
+    int64_t heartbeat_us = recorder_status(writer_case.recorder).heartbeat_us;
+    cr_assert_neq(heartbeat_us, last_us, "two long writes in one turn");
+    last_us = heartbeat_us;
+    call_count++;
+    case_pass_ms(60000);
+    return ++batch->progress < 10 ? leat_fail(ctx, LEAT_ERR_RETRY, "no time") : LEAT_OK;
+}
+
+Test(intents, the_group_is_polled_between_long_writes_of_several_partitions)
+{
+    leat_outlet slow = plugin;
+    slow.write = take_a_minute;
+    case_open((struct case_keys){.outlet = &slow});
+    for (int32_t partition = 0; partition < CASE_PARTITIONS; partition++) {
+        case_send(partition, 1);
+    }
+    case_run_well();
+    cr_assert_eq(call_count, 10 * CASE_PARTITIONS);
+}
+
+static leat_status recreate_topic(leat_context *ctx, leat_batch *batch)
+{
+    (void)ctx, (void)batch;
+    struct error error = {0};
+    must(broker_topic_delete(writer_case.broker, "in", &error));
+    step_topic(writer_case.broker, "in", CASE_PARTITIONS);
+    case_send(0, 1);
+    answer = NULL;
+    return LEAT_OK;
+}
+
+Test(intents, a_topic_that_is_recreated_under_a_run_is_read_from_its_beginning)
+{
+    open_case(DYNAMIC, ",'start':'latest'", "");
+    case_run_well();
+    case_send(0, 1);
+    answer = recreate_topic;
+    case_run_well();
+    expect_call(1, "0", 1, false);
+}
+
 static leat_status lose_a_record(leat_context *ctx, leat_batch *batch)
 {
     struct error error = {0};
