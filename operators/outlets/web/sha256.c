@@ -5,7 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { BLOCK_SIZE = 64, ROUNDS = 64, WORDS = 8 };
+#if defined(__x86_64__)
+#include <cpuid.h>
+#include <immintrin.h>
+#endif
+
+enum { BLOCK_SIZE = 64, ROUNDS = 64, WORDS = 8, LONG_SIZE = 32 << 10 };
 
 /* These are the fractions of the cube roots of the first primes (section 4.2.2). */
 static const uint32_t constants[ROUNDS] = {
@@ -57,14 +62,64 @@ static void add_block(uint32_t state[WORDS], const uint8_t *block)
     }
 }
 
+#if defined(__x86_64__)
+/* The same with the SHA extensions, four rounds at a time. They want the state as two vectors, from
+   the highest word down A, B, E, F and C, D, G, H. */
+__attribute__((target("sha,ssse3"))) static void add_block_x86(uint32_t state[WORDS],
+                                                               const uint8_t *block)
+{
+    const __m128i big_endian = _mm_set_epi8(12, 13, 14, 15, 8, 9, 10, 11, 4, 5, 6, 7, 0, 1, 2, 3);
+    __m128i abef = _mm_set_epi32((int)state[0], (int)state[1], (int)state[4], (int)state[5]);
+    __m128i cdgh = _mm_set_epi32((int)state[2], (int)state[3], (int)state[6], (int)state[7]);
+    __m128i w[ROUNDS / 4];
+#pragma GCC unroll 16
+    for (size_t t = 0; t < ROUNDS / 4; t++) {
+        if (t < 4) {
+            w[t] = _mm_shuffle_epi8(_mm_loadu_si128((const void *)(block + 16 * t)), big_endian);
+        } else {
+            __m128i sum = _mm_add_epi32(_mm_sha256msg1_epu32(w[t - 4], w[t - 3]),
+                                        _mm_alignr_epi8(w[t - 1], w[t - 2], 4));
+            w[t] = _mm_sha256msg2_epu32(sum, w[t - 1]);
+        }
+        __m128i input = _mm_add_epi32(w[t], _mm_loadu_si128((const void *)(constants + 4 * t)));
+        cdgh = _mm_sha256rnds2_epu32(cdgh, abef, input);
+        abef = _mm_sha256rnds2_epu32(abef, cdgh, _mm_srli_si128(input, 8));
+    }
+    static const uint8_t places[WORDS] = {3, 2, 7, 6, 1, 0, 5, 4};
+    uint32_t result[WORDS];
+    _mm_storeu_si128((void *)result, abef);
+    _mm_storeu_si128((void *)(result + 4), cdgh);
+#pragma GCC unroll 8
+    for (int i = 0; i < WORDS; i++) {
+        state[i] += result[places[i]];
+    }
+}
+#endif
+
+typedef void block_function(uint32_t state[WORDS], const uint8_t *block);
+
+/* A virtual machine takes microseconds for CPUID, so only a long text is worth the question. */
+static block_function *choose_function(size_t size)
+{
+#if defined(__x86_64__)
+    unsigned a = 0, b = 0, c = 0, d = 0;
+    if (size >= LONG_SIZE && __get_cpuid_count(7, 0, &a, &b, &c, &d) != 0 && (b & bit_SHA) != 0) {
+        return add_block_x86;
+    }
+#endif
+    (void)size;
+    return add_block;
+}
+
 void sha256_text(leat_bytes bytes, char text[SHA256_TEXT_SIZE])
 {
+    block_function *add = choose_function(bytes.size);
     uint32_t state[WORDS] = {0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a,
                              0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19};
     const uint8_t *data = bytes.data;
     size_t rest = bytes.size % BLOCK_SIZE;
     for (size_t at = 0; at < bytes.size - rest; at += BLOCK_SIZE) {
-        add_block(state, data + at);
+        add(state, data + at);
     }
     /* The message ends with a set bit, zeros, and its size in bits. */
     uint8_t last[2 * BLOCK_SIZE] = {0};
@@ -77,7 +132,7 @@ void sha256_text(leat_bytes bytes, char text[SHA256_TEXT_SIZE])
         last[size - 1 - i] = (uint8_t)((uint64_t)bytes.size * 8 >> (8 * i));
     }
     for (size_t at = 0; at < size; at += BLOCK_SIZE) {
-        add_block(state, last + at);
+        add(state, last + at);
     }
     for (size_t i = 0; i < WORDS; i++) {
         (void)snprintf(text + 8 * i, 9, "%08" PRIx32, state[i]);
