@@ -210,6 +210,34 @@ class Rollout(harness.TestCase):
         self.assertEqual([json.loads(record["value"])["right"] for record in joined], [1] * len(KEYS))
 
     @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
+    def test_static_instances_of_any_release_are_replaced_one_at_a_time(self):
+        """The first release has no status port, so its log tells when an instance runs."""
+        def start(name, build):
+            log = self.job.folder / f"{name}-{len(self.job.started)}.log"
+            program, self.job.program = self.job.program, build / "topology"
+            with open(log, "w", encoding="utf-8") as file:
+                process = self.job.start("run", "--set", f"instance={name}", stderr=file)
+            self.job.program = program
+            harness.wait_until(lambda: "running ms=" in log.read_text(encoding="utf-8"), log.read_text)
+            return process
+        job = self.topology()
+        del job["callback_timeout"]
+        job["broker"]["session_timeout"] = "30s"
+        job["repartitions"] = {"keyed": {"from": "orders"}}
+        job["operators"]["count"]["from"] = "keyed"
+        self.job.write(job)
+        processes = {name: start(name, OLD_BUILD) for name in "ab"}
+        for name in "ba":
+            self.feed()
+            self.assert_exact()
+            self.feed()
+            processes[name].terminate()
+            self.assertEqual(processes[name].wait(harness.HANG_SECONDS), 0)
+            start(name, harness.BUILD)
+        self.feed()
+        self.assert_exact()
+
+    @unittest.skipIf(OLD_BUILD == harness.BUILD, "it needs the program of a release")
     def test_an_unchanged_file_rolls_from_a_release_and_back(self):
         self.job.write(self.topology(membership="dynamic"))
         instances = dict(zip("ab", self.start("a", "b", build=OLD_BUILD), strict=True))

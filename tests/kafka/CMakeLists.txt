@@ -95,6 +95,19 @@ leat_add_script_test(kafka_join_upgrade LABEL kafka prove TIMEOUT 1200
 leat_needs_fixture(kafka_join_upgrade kafka)
 set_property(TEST kafka_packs kafka_join_upgrade APPEND PROPERTY RESOURCE_LOCK release_9a006e8)
 
+# A rolling upgrade from each release. The other cases need what only 0.2.0 has.
+foreach(release cdd1ed2 4d16479 9a006e8)
+    set(cases "-k any_release")
+    if(release STREQUAL "9a006e8")
+        set(cases "-k release -k upgrade")
+    endif()
+    leat_add_script_test(kafka_upgrade_${release} LABEL kafka prove TIMEOUT 1200
+        COMMAND sh -c "scripts/build-release ${release} \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/engine/rollout.py ${cases}"
+        "${CMAKE_BINARY_DIR}/release_${release}" "127.0.0.1:${kafka_port}")
+    leat_needs_fixture(kafka_upgrade_${release} kafka)
+    set_property(TEST kafka_upgrade_${release} APPEND PROPERTY RESOURCE_LOCK release_${release})
+endforeach()
+
 leat_add_script_test(kafka_example_jumps LABEL kafka prove
     COMMAND "${PROJECT_SOURCE_DIR}/tests/examples/jumps.py" --kafka "127.0.0.1:${kafka_port}")
 leat_needs_fixture(kafka_example_jumps kafka)
