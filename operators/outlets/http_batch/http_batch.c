@@ -16,7 +16,7 @@
 #define PARAMETER ":batch"
 #define KEY_HEADER "Idempotency-Key: "
 
-enum { NUMBERS_SIZE = 64 };
+enum { NUMBERS_SIZE = 64, CONFLICT = 409 };
 
 struct outlet {
     struct web_service service;
@@ -127,6 +127,7 @@ static leat_status configure(struct outlet *outlet, leat_context *ctx)
     outlet->array = strcmp(leat_param_string(ctx, "body"), "array") == 0;
     outlet->timeout_ms = leat_param_int(ctx, "timeout");
     verdicts_init(&outlet->verdicts, service);
+    outlet->verdicts.of[CONFLICT] = VERDICT_TEMPORARY; /* See judge. */
     status = verdicts_read(&outlet->verdicts, ctx, "accepted", VERDICT_ACCEPTED);
     if (status == LEAT_OK) {
         status = verdicts_read(&outlet->verdicts, ctx, "rejected", VERDICT_REJECTED);
@@ -213,6 +214,21 @@ static void name_batch(const struct web_service *service, leat_context *ctx,
     web_request_add_header(request, service, ctx, key);
 }
 
+/* Services answer 409 to an id that they know, or are still busy with. Halves under new ids would
+   then double the records, so that is a rejection only at the first try, unless a list names it. */
+static leat_status judge(const struct outlet *outlet, leat_context *ctx, bool repeated)
+{
+    const struct web_transfer *transfer = &outlet->transfer;
+    enum verdict verdict = verdicts_find(&outlet->verdicts, &transfer->answer);
+    if (transfer->answer.status != CONFLICT || verdict != VERDICT_TEMPORARY) {
+        return verdict_report(transfer, ctx, verdict);
+    }
+    return repeated ? verdict_fail(transfer, ctx, LEAT_ERR_RETRY,
+                                   " for a repeated batch (if that lasts, list it in \"accepted\" "
+                                   "if the service has the batch, or else in \"rejected\")")
+                    : verdict_report(transfer, ctx, VERDICT_REJECTED);
+}
+
 static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
 {
     struct outlet *outlet = self;
@@ -231,13 +247,13 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
     request.type = outlet->array ? NULL : "Content-Type: application/x-ndjson";
     request.body = body.bytes;
     request.deadline_ms = network_now_ms() + outlet->timeout_ms;
+    request.once = true; /* A repetition by curl would count as the first try. */
     status = web_send(&outlet->transfer, ctx, &request);
     if (status != LEAT_OK) {
         return status;
     }
-    const struct web_answer *answer = &outlet->transfer.answer;
-    batch->retry_after_ms = answer->retry_after_ms;
-    status = verdict_report(&outlet->transfer, ctx, verdicts_find(&outlet->verdicts, answer));
+    batch->retry_after_ms = outlet->transfer.answer.retry_after_ms;
+    status = judge(outlet, ctx, batch->repeated);
     if (status == LEAT_ERR_RECORD && body.count == 1) {
         batch->bad = body.last;
     }

@@ -77,6 +77,22 @@ class HttpBatch(unittest.TestCase):
         self.assertEqual([row["n"] for row in harness.objects(taken)], [0, 1, 2, 3, 4, 6, 7])
         self.assertEqual(len(set(self.ids())), len(self.requests))
 
+    def test_a_conflict_of_a_repetition_does_not_give_the_records_new_ids(self):
+        """A gateway gives up, and the service is still busy with the first request when the second one comes."""
+        self.write()
+        self.fill({"n": 1}, {"n": 2})
+        self.server.statuses = [504, 409]
+        self.job.run()
+        self.assertEqual(self.ids(), self.ids()[:1] * 3)
+
+    def test_a_conflict_is_a_rejection_at_the_first_try_or_if_it_is_listed(self):
+        for params, statuses in ({}, [409]), ({"rejected": ["409"]}, [504, 409]):
+            self.write(params=params, on_error="skip")
+            self.fill({"n": 1})
+            self.server.statuses = statuses
+            self.assertRegex(self.job.run(), r"offset \d.*HTTP status 409")
+            self.assertEqual(self.requests[-1].status, 409)
+
     def test_reset_closes_the_intent_of_one_sink(self):
         self.write()
         self.fill({"n": 1}, {"n": 2})
