@@ -2,6 +2,7 @@
 #include "record/similar.h"
 
 #include "record/json.h"
+#include "record/partitioner.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -46,6 +47,17 @@ static const char *last_name(const char *path)
     return dot == NULL ? path : dot + 1;
 }
 
+/* A field that is missing is looked for in 1,000 records, which mostly have the same names. */
+static bool is_new_path(struct search *search)
+{
+    struct leat_similar *best = search->best;
+    uint32_t hash = leat_murmur2(search->path, strlen(search->path));
+    uint32_t *slot = &best->compared[hash % (sizeof best->compared / sizeof *best->compared)];
+    bool is_new = *slot != hash;
+    *slot = hash;
+    return is_new;
+}
+
 /* The right name at another depth, such as `left.amount` behind a join, is nearer than a typo. */
 static void consider(struct search *search)
 {
@@ -77,8 +89,12 @@ static bool append_step(struct search *search, size_t at, const leat_json_field 
     }
     leat_bytes text = quoted ? name->text : (leat_bytes){plain, size};
     const char *quote = quoted ? "\"" : "";
-    return (size_t)snprintf(search->path + at, room, "%s%s%.*s%s", at == 0 ? "" : ".", quote,
-                            (int)text.size, (const char *)text.data, quote) < room;
+    if ((at > 0) + text.size + 2 * strlen(quote) >= room) {
+        return false;
+    }
+    char *to = stpcpy(stpcpy(search->path + at, at == 0 ? "" : "."), quote);
+    (void)stpcpy(mempcpy(to, text.data, text.size), quote);
+    return true;
 }
 
 static void visit(struct search *search, const leat_json_field *container, int depth)
@@ -87,7 +103,9 @@ static void visit(struct search *search, const leat_json_field *container, int d
     leat_json_field name, value;
     while (search->fields++ < FIELD_LIMIT && leat_json_next(container->text, &at, &name, &value)) {
         if (append_step(search, size, &name)) {
-            consider(search);
+            if (is_new_path(search)) {
+                consider(search);
+            }
             bool nested = value.kind == LEAT_JSON_OBJECT || value.kind == LEAT_JSON_ARRAY;
             if (nested && depth < DEPTH_LIMIT) {
                 visit(search, &value, depth + 1);
