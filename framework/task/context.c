@@ -259,6 +259,13 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
                                 "forwards to output %u, but has %u", output,
                                 instance->graph_node->output_count));
     }
+    const struct graph_output *port = &instance->graph_node->outputs[output];
+    if (!port->inner) {
+        meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_OUT), 1);
+    }
+    if (port->edge_count == 0 && !port->assigns && record->timestamp_ms >= 0) {
+        return LEAT_OK; /* This is where a filter sends most records. */
+    }
     leat_record passed = *record;
     if (record->timestamp_ms <= 0 && has_abi_0_1(instance)) { /* There 0 is 1970. */
         if (record->timestamp_ms < 0) {
@@ -280,7 +287,6 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
             late_note_backdating(task->program->late, instance->node);
         }
     }
-    const struct graph_output *port = &instance->graph_node->outputs[output];
     if (task->firing == instance && passed.timestamp_ms >= 0 &&
         instance->time_ms - 1 - passed.timestamp_ms > port->delay_ms) {
         late_warn_delay(task->program->late, task->program->warnings, instance->node, port,
@@ -288,9 +294,6 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
     }
     if (passed.value.data == NULL && port->to_table) {
         instance->forwarded_tombstone = true;
-    }
-    if (!port->inner) {
-        meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_OUT), 1);
     }
     return answer(port->assigns ? deliver_assigned(instance, port, &passed)
                                 : task_deliver(task, port, &passed));
