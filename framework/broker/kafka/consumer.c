@@ -60,11 +60,25 @@ static void fill_headers(const rd_kafka_message_t *from, struct broker_record *r
     record->header_count = (uint32_t)count;
 }
 
+/* The records of a batch lie one after the other, and were fetched so long ago that they have left
+   the processor's cache. A prefetch of an address that is not mapped does nothing. Unless the
+   function is inlined, GCC finds that it has no effect and drops the call. */
+__attribute__((always_inline)) static inline void
+prefetch_later_records(const rd_kafka_message_t *from)
+{
+    enum { AHEAD_SIZE = 1024, LINE_SIZE = 64 };
+    uintptr_t ahead = (uintptr_t)from->payload + from->len + AHEAD_SIZE;
+    for (size_t back = 0; back <= from->len && back < AHEAD_SIZE; back += LINE_SIZE) {
+        __builtin_prefetch((const void *)(ahead - back));
+    }
+}
+
 static void deliver(struct kafka_consumer *consumer, struct kafka_slot *slot,
                     rd_kafka_message_t *from, struct consumer_event *event)
 {
     ensure(from->offset >= slot->next);
     slot->next = from->offset + 1;
+    prefetch_later_records(from);
     rd_kafka_timestamp_type_t type;
     int64_t timestamp = rd_kafka_message_timestamp(from, &type);
     event->kind = CONSUMER_RECORD;
