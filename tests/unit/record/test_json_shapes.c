@@ -198,18 +198,19 @@ Test(json_shapes, wide_long_and_deep_texts_pass_the_limits)
     for (int round = 0; round < 2; round++) {
         int size = 0;
         for (int i = 0; i < 300; i++) {
-            size += sprintf(text + size, "%c\"n%d\":%d", i == 0 ? '{' : ',', i, round);
+            size += snprintf(text + size, sizeof text - (size_t)size, "%c\"n%d\":%d",
+                             i == 0 ? '{' : ',', i, round);
         }
-        (void)sprintf(text + size, "}");
+        (void)snprintf(text + size, sizeof text - (size_t)size, "}");
         cr_assert(compare_text(text) && shaped.shapes.count == 256);
     }
     json_shapes_clear(&shaped.shapes);
-    (void)sprintf(text, "{\"%0200d\":1,\"n299\":2}", 0);
+    (void)snprintf(text, sizeof text, "{\"%0200d\":1,\"n299\":2}", 0);
     cr_assert(compare_text(text) && shaped.shapes.count == 0);
     for (int depth = 127; depth <= 130; depth++) {
         int size = 0;
         for (int i = 0; i < depth; i++) {
-            size += sprintf(text + size, "{\"a\":");
+            size += snprintf(text + size, sizeof text - (size_t)size, "{\"a\":");
         }
         text[size++] = '1';
         memset(text + size, '}', (size_t)depth);
@@ -221,7 +222,7 @@ Test(json_shapes, names_that_do_not_repeat_pause_the_shapes_until_they_are_learn
 {
     char text[32];
     for (int i = 0; i < 300; i++) {
-        (void)sprintf(text, "{\"old%d\":1}", i);
+        (void)snprintf(text, sizeof text, "{\"old%d\":1}", i);
         (void)compare_text(text);
     }
     cr_assert(shaped.shapes.paused && shaped.shapes.count == 0);
