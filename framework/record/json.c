@@ -548,8 +548,8 @@ struct shaped {
     const struct leat_json_pick *parent; /* may be NULL */
 };
 
-/* Scans a lead that is not at `*place`, and adds it there. Returns it with `*at` at its value. NULL:
- * the object has ended or was scanned to its end without shapes, and `*at` is the result. */
+/* Scans a lead that is not at `*place`, and adds it there. Returns it with `*at` at its value.
+ * NULL: the object has ended or was scanned to its end without shapes, and `*at` is the result. */
 static struct json_lead *learn_lead(struct scan *scan, const char **at, const struct shaped *object,
                                     struct json_lead **place)
 {

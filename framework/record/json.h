@@ -31,7 +31,7 @@ struct leat_json_pick {
 
 /** No two children have the same name or index. */
 void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *child);
-/** As leat_json_scan, for the picks below `root`. `shapes` changes only the speed, and may be NULL. */
+/** As leat_json_scan, for the picks below `root`. `shapes` only saves time; it may be NULL. */
 const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root, struct json_shapes *shapes,
                            size_t *at);
 

@@ -2,7 +2,7 @@
 /*
  * The two loops in which the JSON scanner spends most of its time: over the plain bytes of a string
  * and over digits. They take 16 bytes a step with SSE2 or NEON, which every x86-64 and AArch64 has.
- * The scalar forms serve other processors and the last bytes of a text, and are the reference in tests.
+ * The scalar forms serve other processors and short rests, and are the reference in tests.
  */
 #ifndef LEAT_RECORD_JSON_RUNS_H
 #define LEAT_RECORD_JSON_RUNS_H
