@@ -40,7 +40,7 @@ def measure(bench, place):
         if client:
             client.kill(signal.SIGTERM)
             client.expect(0)
-        return {**found, "requests": int(client.tail()) if client else 0}
+        return {**found, "requests": int(client.tail().split()[0]) if client else 0}
 
     def instructions(side):
         name = bench.fresh("instructions")

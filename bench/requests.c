@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * bench_requests PORT PATH RATE: asks a port of this machine until SIGTERM, with a connection for
- * each request. Prints how many a second were answered with 200.
+ * each request. Prints how many a second were answered with 200, and the 99th percentile of the
+ * milliseconds that a round of them took.
  */
+#include "base/bounds.h"
 #include "base/clock.h"
 
 #include <netinet/in.h>
@@ -15,7 +17,10 @@
 
 enum { AT_ONCE = 4 }; /* the port takes 8 of an address, and may still count the last ones */
 
+enum { STEP_US = 10, STEPS = 100000 };
+
 static volatile sig_atomic_t stopped;
+static int64_t rounds[STEPS]; /* by their time; the last step has all that took longer */
 
 static void stop(int number)
 {
@@ -43,6 +48,19 @@ static int ask(const struct sockaddr_in *address, const char *request)
     return answered;
 }
 
+static double p99_ms(void)
+{
+    int64_t total = 0;
+    for (int i = 0; i < STEPS; i++) {
+        total += rounds[i];
+    }
+    int step = 0;
+    for (int64_t seen = rounds[0]; seen * 100 < total * 99; seen += rounds[step]) {
+        step++;
+    }
+    return (step + 1) * STEP_US / 1e3;
+}
+
 int main(int count, char **words)
 {
     if (count != 4) {
@@ -61,15 +79,19 @@ int main(int count, char **words)
     int64_t began_us = 0;
     (void)signal(SIGTERM, stop);
     while (!stopped) {
-        began_us = answered > 0 ? began_us : clock_monotonic_us(clock_system());
+        int64_t asked_us = clock_monotonic_us(clock_system());
+        began_us = answered > 0 ? began_us : asked_us;
         int more = ask(&address, request);
         answered += more;
-        seconds =
-            more > 0 ? (double)(clock_monotonic_us(clock_system()) - began_us) / 1e6 : seconds;
+        if (more > 0) {
+            int64_t now_us = clock_monotonic_us(clock_system());
+            rounds[smaller((now_us - asked_us) / STEP_US, STEPS - 1)]++;
+            seconds = (double)(now_us - began_us) / 1e6;
+        }
         if (more == 0 || answered > rate * seconds) {
             clock_sleep_ms(clock_system(), 1);
         }
     }
-    (void)printf("%.0f\n", answered > 0 ? answered / seconds : 0);
+    (void)printf("%.0f %.2f\n", answered > 0 ? answered / seconds : 0, p99_ms());
     return answered > 0 ? 0 : 1;
 }
