@@ -41,7 +41,8 @@ def measure(bench: Any, place: str) -> None:
     path = f"/state/count?key={stored_key(number)}"
 
     def run(side: str) -> dict[str, float]:
-        client = None if side == "0" else Process([bench.programs / "bench_requests", number, path, side], bench.log("client"))
+        words = [bench.programs / "bench_requests", number, path, side, "keep-alive"]
+        client = None if side == "0" else Process(words, bench.log("client"))
         bench.count += 1
         began, cpu = now(), cpu_seconds(job.pid)
         found = broker.call("probe", source, "--output", sink, "--rate", options.rate, "--seconds", options.seconds,
