@@ -418,8 +418,8 @@ def a_renamed_source_stops_with_the_way_on(test):
     application.config["operators"]["count"]["from"] = "renamed"
     application.write()
     counting.feed(500)
-    text = application.run_to_failure(1)
-    expect_text(text, counting.source, "--continue-from")
+    text = application.run_to_failure(2)
+    expect_text(text, 'its state is named after "in"', 'give source "renamed" that name again', "Nothing was processed")
     application.config["sources"] = {"in": {"topic": counting.source}}
     application.config["operators"]["count"]["from"] = "in"
     application.write()

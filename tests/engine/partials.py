@@ -184,7 +184,9 @@ class Backlog(ApplicationCase):
 
     def stop_with_backlog(self, count, *more, **params):
         self.params = {**TUMBLING, "columns": ["sum(price) AS total"], **params}
-        self.create(application="t", operators={"n": {"use": "aggregate", "from": "in", "by": "key", "params": self.params}},
+        # A list would get a sorter, in front of which all records go whole.
+        node = {"use": "aggregate", "from": "in", "by": "key", "order": "arrival", "params": self.params}
+        self.create(application="t", operators={"n": node},
                     sinks={"out": {"topic": "out", "from": "n"}}, commit={"interval": "4s"})
         self.send(self.BAD, *({"key": "k", "value": json.dumps({"price": 1, "note": "n" * 50}), "timestamp_ms": START + 1 + n}
                               for n in range(count)), *more)
