@@ -114,7 +114,7 @@ int main(int count, char **words)
             seconds = (double)(now_us - began_us) / 1e6;
         }
         if (more == 0 || answered > rate * seconds) {
-            clock_sleep_ms(clock_system(), 1);
+            clock_sleep_ms(clock_system(), larger((int64_t)((answered / rate - seconds) * 1e3), 1));
         }
     }
     (void)printf("%.0f %.2f\n", answered > 0 ? answered / seconds : 0, p99_ms());
