@@ -379,6 +379,7 @@ topology consume {work}/etc/orders.json totals --count 3 --format key-value | gr
     # No test has a Kubernetes, but the file in the ConfigMap must at least be valid.
     (work / "pod.json").write_text(re.search(r"topology\.json: \|\n(.*?)^---", end, re.S | re.M)[1], encoding="utf-8")
     run_shell("topology check pod.json", work, binary)
+    assert '"standby": "all"' in (work / "pod.json").read_text(encoding="utf-8")
 
 
 def check_upgrading(work, binary):
