@@ -319,7 +319,9 @@ static enum status read_copy(struct follower *follower, struct copy *copy, struc
     const struct changelog_reader *reader = copy->assigned->changelog;
     int64_t began_us = env->now_us;
     int64_t next = reader->next;
-    bool building = restore_is_building(copy->restore) || restore_is_reading_ahead(copy->restore);
+    /* A copy that keeps failing reads ahead at each attempt, which must not pass for progress. */
+    bool building = restore_is_building(copy->restore) ||
+                    (restore_is_reading_ahead(copy->restore) && copy->retry_us == 0);
     enum status status = restore_step(copy->restore, assignment_consumer(follower->assignment),
                                       STEP_MS, true, error);
     if (status != STATUS_OK) {
