@@ -264,6 +264,7 @@ void view_take(struct view *view, struct watch *watch)
     take_history(view, watch);
     view->away_ms = watch->away_since_us == 0 ? 0 : (now_us - watch->away_since_us) / 1000;
     view->unassigned = watch->unassigned;
+    view->lag_unknown = view->lag_unknown || !watch->group_known;
     view->rest_ms = (now_us - watch->record_us) / 1000;
     ensure(pthread_mutex_unlock(&watch->lock) == 0);
     view_sum_up(view);

@@ -62,7 +62,7 @@ struct view {
     bool member;     /* the group has given each worker its tasks, and each writer its partitions */
     int64_t away_ms; /* the broker has not answered for so long; 0 = it does */
     const char *unassigned; /* The group has given this input topic to nobody; or NULL. */
-    bool lag_unknown;       /* The end of some input has not been asked for yet. */
+    bool lag_unknown;       /* The end or the reader of some input is not known yet. */
     int64_t rest_ms;        /* no record came for so long */
 
     struct view_node *nodes;

@@ -174,6 +174,17 @@ static void ask_ends(struct watch *watch, struct broker *broker, bool due)
     free(asked.partitions);
 }
 
+/* Members have no partitions while their group rebalances. */
+static bool has_assignment(const struct broker_member *members, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (members[i].partition_count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A topic that no instance reads has no lag anywhere, so only the group can tell of it. The group
    is not asked if this instance reads every input itself. */
 static void ask_group(struct watch *watch, struct broker *broker)
@@ -196,7 +207,7 @@ static void ask_group(struct watch *watch, struct broker *broker)
         if (!read && count == 0) {
             answered = broker_group(broker, graph->config->application, &arena, &members, &count,
                                     &error) == STATUS_OK &&
-                       count > 0;
+                       has_assignment(members, count);
         }
         unassigned =
             !read && answered && broker_members_lack(members, count, topic, -1) ? topic : NULL;
@@ -204,6 +215,7 @@ static void ask_group(struct watch *watch, struct broker *broker)
     arena_finish(&arena);
     ensure(pthread_mutex_lock(&watch->lock) == 0);
     watch->unassigned = unassigned;
+    watch->group_known = answered;
     ensure(pthread_mutex_unlock(&watch->lock) == 0);
 }
 
@@ -279,7 +291,7 @@ void watch_step(struct watch *watch, struct broker *broker)
     if (broker != NULL) {
         ask_ends(watch, broker, due);
     }
-    if (broker != NULL && due && watch->away_since_us == 0 &&
+    if (broker != NULL && (due || !watch->group_known) && watch->away_since_us == 0 &&
         metrics_process(watch->metrics).phase == PROCESS_RUNNING) {
         ask_group(watch, broker);
     }

@@ -56,6 +56,7 @@ struct watch {
 
     size_t ask_next;        /* which input is asked for first */
     const char *unassigned; /* The group has given this input topic to nobody; or NULL. */
+    bool group_known;       /* The last look at the group has shown whether there is one. */
     int64_t away_since_us;  /* the broker has not answered since; 0 = it does */
     int64_t away_commits;   /* how many there were then */
 };
