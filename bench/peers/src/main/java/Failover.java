@@ -5,10 +5,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.streams.CloseOptions;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.errors.StreamsException;
 import org.apache.kafka.streams.processor.StateRestoreListener;
 
 /** One instance of the count, with standby replicas. It prints its tasks and its restores for failover.py. */
 public class Failover implements StateRestoreListener {
+    private static final long CAUGHT_UP_RECORDS = 10000; // the default of acceptable.recovery.lag
+
     @Override
     public void onRestoreStart(TopicPartition partition, String store, long start, long end) {}
 
@@ -18,6 +21,16 @@ public class Failover implements StateRestoreListener {
     @Override
     public void onRestoreEnd(TopicPartition partition, String store, long count) {
         System.out.println("restored records=" + count);
+    }
+
+    /** An event that came while a standby replica is still being built would be unfair. */
+    private static boolean isReady(KafkaStreams streams) {
+        try {
+            return streams.state() == KafkaStreams.State.RUNNING && streams.allLocalStorePartitionLags().values().stream()
+                    .flatMap(partitions -> partitions.values().stream()).allMatch(lag -> lag.offsetLag() <= CAUGHT_UP_RECORDS);
+        } catch (StreamsException unanswered) {
+            return false;
+        }
     }
 
     public static void main(String[] arguments) throws InterruptedException {
@@ -38,7 +51,7 @@ public class Failover implements StateRestoreListener {
         streams.start();
         while (streams.state().isRunningOrRebalancing()) {
             int tasks = streams.metadataForLocalThreads().stream().mapToInt(thread -> thread.activeTasks().size()).sum();
-            System.out.println("running tasks=" + (streams.state() == KafkaStreams.State.RUNNING ? tasks : 0));
+            System.out.println("running tasks=" + (isReady(streams) ? tasks : 0));
             Thread.sleep(200);
         }
     }
