@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * bench_requests PORT PATH RATE [keep-alive]: asks a port of this machine until SIGTERM, by default with a connection for
- * each request. Prints how many a second were answered with 200, and the 99th percentile of the
- * milliseconds that a round of them took.
+ * bench_requests PORT PATH RATE [keep-alive]: asks a port of this machine until SIGTERM, by
+ * default with a connection for each request. Prints how many a second were answered with 200, and
+ * the 99th percentile of the milliseconds that a round of them took.
  */
 #include "base/bounds.h"
 #include "base/clock.h"
