@@ -42,7 +42,8 @@ def large_topology():
         repartitions[f"by_{name}"] = {"from": name}
         operators[f"{name}_count"] = {"use": "aggregate", "from": f"by_{name}", "params": {"function": "count"}}
         for twig in ("a", "b", "c"):
-            operators[f"{name}_{twig}"] = {"use": "aggregate", "from": f"{name}_count", "params": {"function": "sum"}}
+            operators[f"{name}_{twig}"] = {"use": "aggregate", "from": f"{name}_count", "table": False,
+                                           "params": {"function": "sum"}}
             sinks[f"{name}_{twig}_out"] = {"topic": "totals", "from": f"{name}_{twig}"}
     return {"application": "shop", "instance": "a", "dead_letter": "totals", "state": {"durability": "fast"},
             "broker": {"transaction_timeout": "5m", "session_timeout": "5m"},
@@ -80,7 +81,7 @@ def look(browser, state, colour, *patterns):
         if len(sys.argv) > 1:
             pathlib.Path(sys.argv[1], f"{where}.png").write_bytes(browser.picture())
             browser.screen(width, height, scheme)
-        expect(found == colour, f"{where}: the summary is {found}")
+        expect(found == colour, f"{where}: the summary is {found}:\n{text}")
         expect(not re.search("NaN|undefined|null|Infinity", text), f"{where}: a figure is none:\n{text}")
         expect(browser.value("document.querySelectorAll('.node').length") == 30, f"{where}: not 30 nodes")
         expect(browser.value("getComputedStyle(document.body).backgroundColor") == BACKGROUNDS[scheme], f"{where}: colours")
