@@ -562,7 +562,7 @@ static struct json_lead *learn_lead(struct scan *scan, const char **at, const st
     if (!more || *at == NULL) {
         return NULL;
     }
-    struct json_lead *lead = json_shapes_add(scan->shapes, place, from, (size_t)(*at - from));
+    struct json_lead *lead = leat_json_shapes_add(scan->shapes, place, from, (size_t)(*at - from));
     if (lead == NULL) {
         *at = object->parent == NULL ? scan_members(scan, member, object->depth)
                                      : pick_members(scan, member, object->depth, object->parent);

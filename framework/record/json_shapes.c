@@ -19,26 +19,26 @@ static void free_leads(struct json_lead *lead)
     }
 }
 
-void json_shapes_clear(struct json_shapes *shapes)
+void leat_json_shapes_clear(struct json_shapes *shapes)
 {
     free_leads(shapes->first);
     *shapes = (struct json_shapes){0};
 }
 
 /* A refusal costs about what a known shape gains. After the pause, the shapes are learnt anew. */
-void json_shapes_next_round(struct json_shapes *shapes)
+void leat_json_shapes_next_round(struct json_shapes *shapes)
 {
     bool pauses = shapes->refusals > ROUND_SCANS / 4;
     if (pauses) {
-        json_shapes_clear(shapes);
+        leat_json_shapes_clear(shapes);
     }
     shapes->paused = pauses;
     shapes->scans_left = pauses ? PAUSE_SCANS : ROUND_SCANS;
     shapes->refusals = 0;
 }
 
-struct json_lead *json_shapes_add(struct json_shapes *shapes, struct json_lead **place,
-                                  const char *text, size_t size)
+struct json_lead *leat_json_shapes_add(struct json_shapes *shapes, struct json_lead **place,
+                                       const char *text, size_t size)
 {
     int others = 0;
     for (; *place != NULL; place = &(*place)->other) {

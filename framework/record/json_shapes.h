@@ -35,19 +35,19 @@ struct json_shapes {
     bool paused;        /* It scans without shapes. */
 };
 
-void json_shapes_clear(struct json_shapes *shapes);
+void leat_json_shapes_clear(struct json_shapes *shapes);
 
 /** Adds a lead to those at `*place`. NULL if a limit is reached or memory is short. */
-struct json_lead *json_shapes_add(struct json_shapes *shapes, struct json_lead **place,
-                                  const char *text, size_t size);
+struct json_lead *leat_json_shapes_add(struct json_shapes *shapes, struct json_lead **place,
+                                       const char *text, size_t size);
 
-void json_shapes_next_round(struct json_shapes *shapes);
+void leat_json_shapes_next_round(struct json_shapes *shapes);
 
 /** Call it before each scan. False: of late too many texts had no known shape, so scan plainly. */
 static inline bool json_shapes_begin_scan(struct json_shapes *shapes)
 {
     if (--shapes->scans_left < 0) {
-        json_shapes_next_round(shapes);
+        leat_json_shapes_next_round(shapes);
     }
     return !shapes->paused;
 }

@@ -178,7 +178,7 @@ static void check_shapes(const char *name, const char *text, size_t size)
             start = at + 1;
         }
     }
-    json_shapes_clear(&shapes);
+    leat_json_shapes_clear(&shapes);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -204,7 +204,7 @@ Test(json_shapes, wide_long_and_deep_texts_pass_the_limits)
         (void)snprintf(text + size, sizeof text - (size_t)size, "}");
         cr_assert(compare_text(text) && shaped.shapes.count == 256);
     }
-    json_shapes_clear(&shaped.shapes);
+    leat_json_shapes_clear(&shaped.shapes);
     (void)snprintf(text, sizeof text, "{\"%0200d\":1,\"n299\":2}", 0);
     cr_assert(compare_text(text) && shaped.shapes.count == 0);
     for (int depth = 127; depth <= 130; depth++) {
