@@ -43,6 +43,7 @@ def share(total, parts, index):
 class Campaign:
     """Which trials there are; what came of them is collected by the lanes' queue."""
     trial, kinds, kind_name = Trial, TOPOLOGIES, "topology"
+    all_kinds = tuple(TOPOLOGIES)
     defaults = {"kills": 50, "zombies": 5, "cuts": 4, "broker_kills": 1}
     per_trial = {"kills": 14, "zombies": 2, "cuts": 2, "broker_kills": 1}  # of a campaign that time ends
 
@@ -52,7 +53,7 @@ class Campaign:
 
     def __init__(self, options):
         self.options = options
-        self.chosen = list(self.kinds) if options.kind == "all" else [options.kind]
+        self.chosen = list(self.all_kinds) if options.kind == "all" else [options.kind]
         self.endless = options.minutes > 0 and options.kills is None
         self.deadline = time.monotonic() + options.minutes * 60 if options.minutes else None
         wanted = self.defaults if options.kills is None else {**dict.fromkeys(self.defaults, 0), "kills": options.kills}

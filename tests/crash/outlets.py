@@ -143,12 +143,9 @@ class DatabaseTrial(Trial):
 class Outlets(crash.Campaign):
     """Its trials are about databases."""
     trial, kinds, kind_name = DatabaseTrial, KINDS, "database"
+    all_kinds = tuple(DATABASES)
     defaults = {**crash.Campaign.defaults, "outages": 6, "restores": 2}
     per_trial = {**crash.Campaign.per_trial, "outages": 2, "restores": 1}
-
-    def __init__(self, options):
-        super().__init__(options)
-        self.chosen = list(DATABASES) if options.kind == "all" else self.chosen
 
     @staticmethod
     def add_options(parser):
