@@ -72,8 +72,9 @@ part planted fuzz 'the fuzz targets find planted bugs' "${ctest[@]}" --test-dir 
 part demo dev 'scripts/demo, with the release build' scripts/demo
 suite databases 'other servers and versions for the sinks' -j "$cores" -L '^database$' -LE '^timed$'
 suite random-jobs 'random jobs against a batch computation' -L '^random_jobs$' -LE '^kafka$'
+suite expiry 'ten million keys come and expire' -R '^expiry_of_10_million_keys$'
 suite others 'all other tests with the label prove' -j "$cores" \
-    -LE '^(model|valgrind|timed|browser|package|kafka|crash|database|random_jobs)$'
+    -LE '^(model|valgrind|timed|browser|package|kafka|crash|database|random_jobs)$' -E '^expiry_of_10_million_keys$'
 part seeds-fixed dev 'simulated seeds 2,501 to 10,000' "$tests/simulate" --seeds 2501..10000 --parallel "$cores"
 
 seeds() {
