@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 leat_add_test(summary LINK leat_serve)
 leat_add_test(terminal LINK leat_serve)
+leat_add_test(watch LINK leat_serve)
 if(TARGET topology)
     leat_add_script_test(serve_port LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/port.py")
     leat_add_script_test(serve_port_timed LABEL engine timed prove
