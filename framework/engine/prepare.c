@@ -30,18 +30,12 @@ void prepare_finish(struct prepared_topics *topics)
 /* What each role demands of a topic. A topic without a `user` is internal, and Leat creates it. */
 static const struct role {
     const char *user; /* what names the topic in the file: a kind of node, or a key */
-    const char *why;  /* the reason for its partition count */
     const char *cleanup;
 } roles[] = {
-    [TOPIC_SOURCE] = {.user = "source"},
-    [TOPIC_REPARTITION] = {.why = "\"partitions\" of the repartition says so", .cleanup = "delete"},
-    [TOPIC_SINK] = {.user = "sink"},
-    [TOPIC_CHOSEN] = {.user = "sink"},
-    [TOPIC_OUTLET] = {.why = "\"partitions\" of the sink says so", .cleanup = "delete"},
-    [TOPIC_OUTSIDE] = {.user = "source"},
-    [TOPIC_DEAD_LETTER] = {.user = "the key"},
-    [TOPIC_CHANGELOG] = {.why = "as many as the topics its sub-topology reads",
-                         .cleanup = "compact"},
+    [TOPIC_SOURCE] = {.user = "source"},       [TOPIC_REPARTITION] = {.cleanup = "delete"},
+    [TOPIC_SINK] = {.user = "sink"},           [TOPIC_CHOSEN] = {.user = "sink"},
+    [TOPIC_OUTLET] = {.cleanup = "delete"},    [TOPIC_OUTSIDE] = {.user = "source"},
+    [TOPIC_DEAD_LETTER] = {.user = "the key"}, [TOPIC_CHANGELOG] = {.cleanup = "compact"},
 };
 
 /* What one call works with. */
@@ -294,13 +288,30 @@ enum status prepare_check_settings(const struct config *config, const struct gra
     return STATUS_OK;
 }
 
+static enum status refuse_count(const struct survey *survey, const struct graph_topic *topic,
+                                int32_t found, int32_t needed, struct error *error)
+{
+    if (topic->role == TOPIC_CHANGELOG) {
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                         "internal topic %s has %" PRId32 " partitions, but %" PRId32
+                         " are needed: as many as the topics its sub-topology reads. Use a new "
+                         "application id, or bring the partition counts together",
+                         topic->name, found, needed);
+    }
+    const struct graph_node *nodes = survey->graph->nodes;
+    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                     "internal topic %s has %" PRId32 " partitions, but %" PRId32
+                     " are needed: \"partitions\" of \"%s\" says so. Set it to %" PRId32
+                     ", or use a new application id",
+                     topic->name, found, needed, nodes[nodes[topic->node].owner].name, found);
+}
+
 /* Checks the partition count and the settings of a topic. `partitions` 0 allows any count. */
 static enum status compare(const struct survey *survey, const struct graph_topic *topic,
                            int32_t partitions, const struct broker_topic *found,
                            struct error *error)
 {
     ensure(found->partition_count > 0);
-    const struct role *role = &roles[topic->role];
     if (topic->partition == CONFIG_PARTITION_SOURCE) {
         uint32_t input = prepare_largest_input(survey->topics->items,
                                                &survey->graph->sub_topologies[topic->sub_topology]);
@@ -314,11 +325,7 @@ static enum status compare(const struct survey *survey, const struct graph_topic
         }
     }
     if (partitions != 0 && found->partition_count != partitions) {
-        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                         "internal topic %s has %" PRId32 " partitions, but %" PRId32
-                         " are needed: %s. Use a new application id, or bring the partition counts "
-                         "together",
-                         topic->name, found->partition_count, partitions, role->why);
+        return refuse_count(survey, topic, found->partition_count, partitions, error);
     }
     return prepare_check_settings(survey->program->config, topic, found, error);
 }

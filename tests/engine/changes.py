@@ -91,7 +91,7 @@ CHANGES = [
     refused("by is changed", job(by="customer"), job(by="amount"), '"by" or "table" was added', 1, same_shape=True),
     refused("the source gets another topic", job(), job(topic="people"), 'which sub-topology "orders" no longer reads', 1, KEPT),
     refused("by gets other partitions", job(by="customer"), job(by="customer", partitions=3),
-            "has 2 partitions, but 3", 1, KEPT, True),
+            'has 2 partitions, but 3 are needed: "partitions" of "totals" says so. Set it to 2', 1, KEPT, True),
     refused("the repartition of the source has another count", job(), recipe(partitions=3), "has 2 partitions, but 3", 1, KEPT),
     refused("the repartition of the source is taken back", recipe(), job(), "holds topic shop-orders-repartition", 1, KEPT),
     refused("the partitioner is changed", recipe(), recipe(partitioner="crc32"), "keys would move away", 1, KEPT, True),
