@@ -30,10 +30,16 @@ bool groupings_note(const struct graph *graph, const struct graph_topic *topic,
     return true;
 }
 
+static bool is_checked(const struct graph *graph, uint32_t node)
+{
+    return graph->nodes[node].has_store && !graph_is_part(graph, node);
+}
+
+/* A node without a store leaves the state of its name as it is. */
 static bool has_node(const struct graph *graph, uint32_t name_hash)
 {
     for (uint32_t n = 0; n < graph->node_count; n++) {
-        if (graph->nodes[n].name_hash == name_hash) {
+        if (graph->nodes[n].name_hash == name_hash && is_checked(graph, n)) {
             return true;
         }
     }
@@ -84,8 +90,8 @@ static bool has_changed(const struct graph *graph, uint32_t index,
             continue;
         }
         const char *text = offsets[i].metadata;
-        if (metadata_find(text, METADATA_GROUPING, node->name_hash, 0) == node->grouping ||
-            metadata_find(text, METADATA_REMOVED, node->name_hash, -1) == node->grouping) {
+        int64_t removed = metadata_find(text, METADATA_REMOVED, node->name_hash, 0);
+        if (metadata_find(text, METADATA_GROUPING, node->name_hash, removed) == node->grouping) {
             return false;
         }
         changed = true;
@@ -203,8 +209,7 @@ enum status groupings_check(const struct graph *graph, const struct broker_offse
                             struct error *error)
 {
     for (uint32_t n = 0; n < graph->node_count; n++) {
-        if (graph->nodes[n].has_store && !graph_is_part(graph, n) &&
-            has_changed(graph, n, offsets, count) &&
+        if (is_checked(graph, n) && has_changed(graph, n, offsets, count) &&
             check_node(graph, &graph->nodes[n], broker, error) != STATUS_OK) {
             *refused = error->code == ERROR_MISMATCH ? &graph->nodes[n] : NULL;
             return error->status;

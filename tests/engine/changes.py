@@ -175,6 +175,20 @@ class Changes(harness.TestCase):
         self.go_on(job(by="customer"))
         self.assert_counts(2)
 
+    def test_a_removed_join_cannot_return_without_its_by(self):
+        regrouped = job(table="users")
+        regrouped["operators"]["other"]["by"] = {"right": "upper(key)"}
+        self.start(regrouped)
+        self.go_on(job())
+        self.job.write(job(table="users"))  # It would get the same changelog, whose rows have keys such as "ANN".
+        self.assertIn('"by" or "table" was added', self.job.run(code=1))
+
+    def test_a_node_with_by_counts_as_removed_while_its_name_is_stateless(self):
+        self.start(job(by="customer"))
+        self.go_on(job({"select": "SELECT 0 AS n FROM record"}, use="sql"))
+        self.go_on(job(by="customer"))
+        self.assert_counts(2)
+
     def test_the_by_of_a_removed_node_is_forgotten_when_its_name_is_used_again(self):
         self.job.write(job(by="customer"))
         self.job.create_topics("orders", "people", "out", partitions=2)
