@@ -179,3 +179,37 @@ Test(kafka_leave, a_deleted_topic_does_not_hang_the_close)
     delete_topic_under(reader);
     consumer_close(reader);
 }
+
+static void read_and_lose_topic(struct consumer *member)
+{
+    struct consumer_event event = cluster_await(member, CONSUMER_ASSIGNED);
+    cluster_take(member, &event, NULL);
+    delete_topic_under(member);
+    int64_t end = cluster_now_ms() + PATIENCE_MS;
+    while (consumer_poll(member, 10, &event, &error) != STATUS_OK ||
+           (event.kind != CONSUMER_REVOKED && event.kind != CONSUMER_LOST)) {
+        cr_assert_lt(cluster_now_ms(), end, "the partitions are not taken back");
+    }
+    cr_assert_eq(consumer_unassign(member, &error), STATUS_OK, "%s", error.text);
+}
+
+/* librdkafka gives the partitions of the second topic queues of their own. */
+Test(kafka_leave, a_topic_that_is_deleted_twice_does_not_hang_the_close)
+{
+    log_set_sink(note_deletion, NULL);
+    struct broker_settings settings = cluster_settings();
+    settings.consumer =
+        &(struct broker_property){.name = "topic.metadata.refresh.interval.ms", .value = "100"};
+    settings.consumer_count = 1;
+    broker_close(broker);
+    broker = cluster_open_with(&settings);
+    struct consumer *member = first_member(NULL);
+    read_and_lose_topic(member);
+    int64_t end = cluster_now_ms() + PATIENCE_MS;
+    while (broker_topic_create(broker, topic, 2, -1, NULL, 0, &error) != STATUS_OK) {
+        cr_assert_lt(cluster_now_ms(), end, "%s", error.text);
+        clock_sleep_ms(clock_system(), 10);
+    }
+    read_and_lose_topic(member);
+    consumer_close(member);
+}

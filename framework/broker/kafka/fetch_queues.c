@@ -9,23 +9,29 @@
 
 struct kafka_fetch_queue {
     struct kafka_fetch_queue *next;
-    char *topic;
-    int32_t partition;
     rd_kafka_queue_t *queue;
 };
+
+/* librdkafka cannot be asked this. Each call gives a new struct, which in all versions begins with
+   the address of the queue. */
+static bool is_same(const rd_kafka_queue_t *one, const rd_kafka_queue_t *other)
+{
+    return memcmp(one, other, sizeof(void *)) == 0;
+}
 
 void kafka_fetch_queues_keep(struct kafka_fetch_queues *queues, rd_kafka_t *rk, const char *topic,
                              int32_t partition)
 {
+    rd_kafka_queue_t *queue = rd_kafka_queue_get_partition(rk, topic, partition);
+    ensure(queue != NULL);
     for (const struct kafka_fetch_queue *kept = queues->first; kept != NULL; kept = kept->next) {
-        if (kept->partition == partition && strcmp(kept->topic, topic) == 0) {
+        if (is_same(kept->queue, queue)) {
+            rd_kafka_queue_destroy(queue);
             return;
         }
     }
     struct kafka_fetch_queue *fresh = memory_allocate(sizeof *fresh);
-    *fresh = (struct kafka_fetch_queue){queues->first, memory_text(topic), partition,
-                                        rd_kafka_queue_get_partition(rk, topic, partition)};
-    ensure(fresh->queue != NULL);
+    *fresh = (struct kafka_fetch_queue){queues->first, queue};
     queues->first = fresh;
 }
 
@@ -41,7 +47,6 @@ void kafka_fetch_queues_finish(struct kafka_fetch_queues *queues, rd_kafka_t *rk
         queues->first = kept->next;
         rd_kafka_queue_forward(kept->queue, waste);
         rd_kafka_queue_destroy(kept->queue);
-        free(kept->topic);
         free(kept);
     }
     rd_kafka_queue_destroy(waste);

@@ -17,7 +17,8 @@ struct kafka_fetch_queues {
     struct kafka_fetch_queue *first;
 };
 
-/** Call it once the handle reads the partition. A second call for a partition does nothing. */
+/** Call it whenever the handle begins to read the partition: in a topic that was recreated, that
+ *  has another queue. */
 void kafka_fetch_queues_keep(struct kafka_fetch_queues *queues, rd_kafka_t *rk, const char *topic,
                              int32_t partition);
 /** Empties and forgets them. Call it during the destroy, when all partitions have stopped. */
