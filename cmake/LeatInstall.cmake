@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # For those who run Leat: bin/topology, lib/leat/operators/, the unit, man page, completion, alert rules. For
 # those who write operators, component `development`: include/leat/, lib/cmake/leat/, leat.pc, new-operator,
-# the manual and the examples of plugins.
+# the manual and the examples.
 include(CMakePackageConfigHelpers)
 
 if(TARGET topology)
@@ -41,8 +41,17 @@ configure_file(cmake/leat.pc.in leat.pc @ONLY)
 install(FILES "${CMAKE_CURRENT_BINARY_DIR}/leat.pc" DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 install(PROGRAMS scripts/new-operator DESTINATION ${CMAKE_INSTALL_DATADIR}/leat)
 install(DIRECTORY scripts/new-operator.d DESTINATION ${CMAKE_INSTALL_DATADIR}/leat)
+
+# The manual keeps the layout of the source tree, so that its links work.
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
-foreach(example cpp_operator fraud hello_operator long_rides recipes rust_operator travel)
-    install(DIRECTORY examples/${example} DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples
-        REGEX "/examples/${example}/(build|target|[^/]*[.](data|state))$" EXCLUDE)
+file(GLOB_RECURSE pages RELATIVE "${PROJECT_SOURCE_DIR}" operators/README.md)
+foreach(page ${pages} framework/record/README.md CHANGELOG.md SECURITY.md)
+    cmake_path(GET page PARENT_PATH folder)
+    install(FILES ${page} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${folder})
 endforeach()
+install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DOCDIR}
+    REGEX "/examples/[^/]+/(build|lake|target|venv|__pycache__|[^/]*[.](data|state))$" EXCLUDE)
+cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_INCLUDEDIR BASE_DIRECTORY "${CMAKE_INSTALL_FULL_DOCDIR}/include"
+    OUTPUT_VARIABLE headers)
+file(CREATE_LINK "${headers}/leat" "${CMAKE_CURRENT_BINARY_DIR}/headers-link" SYMBOLIC)
+install(FILES "${CMAKE_CURRENT_BINARY_DIR}/headers-link" RENAME leat DESTINATION ${CMAKE_INSTALL_DOCDIR}/include)
