@@ -32,7 +32,7 @@ set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION
 one's own.")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
     "leat (= ${leat_package_version}), liblmdb-dev, libjansson-dev")
-set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_RECOMMENDS "cmake, gcc, libc6-dev, make")
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_RECOMMENDS "cmake, gcc, libc6-dev, make, pkgconf")
 
 # What Debian wants to find in /usr/share/doc. No other way of installing brings it.
 set(documents "${CMAKE_BINARY_DIR}/package-documents")
