@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the summary says of a topic that this instance does not read, by the answers of the group. */
+/* What the summary says of a topic that is not read here, by the answers of the group. */
 #include "serve/view.h"
 
 #include <criterion/criterion.h>
