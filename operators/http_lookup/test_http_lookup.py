@@ -214,7 +214,8 @@ class Load(Case):
         print(f"{rate:.0f} lookups/s, {cpu_us:.0f} us of CPU each, {self.service.connections} connections")
         self.assert_results(self.passed)
         self.assertLessEqual(self.service.most_in_flight, 100)
-        self.assertGreater(rate, 1500)
+        if harness.TIME_BOUNDS:
+            self.assertGreater(rate, 1500)
 
     def test_in_order_and_exact_under_kills(self):
         for requests in (150, 1300, 2100, 900, 3000):

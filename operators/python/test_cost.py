@@ -41,7 +41,7 @@ def main():
             file = job.write_file("f.py", f"def process(record, ctx): {body}")
             more = cpu_us(job, name, {"use": name.removesuffix("_json"), "params": {"file": file}}) - base
             print(f"{name}: {more:.2f} us more, for {body}")
-            assert more <= 3
+            assert more <= 3 or not harness.TIME_BOUNDS
 
 
 if __name__ == "__main__":

@@ -25,6 +25,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("LEAT_BUILD", ROOT / "build" / "dev")).resolve()
 # A limit only ends a hang, so it leaves room for a sanitizer on a busy machine.
 HANG_SECONDS = 120
+# No bound on time holds under a sanitizer.
+TIME_BOUNDS = "LEAT_NO_TIME_BOUNDS" not in os.environ
 
 
 def to(topic, key, value, ms=1):
