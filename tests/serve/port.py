@@ -12,6 +12,7 @@ import sys
 import time
 
 sys.dont_write_bytecode = True
+import harness  # noqa: E402
 from run import BUILD, MARKUP, ROOT, Run, expect, free_port  # noqa: E402
 
 
@@ -101,7 +102,8 @@ def check_slow_clients(run):
     for _ in range(20):
         expect(run.ask("/ready")[0] == 200, "not ready any more")
     took = time.monotonic() - begun
-    expect(took < 2 or "LEAT_TIME_BOUNDS" not in os.environ, f"20 answers took {took:.1f} s beside silent clients")
+    bounded = "LEAT_TIME_BOUNDS" in os.environ and harness.TIME_BOUNDS
+    expect(took < 2 or not bounded, f"20 answers took {took:.1f} s beside silent clients")
     for client in held:
         client.close()
 
