@@ -36,7 +36,8 @@ static inline bool wire_tag(struct wire *wire, int32_t *number, enum wire_type *
 }
 
 /** Refuses a group. */
-static inline bool wire_value(struct wire *wire, enum wire_type type, struct wire_value *value)
+__attribute__((always_inline)) static inline bool wire_value(struct wire *wire, enum wire_type type,
+                                                             struct wire_value *value)
 {
     *value = (struct wire_value){0, {"", 0}};
     if (type == WIRE_VARINT || type == WIRE_COUNTED) {

@@ -92,7 +92,7 @@ static inline uint8_t *extend(struct buffer *buffer, size_t size)
     return buffer->data + buffer->size - size;
 }
 
-static inline void put_byte(struct walk *walk, int byte)
+__attribute__((always_inline)) static inline void put_byte(struct walk *walk, int byte)
 {
     *extend(&walk->out, 1) = (uint8_t)byte;
 }

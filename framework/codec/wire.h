@@ -18,7 +18,7 @@ static inline struct wire wire_of(leat_bytes data)
     return (struct wire){at, at + data.size};
 }
 
-static inline bool wire_varint(struct wire *wire, uint64_t *number)
+__attribute__((always_inline)) static inline bool wire_varint(struct wire *wire, uint64_t *number)
 {
     if (wire->at < wire->end && *wire->at < 0x80) {
         *number = *wire->at++;
