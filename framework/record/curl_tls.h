@@ -7,6 +7,8 @@
 #define LEAT_RECORD_CURL_TLS_H
 
 #include <curl/curl.h>
+#include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
 enum leat_tls_fault {
@@ -48,6 +50,44 @@ static inline enum leat_tls_fault leat_tls_fault(CURLcode code, const char *reas
         }
     }
     return LEAT_TLS_NO_FAULT;
+}
+
+/* With TLS 1.3 a server refuses the client's certificate while the request is on its way, and the
+   broken connection can hide the alert. So a server that has only ever hung up gets a probe: a
+   handshake without a request, after which the client listens this long for an alert. */
+enum { LEAT_TLS_PROBE_MS = 5000 };
+
+static inline bool leat_tls_hung_up(CURLcode code)
+{
+    return code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR || code == CURLE_GOT_NOTHING ||
+           code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_HTTP2;
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): curl sets the signature. */
+static inline int leat_tls_note_alert(CURL *curl, curl_infotype type, char *data, size_t size,
+                                      void *opaque)
+{
+    (void)curl;
+    char line[CURL_ERROR_SIZE] = "";
+    if (type == CURLINFO_TEXT) {
+        (void)snprintf(line, sizeof line, "%.*s", (int)size, data);
+        line[strcspn(line, "\n")] = 0;
+    }
+    if (leat_tls_fault(CURLE_RECV_ERROR, line) == LEAT_TLS_CLIENT) {
+        memcpy(opaque, line, sizeof line);
+    }
+    return 0;
+}
+
+/** Makes the handle a probe. curl's error buffer keeps only the first failure, which is a
+ * getpeername() if the server has hung up already. So an alert is taken from the trace. */
+static inline void leat_tls_set_probe(CURL *curl, char reason[CURL_ERROR_SIZE])
+{
+    (void)curl_easy_setopt(curl, CURLOPT_CONNECT_ONLY, 1L);
+    (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, reason);
+    (void)curl_easy_setopt(curl, CURLOPT_DEBUGFUNCTION, leat_tls_note_alert);
+    (void)curl_easy_setopt(curl, CURLOPT_DEBUGDATA, reason);
+    (void)curl_easy_setopt(curl, CURLOPT_VERBOSE, 1L);
 }
 
 #endif

@@ -2,12 +2,14 @@
 /* The transport over libcurl's multi interface. See transport.h. */
 #include "registry/transport.h"
 
+#include "base/clock.h"
 #include "leat/version.h"
 #include "record/curl_tls.h"
 
 #include <curl/curl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 enum { BODY_LIMIT = 7 * SCHEMA_SIZE_LIMIT }; /* An escape takes up to six bytes. */
 
@@ -16,6 +18,7 @@ struct curl_transport {
     const struct config_registry *settings;
     CURLM *multi;
     struct curl_slist *headers;
+    bool has_answered;
 };
 
 struct transport_request {
@@ -24,6 +27,9 @@ struct transport_request {
     CURLcode result;
     struct buffer body;
     char problem[CURL_ERROR_SIZE];
+    CURLcode hang_up;     /* It is CURLE_OK until the handle has become a probe. */
+    int64_t probe_end_ms; /* on the monotonic clock */
+    char alert[CURL_ERROR_SIZE];
 };
 
 static size_t take_body(char *data, size_t size, size_t count, void *opaque)
@@ -98,11 +104,45 @@ static bool is_refusal(const struct transport_request *request)
            leat_tls_fault(request->result, request->problem) != LEAT_TLS_NO_FAULT;
 }
 
+static void start_probe(const struct curl_transport *curl, struct transport_request *request)
+{
+    (void)curl_multi_remove_handle(curl->multi, request->easy);
+    request->hang_up = request->result;
+    request->done = false;
+    request->probe_end_ms = clock_monotonic_ms(clock_system()) + LEAT_TLS_PROBE_MS;
+    leat_tls_set_probe(request->easy, request->alert);
+    ensure(curl_multi_add_handle(curl->multi, request->easy) == CURLM_OK);
+}
+
+/* Returns false while the probe listens. Only a refusal replaces the request's own failure. */
+static bool end_probe(struct transport_request *request)
+{
+    char byte;
+    size_t size = 0;
+    if (request->result == CURLE_OK &&
+        curl_easy_recv(request->easy, &byte, 1, &size) == CURLE_AGAIN &&
+        clock_monotonic_ms(clock_system()) < request->probe_end_ms) {
+        return false;
+    }
+    request->result = request->hang_up;
+    if (leat_tls_fault(CURLE_RECV_ERROR, request->alert) == LEAT_TLS_CLIENT) {
+        memcpy(request->problem, request->alert, sizeof request->problem);
+    }
+    return true;
+}
+
+static bool needs_probe(const struct curl_transport *curl, const struct transport_request *request)
+{
+    return request->hang_up == CURLE_OK && leat_tls_hung_up(request->result) &&
+           !is_refusal(request) && !curl->has_answered &&
+           strncasecmp(curl->settings->url, "https:", strlen("https:")) == 0;
+}
+
 static enum transport_outcome poll_request(struct transport *transport,
                                            struct transport_request *request,
                                            struct transport_response *response)
 {
-    const struct curl_transport *curl = (struct curl_transport *)transport;
+    struct curl_transport *curl = (struct curl_transport *)transport;
     int count = 0;
     (void)curl_multi_perform(curl->multi, &count);
     for (const CURLMsg *message; (message = curl_multi_info_read(curl->multi, &count)) != NULL;) {
@@ -112,7 +152,10 @@ static enum transport_outcome poll_request(struct transport *transport,
         ended->done = true;
         ended->result = message->data.result;
     }
-    if (!request->done) {
+    if (request->done && needs_probe(curl, request)) {
+        start_probe(curl, request);
+    }
+    if (!request->done || (request->hang_up != CURLE_OK && !end_probe(request))) {
         return TRANSPORT_PENDING;
     }
     if (request->too_large) {
@@ -124,6 +167,7 @@ static enum transport_outcome poll_request(struct transport *transport,
             *request->problem != 0 ? request->problem : curl_easy_strerror(request->result);
         return is_refusal(request) ? TRANSPORT_REFUSED : TRANSPORT_SILENT;
     }
+    curl->has_answered = true;
     long status = 0;
     curl_off_t seconds = 0;
     (void)curl_easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
@@ -149,7 +193,9 @@ struct transport *transport_open_curl(const struct config_registry *settings)
         "Content-Type: application/vnd.schemaregistry.v1+json", "Expect:"};
     ensure(curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK);
     struct curl_transport *curl = memory_allocate(sizeof *curl);
-    *curl = (struct curl_transport){{start, poll_request, release}, settings, curl_multi_init()};
+    *curl = (struct curl_transport){.transport = {start, poll_request, release},
+                                    .settings = settings,
+                                    .multi = curl_multi_init()};
     for (size_t i = 0; i < sizeof headers / sizeof *headers; i++) {
         curl->headers = curl_slist_append(curl->headers, headers[i]);
     }

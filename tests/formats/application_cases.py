@@ -7,16 +7,18 @@ import json
 import os
 import pathlib
 import socket
+import socketserver
 import sqlite3
 import ssl
 import subprocess
 import sys
+import threading
 import unittest
 import urllib.request
 import uuid
 
 from mapping import record
-from mock_registry import Registry
+from mock_registry import Refuser, Registry
 from probe import zigzag
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "crash"))
@@ -418,6 +420,15 @@ class Outages(Case):
         self.assertIn("certificate", self.drain("--set", f"registry.ca={pem}", code=1))
         self.drain("--set", f"registry.ca={pem}", "--set", f"registry.certificate={pem}", "--set", f"registry.key={key}")
         self.assertEqual(len(self.values()), 1)
+        self.send(order(secure.add("in-value", ORDER), 2))
+        refuser = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Refuser)
+        refuser.context = context
+        threading.Thread(target=refuser.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(refuser.server_close)
+        self.addCleanup(refuser.shutdown)
+        url = f"https://127.0.0.1:{refuser.server_address[1]}"
+        log = self.app.run_to_failure(1, "--until-end", "--set", f"registry.ca={pem}", "--set", f"registry.url={url}", seconds=30)
+        self.assertIn("alert certificate required", log)
 
 
 class Mistakes(Case):

@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """A schema registry on a loopback port, with the parts of Confluent's API that Leat uses."""
+import contextlib
 import http.server
 import json
 import re
+import select
+import socketserver
+import ssl
 import threading
 import urllib.parse
 
@@ -53,6 +57,25 @@ class Registry:
         if not versions:
             return 404, {"error_code": 40401, "message": "Subject not found."}
         return 200, {"id": versions[-1], **self.schemas[versions[-1]]}
+
+
+class Refuser(socketserver.BaseRequestHandler):
+    """Refuses every client in a handshake of TLS 1.3. The alert is lost if a request has come, as it is in a reset."""
+
+    def handle(self):
+        incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
+        tls = self.server.context.wrap_bio(incoming, outgoing, server_side=True)
+        with contextlib.suppress(ssl.SSLError, OSError):
+            while data := self.request.recv(65536):
+                incoming.write(data)
+                with contextlib.suppress(ssl.SSLWantReadError):
+                    tls.do_handshake()
+                self.request.sendall(outgoing.read())
+        with contextlib.suppress(OSError):
+            while select.select([self.request], [], [], 0.2)[0] and (data := self.request.recv(65536)):
+                incoming.write(data)
+            if incoming.pending < 150:  # The rest of the handshake is shorter, and a request is longer.
+                self.request.sendall(outgoing.read())
 
 
 class Handler(http.server.BaseHTTPRequestHandler):

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LEAST_LIMIT = 4096, PROBE_MS = 5000 };
+enum { LEAST_LIMIT = 4096 };
 
 /* ---- What curl calls ---- */
 
@@ -231,29 +231,11 @@ leat_status web_end(struct web_transfer *transfer, leat_context *ctx, CURLcode c
 
 /* ---- A service that only ever hangs up ---- */
 
-/* curl's error buffer keeps only the first failure. That is a getpeername() if the server has hung
-   up already, so the alert is taken from the trace. */
-/* NOLINTNEXTLINE(readability-non-const-parameter): curl sets the signature. */
-static int note_alert(CURL *curl, curl_infotype type, char *data, size_t size, void *opaque)
-{
-    (void)curl;
-    char line[CURL_ERROR_SIZE] = "";
-    if (type == CURLINFO_TEXT) {
-        (void)snprintf(line, sizeof line, "%.*s", (int)size, data);
-        line[strcspn(line, "\n")] = 0;
-    }
-    if (leat_tls_fault(CURLE_RECV_ERROR, line) == LEAT_TLS_CLIENT) {
-        memcpy(opaque, line, sizeof line);
-    }
-    return 0;
-}
-
 /* Shakes hands by TLS with the service's port, sends nothing, and listens for an alert. */
 static CURLcode shake_hands(CURL *curl, const char *url, bool listens, int64_t deadline_ms)
 {
     int64_t left_ms = deadline_ms - network_now_ms();
     (void)curl_easy_setopt(curl, CURLOPT_URL, url);
-    (void)curl_easy_setopt(curl, CURLOPT_CONNECT_ONLY, 1L);
     (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, left_ms > 0 ? (long)left_ms : 1L);
     CURLcode code = curl_easy_perform(curl);
     curl_socket_t socket = CURL_SOCKET_BAD;
@@ -266,8 +248,7 @@ static CURLcode shake_hands(CURL *curl, const char *url, bool listens, int64_t d
     return code;
 }
 
-/* With TLS 1.3 a server refuses the client's certificate while the request is on its way, and the
-   broken connection can hide the alert. A port with TLS also hangs up on plain HTTP. */
+/* A port with TLS also hangs up on plain HTTP, so the probe looks for that too. */
 leat_status web_probe(struct web_transfer *transfer, leat_context *ctx, int64_t deadline_ms)
 {
     const struct web_service *service = transfer->service;
@@ -281,17 +262,14 @@ leat_status web_probe(struct web_transfer *transfer, leat_context *ctx, int64_t 
         return LEAT_ERR_RETRY;
     }
     set_security(curl, service);
-    (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, reason);
-    (void)curl_easy_setopt(curl, CURLOPT_DEBUGFUNCTION, note_alert);
-    (void)curl_easy_setopt(curl, CURLOPT_DEBUGDATA, reason);
-    (void)curl_easy_setopt(curl, CURLOPT_VERBOSE, 1L);
+    leat_tls_set_probe(curl, reason);
     if (service->plain) { /* The default port stays that of http://. */
         (void)curl_easy_setopt(curl, CURLOPT_PROXY, "");
         long port = 0;
         (void)curl_easy_getinfo(transfer->curl, CURLINFO_PRIMARY_PORT, &port);
         (void)curl_easy_setopt(curl, CURLOPT_PORT, port);
     }
-    int64_t end_ms = network_now_ms() + PROBE_MS;
+    int64_t end_ms = network_now_ms() + LEAT_TLS_PROBE_MS;
     CURLcode code =
         shake_hands(curl, url, !service->plain, end_ms < deadline_ms ? end_ms : deadline_ms);
     curl_easy_cleanup(curl);
@@ -319,11 +297,8 @@ static bool may_use_proxy(const struct web_service *service)
 
 bool web_needs_probe(const struct web_transfer *transfer)
 {
-    CURLcode code = transfer->code;
-    bool hung_up = code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
-                   code == CURLE_GOT_NOTHING || code == CURLE_UNSUPPORTED_PROTOCOL ||
-                   code == CURLE_HTTP2;
-    return hung_up && !transfer->has_answered && !may_use_proxy(transfer->service);
+    return leat_tls_hung_up(transfer->code) && !transfer->has_answered &&
+           !may_use_proxy(transfer->service);
 }
 
 leat_status web_send(struct web_transfer *transfer, leat_context *ctx,
