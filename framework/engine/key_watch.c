@@ -34,7 +34,8 @@ struct watched_node {
     bool unmarked;             /* the mark is still to be written */
     struct key_sample *sample; /* NULL: not started, or not sampled */
     char *path;                /* of the sample's file */
-    uint64_t saved_version;
+    struct buffer confirmed;   /* the sample as it may be saved */
+    uint64_t confirmed_version, saved_version;
 };
 
 struct key_watch {
@@ -74,6 +75,7 @@ void key_watch_destroy(struct key_watch *watch)
     for (size_t i = 0; i < watch->node_count; i++) {
         free(watch->nodes[i].mark_key);
         free(watch->nodes[i].path);
+        buffer_finish(&watch->nodes[i].confirmed);
     }
     free(watch->nodes);
     free(watch);
@@ -138,16 +140,33 @@ static void save(struct watched_node *node, uint64_t sequence)
     struct file_header header = {0, FILE_FORMAT, node->generation, sequence};
     AUTO(buffer_finish) struct buffer content = {0};
     buffer_append(&content, &header, sizeof header);
-    key_sample_encode(node->sample, &content);
+    buffer_append(&content, node->confirmed.data, node->confirmed.size);
     header.checksum = checksum_of(content.data, content.size);
     memcpy(content.data, &header, sizeof header);
-    node->saved_version = key_sample_version(node->sample);
+    node->saved_version = node->confirmed_version;
     int code = replace_file(node->path, &content);
     if (code != 0) {
         warnings_once(node->instance->task->program->warnings, node->instance->graph_node->name,
                       "keys_not_saved",
                       "writing %s: %s; after a restart, a key in two partitions may go unnoticed",
                       node->path, strerror(code));
+    }
+}
+
+static void confirm(struct watched_node *node)
+{
+    node->confirmed.size = 0;
+    key_sample_encode(node->sample, &node->confirmed);
+    node->confirmed_version = key_sample_version(node->sample);
+}
+
+void key_watch_confirm(struct key_watch *watch)
+{
+    for (size_t i = 0; watch != NULL && i < watch->node_count; i++) {
+        struct watched_node *node = &watch->nodes[i];
+        if (node->sample != NULL && key_sample_version(node->sample) != node->confirmed_version) {
+            confirm(node);
+        }
     }
 }
 
@@ -161,7 +180,7 @@ void key_watch_step(struct key_watch *watch, uint64_t sequence, bool caught_up, 
         }
         key_guard_caught_up(watch->guard, node->instance->node, watch->task->partition, caught_up,
                             now_us);
-        if (due && key_sample_version(node->sample) != node->saved_version) {
+        if (due && node->confirmed_version != node->saved_version) {
             save(node, sequence);
             watch->next_save_us = now_us + KEY_GUARD_INTERVAL_US;
         }
@@ -172,7 +191,7 @@ void key_watch_save(struct key_watch *watch, uint64_t sequence)
 {
     for (size_t i = 0; watch != NULL && i < watch->node_count; i++) {
         struct watched_node *node = &watch->nodes[i];
-        if (node->sample != NULL && key_sample_version(node->sample) > 0) {
+        if (node->sample != NULL && node->confirmed_version > 0) {
             save(node, sequence);
         }
     }
@@ -253,7 +272,8 @@ static enum status start_node(struct key_watch *watch, struct watched_node *node
     if (node->sample != NULL && !continues) {
         key_sample_reset(node->sample, task.ttl_ms > 0);
         load(node, sequence);
-        node->saved_version = key_sample_version(node->sample);
+        confirm(node);
+        node->saved_version = node->confirmed_version;
     }
     task_sample_keys(instance, node->sample);
     return STATUS_OK;

@@ -31,8 +31,11 @@ enum status key_watch_start(struct key_watch *watch, const char *directory, uint
 enum status key_watch_forget(struct key_watch *watch, const char *directory, struct error *error);
 /** Before the commit of a transaction that the task is part of: writes the marks that are new. */
 enum status key_watch_mark(struct key_watch *watch, struct error *error);
-/** While the task runs: saves the samples that have changed, at most once a second. For `caught_up`
- * see key_guard_caught_up. */
+/** Lets the keys so far be saved, once it is known that no source has grown. Keys that were written
+ * for more partitions never reach the state, and in a file they would stop every later run. */
+void key_watch_confirm(struct key_watch *watch);
+/** While the task runs: saves what was confirmed, at most once a second. For `caught_up` see
+ * key_guard_caught_up. */
 void key_watch_step(struct key_watch *watch, uint64_t sequence, bool caught_up, int64_t now_us);
 /** Before a task that has run gives its directory back. */
 void key_watch_save(struct key_watch *watch, uint64_t sequence);

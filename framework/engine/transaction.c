@@ -738,6 +738,15 @@ static enum status end_transaction(struct transaction *transaction, struct error
     return error->status = STATUS_REOPEN;
 }
 
+static void confirm_keys(const struct transaction *transaction, bool of_all_tasks)
+{
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        if (of_all_tasks || assigned->in_transaction) {
+            key_watch_confirm(assigned->keys);
+        }
+    }
+}
+
 static enum status commit_at_broker(struct transaction *transaction, struct error *error)
 {
     if (transaction->work > 0) {
@@ -773,6 +782,7 @@ static enum status commit_at_broker(struct transaction *transaction, struct erro
 
     if (transaction->work > 0) {
         TRY(growth_check(transaction->sources, transaction->producer, error));
+        confirm_keys(transaction, false);
     }
     TRY(check_ownership(transaction, error));
     TRY(end_transaction(transaction, error));
@@ -881,6 +891,26 @@ static enum status retire_producer(struct transaction *transaction, struct error
 
 /* ---- Commit and abort ---- */
 
+/* A source that has grown also brings a key to two tasks, perhaps those of another worker. That has
+   a cure which keeps the state, so it is told instead. */
+static enum status explain_shared_key(const struct transaction *transaction, struct error *error)
+{
+    const struct graph *graph = transaction->env->graph;
+    struct error growth = {0};
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < graph->sub_topology_count && status == STATUS_OK; i++) {
+        if (graph->sub_topologies[i].stateful) {
+            status = growth_find(transaction->env, &graph->sub_topologies[i], &growth);
+        }
+    }
+    if (status == STATUS_OK) {
+        confirm_keys(transaction, true);
+    } else if (growth.code == ERROR_MISMATCH) {
+        *error = growth;
+    }
+    return error->status;
+}
+
 /* A key that lives in two tasks stops the run before more wrong results are committed. */
 static enum status guard_keys(struct transaction *transaction, struct error *error)
 {
@@ -893,7 +923,9 @@ static enum status guard_keys(struct transaction *transaction, struct error *err
             watched = true;
         }
     }
-    return watched ? key_guard_compare(env->options.key_guard, env->now_us, error) : STATUS_OK;
+    return !watched || key_guard_compare(env->options.key_guard, env->now_us, error) == STATUS_OK
+               ? STATUS_OK
+               : explain_shared_key(transaction, error);
 }
 
 enum status transaction_commit(struct transaction *transaction, struct error *error)
