@@ -31,7 +31,9 @@ class Judge:
         with Trial(self.plant(job), self.kafka) as trial:
             try:
                 written = trial.test() if way == ways.TEST else trial.run(way)
-            except (AssertionError, subprocess.TimeoutExpired) as error:
+            except subprocess.TimeoutExpired as error:
+                return Failure("a command hangs", f"{error}\n{(error.stderr or b'').decode(errors='replace')[-6000:]}", job, way)
+            except AssertionError as error:
                 said = [line for line in str(error).splitlines() if "level=info" not in line]
                 return Failure("a command fails", "\n".join(said)[:3000], job, way)
             self.events += trial.events
