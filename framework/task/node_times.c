@@ -176,17 +176,22 @@ static int64_t pull_of_readers(const struct node_times *times, const struct grap
     return pull;
 }
 
-static void raise_watermark(struct node_times *times, uint32_t index, int64_t time)
+static void note_moved(struct node_times *times, uint32_t index)
 {
     const struct graph_node *node = &times->graph->nodes[index];
+    if (node->timed && times->moved != MOVED_REPARTITION) {
+        times->moved = node->kind == GRAPH_REPARTITION ? MOVED_REPARTITION : MOVED_NODE;
+    }
+}
+
+static void raise_watermark(struct node_times *times, uint32_t index, int64_t time)
+{
     if (time <= times->nodes[index].watermark) {
         return;
     }
     times->nodes[index].watermark = time;
     times->lagging = true;
-    if (node->timed && times->moved != MOVED_REPARTITION) {
-        times->moved = node->kind == GRAPH_REPARTITION ? MOVED_REPARTITION : MOVED_NODE;
-    }
+    note_moved(times, index);
 }
 
 void node_times_update(struct node_times *times)
@@ -311,9 +316,17 @@ enum node_times_moved node_times_moved(const struct node_times *times)
     return times->moved;
 }
 
+/* A timer that holds a fired time back may never run, since the commit lets an operator's write
+   buffer put it off. So what is not published now asks for another commit by itself. */
 void node_times_committing(struct node_times *times)
 {
     times->moved = MOVED_NOTHING;
+    for (uint32_t i = 0; times->lagging && i < times->sub->node_count; i++) {
+        const struct time_node *node = &times->nodes[times->sub->nodes[i]];
+        if (node->fired < node->watermark) {
+            note_moved(times, times->sub->nodes[i]);
+        }
+    }
 }
 
 int64_t node_times_clock(const struct node_times *times, uint32_t clock)

@@ -297,6 +297,25 @@ Test(time, of_two_sources_waits_for_a_record_that_has_still_to_run_though_its_pa
     end_task(assigned);
 }
 
+/* A join does that when the commit closes its block of records. No timer then runs. */
+Test(time, is_committed_again_if_a_commit_puts_off_the_timer_that_held_it_back)
+{
+    struct next_timer *next = &reader->task->instances[0].next_timer[LEAT_STREAM_TIME];
+    uint32_t again = graph_find(program->graph, "again");
+    parts[0].published = parts[1].published = 1000;
+    parts[0].end = parts[1].end = 12;
+    look_for(1);
+    cr_assert_eq(found(), 1000);
+    *next = (struct next_timer){500, true};
+    watermark_prepare_commit(reader);
+    cr_expect_eq(node_times_fired(reader->task->times, again), 499);
+    *next = (struct next_timer){2000, true};
+    cr_expect(watermark_advance(reader));
+    watermark_prepare_commit(reader);
+    cr_expect_eq(node_times_fired(reader->task->times, again), 1000);
+    cr_expect_not(watermark_advance(reader));
+}
+
 Test(time, is_asked_for_seldom_while_a_broker_does_not_say_where_a_silent_source_ends)
 {
     struct assigned_task *assigned = run_task("in");
