@@ -84,7 +84,7 @@ void node_times_end_assign(struct node_times *times, bool clean);
 
 enum node_times_moved { MOVED_NOTHING, MOVED_NODE, MOVED_REPARTITION };
 
-/** What has moved beyond the times of the last commit: a timed node, or also a timed repartition. */
+/** What has moved beyond the last committed times: a timed node, or also a timed repartition. */
 enum node_times_moved node_times_moved(const struct node_times *times);
 void node_times_committing(struct node_times *times);
 /** The largest timestamp of a clock, without the limit of its source. */
