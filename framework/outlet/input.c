@@ -34,7 +34,8 @@ struct input {
     bool unproved;    /* The record before the position is yet to be compared with the hash. */
     int64_t claimed;  /* With at_most_once, the offset that was committed ahead of the writes. */
     int64_t mark, mark_ms; /* as in struct progress */
-    bool has_time;         /* as in struct source_reading */
+    bool had_time;         /* A record before the resumed position had a timestamp field. */
+    int64_t first_timed;   /* The first offset that was converted with one, or INT64_MAX. */
     struct intent intent;
 
     struct queue queue;
@@ -62,6 +63,7 @@ struct input *input_create(const struct sink *sink, struct positions *positions,
                                 positions,
                                 rejects,
                                 .position = {topic, partition},
+                                .first_timed = INT64_MAX,
                                 .queue = {sink, metrics},
                                 .limit = SIZE_MAX,
                                 .failed = SIZE_MAX};
@@ -200,14 +202,24 @@ static enum status moved(const struct input *input, struct error *error)
                      input->position.topic, input->position.partition);
 }
 
+/* As `has_time` in struct source_reading. Later records do not count, so that each try of a batch
+   judges a record alike. */
+static bool has_time_before(const struct input *input, int64_t offset)
+{
+    return input->had_time || input->first_timed < offset;
+}
+
 enum status input_resume(struct input *input, bool leads, int64_t *offset, struct error *error)
 {
     int64_t start = 0;
+    int64_t before = input->position.offset;
     TRY(positions_resume(input->positions, &input->position, leads, &start, error));
+    /* A retry at the same position does not convert the records that `on_error` has dealt with. */
+    input->first_timed = input->position.offset == before ? input->first_timed : INT64_MAX;
     bool begun = input->position.offset > start;
     input->unproved = begun && input->position.hash != 0;
     /* Unless the group knows better, any earlier record counts as having had a time. */
-    input->has_time = input->unproved || (begun && !sink_is_transactional(input->sink));
+    input->had_time = input->unproved || (begun && !sink_is_transactional(input->sink));
     input->claimed = input->position.offset;
     input->failed = SIZE_MAX;
     input->end = -1;
@@ -234,7 +246,7 @@ enum status input_adopt(struct input *input, const struct progress *committed, s
                  input->sink->config->name);
     }
     if (committed->has_time >= 0 && committed->position == offset) {
-        input->has_time = committed->has_time != 0;
+        input->had_time = committed->has_time != 0;
     }
     /* A database that went back behind the mark needs the records below it again. */
     input->mark = committed->mark > offset ? -1 : committed->mark;
@@ -310,10 +322,10 @@ struct progress input_progress(const struct input *input)
     const leat_position *own = &input->position;
     int64_t position = input->claimed > own->offset ? input->claimed : own->offset;
     int64_t next = input->queue.count == 0 ? input->end : offset_at(input, 0);
-    return (struct progress){
-        own->topic,      own->partition,        next > position ? next : position,
-        position,        input->mark,           input->mark_ms,
-        input->has_time, input->intent.version, input->intent.end};
+    bool has_time = has_time_before(input, position);
+    return (struct progress){own->topic, own->partition,        next > position ? next : position,
+                             position,   input->mark,           input->mark_ms,
+                             has_time,   input->intent.version, input->intent.end};
 }
 
 enum status input_maintain(struct input *input, int64_t now_us, struct error *error)
@@ -376,12 +388,15 @@ static inline bool convert(struct input *input, size_t index, bool dated, struct
         return false;
     }
     if (dated) {
-        const struct source_reading reading = {clock_wall_ms(sink->options.clock), input->has_time,
+        const struct source_reading reading = {clock_wall_ms(sink->options.clock),
+                                               has_time_before(input, record->offset),
                                                sink->options.warnings};
         if (source_time(sink->source, reading, record, why) != STATUS_OK) {
             return false;
         }
-        input->has_time |= record->value.data != NULL;
+        if (record->value.data != NULL && record->offset < input->first_timed) {
+            input->first_timed = record->offset;
+        }
     }
     return true;
 }
@@ -442,9 +457,10 @@ static enum status deliver(struct input *input, leat_batch *batch, struct error 
         return outlet_write(sink->outlet, batch, error);
     }
     const leat_position to = batch->to;
+    bool has_time = has_time_before(input, to.offset);
     bool ahead = sink->config->delivery == CONFIG_AT_MOST_ONCE;
     if (ahead && to.offset > input->claimed) {
-        enum status status = positions_commit_one(input->positions, &to, input->has_time, error);
+        enum status status = positions_commit_one(input->positions, &to, has_time, error);
         if (status != STATUS_OK) {
             return status == STATUS_RETRY ? STATUS_ABORT : status;
         }
@@ -461,7 +477,7 @@ static enum status deliver(struct input *input, leat_batch *batch, struct error 
     if (status != STATUS_OK || ahead || !whole) {
         return status;
     }
-    return positions_commit_one(input->positions, &to, input->has_time, error);
+    return positions_commit_one(input->positions, &to, has_time, error);
 }
 
 /* Notes that the first `count` records of the batch are written. */

@@ -43,6 +43,20 @@ class Files(harness.TestCase):
             self.assertEqual([(re.sub("/.*", "", name), json.loads(text)) for name, text in self.files().items()],
                              [("n=1", {"n": 1}), ("n=2", {"n": 2})])
 
+    def test_a_repeated_batch_judges_timestamps_as_its_first_try_did(self):
+        self.job.write({"application": "t", "on_error": "skip", "sources": {"in": {"topic": "in", "timestamp": "t"}},
+                        "sinks": {"lake": {"from": "in", "use": "files", "params": {"folder": "out", "path": "%Y"}}}})
+        self.job.create_topics()
+        # What looks like seconds fails only before the partition's first valid time.
+        self.job.produce("in", [{"value": {"t": t}} for t in (1714560101, 1714560101000, 1714560102)])
+        obstacle = self.job.folder / "out" / "1970"
+        obstacle.parent.mkdir()
+        obstacle.touch()
+        self.assertIn("looks like seconds", self.job.run(code=1))
+        obstacle.unlink()
+        self.job.run()
+        self.assertEqual(harness.objects("".join(self.files().values())), [{"t": 1714560102}, {"t": 1714560101000}])
+
     def test_a_check_warns_that_the_topics_of_a_pattern_lose_their_names(self):
         def check(source, feed, params):
             named = {"use": "sql", "from": "in", "params": {"select": 'SELECT value, topic AS "header.topic" FROM record'}}
