@@ -57,10 +57,12 @@ static inline enum leat_tls_fault leat_tls_fault(CURLcode code, const char *reas
    handshake without a request, after which the client listens this long for an alert. */
 enum { LEAT_TLS_PROBE_MS = 5000 };
 
+/** curl 7.88 calls it a partial file when a connection ends within a stream of HTTP/2. */
 static inline bool leat_tls_hung_up(CURLcode code)
 {
     return code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR || code == CURLE_GOT_NOTHING ||
-           code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_HTTP2;
+           code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_HTTP2 ||
+           code == CURLE_HTTP2_STREAM || code == CURLE_PARTIAL_FILE;
 }
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): curl sets the signature. */
@@ -84,6 +86,8 @@ static inline int leat_tls_note_alert(CURL *curl, curl_infotype type, char *data
 static inline void leat_tls_set_probe(CURL *curl, char reason[CURL_ERROR_SIZE])
 {
     (void)curl_easy_setopt(curl, CURLOPT_CONNECT_ONLY, 1L);
+    /* HTTP/2 sends a preface, which can hide the alert as a request does. */
+    (void)curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, reason);
     (void)curl_easy_setopt(curl, CURLOPT_DEBUGFUNCTION, leat_tls_note_alert);
     (void)curl_easy_setopt(curl, CURLOPT_DEBUGDATA, reason);
