@@ -18,7 +18,7 @@ each_test() {
     found=$(ctest --test-dir build/dev -N -FA '.*' -L '^prove$' -L "^$1\$" -LE '^timed$' | sed -n 's/^ *Test *#[0-9]*: //p')
     [ -n "$found" ] || usage "ctest knows no test with the labels prove and $1"
     for test in $found; do
-        suite "$1/$test" "$2" -R "^$test\$"
+        suite "${1//_/-}/$test" "$2" -R "^$test\$"
     done
 }
 
@@ -71,7 +71,7 @@ part tsan/sinks-kafka tsan 'a sink on Kafka under TSan' \
 part planted fuzz 'the fuzz targets find planted bugs' "${ctest[@]}" --test-dir build/fuzz -j "$cores" -L '^fuzz$'
 part demo dev 'scripts/demo, with the release build' scripts/demo
 suite databases 'other servers and versions for the sinks' -j "$cores" -L '^database$' -LE '^timed$'
-suite random-jobs 'random jobs against a batch computation' -L '^random_jobs$' -LE '^kafka$'
+each_test random_jobs 'random jobs against a batch computation'
 suite expiry 'ten million keys come and expire' -R '^expiry_of_10_million_keys$'
 suite others 'all other tests with the label prove' -j "$cores" \
     -LE '^(model|valgrind|timed|browser|package|kafka|crash|database|random_jobs)$' -E '^expiry_of_10_million_keys$'

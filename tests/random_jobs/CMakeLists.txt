@@ -6,5 +6,9 @@ endif()
 set(tester "${CMAKE_CURRENT_SOURCE_DIR}/random_jobs.py")
 leat_add_script_test(random_jobs LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --seeds 1..80 --parallel 6)
 leat_add_script_test(random_jobs_planted LABEL random_jobs COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py")
-leat_add_script_test(random_jobs_more LABEL random_jobs prove TIMEOUT 3600
-    COMMAND "${tester}" --seeds 81..2080 --parallel 8 --shrink)
+# Each is a part of scripts/prove, which has 30 minutes.
+foreach(first RANGE 81 2080 500)
+    math(EXPR last "${first} + 499")
+    leat_add_script_test(random_jobs_from_${first} LABEL random_jobs prove TIMEOUT 1800
+        COMMAND "${tester}" --seeds ${first}..${last} --parallel 8 --shrink)
+endforeach()
