@@ -5,6 +5,7 @@
 #include "engine/changelog.h"
 #include "engine/environment.h"
 #include "engine/offset_metadata.h"
+#include "engine/shape.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -74,13 +75,32 @@ void groupings_note_removed(const struct removed_groupings *removed,
     }
 }
 
+/* Whether a run with this node may have followed one of that shape. Older releases do not tell. */
+static bool may_have_run_since(const struct graph *graph, const struct graph_node *node,
+                               struct job_shape shape, const struct broker_offset *offsets,
+                               size_t count)
+{
+    bool found = shape.version == 0 || shape.hash == shape_hash(graph);
+    for (size_t i = 0; i < count && !found; i++) {
+        struct offset_metadata metadata;
+        metadata_read(&metadata, offsets[i].metadata, graph->config->application);
+        found = metadata.known && shape_is_later(metadata.shape, shape) &&
+                (metadata_find(offsets[i].metadata, METADATA_STATE, node->name_hash, -1) >= 0 ||
+                 (metadata.has_task && !metadata.has_all_nodes));
+    }
+    return found;
+}
+
 /* One offset that agrees is enough: the run that wrote it has passed this check, and may have ended
-   before it had written the others. */
+   before it had written the others. But a node without grouping has no entry, and neither has a
+   source that never fed it. */
 static bool has_changed(const struct graph *graph, uint32_t index,
                         const struct broker_offset *offsets, size_t count)
 {
     const struct graph_node *node = &graph->nodes[index];
-    bool changed = false;
+    bool agrees = false;
+    bool differs = false;
+    struct job_shape latest = {0}; /* of the offsets that differ */
     for (size_t i = 0; i < count; i++) {
         struct offset_metadata metadata;
         metadata_read(&metadata, offsets[i].metadata, graph->config->application);
@@ -92,11 +112,16 @@ static bool has_changed(const struct graph *graph, uint32_t index,
         const char *text = offsets[i].metadata;
         int64_t removed = metadata_find(text, METADATA_REMOVED, node->name_hash, 0);
         if (metadata_find(text, METADATA_GROUPING, node->name_hash, removed) == node->grouping) {
-            return false;
+            agrees = true;
+        } else {
+            differs = true;
+            latest = shape_is_later(metadata.shape, latest) ? metadata.shape : latest;
         }
-        changed = true;
     }
-    return changed;
+    if (differs && agrees) {
+        return node->grouping == 0 && !may_have_run_since(graph, node, latest, offsets, count);
+    }
+    return differs;
 }
 
 /* ---- The search for state ---- */

@@ -37,6 +37,15 @@ def job(params=COUNT, name="totals", source="orders", topic="orders", table=None
     return made
 
 
+def with_web(made, **other):
+    """Adds a source that is copied to a sink, and gives the node "other" more keys."""
+    made["sources"]["web"] = {"topic": "web"}
+    made["sinks"]["copies"] = {"topic": "copies", "from": "web"}
+    if other:
+        made["operators"]["other"].update(other)
+    return made
+
+
 def recipe(**keys):
     return job(source="orders_in", regroup={"name": "orders", "keys": {"partitions": 2, **keys}})
 
@@ -182,6 +191,28 @@ class Changes(harness.TestCase):
         self.go_on(job())
         self.job.write(job(table="users"))  # It would get the same changelog, whose rows have keys such as "ANN".
         self.assertIn('"by" or "table" was added', self.job.run(code=1))
+
+    def test_a_source_that_never_fed_a_join_does_not_hide_that_its_by_is_gone(self):
+        for number, between in enumerate([None, job(), job(source="web", topic="web", name="visits")]):
+            with self.subTest(between=number), harness.Job() as self.job:
+                self.job.write(with_web(job()))
+                self.job.create_topics("web", "copies", partitions=2)
+                self.start(with_web(job(table="users"), by={"right": "upper(key)"}))
+                if between:
+                    self.go_on(with_web(between))
+                self.job.write(with_web(job(table="users"), **{"from": {"left": ["orders", "web"], "right": "users"}}))
+                self.assertIn('"by" or "table" was added', self.job.run(code=1))
+
+    def test_a_source_may_return_to_a_node_that_lost_its_by_at_a_reset(self):
+        both = {"from": ["orders", "web"]}
+        self.job.write(with_web(job()))
+        self.job.create_topics("web", "copies", partitions=2)
+        self.start(with_web(job(by="customer", **both)))
+        self.job.write(job())
+        self.job.call("reset", "--to", "beginning", "--execute")
+        self.job.run()
+        self.go_on(with_web(job(**both)))  # The offsets of "web" still have the grouping.
+        self.assert_counts(2)
 
     def test_a_node_with_by_counts_as_removed_while_its_name_is_stateless(self):
         self.start(job(by="customer"))
