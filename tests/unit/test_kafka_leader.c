@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * A partition whose leader or broker is away, on the mock cluster of librdkafka: an outage, which
- * is answered in a bounded time and asked again, and not a missing topic.
+ * is answered in a bounded time and asked again, and not a missing topic. The same holds for the
+ * coordinator of a group.
  */
 #include "base/clock.h"
 #include "broker/broker.h"
@@ -16,6 +17,7 @@
 static struct error error;
 
 struct cluster {
+    int more_nodes; /* than one */
     rd_kafka_t *host;
     rd_kafka_mock_cluster_t *mock;
     struct broker *broker;
@@ -27,7 +29,7 @@ static void begin_at(struct cluster *cluster, int round_trip_ms)
     char text[256];
     cluster->host = rd_kafka_new(RD_KAFKA_PRODUCER, rd_kafka_conf_new(), text, sizeof text);
     cr_assert_not_null(cluster->host, "%s", text);
-    cluster->mock = rd_kafka_mock_cluster_new(cluster->host, 1);
+    cluster->mock = rd_kafka_mock_cluster_new(cluster->host, 1 + cluster->more_nodes);
     cr_assert_not_null(cluster->mock);
     cr_assert_eq(rd_kafka_mock_topic_create(cluster->mock, "pair", 2, 1), 0);
     cr_assert_eq(rd_kafka_mock_broker_set_rtt(cluster->mock, 1, round_trip_ms), 0);
@@ -171,5 +173,51 @@ Test(timed_kafka_leader, a_resumed_partition_is_fetched_at_once)
     }
     assert_faster_than(waited_ms, 1000);
     consumer_close(reader);
+    end(&cluster);
+}
+
+/* ---- The coordinator of a group ---- */
+
+/* The mock cannot describe a group, so these tests set an offset, which takes the same way. */
+static enum status set_offset(const struct cluster *cluster)
+{
+    const struct broker_offset offset = {.topic = "pair", .offset = 1};
+    return broker_set_offsets(cluster->broker, "group", &offset, 1, &error);
+}
+
+static void coordinate_by(const struct cluster *cluster, int32_t node)
+{
+    cr_assert_eq(rd_kafka_mock_coordinator_set(cluster->mock, "group", "group", node), 0);
+}
+
+Test(kafka_leader, a_coordinator_may_return_after_a_question_was_given_up)
+{
+    struct cluster cluster = {0};
+    begin(&cluster);
+    cr_assert_eq(set_offset(&cluster), STATUS_OK, "%s", error.text);
+    cr_assert_eq(rd_kafka_mock_broker_set_down(cluster.mock, 1), 0);
+    do { /* The first question may still meet the old connection. */
+        cr_assert_eq(set_offset(&cluster), STATUS_RETRY, "%s", error.text);
+    } while (error.code != ERROR_TIMED_OUT);
+    cr_assert_eq(rd_kafka_mock_broker_set_up(cluster.mock, 1), 0);
+    cr_assert_eq(set_offset(&cluster), STATUS_OK, "%s", error.text);
+    end(&cluster);
+}
+
+Test(kafka_leader, a_coordinator_that_has_moved_is_found_again)
+{
+    struct cluster cluster = {.more_nodes = 1};
+    begin(&cluster);
+    coordinate_by(&cluster, 1);
+    cr_assert_eq(set_offset(&cluster), STATUS_OK, "%s", error.text);
+    coordinate_by(&cluster, 2);
+    enum { OFFSET_COMMIT = 8 }; /* By itself the mock accepts that request at any node. */
+    for (int i = 0; i < 10; i++) {
+        cr_assert_eq(rd_kafka_mock_broker_push_request_error_rtts(
+                         cluster.mock, 1, OFFSET_COMMIT, 1, RD_KAFKA_RESP_ERR_NOT_COORDINATOR, 0),
+                     0);
+    }
+    cr_assert(set_offset(&cluster) == STATUS_OK || set_offset(&cluster) == STATUS_OK, "%s",
+              error.text);
     end(&cluster);
 }

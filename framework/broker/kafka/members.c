@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Kafka members: a group as others see it: who is in it, and its offsets.
+ *
+ * librdkafka's requests to a group's coordinator have three faults. One that has timed out uses
+ * freed memory when the coordinator returns. A coordinator that has moved stays in the cache. And
+ * on a handle without a group, listing offsets at the wrong broker follows a null pointer. So these
+ * requests never expire, and go through the group's shared handle, which is retired if one fails.
  */
 #include "broker/kafka/error.h"
 #include "broker/kafka/handle.h"
 #include "broker/kafka/request.h"
+#include "broker/kafka/shared.h"
 
 #include <string.h>
 
@@ -40,17 +46,15 @@ static void copy_member(struct broker_member *member, const rd_kafka_MemberDescr
         has_mark(rd_kafka_MemberDescription_client_id(from))};
 }
 
-enum status kafka_group(struct broker *base, const char *group, struct arena *arena,
-                        const struct broker_member **members, size_t *count, struct error *error)
+static enum status describe(const struct kafka_handle *handle, const char *group,
+                            struct arena *arena, const struct broker_member **members,
+                            size_t *count, struct error *error)
 {
-    ensure(group != NULL);
-    *count = 0;
     AUTO_FREE char *what = memory_format("members of group %s", group);
     AUTO(kafka_request_finish)
-    struct kafka_request request = kafka_request_begin(
-        kafka_of(base), RD_KAFKA_ADMIN_OP_DESCRIBECONSUMERGROUPS, KAFKA_REQUEST_MS);
-    rd_kafka_DescribeConsumerGroups(kafka_of(base)->probe.rk, &group, 1, request.options,
-                                    request.queue);
+    struct kafka_request request =
+        kafka_request_begin_unexpiring(handle, RD_KAFKA_ADMIN_OP_DESCRIBECONSUMERGROUPS);
+    rd_kafka_DescribeConsumerGroups(handle->rk, &group, 1, request.options, request.queue);
     TRY(kafka_request_wait(&request, what, error));
     size_t answered = 0;
     const rd_kafka_ConsumerGroupDescription_t *found =
@@ -89,23 +93,16 @@ static enum status copy_offsets(const rd_kafka_topic_partition_list_t *list, str
     return STATUS_OK;
 }
 
-/* rd_kafka_ListConsumerGroupOffsets crashes if it finds no coordinator (offsets.c). So it is called
-   only after the coordinator has just described the group to the same handle. */
-enum status kafka_group_offsets(struct broker *base, const char *group, struct arena *arena,
-                                const struct broker_group_offset **offsets, size_t *count,
-                                struct error *error)
+static enum status list_offsets(const struct kafka_handle *handle, const char *group,
+                                struct arena *arena, const struct broker_group_offset **offsets,
+                                size_t *count, struct error *error)
 {
-    const struct broker_member *members = NULL;
-    TRY(kafka_group(base, group, arena, &members, count, error));
-    *offsets = NULL;
-    *count = 0;
     AUTO_FREE char *what = memory_format("committed offsets of group %s", group);
     AUTO(kafka_request_finish)
-    struct kafka_request request = kafka_request_begin(
-        kafka_of(base), RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPOFFSETS, KAFKA_REQUEST_MS);
+    struct kafka_request request =
+        kafka_request_begin_unexpiring(handle, RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPOFFSETS);
     rd_kafka_ListConsumerGroupOffsets_t *all = rd_kafka_ListConsumerGroupOffsets_new(group, NULL);
-    rd_kafka_ListConsumerGroupOffsets(kafka_of(base)->probe.rk, &all, 1, request.options,
-                                      request.queue);
+    rd_kafka_ListConsumerGroupOffsets(handle->rk, &all, 1, request.options, request.queue);
     rd_kafka_ListConsumerGroupOffsets_destroy(all);
     TRY(kafka_request_wait(&request, what, error));
     size_t answered = 0;
@@ -119,21 +116,19 @@ enum status kafka_group_offsets(struct broker *base, const char *group, struct a
     return list == NULL ? STATUS_OK : copy_offsets(list, arena, offsets, count, what, error);
 }
 
-enum status kafka_set_offsets(struct broker *base, const char *group,
-                              const struct broker_offset *offsets, size_t count,
-                              struct error *error)
+static enum status alter_offsets(const struct kafka_handle *handle, const char *group,
+                                 const struct broker_offset *offsets, size_t count,
+                                 struct error *error)
 {
-    ensure(group != NULL);
     AUTO_FREE char *what = memory_format("setting the offsets of group %s", group);
     AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);
     rd_kafka_AlterConsumerGroupOffsets_t *change =
         rd_kafka_AlterConsumerGroupOffsets_new(group, list);
     AUTO(kafka_request_finish)
-    struct kafka_request request = kafka_request_begin(
-        kafka_of(base), RD_KAFKA_ADMIN_OP_ALTERCONSUMERGROUPOFFSETS, KAFKA_REQUEST_MS);
-    rd_kafka_AlterConsumerGroupOffsets(kafka_of(base)->probe.rk, &change, 1, request.options,
-                                       request.queue);
+    struct kafka_request request =
+        kafka_request_begin_unexpiring(handle, RD_KAFKA_ADMIN_OP_ALTERCONSUMERGROUPOFFSETS);
+    rd_kafka_AlterConsumerGroupOffsets(handle->rk, &change, 1, request.options, request.queue);
     rd_kafka_AlterConsumerGroupOffsets_destroy(change);
     TRY(kafka_request_wait(&request, what, error));
     size_t answered = 0;
@@ -142,4 +137,43 @@ enum status kafka_set_offsets(struct broker *base, const char *group,
     ensure(answered == 1);
     /* The errors stand at the partitions. */
     return kafka_offsets_read(NULL, 0, rd_kafka_group_result_partitions(result), what, error);
+}
+
+static enum status retire_on_retry(struct kafka_shared *shared, enum status status)
+{
+    ensure(shared->group != NULL);
+    if (status == STATUS_RETRY) {
+        kafka_shared_retire(shared);
+    }
+    return status;
+}
+
+enum status kafka_group(struct broker *base, const char *group, struct arena *arena,
+                        const struct broker_member **members, size_t *count, struct error *error)
+{
+    *count = 0;
+    AUTO(kafka_shared_release) struct kafka_shared *shared = NULL;
+    TRY(kafka_shared_get(kafka_of(base), group, &shared, error));
+    return retire_on_retry(shared, describe(&shared->handle, group, arena, members, count, error));
+}
+
+enum status kafka_group_offsets(struct broker *base, const char *group, struct arena *arena,
+                                const struct broker_group_offset **offsets, size_t *count,
+                                struct error *error)
+{
+    *offsets = NULL;
+    *count = 0;
+    AUTO(kafka_shared_release) struct kafka_shared *shared = NULL;
+    TRY(kafka_shared_get(kafka_of(base), group, &shared, error));
+    return retire_on_retry(shared,
+                           list_offsets(&shared->handle, group, arena, offsets, count, error));
+}
+
+enum status kafka_set_offsets(struct broker *base, const char *group,
+                              const struct broker_offset *offsets, size_t count,
+                              struct error *error)
+{
+    AUTO(kafka_shared_release) struct kafka_shared *shared = NULL;
+    TRY(kafka_shared_get(kafka_of(base), group, &shared, error));
+    return retire_on_retry(shared, alter_offsets(&shared->handle, group, offsets, count, error));
 }

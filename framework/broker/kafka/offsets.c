@@ -94,7 +94,7 @@ enum status kafka_log_range(struct broker *base, const char *topic, int32_t part
 enum status kafka_stable_ends(struct broker *base, const struct broker_partition *partitions,
                               size_t count, int64_t *ends, struct error *error)
 {
-    struct kafka_shared *committed = NULL;
+    AUTO(kafka_shared_release) struct kafka_shared *committed = NULL;
     TRY(kafka_shared_get(kafka_of(base), NULL, &committed, error));
     size_t failed = 0;
     rd_kafka_resp_err_t code =
@@ -243,16 +243,13 @@ static bool is_refused(struct kafka_shared *shared)
     return atomic_load(&shared->refused);
 }
 
-/*
- * rd_kafka_ListConsumerGroupOffsets is not used here: while nobody coordinates the group, it
- * follows a null pointer, or fails an assertion (librdkafka 2.0.2; the null pointer still in 2.15).
- */
+/* rd_kafka_ListConsumerGroupOffsets is not used here: each time-out costs a handle (members.c). */
 enum status kafka_committed_unstable(struct broker *base, const char *group,
                                      struct broker_offset *offsets, size_t count,
                                      int64_t timeout_ms, struct error *error)
 {
     ensure(group != NULL && count > 0);
-    struct kafka_shared *shared = NULL;
+    AUTO(kafka_shared_release) struct kafka_shared *shared = NULL;
     TRY(kafka_shared_get(kafka_of(base), group, &shared, error));
     AUTO(kafka_list_finish)
     rd_kafka_topic_partition_list_t *list = kafka_offset_list(offsets, count);

@@ -94,7 +94,7 @@ enum status kafka_blocking_header(struct broker *base, const char *topic, int32_
     const struct broker_partition one = {topic, partition};
     int timeout_ms = kafka_patience(broker, BLOCKING_READ_MS, KAFKA_CONNECT_TRIPS);
     /* A read_committed handle is told the last stable offset as the end of the log (KIP-98). */
-    struct kafka_shared *committed = NULL;
+    AUTO(kafka_shared_release) struct kafka_shared *committed = NULL;
     int64_t stable = 0;
     int64_t end = 0;
     TRY(kafka_shared_get(broker, NULL, &committed, error));

@@ -3,28 +3,47 @@
 
 #include "broker/kafka/error.h"
 
-rd_kafka_AdminOptions_t *kafka_request_options(struct broker_kafka *broker, rd_kafka_admin_op_t op,
-                                               int64_t timeout_ms)
+enum { LONGEST_TIMEOUT_MS = 3600000 }; /* that librdkafka accepts */
+
+static rd_kafka_AdminOptions_t *make_options(rd_kafka_t *rk, rd_kafka_admin_op_t op,
+                                             int64_t timeout_ms)
 {
     char words[128];
-    rd_kafka_AdminOptions_t *options = rd_kafka_AdminOptions_new(broker->probe.rk, op);
+    rd_kafka_AdminOptions_t *options = rd_kafka_AdminOptions_new(rk, op);
     rd_kafka_resp_err_t code = rd_kafka_AdminOptions_set_request_timeout(
         options, kafka_timeout(timeout_ms < 1 ? 1 : timeout_ms), words, sizeof words);
     ensure(code == RD_KAFKA_RESP_ERR_NO_ERROR);
     return options;
 }
 
+rd_kafka_AdminOptions_t *kafka_request_options(struct broker_kafka *broker, rd_kafka_admin_op_t op,
+                                               int64_t timeout_ms)
+{
+    return make_options(broker->probe.rk, op, timeout_ms);
+}
+
 struct kafka_request kafka_request_begin(struct broker_kafka *broker, rd_kafka_admin_op_t op,
                                          int64_t timeout_ms)
 {
     return (struct kafka_request){.queue = rd_kafka_queue_new(broker->probe.rk),
-                                  .options = kafka_request_options(broker, op, timeout_ms)};
+                                  .options = kafka_request_options(broker, op, timeout_ms),
+                                  .wait_ms = -1};
+}
+
+struct kafka_request kafka_request_begin_unexpiring(const struct kafka_handle *handle,
+                                                    rd_kafka_admin_op_t op)
+{
+    return (struct kafka_request){.queue = rd_kafka_queue_new(handle->rk),
+                                  .options = make_options(handle->rk, op, LONGEST_TIMEOUT_MS),
+                                  .wait_ms = KAFKA_REQUEST_MS};
 }
 
 enum status kafka_request_wait(struct kafka_request *request, const char *what, struct error *error)
 {
-    request->answer = rd_kafka_queue_poll(request->queue, -1);
-    ensure(request->answer != NULL);
+    request->answer = rd_kafka_queue_poll(request->queue, request->wait_ms);
+    if (request->answer == NULL) {
+        return kafka_status(error, RD_KAFKA_RESP_ERR__TIMED_OUT, NULL, "%s", what);
+    }
     return kafka_status(error, rd_kafka_event_error(request->answer),
                         rd_kafka_event_error_string(request->answer), "%s", what);
 }

@@ -11,12 +11,15 @@ static bool same_group(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-static struct kafka_shared *find(struct broker_kafka *broker, const char *group)
+static struct kafka_shared *take(struct broker_kafka *broker, const char *group)
 {
     ensure(pthread_mutex_lock(&broker->lock) == 0);
     struct kafka_shared *shared = broker->shared;
     while (shared != NULL && !same_group(shared->group, group)) {
         shared = shared->next;
+    }
+    if (shared != NULL) {
+        shared->users++;
     }
     ensure(pthread_mutex_unlock(&broker->lock) == 0);
     return shared;
@@ -25,7 +28,7 @@ static struct kafka_shared *find(struct broker_kafka *broker, const char *group)
 enum status kafka_shared_get(struct broker_kafka *broker, const char *group,
                              struct kafka_shared **out, struct error *error)
 {
-    *out = find(broker, group);
+    *out = take(broker, group);
     if (*out != NULL) {
         return STATUS_OK;
     }
@@ -36,6 +39,7 @@ enum status kafka_shared_get(struct broker_kafka *broker, const char *group,
         return error->status;
     }
     fresh->group = memory_text(group);
+    fresh->users = 2;
     ensure(pthread_mutex_lock(&broker->lock) == 0);
     fresh->next = broker->shared; /* if another thread was quicker, there are two: no harm */
     broker->shared = fresh;
@@ -44,14 +48,47 @@ enum status kafka_shared_get(struct broker_kafka *broker, const char *group,
     return STATUS_OK;
 }
 
+static void destroy(struct kafka_shared *shared)
+{
+    ensure(shared->handle.rk != NULL);
+    kafka_handle_close(&shared->handle);
+    free(shared->group);
+    free(shared);
+}
+
+void kafka_shared_release(struct kafka_shared **shared)
+{
+    if (*shared == NULL) {
+        return;
+    }
+    struct broker_kafka *broker = (*shared)->handle.broker;
+    ensure(pthread_mutex_lock(&broker->lock) == 0);
+    bool last = --(*shared)->users == 0;
+    ensure(pthread_mutex_unlock(&broker->lock) == 0);
+    if (last) {
+        destroy(*shared);
+    }
+}
+
+void kafka_shared_retire(struct kafka_shared *shared)
+{
+    struct broker_kafka *broker = shared->handle.broker;
+    ensure(pthread_mutex_lock(&broker->lock) == 0);
+    for (struct kafka_shared **link = &broker->shared; *link != NULL; link = &(*link)->next) {
+        if (*link == shared) {
+            *link = shared->next;
+            shared->users--;
+            break;
+        }
+    }
+    ensure(pthread_mutex_unlock(&broker->lock) == 0);
+}
+
 void kafka_shared_close(struct broker_kafka *broker)
 {
     while (broker->shared != NULL) {
         struct kafka_shared *next = broker->shared->next;
-        ensure(broker->shared->handle.rk != NULL);
-        kafka_handle_close(&broker->shared->handle);
-        free(broker->shared->group);
-        free(broker->shared);
+        destroy(broker->shared);
         broker->shared = next;
     }
 }

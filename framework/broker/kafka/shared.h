@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Kafka shared: handles for questions, which the whole process shares. Whoever needs one first
- * makes it. They are closed with the broker. Any thread.
+ * makes it. They are closed with the broker, unless one is retired. Any thread.
  */
 #ifndef LEAT_BROKER_KAFKA_SHARED_H
 #define LEAT_BROKER_KAFKA_SHARED_H
@@ -10,15 +10,20 @@
 
 struct kafka_shared {
     struct kafka_shared *next;
-    char *group; /* or NULL */
+    size_t users; /* Under the broker's lock. Its list counts as one. */
+    char *group;  /* or NULL */
     struct kafka_handle handle;
     atomic_bool refused; /* the group refused us since it last answered; librdkafka tells it once */
 };
 
 /** `group` NULL: the handle that sees committed records only; else one that sees all, has this
- *  group.id, and never joins the group. Lives until kafka_shared_close. */
+ *  group.id, and never joins the group. Release it after the question. */
 enum status kafka_shared_get(struct broker_kafka *broker, const char *group,
                              struct kafka_shared **out, struct error *error);
+/** For AUTO. Accepts a pointer to NULL. */
+void kafka_shared_release(struct kafka_shared **shared);
+/** Later questions get a new handle, and the last release closes this one. */
+void kafka_shared_retire(struct kafka_shared *shared);
 void kafka_shared_close(struct broker_kafka *broker);
 
 #endif
