@@ -190,17 +190,26 @@ static void coordinate_by(const struct cluster *cluster, int32_t node)
     cr_assert_eq(rd_kafka_mock_coordinator_set(cluster->mock, "group", "group", node), 0);
 }
 
+enum { OFFSET_COMMIT = 8, FIND_COORDINATOR = 10 }; /* Kafka's numbers for these requests. */
+
+/* Takes node 1 away until a question has timed out. */
+static void outlast_outage(const struct cluster *cluster)
+{
+    cr_assert_eq(rd_kafka_mock_broker_set_down(cluster->mock, 1), 0);
+    do { /* The first question may still meet the old connection. */
+        cr_assert_eq(set_offset(cluster), STATUS_RETRY, "%s", error.text);
+    } while (error.code != ERROR_TIMED_OUT);
+    rd_kafka_mock_clear_request_errors(cluster->mock, FIND_COORDINATOR);
+    cr_assert_eq(rd_kafka_mock_broker_set_up(cluster->mock, 1), 0);
+    cr_assert_eq(set_offset(cluster), STATUS_OK, "%s", error.text);
+}
+
 Test(kafka_leader, a_coordinator_may_return_after_a_question_was_given_up)
 {
     struct cluster cluster = {0};
     begin(&cluster);
     cr_assert_eq(set_offset(&cluster), STATUS_OK, "%s", error.text);
-    cr_assert_eq(rd_kafka_mock_broker_set_down(cluster.mock, 1), 0);
-    do { /* The first question may still meet the old connection. */
-        cr_assert_eq(set_offset(&cluster), STATUS_RETRY, "%s", error.text);
-    } while (error.code != ERROR_TIMED_OUT);
-    cr_assert_eq(rd_kafka_mock_broker_set_up(cluster.mock, 1), 0);
-    cr_assert_eq(set_offset(&cluster), STATUS_OK, "%s", error.text);
+    outlast_outage(&cluster);
     end(&cluster);
 }
 
@@ -211,7 +220,7 @@ Test(kafka_leader, a_coordinator_that_has_moved_is_found_again)
     coordinate_by(&cluster, 1);
     cr_assert_eq(set_offset(&cluster), STATUS_OK, "%s", error.text);
     coordinate_by(&cluster, 2);
-    enum { OFFSET_COMMIT = 8 }; /* By itself the mock accepts that request at any node. */
+    /* By itself the mock accepts a commit at any node. */
     for (int i = 0; i < 10; i++) {
         cr_assert_eq(rd_kafka_mock_broker_push_request_error_rtts(
                          cluster.mock, 1, OFFSET_COMMIT, 1, RD_KAFKA_RESP_ERR_NOT_COORDINATOR, 0),
@@ -219,5 +228,19 @@ Test(kafka_leader, a_coordinator_that_has_moved_is_found_again)
     }
     cr_assert(set_offset(&cluster) == STATUS_OK || set_offset(&cluster) == STATUS_OK, "%s",
               error.text);
+    end(&cluster);
+}
+
+Test(kafka_leader, a_coordinator_without_a_successor_is_waited_for)
+{
+    struct cluster cluster = {.more_nodes = 1};
+    begin(&cluster);
+    coordinate_by(&cluster, 1);
+    cr_assert_eq(set_offset(&cluster), STATUS_OK, "%s", error.text);
+    for (int i = 0; i < 1000; i++) {
+        rd_kafka_mock_push_request_errors(cluster.mock, FIND_COORDINATOR, 1,
+                                          RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE);
+    }
+    outlast_outage(&cluster);
     end(&cluster);
 }

@@ -55,11 +55,14 @@ static void drop_properties(struct kafka_property_list *list)
 static void kafka_close(struct broker *base)
 {
     struct broker_kafka *broker = (struct broker_kafka *)base;
-    kafka_shared_close(broker);
+    bool all_closed = kafka_shared_close(broker);
     if (broker->purged != NULL) {
         rd_kafka_queue_destroy(broker->purged);
     }
     kafka_handle_close(&broker->probe);
+    if (!all_closed) {
+        return; /* The callbacks of that handle may still use the rest. */
+    }
     kafka_token_close(broker->token);
     while (broker->limits != NULL) {
         struct kafka_limits *next = broker->limits->next;

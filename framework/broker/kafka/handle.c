@@ -478,6 +478,15 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
     return STATUS_OK;
 }
 
+void kafka_handle_close_unbounded(struct kafka_handle *handle)
+{
+    /* librdkafka's own close of a group can hang during a rebalance. It waits for the answer to
+       some events, and drops the answer to others, whose sender then waits forever. */
+    rd_kafka_destroy_flags(handle->rk, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+    handle->rk = NULL;
+    atomic_store(&handle->parsing, false);
+}
+
 struct watchdog {
     struct pollfd closed; /* an eventfd that is written when the handle is closed */
     char name[64];
@@ -510,13 +519,7 @@ void kafka_handle_close(struct kafka_handle *handle)
     (void)snprintf(watchdog.name, sizeof watchdog.name, "%s", rd_kafka_name(handle->rk));
     pthread_t thread;
     bool watched = event >= 0 && pthread_create(&thread, NULL, watch, &watchdog) == 0;
-
-    /* librdkafka's own close of a group can hang during a rebalance. It waits for the answer to
-       some events, and drops the answer to others, whose sender then waits forever. */
-    rd_kafka_destroy_flags(handle->rk, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
-    handle->rk = NULL;
-    atomic_store(&handle->parsing, false);
-
+    kafka_handle_close_unbounded(handle);
     ensure(!watched || (eventfd_write(event, 1) == 0 && pthread_join(thread, NULL) == 0));
     if (event >= 0) {
         (void)close(event);

@@ -70,13 +70,13 @@ struct broker_kafka {
     bool supplies_token;       /* The settings name a file or a command for SASL/OAUTHBEARER. */
     struct kafka_token *token; /* NULL unless that is used */
     struct kafka_handle probe;
-    atomic_bool bad_certificate; /* The probe was shown one that it could not verify. */
-    bool denied;                 /* A broker has refused the probe while it connected. */
-    atomic_llong round_trip_us;  /* the shortest seen; 0 = none yet */
-    atomic_llong throttled_ms;   /* when a quota was last logged */
-    rd_kafka_queue_t *purged;    /* gets the answers to broker_purge */
-    pthread_mutex_t lock;        /* guards all that follows */
-    struct kafka_shared *shared; /* shared.h */
+    atomic_bool bad_certificate;           /* The probe was shown one that it could not verify. */
+    bool denied;                           /* A broker has refused the probe while it connected. */
+    atomic_llong round_trip_us;            /* the shortest seen; 0 = none yet */
+    atomic_llong throttled_ms;             /* when a quota was last logged */
+    rd_kafka_queue_t *purged;              /* gets the answers to broker_purge */
+    pthread_mutex_t lock;                  /* guards all that follows */
+    struct kafka_shared *shared, *closing; /* shared.h */
     struct kafka_limits *limits;
     char trouble[256];  /* librdkafka's last complaint: why nobody answers */
     int64_t trouble_ms; /* when it was last logged */
@@ -120,6 +120,8 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
                               struct kafka_use use, struct error *error);
 /** Destroys it, without leaving a group; nothing on a closed one. Bounded: see above. */
 void kafka_handle_close(struct kafka_handle *handle);
+/** The same for an open one, but it may never return. */
+void kafka_handle_close_unbounded(struct kafka_handle *handle);
 
 /** The value of a property as the user set it for `role`; NULL if it is not set. */
 const char *kafka_property(const struct broker_kafka *broker, enum kafka_role role,

@@ -5,6 +5,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+
+enum { CLOSERS_WAIT_S = 2 };
 
 static bool same_group(const char *a, const char *b)
 {
@@ -50,10 +53,45 @@ enum status kafka_shared_get(struct broker_kafka *broker, const char *group,
 
 static void destroy(struct kafka_shared *shared)
 {
-    ensure(shared->handle.rk != NULL);
     kafka_handle_close(&shared->handle);
     free(shared->group);
     free(shared);
+}
+
+static void *run_closer(void *handle)
+{
+    kafka_handle_close_unbounded(handle);
+    return NULL;
+}
+
+/* Frees the retired handles whose close ends by that time. */
+static void join_closers(struct broker_kafka *broker, struct timespec until)
+{
+    for (struct kafka_shared **link = &broker->closing; *link != NULL;) {
+        struct kafka_shared *shared = *link;
+        if (pthread_timedjoin_np(shared->closer, NULL, &until) == 0) {
+            *link = shared->next;
+            destroy(shared);
+        } else {
+            link = &shared->next;
+        }
+    }
+}
+
+/* If a request waits for a lost coordinator that has no successor, librdkafka leaks a reference to
+   that broker, and the close never ends. That must not end the run, so it gets a thread. */
+static void close_in_background(struct kafka_shared *shared)
+{
+    struct broker_kafka *broker = shared->handle.broker;
+    if (pthread_create(&shared->closer, NULL, run_closer, &shared->handle) != 0) {
+        destroy(shared);
+        return;
+    }
+    ensure(pthread_mutex_lock(&broker->lock) == 0);
+    join_closers(broker, (struct timespec){0});
+    shared->next = broker->closing;
+    broker->closing = shared;
+    ensure(pthread_mutex_unlock(&broker->lock) == 0);
 }
 
 void kafka_shared_release(struct kafka_shared **shared)
@@ -66,7 +104,7 @@ void kafka_shared_release(struct kafka_shared **shared)
     bool last = --(*shared)->users == 0;
     ensure(pthread_mutex_unlock(&broker->lock) == 0);
     if (last) {
-        destroy(*shared);
+        close_in_background(*shared);
     }
 }
 
@@ -84,11 +122,16 @@ void kafka_shared_retire(struct kafka_shared *shared)
     ensure(pthread_mutex_unlock(&broker->lock) == 0);
 }
 
-void kafka_shared_close(struct broker_kafka *broker)
+bool kafka_shared_close(struct broker_kafka *broker)
 {
     while (broker->shared != NULL) {
         struct kafka_shared *next = broker->shared->next;
         destroy(broker->shared);
         broker->shared = next;
     }
+    struct timespec until;
+    ensure(clock_gettime(CLOCK_REALTIME, &until) == 0);
+    until.tv_sec += CLOSERS_WAIT_S;
+    join_closers(broker, until);
+    return broker->closing == NULL;
 }

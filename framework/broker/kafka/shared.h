@@ -10,8 +10,9 @@
 
 struct kafka_shared {
     struct kafka_shared *next;
-    size_t users; /* Under the broker's lock. Its list counts as one. */
-    char *group;  /* or NULL */
+    size_t users;     /* Under the broker's lock. Its list counts as one. */
+    char *group;      /* or NULL */
+    pthread_t closer; /* Set while it is in the list `closing`. */
     struct kafka_handle handle;
     atomic_bool refused; /* the group refused us since it last answered; librdkafka tells it once */
 };
@@ -24,6 +25,7 @@ enum status kafka_shared_get(struct broker_kafka *broker, const char *group,
 void kafka_shared_release(struct kafka_shared **shared);
 /** Later questions get a new handle, and the last release closes this one. */
 void kafka_shared_retire(struct kafka_shared *shared);
-void kafka_shared_close(struct broker_kafka *broker);
+/** False: librdkafka hangs in the close of a retired handle. */
+bool kafka_shared_close(struct broker_kafka *broker);
 
 #endif
