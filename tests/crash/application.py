@@ -336,6 +336,13 @@ class Application:
         out = self.run_command("consume", topic, "--until-end", "--format", "json")
         return [parse_json(line) for line in out.splitlines()]
 
+    def delete_unfinished_copies(self):
+        """An instance that ended while it built a store, and never got that task again, leaves a copy for which
+        `topology state` exits with 1. The copy of the task's last owner must hold the whole state."""
+        done = subprocess.run(self.argv("state", str(self.file), "list"), capture_output=True, text=True, timeout=90, check=False)
+        for copy in re.findall(f"not shown: ({re.escape(str(self.directory))}/.+) is being rebuilt", done.stderr):
+            shutil.rmtree(copy)
+
     def scan(self, store):
         """The committed content of a store over all tasks, as a dict."""
         out = self.run_command("state", "scan", store, "--json")

@@ -500,6 +500,7 @@ class Trial:
         for output in again:
             expect(sorted(seen[output]) == sorted(again[output]),
                    f"the continuous reader of {output} saw other records than a second read")
+        self.application.delete_unfinished_copies()
         for store, expected in self.topology.state(inputs).items():
             found = self.state(store)
             expect(found == expected, f"the state {store} differs: "
