@@ -429,7 +429,8 @@ class Outages(Case):
         url = f"https://127.0.0.1:{refuser.server_address[1]}"
         for protocols in (["http/1.1"], ["h2", "http/1.1"]):
             context.set_alpn_protocols(protocols)
-            log = self.app.run_to_failure(1, "--until-end", "--set", f"registry.ca={pem}", "--set", f"registry.url={url}", seconds=30)
+            log = self.app.run_to_failure(1, "--until-end", "--set", f"registry.ca={pem}", "--set", f"registry.url={url}",
+                                          seconds=30)
             self.assertIn("alert certificate required", log)
 
 
