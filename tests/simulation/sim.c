@@ -38,7 +38,7 @@ struct action {
 struct sim {
     struct random random;
     int64_t now_us;
-    struct sim_fiber *fibers[FIBER_LIMIT];
+    struct sim_fiber **fibers; /* All that ever ran, since others keep pointers to them. */
     uint32_t fiber_count;
     struct sim_fiber *live[FIBER_LIMIT]; /* those not done, in order of birth */
     uint32_t live_count;
@@ -74,6 +74,7 @@ void sim_destroy(struct sim *sim)
         sim_kill(sim, sim->fibers[i]);
         free(sim->fibers[i]);
     }
+    free(sim->fibers);
     free(sim->heap);
     free(sim);
 }
@@ -183,7 +184,7 @@ static void fiber_main(void *argument)
 struct sim_fiber *sim_spawn(struct sim *sim, const char *name, void (*body)(void *), void *argument,
                             int64_t delay_us)
 {
-    ensure(sim->fiber_count < FIBER_LIMIT);
+    ensure(sim->live_count < FIBER_LIMIT);
     struct sim_fiber *fiber = memory_allocate(sizeof *fiber);
     fiber->sim = sim;
     fiber->name = name;
@@ -192,6 +193,7 @@ struct sim_fiber *sim_spawn(struct sim *sim, const char *name, void (*body)(void
     fiber->argument = argument;
     fiber->wake_us = sim->now_us + delay_us;
     sim_stack_make(&fiber->stack, fiber_main, fiber);
+    sim->fibers = memory_resize(sim->fibers, (sim->fiber_count + 1) * sizeof(struct sim_fiber *));
     sim->fibers[sim->fiber_count++] = fiber;
     sim->live[sim->live_count++] = fiber;
     return fiber;
