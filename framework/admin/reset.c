@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/try.h"
-#include "engine/offset_metadata.h"
+#include "engine/judgement.h"
 #include "outlet/outlet.h"
 #include "outlet/progress.h"
 
@@ -129,13 +129,17 @@ static enum status commit_offsets(struct reset *reset, struct buffer *members, s
                          positions->config->application, buffer_text(members));
     }
     TRY(find_offsets(reset, false, error));
+    char mark[BROKER_METADATA_SIZE] = "";
+    if (reset->to.sink == NULL) {
+        TRY(judgement_mark_reset(positions->program->graph, positions->broker, mark, error));
+    }
     AUTO_FREE struct broker_offset *offsets = memory_allocate(positions->count * sizeof *offsets);
     size_t count = 0;
     for (size_t i = 0; i < positions->count; i++) {
         if (reset->offsets[i] >= 0) {
-            offsets[count++] = (struct broker_offset){positions->items[i].topic->name,
-                                                      positions->items[i].partition,
-                                                      reset->offsets[i], METADATA_RESET};
+            offsets[count] = (struct broker_offset){
+                positions->items[i].topic->name, positions->items[i].partition, reset->offsets[i]};
+            memcpy(offsets[count++].metadata, mark, sizeof mark);
         }
     }
     if (reset->to.sink != NULL && count == 0) { /* Its internal topic does not exist yet. */

@@ -2,6 +2,7 @@
 #include "engine/inputs.h"
 
 #include "base/log.h"
+#include "engine/shape.h"
 #include "policy/start.h"
 #include "task/answers.h"
 #include "topology/source_time.h"
@@ -348,10 +349,27 @@ enum status inputs_assign(struct inputs *inputs, struct error *error)
     return status;
 }
 
+bool input_names_task(const struct input *input)
+{
+    return input->metadata.has_task &&
+           input->metadata.task_hash == shape_name_hash(input->assigned->task->sub->name);
+}
+
+/* An input that comes back may have the mark of a reset that the task has long carried out. */
+static bool has_committed_since(const struct assigned_task *assigned, struct job_shape reset)
+{
+    EACH_INPUT (input, assigned) {
+        if (input_names_task(input) && !shape_is_later(reset, input->metadata.shape)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool inputs_were_reset(const struct assigned_task *assigned)
 {
     EACH_INPUT (input, assigned) {
-        if (input->metadata.reset) {
+        if (input->metadata.reset && !has_committed_since(assigned, input->metadata.shape)) {
             return true;
         }
     }

@@ -122,7 +122,9 @@ void inputs_set_log_end(const struct input *input, int64_t end);
 /** Gives the consumer the partitions of all tasks that are ready, and some changelogs. */
 enum status inputs_assign(struct inputs *inputs, struct error *error);
 
-/** Whether `topology reset` has set the offsets, and no claim has replaced them since. */
+/** Whether a task of the same sub-topology has committed the input's offset with its state. */
+bool input_names_task(const struct input *input);
+/** Whether `topology reset` has set an offset, and the task has not been claimed since. */
 bool inputs_were_reset(const struct assigned_task *assigned);
 /** Whether some input is still below its `first_end`. */
 bool inputs_read_first(const struct assigned_task *assigned);

@@ -26,7 +26,6 @@ struct hearing {
     struct witness *witnesses;
     size_t count;
     struct job_shape current;
-    bool reset;      /* Some offset has the mark of a reset. */
     bool incomplete; /* Some offset of an input does not tell what state its task has. */
     bool listed;
     char **topics; /* All of the broker, once they are `listed`. */
@@ -86,7 +85,6 @@ static enum status read_offsets(struct hearing *hearing, struct error *error)
         *witness = (struct witness){.offset = &offsets[i],
                                     .topic = graph_find_input(hearing->graph, offsets[i].topic)};
         metadata_read(&witness->metadata, offsets[i].metadata, application);
-        hearing->reset = hearing->reset || witness->metadata.reset;
         if (shape_is_later(witness->metadata.shape, hearing->current)) {
             hearing->current = witness->metadata.shape;
         }
@@ -103,6 +101,16 @@ enum status judgement_compare_shape(struct judgement *judgement, const struct gr
 {
     AUTO(hearing_finish) struct hearing hearing = {judgement, graph, broker};
     return read_offsets(&hearing, error);
+}
+
+enum status judgement_mark_reset(const struct graph *graph, struct broker *broker,
+                                 char mark[BROKER_METADATA_SIZE], struct error *error)
+{
+    struct judgement unused = {0};
+    AUTO(hearing_finish) struct hearing hearing = {&unused, graph, broker};
+    TRY(read_offsets(&hearing, error));
+    metadata_write_reset(mark, (struct job_shape){shape_hash(graph), hearing.current.version + 1});
+    return STATUS_OK;
 }
 
 /* ---- Which offsets count ---- */
@@ -123,8 +131,7 @@ static bool of_one_task(const struct witness *witness, const struct witness *oth
    its other inputs, or be about to empty its state after a reset. */
 static bool is_outdated(const struct hearing *hearing, const struct witness *witness)
 {
-    bool is_current = !shape_is_later(hearing->current, witness->metadata.shape);
-    if (is_current && !hearing->reset) {
+    if (!shape_is_later(hearing->current, witness->metadata.shape)) {
         return false;
     }
     if (witness->topic == GRAPH_NONE) {
@@ -134,9 +141,8 @@ static bool is_outdated(const struct hearing *hearing, const struct witness *wit
     {
         bool sibling = other->offset->partition == witness->offset->partition &&
                        reader_of(hearing, other) == reader_of(hearing, witness);
-        if ((sibling && other->metadata.reset) ||
-            (of_one_task(witness, other) &&
-             shape_is_later(other->metadata.shape, witness->metadata.shape))) {
+        if (((sibling && other->metadata.reset) || of_one_task(witness, other)) &&
+            shape_is_later(other->metadata.shape, witness->metadata.shape)) {
             return true;
         }
     }

@@ -44,6 +44,10 @@ void judgement_finish(struct judgement *judgement);
 enum status judgement_compare_shape(struct judgement *judgement, const struct graph *graph,
                                     struct broker *broker, struct error *error);
 
+/** The text for the offsets of a reset. Its shape is later than that of every committed offset. */
+enum status judgement_mark_reset(const struct graph *graph, struct broker *broker,
+                                 char mark[BROKER_METADATA_SIZE], struct error *error);
+
 /** Records a refusal that another check has found. */
 void judgement_refuse(struct judgement *judgement, const struct graph_node *node, const char *text);
 /** STATUS_BAD_CONFIG for the first refused node, or else `lost_input`. */

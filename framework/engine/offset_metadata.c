@@ -29,6 +29,13 @@ void metadata_write(char text[BROKER_METADATA_SIZE], const char *id, int64_t seq
     write_number(text, record_time);
 }
 
+void metadata_write_reset(char text[BROKER_METADATA_SIZE], struct job_shape shape)
+{
+    ensure(shape.version > 0);
+    memcpy(text, METADATA_RESET, sizeof METADATA_RESET);
+    (void)metadata_add(text, METADATA_SHAPE, shape.hash, shape.version);
+}
+
 /* Reads " 12" or " -" and moves on behind it. False: it is neither. */
 static bool read_number(const char **text, int64_t *number)
 {
@@ -120,7 +127,10 @@ void metadata_read(struct offset_metadata *metadata, const char *text, const cha
         read_shape(metadata, at);
     } else {
         *metadata = unknown;
-        metadata->reset = strcmp(text, METADATA_RESET) == 0;
+        if (size == strlen(METADATA_RESET) && strncmp(text, METADATA_RESET, size) == 0) {
+            read_shape(metadata, text + size);
+            metadata->reset = text[size] == '\0' || metadata->shape.version > 0;
+        }
     }
 }
 

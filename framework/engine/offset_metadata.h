@@ -22,8 +22,9 @@
  *
  * The entry 'k' belongs to the offset itself: a commit can fall inside a pack (broker/pack.h).
  *
- * `topology reset` writes METADATA_RESET instead. The empty state belongs to such an offset,
- * whatever the changelog holds.
+ * `topology reset` writes METADATA_RESET and an entry 'f' instead. The empty state belongs to such
+ * an offset, whatever the changelog holds. The mark stays on a topic that is no longer read, so its
+ * shape tells which offsets were committed since. An older release wrote no entry.
  */
 #ifndef LEAT_ENGINE_OFFSET_METADATA_H
 #define LEAT_ENGINE_OFFSET_METADATA_H
@@ -75,6 +76,7 @@ struct offset_metadata {
 
 void metadata_write(char text[BROKER_METADATA_SIZE], const char *id, int64_t sequence,
                     int64_t published, int64_t record_time);
+void metadata_write_reset(char text[BROKER_METADATA_SIZE], struct job_shape shape);
 /** Appends an entry. False: it does not fit. */
 bool metadata_add(char text[BROKER_METADATA_SIZE], enum metadata_entry entry, uint32_t hash,
                   int64_t number);

@@ -81,10 +81,9 @@ static enum status check_shape(const struct assigned_task *assigned, struct erro
 static void take_notes(const struct assigned_task *assigned, const struct broker_offset *offsets)
 {
     struct task_shape *own = assigned->shape;
-    uint32_t name = shape_name_hash(assigned->task->sub->name);
     const struct input *latest = NULL;
     FOR_EACH_INPUT (input, assigned) {
-        if (input->metadata.has_task && input->metadata.task_hash == name &&
+        if (input_names_task(input) &&
             (latest == NULL || shape_is_later(input->metadata.shape, latest->metadata.shape))) {
             latest = input;
         }
@@ -192,6 +191,11 @@ static enum status add_notes(struct assigned_task *assigned, char *metadata, boo
         }
     }
     return STATUS_OK;
+}
+
+struct job_shape task_shape_get(const struct assigned_task *assigned)
+{
+    return assigned->shape->shape;
 }
 
 enum status task_shape_note(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE],

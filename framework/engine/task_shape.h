@@ -21,6 +21,8 @@ enum status task_shape_take(struct assigned_task *assigned, const struct broker_
 /** R10. Whether the claim gives a signature to state that had another one, or none. */
 enum status task_shape_relabels(struct assigned_task *assigned, bool *relabels,
                                 struct error *error);
+/** The shape that the task commits. */
+struct job_shape task_shape_get(const struct assigned_task *assigned);
 /** Step 4. Appends the entries to the metadata of an offset, as far as there is room. */
 enum status task_shape_note(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE],
                             struct error *error);

@@ -663,7 +663,7 @@ static enum status describe_offset(const struct input *input, struct broker_offs
     offset->offset = input->next;
     if (assigned->override.replacing && inputs_were_reset(assigned)) {
         /* The mark of a reset stays until the state is empty, so a crash does not lose it. */
-        memcpy(offset->metadata, METADATA_RESET, sizeof METADATA_RESET);
+        metadata_write_reset(offset->metadata, task_shape_get(assigned));
         return STATUS_OK;
     }
     int64_t sequence = !assigned->task->stateful ? METADATA_NO_SEQUENCE

@@ -17,6 +17,7 @@ KEYS = ["ann", "bob", "cy", "di"]
 COUNT = {"columns": ["count(*) AS n"]}
 WIDER = {"columns": ["count(*) AS n", "sum(amount) AS total"]}
 HOURLY = {**COUNT, "window": "tumbling", "size": "1h", "emit": "update", "window_key": False}
+LEAVES = {"broker": {"membership": "dynamic"}}  # A reset waits for static members.
 PARAMETERS = "its parameters changed; restore them, or give the node a new name to start it empty"
 
 
@@ -236,18 +237,62 @@ class Changes(harness.TestCase):
         self.job.write(job())
         self.job.call("reset", "--to", "beginning", "--execute")
         self.assertIn("totals  new\n", self.job.check("--online"))
+        self.assertTrue(json.loads(self.job.call("check", "--online", "--json").stdout)["same_shape"])
         self.job.run()
         self.go_on(job(table="users"))  # The offsets of the table still have the old signature.
         self.assert_counts(3)
 
     def test_a_reset_reaches_a_state_whose_source_gets_a_repartition(self):
-        leaves = {"broker": {"membership": "dynamic"}}
-        self.start({**job(), **leaves})
+        self.start({**job(), **LEAVES})
         self.job.call("reset", "--to", "end", "--execute")
-        self.job.write({**recipe(), **leaves})
+        self.job.write({**recipe(), **LEAVES})
         self.assertIn("topology reset with this file", self.job.run(code=1))
         self.job.call("reset", "--to", "end", "--execute")
-        self.go_on({**recipe(), **leaves})
+        self.go_on({**recipe(), **LEAVES})
+        self.assert_counts(1)
+
+    def reset_with_a_source_that_then_goes(self, later, source="web"):
+        """No claim replaces the mark that the reset leaves on `source`. Each key then has the count 2."""
+        both = {**job({}, **{"from": ["orders", source]}), **LEAVES}
+        both["sources"][source] = {"topic": "web"}
+        self.job.write(both)
+        self.job.create_topics("web", partitions=2)
+        self.start(both)
+        self.job.call("reset", "--to", "beginning", "--execute")
+        self.go_on(later)
+        self.assert_counts(2)
+        return both
+
+    def test_an_old_reset_does_not_hide_that_parameters_changed(self):
+        both = self.reset_with_a_source_that_then_goes(job({}))
+        self.job.write({**both, "operators": {"totals": {**both["operators"]["totals"], "params": {"function": "sum"}}}})
+        self.assertIn(PARAMETERS, self.job.run(code=2))
+        self.go_on(both)
+        self.assert_counts(3)
+
+    def test_an_old_reset_does_not_hide_that_a_node_moved(self):
+        self.reset_with_a_source_that_then_goes(job({}))
+        for moved in (job({}, regroup={"name": "keyed"}), job({}, source="sales", topic="people")):
+            self.job.write(moved)
+            self.assertIn("shop-orders-changelog", self.job.run(code=2))
+
+    def test_an_old_reset_does_not_empty_the_state_when_its_source_returns(self):
+        both = self.reset_with_a_source_that_then_goes(job({}), source="app")
+        self.job.write(both)
+        self.assertIn("a name that sorts after it", self.job.run(code=2))
+
+    def test_an_old_reset_does_not_empty_a_state_that_is_to_be_kept(self):
+        both = self.reset_with_a_source_that_then_goes(job({}))
+        self.go_on(both, "--continue-from", "state")
+        self.assert_counts(3)
+
+    def test_a_reset_of_one_input_empties_the_state_that_is_judged_new(self):
+        self.start({**job(), **LEAVES})
+        self.job.write(job(source="users", topic="people"))
+        self.job.call("reset", "--to", "end", "--execute")
+        self.job.write(job(table="users"))
+        self.assertIn("totals  new\n", self.job.check("--online"))
+        self.go_on(job(table="users"))
         self.assert_counts(1)
 
     def test_a_new_node_says_that_its_table_was_read_before(self):
@@ -262,8 +307,7 @@ class Changes(harness.TestCase):
         self.assertIn("other  new\n", self.job.call("check", "--online").stdout)
 
     def test_a_reset_deletes_the_state_of_a_removed_node(self):
-        leaves = {"broker": {"membership": "dynamic"}}  # A reset waits for static members.
-        without, both = {**job({}, name="sums"), **leaves}, {**job({}, name="sums", beside={"use": "aggregate"}), **leaves}
+        without, both = {**job({}, name="sums"), **LEAVES}, {**job({}, name="sums", beside={"use": "aggregate"}), **LEAVES}
         for store in ("has the node", "was built without it", "is lost", "is from before it")[:4 if EVERY == 1 else 2]:
             with self.subTest(store=store), harness.Job() as self.job:
                 state, early = self.job.folder / "shop.state", self.job.folder / "early"

@@ -8,7 +8,7 @@
  */
 #include "judge.h"
 
-#include "engine/offset_metadata.h"
+#include "engine/judgement.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -61,7 +61,8 @@ static int64_t choose_offset(struct scenario *scenario, uint64_t when, const cha
 }
 
 /* Everything before it is forgotten. */
-static struct broker_offset *choose_offsets(struct scenario *scenario, size_t *count)
+static struct broker_offset *choose_offsets(struct scenario *scenario,
+                                            const char mark[BROKER_METADATA_SIZE], size_t *count)
 {
     struct sim_cluster *cluster = scenario->world->cluster;
     struct broker_offset *offsets = NULL;
@@ -76,7 +77,8 @@ static struct broker_offset *choose_offsets(struct scenario *scenario, size_t *c
             sim_forget_history(cluster, topic->name, p, begin);
             if (graph_is_input(topic)) {
                 offsets = memory_resize(offsets, (*count + 1) * sizeof *offsets);
-                offsets[*count] = (struct broker_offset){topic->name, p, begin, METADATA_RESET};
+                offsets[*count] = (struct broker_offset){topic->name, p, begin};
+                memcpy(offsets[*count].metadata, mark, BROKER_METADATA_SIZE);
                 *count += 1;
             }
         }
@@ -126,7 +128,11 @@ static void reset(struct scenario *scenario)
     struct broker *broker = sim_broker_open(world->cluster, &world->options.settings);
     struct error error;
     size_t count = 0;
-    struct broker_offset *offsets = choose_offsets(scenario, &count);
+    char mark[BROKER_METADATA_SIZE] = "";
+    if (judgement_mark_reset(scenario->graph, broker, mark, &error) != STATUS_OK) {
+        scenario_fail(scenario, "the reset fails: %s", error.text);
+    }
+    struct broker_offset *offsets = choose_offsets(scenario, mark, &count);
     if (broker_set_offsets(broker, "app", offsets, count, &error) != STATUS_OK) {
         scenario_fail(scenario, "the reset fails: %s", error.text);
     }
@@ -148,9 +154,12 @@ static bool is_done(struct world *world)
     bool claimed = true;
     for (uint32_t t = 0; t < scenario->graph->topic_count && claimed; t++) {
         for (int32_t p = 0; p < scenario->facts[t].partition_count; p++) {
-            claimed = claimed && strcmp(sim_group_metadata(world->cluster, "app",
-                                                           scenario->graph->topics[t].name, p),
-                                        METADATA_RESET) != 0;
+            struct offset_metadata metadata;
+            metadata_read(
+                &metadata,
+                sim_group_metadata(world->cluster, "app", scenario->graph->topics[t].name, p),
+                "app");
+            claimed = claimed && !metadata.reset;
         }
     }
     return never(world) || (claimed && scenario_processed(world));

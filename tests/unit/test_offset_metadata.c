@@ -51,6 +51,12 @@ Test(owner, tells_a_reset_from_others)
     cr_assert_not(read_of(METADATA_RESET));
     cr_assert(owner.reset);
     cr_assert_eq(owner.sequence, METADATA_NO_SEQUENCE);
+    cr_assert_eq(owner.shape.version, 0);
+    char mark[BROKER_METADATA_SIZE];
+    metadata_write_reset(mark, (struct job_shape){0xabc, 7});
+    cr_assert_str_eq(mark, "=reset f00000abc=7");
+    cr_assert_not(read_of(mark));
+    cr_assert(owner.reset && owner.shape.hash == 0xabc && owner.shape.version == 7);
     cr_assert_not(read_of("=reset 1"));
     cr_assert_not(owner.reset);
     cr_assert(read_of("app/a/1"));

@@ -3,7 +3,6 @@
 
 #include "base/log.h"
 #include "engine/growth.h"
-#include "engine/shape.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -13,16 +12,10 @@ enum { ANSWER_MS = 1000 };
 /* What has become of a topic that the marker names. */
 enum fate { FATE_AGREES, FATE_REMOVED, FATE_REGROUPED, FATE_READ_ON, FATE_UNEXPLAINED, FATES };
 
-static bool names_task(const struct input *input)
-{
-    return input->metadata.has_task &&
-           input->metadata.task_hash == shape_name_hash(input->assigned->task->sub->name);
-}
-
 /* Only with all of its entries has the judgement seen that no state is left behind unnoticed. */
 static bool names_other_task(const struct input *input)
 {
-    return input->metadata.has_all_nodes && !names_task(input);
+    return input->metadata.has_all_nodes && !input_names_task(input);
 }
 
 static bool is_first_state(const struct assigned_task *assigned)
@@ -48,7 +41,7 @@ static enum fate fate_of_input(const struct input *input, const struct commit_ma
          (uint64_t)metadata->sequence == marker->sequence)) {
         return FATE_AGREES;
     }
-    bool elsewhere = names_other_task(input) || (metadata->stateless && names_task(input));
+    bool elsewhere = names_other_task(input) || (metadata->stateless && input_names_task(input));
     return elsewhere && order <= 0 ? FATE_READ_ON : FATE_UNEXPLAINED;
 }
 
@@ -87,12 +80,15 @@ static enum status find_fate(const struct assigned_task *assigned,
     return regrouped ? fate_of_regrouped(assigned, at, consumer, fate, error) : STATUS_OK;
 }
 
-/* An input that comes back may have the mark of a reset that was made while it was not read. */
+/* An input that comes back may have the mark of a reset that the task has carried out since. If an
+   older release wrote the mark, only the commit marker tells that. */
 static bool has_foreign_offset(const struct assigned_task *assigned)
 {
     FOR_EACH_INPUT (input, assigned) {
-        if (input->committed != BROKER_NO_OFFSET && !input->metadata.known &&
-            !input->metadata.reset) {
+        const struct offset_metadata *metadata = &input->metadata;
+        bool may_be_old =
+            metadata->reset && (metadata->shape.version == 0 || !inputs_were_reset(assigned));
+        if (input->committed != BROKER_NO_OFFSET && !metadata->known && !may_be_old) {
             return true;
         }
     }

@@ -171,11 +171,11 @@ static bool is_adoptable(const struct restore *restore, const char *table)
 static bool will_be_emptied(const struct assigned_task *assigned)
 {
     FOR_EACH_INPUT (input, assigned) {
-        if (input->metadata.reset || input->metadata.sequence == METADATA_EMPTY_STATE) {
+        if (input->metadata.sequence == METADATA_EMPTY_STATE) {
             return true;
         }
     }
-    return false;
+    return inputs_were_reset(assigned);
 }
 
 /* A key is deleted from the changelog only if the task has it. */
