@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sim_lmdb.h"
 
+#include "base/try.h"
 #include "sim_disk.h"
 
 #include <stdlib.h>
@@ -141,9 +142,9 @@ enum status sim_lmdb_open(const char *directory, const struct store_options *opt
     sim_disk_point("store open");
     struct place *place = place_of(directory);
     ensure(place->real == NULL);
-    enum status status = store_lmdb_open(directory, options, &place->real, error);
+    TRY(store_lmdb_open(directory, options, &place->real, error));
     *store = &place->store;
-    return status;
+    return STATUS_OK;
 }
 
 void sim_lmdb_crash(const char *part)
