@@ -55,16 +55,17 @@ static bool resize_entries(struct index *index, uint32_t capacity)
    place, since a copy would exceed the bound on memory. */
 static bool rebuild(struct index *index)
 {
-    uint32_t capacity = index_count(index) + index_count(index) / 2, old_count = index->count;
-    capacity = capacity < LEAST_CAPACITY ? LEAST_CAPACITY : capacity;
-    uint32_t *heads = calloc(capacity / 2, sizeof *heads);
+    uint32_t head_count = (index_count(index) + index_count(index) / 2) / 2;
+    head_count = head_count < LEAST_CAPACITY / 2 ? LEAST_CAPACITY / 2 : head_count;
+    uint32_t capacity = 2 * head_count, old_count = index->count;
+    uint32_t *heads = calloc(head_count, sizeof *heads);
     if (heads == NULL || (capacity > index->capacity && !resize_entries(index, capacity))) {
         free(heads);
         return false;
     }
     free(index->heads);
     index->heads = heads;
-    index->head_count = capacity / 2;
+    index->head_count = head_count;
     index->count = index->gone = 0;
     for (uint32_t i = 0; i < old_count; i++) {
         if (index->entries[i].state != GONE) {

@@ -69,7 +69,7 @@ static size_t hash(leat_bytes bytes)
 
 static bool same(leat_bytes a, leat_bytes b)
 {
-    return a.size == b.size && memcmp(a.data, b.data, a.size) == 0;
+    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
 }
 
 /* ---- Records ---- */
