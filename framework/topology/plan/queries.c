@@ -75,8 +75,9 @@ static enum status check_node(const struct graph *graph, const struct declared *
     }
     return place_error(names->places[index], error,
                        "expected a node whose state can be read, found \"%s\" with the operator "
-                       "%s, which cannot be read; name one with aggregate, sql_keyed, join_table "
-                       "without history, or a plugin that calls leat_declare_reader",
+                       "%s, which cannot be read; name one with aggregate, sql_keyed, "
+                       "python_keyed, join_table without history, or a plugin that calls "
+                       "leat_declare_reader",
                        name, descriptor->name);
 }
 
