@@ -17,6 +17,7 @@ enum { SORT_ORIGIN_LIMIT = 65 };
 
 struct sort_key {
     int64_t time_ms; /* Below 0: the record has no sort key. */
+    bool follows;    /* Among equal keys it comes last, whatever its input. This is not encoded. */
     uint8_t origin_size;
     uint8_t origin[SORT_ORIGIN_LIMIT];
 };
@@ -30,6 +31,7 @@ struct sort_source {
 void sort_key_of_record(struct sort_key *key, int64_t time_ms, struct sort_source source,
                         int64_t offset);
 void sort_key_of_timer(struct sort_key *key, int64_t time_ms, struct bytes timer_key);
+bool sort_key_is_before(const struct sort_key *key, const struct sort_key *other);
 /** False: the key is that of a timer, or there is none. */
 bool sort_key_source(const struct sort_key *key, struct sort_source *source);
 

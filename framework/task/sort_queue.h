@@ -24,15 +24,16 @@
 #include "state/store.h"
 #include "task/sort_key.h"
 
+/* The input of a timer's result, and of an item whose key has `follows`. */
 enum { SORT_NO_INPUT = UINT16_MAX };
 
 struct sort_item {
     struct sort_key key;
-    uint16_t input;      /* Its position among the task's inputs; SORT_NO_INPUT: a timer made it. */
-    uint64_t arrival;    /* The queue numbers its items. */
-    int64_t time_ms;     /* Its record time. */
-    bool counts;         /* As in struct record_time. */
-    uint32_t topic_hash; /* It stands for `record.topic`, which is not stored. */
+    uint16_t input;       /* Its position among the task's inputs; SORT_NO_INPUT: it comes last. */
+    uint64_t arrival;     /* The queue numbers its items. */
+    int64_t time_ms;      /* Its record time. */
+    bool counts;          /* As in struct record_time. */
+    uint32_t topic_hash;  /* It stands for `record.topic`, which is not stored. */
     uint32_t pack_number; /* With `record.offset` it names the record that was read. */
     leat_record record;   /* Its partition is that of the task, and is not stored either. */
 };

@@ -215,33 +215,36 @@ void task_key_record(struct task *task, const leat_record *record)
     }
 }
 
-/* Gives the unit the key that the results of the last released record had, if there was one. */
-static bool key_as_last(struct instance *instance)
+/* The key for what must follow the results of the last released record. False: there was none. */
+static bool find_key_after_last(const struct instance *instance, struct sort_key *key)
 {
-    struct sort_key last = {.time_ms = NO_TIME};
+    *key = (struct sort_key){.time_ms = NO_TIME};
     if (instance->sorter != NULL) {
-        sort_queue_last_key(instance->sorter->queue, &last);
+        sort_queue_last_key(instance->sorter->queue, key);
     }
-    if (last.time_ms < 0) {
+    if (key->time_ms < 0) {
         return false;
     }
-    last.time_ms = plus(last.time_ms, instance->sorter->order_ms);
-    instance->task->sort_key = last;
+    key->time_ms = plus(key->time_ms, instance->sorter->order_ms);
+    key->follows = true;
     return true;
 }
 
 /* A timer that was set in the past continues the unit before it, and so keeps that unit's key. Its
-   own would put a later update of a row before an earlier one. */
+   own would put a later update of a row before an earlier one, and so would that of a late record. */
 void task_key_timer(struct instance *instance, const leat_timer *timer, int64_t due_ms)
 {
     struct task *task = instance->task;
     int64_t fired = node_times_fired(task->times, instance->node);
     const struct bytes key = {timer->key.data, timer->key.size};
+    struct sort_key last;
     if (timer->kind != LEAT_STREAM_TIME && due_ms > 0) {
         task->sort_key.time_ms = NO_TIME;
     } else if (due_ms > larger(fired, 0)) {
         sort_key_of_timer(&task->sort_key, due_ms - 1, key);
-    } else if (task->sort_key.time_ms < 0 && !key_as_last(instance)) {
+    } else if (find_key_after_last(instance, &last) && sort_key_is_before(&task->sort_key, &last)) {
+        task->sort_key = last;
+    } else if (task->sort_key.time_ms < 0) {
         sort_key_of_timer(&task->sort_key, fired, key);
     }
 }
@@ -278,7 +281,9 @@ static void process_at_once(struct instance *instance, const struct sort_item *i
     sort_queue_last_key(instance->sorter->queue, &last);
     watch_order(instance, &item->record, &item->key, item->time_ms,
                 larger(last.time_ms - item->key.time_ms, 0));
-    (void)key_as_last(instance);
+    if (find_key_after_last(instance, &last)) {
+        instance->task->sort_key = last;
+    }
 }
 
 static bool passes(struct instance *instance)
@@ -312,8 +317,9 @@ bool task_sort_record(struct instance *instance, const struct graph_edge *edge,
                              .counts = task->record_time.counts,
                              .record = *record};
     if (task->origin != NULL) {
-        item.input = (uint16_t)node_times_input(task->times);
-        item.topic_hash = task->topic_hashes[item.input];
+        uint32_t input = node_times_input(task->times);
+        item.input = item.key.follows ? SORT_NO_INPUT : (uint16_t)input;
+        item.topic_hash = task->topic_hashes[input];
         item.pack_number = task->releasing != NULL ? task_released_number(task) : task->pack_number;
     }
     if (record->value.data != NULL && record->timestamp_ms >= 0 &&
@@ -382,7 +388,8 @@ bool task_release_is_due(struct instance *instance, bool above_may_send)
 /* The position is that of the file when the record came, so the hash decides. */
 static uint32_t find_input(const struct task *task, const struct sort_item *item)
 {
-    for (uint32_t i = 0; item->input != SORT_NO_INPUT && i < task->sub->input_count; i++) {
+    bool of_timer = item->input == SORT_NO_INPUT && item->topic_hash == 0;
+    for (uint32_t i = 0; !of_timer && i < task->sub->input_count; i++) {
         if (task->topic_hashes[i] == item->topic_hash) {
             return i;
         }
@@ -404,6 +411,7 @@ static struct bytes identify(struct instance *instance, const struct sort_item *
 
 static void complete_item(const struct task *task, struct sort_item *item)
 {
+    item->key.follows = item->input == SORT_NO_INPUT;
     item->input = (uint16_t)find_input(task, item);
     item->record.partition = task->partition;
     if (item->input != SORT_NO_INPUT) {

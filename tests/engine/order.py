@@ -19,6 +19,10 @@ def event(key, minutes):
     return {"key": key, "value": {"shop": "s"}, "timestamp_ms": T + minutes * MINUTE}
 
 
+def row(key, minutes, v, partition=0):
+    return {**event(key, minutes), "value": {"shop": "s", "v": v}, "partition": partition}
+
+
 class Runs(harness.TestCase):
     def write(self, operators, sources=("in",), **settings):
         self.job.write({"application": "t", "sources": {name: {"topic": name} for name in sources}, "operators": operators,
@@ -134,6 +138,39 @@ class Order(Runs):
         self.job.produce("in", [event("order", 1)])
         self.job.run()
         self.assertEqual(self.pairs(), [(None, 1), (1, 2), (2, 3)])
+
+    def test_a_late_foreign_row_does_not_overtake_an_earlier_update(self):
+        self.write({"named": {"use": "join_tables", "from": {"left": "in", "right": "shops"},
+                              "params": {"key": "shop"}, "by": {"left": "key", "right": "key"}, "partitions": 1},
+                    "step": {"use": "sql_keyed", "from": "named", "by": "key", "partitions": 2,
+                             "params": {"state": "1", "select": "SELECT left.v AS l, right.v AS r FROM record"}}},
+                   ("in", "shops"))
+        self.job.create_topics("in", partitions=2)
+        self.job.create_topics("shops", "out")
+        self.job.produce("shops", [row("s", 0, 1)])
+        self.job.produce("in", [row("order", 1, 1), row("other", 10, 0, partition=1)])
+        self.job.run()
+        self.job.produce("in", [row("order", 2, 2)])
+        self.job.produce("shops", [row("s", 3, 2)])
+        self.job.run()
+        self.assertEqual([value for value in self.values() if value["l"]][-1], {"l": 2, "r": 2})
+
+    def test_late_rows_keep_their_order_in_further_sorters_of_the_same_task(self):
+        copy = {"use": "sql_keyed", "params": {"state": "1", "select": "SELECT * FROM record"}}
+        self.write({"both": {"use": "join_tables", "from": {"left": "in", "right": "shops"},
+                             "by": {"left": "key", "right": "key"}, "partitions": 1},
+                    "second": {**copy, "from": ["both", "regrouped"]}, "third": {**copy, "from": ["second", "regrouped"]}},
+                   ("in", "shops", "more"), repartitions={"regrouped": {"from": "more", "partitions": 1}})
+        self.job.create_topics("in", partitions=2)
+        self.job.create_topics("shops", "more", "out")
+        self.job.produce("in", [row("a", 0, 1), row("b", 10, 0, partition=1)])
+        self.job.produce("shops", [row("a", 1, 1), row("b", 1, 0)])
+        self.job.produce("more", [row("c", 1, 0)])
+        self.job.run()
+        self.job.produce("shops", [row("a", 2, 2)])
+        self.job.produce("in", [row("a", 3, 2)])
+        self.job.run()
+        self.assertEqual([self.values()[-1][side]["v"] for side in ("left", "right")], [2, 2])
 
     def test_the_writer_of_a_large_table_that_is_read_first_never_pauses(self):
         self.write({"named": {"use": "join_table", "from": {"left": "in", "right": "shops"}, "by": {"right": "key"},
