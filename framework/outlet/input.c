@@ -212,10 +212,11 @@ static bool has_time_before(const struct input *input, int64_t offset)
 enum status input_resume(struct input *input, bool leads, int64_t *offset, struct error *error)
 {
     int64_t start = 0;
-    int64_t before = input->position.offset;
-    TRY(positions_resume(input->positions, &input->position, leads, &start, error));
+    leat_position found = input->position; /* A lookup that fails leaves no offset in it. */
+    TRY(positions_resume(input->positions, &found, leads, &start, error));
     /* A retry at the same position does not convert the records that `on_error` has dealt with. */
-    input->first_timed = input->position.offset == before ? input->first_timed : INT64_MAX;
+    input->first_timed = found.offset == input->position.offset ? input->first_timed : INT64_MAX;
+    input->position = found;
     bool begun = input->position.offset > start;
     input->unproved = begun && input->position.hash != 0;
     /* Unless the group knows better, any earlier record counts as having had a time. */
@@ -743,6 +744,7 @@ static enum status collect_whole(struct attempt *attempt, struct arena *arena, l
             break;
         }
         TRY(reject(attempt, i, &why, error));
+        intent_forget_progress(&input->intent); /* An earlier try may have had this record. */
     }
     return STATUS_OK;
 }

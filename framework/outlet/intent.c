@@ -130,6 +130,11 @@ void intent_begin_try(struct intent *intent, size_t covered, leat_batch *batch)
     intent->tried = true;
 }
 
+void intent_forget_progress(struct intent *intent)
+{
+    intent->progress = 0;
+}
+
 bool intent_end_try(struct intent *intent, const leat_batch *batch)
 {
     bool risen = batch->progress > intent->progress;

@@ -48,6 +48,8 @@ void intent_close(struct intent *intent, int64_t position);
 /** Fills end, version, `repeated` and progress for a try, for which the broker gave `covered`
  * records. */
 void intent_begin_try(struct intent *intent, size_t covered, leat_batch *batch);
+/** Has the next try begin anew, because the plugin's progress refers to other records. */
+void intent_forget_progress(struct intent *intent);
 /** Keeps the plugin's progress, and returns whether it has risen. */
 bool intent_end_try(struct intent *intent, const leat_batch *batch);
 

@@ -2,6 +2,7 @@
 /* The writer of a sink whose plugin has LEAT_OUTLET_INTENTS. */
 #include "broker_steps.h"
 #include "outlet/progress.h"
+#include "spy.h"
 #include "writer_case.h"
 
 #include <criterion/criterion.h>
@@ -303,6 +304,54 @@ Test(intents, progress_is_forgotten_when_the_log_has_lost_records)
     case_run_well();
     expect_call(2, "1 2", 3, true);
     cr_assert_eq(calls[2].batch.progress, 0);
+}
+
+static leat_status reject_first_and_lose_the_broker(leat_context *ctx, leat_batch *batch)
+{
+    if (call_count == 1) {
+        cr_assert_eq(leat_outlet_reject(ctx, 0, "too large"), LEAT_OK);
+        batch->progress = 1;
+    } else if (call_count == 2) {
+        spy.failing_lookups = 1;
+    }
+    return call_count < 3 ? leat_fail(ctx, LEAT_ERR_RETRY, "busy") : LEAT_OK;
+}
+
+/* The second timestamp looks like seconds, and passes only because the first one does not. */
+Test(intents, a_failed_lookup_of_the_position_does_not_change_the_batch)
+{
+    open_case("", ",'timestamp':'t'", ",'on_error':'skip'");
+    case_send_value(0, "{\"t\":1700000000000}");
+    case_send_value(0, "{\"t\":1700000000}");
+    case_send_value(0, "{\"t\":1700000000001}");
+    spy_on_consumer(writer_case.broker);
+    answer = reject_first_and_lose_the_broker;
+    case_run_well();
+    cr_assert_eq(case_meter(writer_case.recorder, METER_RETRIES), 3);
+    expect_call(2, "1 2", 3, true);
+    cr_assert_eq(calls[2].batch.progress, 1);
+}
+
+static leat_status set_the_clock_back(leat_context *ctx, leat_batch *batch)
+{
+    batch->progress = 1;
+    case_pass_ms(call_count == 1 ? -3600000 : 3600000);
+    return call_count == 1 ? leat_fail(ctx, LEAT_ERR_RETRY, "busy") : LEAT_OK;
+}
+
+Test(intents, progress_is_forgotten_when_a_later_try_cannot_read_a_record)
+{
+    open_case("", ",'timestamp':'t','max_ahead':'1h'", ",'on_error':'skip'");
+    char ahead[40];
+    (void)snprintf(ahead, sizeof ahead, "{\"t\":%lld}",
+                   (long long)clock_wall_ms(clock_system()) + 1800000);
+    case_send_value(0, ahead);
+    case_send_value(0, "{\"t\":1700000000000}");
+    answer = set_the_clock_back;
+    case_run_well();
+    expect_call(0, "0 1", 2, false);
+    expect_call(1, "1", 2, true);
+    cr_assert_eq(calls[1].batch.progress, 0);
 }
 
 static leat_status reject_and_go_on(leat_context *ctx, leat_batch *batch)
