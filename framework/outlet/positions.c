@@ -10,19 +10,25 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* What this writer has seen of one topic. */
+struct seen {
+    /* A position was found or stored. --continue-from does not apply to one that goes missing
+       afterwards. */
+    bool settled;
+    int32_t lowest; /* If `settled`, the lowest partition that is known to have had a position. */
+};
+
 struct positions {
     const struct sink *sink;
     bool doubt;
-    bool unanswered; /* Some commit has got no answer. */
-    /* By topic of the sink: a position was found or stored. --continue-from does not apply to one
-       that goes missing afterwards. */
-    bool settled[];
+    bool unanswered;    /* Some commit has got no answer. */
+    struct seen seen[]; /* by topic of the sink */
 };
 
 struct positions *positions_create(const struct sink *sink)
 {
-    struct positions *positions =
-        memory_allocate(sizeof *positions + sink->options.outlet->topic_count * sizeof(bool));
+    struct positions *positions = memory_allocate(
+        sizeof *positions + sink->options.outlet->topic_count * sizeof(struct seen));
     positions->sink = sink;
     return positions;
 }
@@ -146,7 +152,7 @@ static enum status move(struct positions *positions, leat_position *position, in
 
 /* ---- The first position ---- */
 
-static bool *settled(struct positions *positions, const char *topic)
+static struct seen *seen_of(struct positions *positions, const char *topic)
 {
     const struct writer_options *options = &positions->sink->options;
     uint32_t i = 0;
@@ -154,7 +160,7 @@ static bool *settled(struct positions *positions, const char *topic)
         i++;
         ensure(i < options->outlet->topic_count);
     }
-    return &positions->settled[i];
+    return &positions->seen[i];
 }
 
 /* A partition that was added later is read from its start, whatever `start` says. */
@@ -176,7 +182,8 @@ static enum status begin_topic(struct positions *positions, const struct progres
 {
     const struct sink *sink = positions->sink;
     bool known = group[0].offset != BROKER_NO_OFFSET;
-    enum writer_go_on go_on = *settled(positions, group->topic) ? WRITER_STOP : sink->options.go_on;
+    struct seen *seen = seen_of(positions, group->topic);
+    enum writer_go_on go_on = seen->settled ? WRITER_STOP : sink->options.go_on;
     if (sink_is_transactional(sink) && known && go_on == WRITER_STOP) {
         return error_set(
             error, STATUS_FATAL, ERROR_MISMATCH,
@@ -185,8 +192,14 @@ static enum status begin_topic(struct positions *positions, const struct progres
             "offsets; if they are empty, run --continue-from empty",
             sink->config->name, group->topic);
     }
-    /* Offsets that vanish under a run belong to a topic that was recreated, so no record is old. */
-    bool recreated = *settled(positions, group->topic) && sink->source != NULL &&
+    /* Offsets that vanish under a run belong to a topic that was recreated, so no record is old.
+       Partition 0 may also lack one because its writer died while it stored the first ones. */
+    bool vanished =
+        seen->settled && (seen->lowest >= count || group[seen->lowest].offset == BROKER_NO_OFFSET);
+    if (vanished) {
+        seen->lowest = 0; /* If this try stores only some positions, the next decides alike. */
+    }
+    bool recreated = vanished && sink->source != NULL &&
                      sink->source->start == CONFIG_START_LATEST && !sink_is_transactional(sink);
     bool added = recreated || (known && go_on != WRITER_FROM_START);
     for (int32_t p = count; p-- > 0;) {
@@ -336,7 +349,10 @@ enum status positions_resume(struct positions *positions, leat_position *positio
     if (position->offset < *start || position->offset > end) {
         TRY(pass_lost(positions, position, position->offset, *start, end, error));
     }
-    *settled(positions, position->topic) = true;
+    struct seen *seen = seen_of(positions, position->topic);
+    if (!seen->settled || position->partition < seen->lowest) {
+        *seen = (struct seen){.settled = true, .lowest = position->partition};
+    }
     return STATUS_OK;
 }
 

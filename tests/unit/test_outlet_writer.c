@@ -3,11 +3,13 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "broker_steps.h"
+#include "outlet/positions.h"
 #include "writer_case.h"
 
 #include <criterion/criterion.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 TestSuite(outlet_writer, .fini = case_close);
@@ -145,6 +147,63 @@ Test(outlet_writer, hides_a_secret_in_the_text_of_an_outlet)
     log_redact("hunter2"); /* as parameters_check does with a secret one */
     memory.before = tell_password;
     case_expect_error("memory: no login with *******");
+}
+
+/* ---- "start": "latest" after a takeover ---- */
+
+/* Joins the group for one call of positions_resume, and returns the position. */
+static int64_t resume(struct sink *sink, struct positions *positions, int32_t partition)
+{
+    struct error error = {0};
+    struct consumer_event event;
+    leat_position position = {.topic = "in", .partition = partition};
+    const struct consumer_options options = {
+        .group = "t/out", .topics = &position.topic, .topic_count = 1};
+    int64_t start = 0;
+    must(consumer_open(writer_case.broker, &options, &sink->consumer, &error));
+    step_until(sink->consumer, CONSUMER_ASSIGNED, CASE_PATIENCE_MS, &event);
+    must(consumer_assign(sink->consumer, NULL, 0, &error));
+    must(positions_resume(positions, &position, partition == 0, &start, &error));
+    consumer_close(sink->consumer);
+    return position.offset;
+}
+
+/* A writer has resumed partition 2, which alone has got its first position. Returns where it begins
+   partition 0, which has five records. */
+static int64_t take_over_partition_0(bool recreated)
+{
+    struct error error = {0};
+    case_open((struct case_keys){.source = ",'start':'latest'",
+                                 .sink = ",'delivery':'at_least_once'",
+                                 .outlet = &memory_plain_outlet});
+    struct sink sink = {.options = {.graph = writer_case.graph,
+                                    .outlet = writer_case.graph->outlets,
+                                    .plugin = writer_case.plugin,
+                                    .broker = writer_case.broker},
+                        .config = writer_case.config->sinks,
+                        .source = writer_case.config->sources};
+    struct positions *positions = positions_create(&sink);
+    const struct broker_offset first = {"in", 2, 0, ""};
+    must(broker_set_offsets(writer_case.broker, "t/out", &first, 1, &error));
+    cr_assert_eq(resume(&sink, positions, 2), 0);
+    if (recreated) {
+        must(broker_topic_delete(writer_case.broker, "in", &error));
+        step_topic(writer_case.broker, "in", CASE_PARTITIONS);
+    }
+    case_send(0, 5);
+    int64_t offset = resume(&sink, positions, 0);
+    free(positions);
+    return offset;
+}
+
+Test(outlet_writer, begins_at_the_end_where_a_dead_writer_left_first_positions_undone)
+{
+    cr_assert_eq(take_over_partition_0(false), 5);
+}
+
+Test(outlet_writer, reads_all_of_a_recreated_topic_also_if_it_never_had_partition_0)
+{
+    cr_assert_eq(take_over_partition_0(true), 0);
 }
 
 /* ---- How much at once ---- */
