@@ -41,6 +41,7 @@ struct input {
     struct queue queue;
     int64_t since_us; /* when the oldest record of the queue arrived */
     int64_t end;      /* The offset at which the consumer reached the log's end; -1: it has not. */
+    bool cleared;     /* A failure has emptied the queue since the last write. */
 
     size_t limit;  /* Lowered while a failed record is sought by halving, and after a timeout. */
     size_t failed; /* The index of a buffered record that has failed, or SIZE_MAX. */
@@ -52,6 +53,7 @@ struct input {
     int64_t unanswered_first, unanswered_to, unanswered_count;
     /* The batches that have failed for now while the position was `retried_from`. */
     int64_t retried_from, retried_count, retried_us;
+    int64_t last_retry_us; /* when the last of them failed */
 };
 
 struct input *input_create(const struct sink *sink, struct positions *positions,
@@ -108,7 +110,7 @@ static bool is_gathering(const struct input *input)
 static void note_arrival(struct input *input, int64_t now_us)
 {
     if (input->queue.count == 0) {
-        /* A failure drops the records of all inputs, so the others go first. */
+        /* A failure drops the records of all inputs, so the others get time to be read. */
         input->since_us = now_us + (is_suspect(input) ? SUSPECT_DELAY_MS * 1000 : 0);
     }
 }
@@ -123,6 +125,7 @@ static void drop(struct input *input, size_t count)
 void input_clear(struct input *input)
 {
     queue_clear(&input->queue);
+    input->cleared = true;
     input->failed = SIZE_MAX;
 }
 
@@ -148,9 +151,10 @@ int64_t input_due_us(const struct input *input, bool ending)
     return full ? INT64_MIN : input->since_us + config->commit.interval_ms * 1000;
 }
 
-int64_t input_since_us(const struct input *input)
+bool input_goes_before(const struct input *input, const struct input *other)
 {
-    return input->queue.count == 0 || is_gathering(input) ? INT64_MAX : input->since_us;
+    return is_suspect(other) && input->cleared && input_due_us(input, false) != INT64_MAX &&
+           (!is_suspect(input) || input->last_retry_us < other->last_retry_us);
 }
 
 bool input_is_drained(const struct input *input)
@@ -581,6 +585,7 @@ static void count_retry(struct input *input, int64_t now_us)
         gauge_set(&input->queue.metrics->retried, -1);
     }
     input->retried_count++;
+    input->last_retry_us = now_us;
 }
 
 /* A failure that lasts may be the fault of one record. Smaller batches find it, and `error` then
@@ -878,6 +883,7 @@ enum status input_write(struct input *input, struct write_result *result, struct
 {
     const struct config_sink *config = input->sink->config;
     ensure((input->queue.count > 0 || intent_is_open(&input->intent)) && input->limit > 0);
+    input->cleared = false;
     /* What this batch leaves over does not wait for another interval. */
     input->since_us = result->now_us - config->commit.interval_ms * 1000;
     size_t covered = smaller(smaller(input->queue.count, (size_t)config->commit.records),

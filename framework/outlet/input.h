@@ -33,8 +33,10 @@ size_t input_size(const struct input *input);
 /** When the next batch is due: INT64_MIN if it is full, and INT64_MAX without records. With
  * `ending`, a partition that is read to its end counts as full. */
 int64_t input_due_us(const struct input *input, bool ending);
-/** When the oldest buffered record arrived; INT64_MAX without records. */
-int64_t input_since_us(const struct input *input);
+/** Whether a batch of `input` is to be written before `other` is tried, due or not. That is so if
+ * `other` keeps failing, because each failure drops the records of all inputs. An input goes first
+ * once after each failure, and of two that keep failing, the one whose last try is older. */
+bool input_goes_before(const struct input *input, const struct input *other);
 /** Whether the partition is read to its end, and all of it is written. */
 bool input_is_drained(const struct input *input);
 /** Whether the partition is paused until the registry delivers the schema of its next record. */

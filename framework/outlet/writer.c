@@ -481,7 +481,17 @@ static enum status write_input(struct writer *writer, struct input *input, struc
     return STATUS_OK;
 }
 
-/* W3: writes at most one batch of each input, because the group must be polled too. For the same
+/* The input to write when `due` is due. If it is another one, `due` stays due. */
+static struct input *first_in_line(const struct writer *writer, struct input *due)
+{
+    struct input *first = due;
+    for (size_t i = 0; i < writer->input_count; i++) {
+        first = input_goes_before(writer->inputs[i], first) ? writer->inputs[i] : first;
+    }
+    return first;
+}
+
+/* W3: writes at most one batch for each input, because the group must be polled too. For the same
    reason a long write leaves the other inputs to the next turn. After a record, they are checked
    once per millisecond. */
 static enum status write_due(struct writer *writer, const struct consumer_event *event,
@@ -496,7 +506,7 @@ static enum status write_due(struct writer *writer, const struct consumer_event 
         if (writer->now_us < input_due_us(writer->inputs[i], writer->ends != NULL)) {
             continue;
         }
-        TRY(write_input(writer, writer->inputs[i], error));
+        TRY(write_input(writer, first_in_line(writer, writer->inputs[i]), error));
         if (writer->now_us - writer->scanned_us >= WRITING_US) {
             writer->next_input = (i + 1) % writer->input_count;
             return STATUS_OK;
@@ -510,7 +520,7 @@ static enum status write_due(struct writer *writer, const struct consumer_event 
     for (size_t i = 1; i < writer->input_count; i++) {
         largest = input_size(writer->inputs[i]) > input_size(largest) ? writer->inputs[i] : largest;
     }
-    return write_input(writer, largest, error);
+    return write_input(writer, first_in_line(writer, largest), error);
 }
 
 /* Records of the sink's own topic are deleted `keep` after they were written, or up to twice as
@@ -655,13 +665,16 @@ static int64_t wait_ms(const struct writer *writer)
         return left_ms < wait ? left_ms : wait;
     }
     for (size_t i = 0; i < writer->input_count; i++) {
-        int64_t waited_ms = (writer->now_us - input_since_us(writer->inputs[i])) / 1000;
-        int64_t left_ms = writer->sink.config->commit.interval_ms - waited_ms;
+        int64_t due_us = input_due_us(writer->inputs[i], writer->ends != NULL);
+        if (due_us <= writer->now_us) {
+            return 0;
+        }
+        int64_t left_ms = due_us == INT64_MAX ? wait : (due_us - writer->now_us + 999) / 1000;
         wait = input_is_waiting(writer->inputs[i]) && wait > REGISTRY_POLL_MS ? REGISTRY_POLL_MS
                                                                               : wait;
         wait = left_ms < wait ? left_ms : wait;
     }
-    return wait > 0 ? wait : 0;
+    return wait;
 }
 
 static enum status turn(struct writer *writer, struct error *error)

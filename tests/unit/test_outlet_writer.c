@@ -299,6 +299,59 @@ Test(outlet_writer, names_the_record_that_holds_it_up_also_while_other_partition
     case_expect_log("it writes again");
 }
 
+static atomic_int stuck_partitions; /* So many of the first ones fail. */
+
+static leat_status hold_up_partitions(leat_context *ctx, const leat_batch *batch)
+{
+    bool stuck = batch->count > 0 && batch->to.partition < stuck_partitions;
+    return stuck ? leat_fail(ctx, LEAT_ERR_RETRY, "the row is locked") : LEAT_OK;
+}
+
+/* Lets the time run until the writer has failed so often, or has written a record. */
+static void pass_retries(const struct case_thread *thread, int64_t count)
+{
+    int64_t until = case_meter(thread->recorder, METER_RETRIES) + count;
+    for (int ms = 0; case_meter(thread->recorder, METER_RETRIES) < until &&
+                     case_meter(thread->recorder, METER_OUT) == 0;
+         ms++) {
+        cr_assert_lt(ms, CASE_PATIENCE_MS);
+        case_pass_ms(500);
+        clock_sleep_ms(clock_system(), 1);
+    }
+}
+
+Test(outlet_writer, writes_other_partitions_beside_a_stuck_one_also_with_a_long_interval)
+{
+    struct case_thread thread;
+    case_open((struct case_keys){.sink = ",'commit':{'interval':'1m'}"});
+    case_send(0, 1);
+    stuck_partitions = 1;
+    memory.before = hold_up_partitions;
+    case_start(&thread, 0);
+    pass_retries(&thread, 3);
+    case_send(2, 1);
+    pass_retries(&thread, 30);
+    case_stop(&thread);
+    case_expect_rows(1);
+}
+
+Test(outlet_writer, writes_a_partition_that_has_recovered_while_others_stay_stuck)
+{
+    struct case_thread thread;
+    case_open((struct case_keys){.sink = ",'commit':{'interval':'1s'}"});
+    for (int32_t p = 0; p < CASE_PARTITIONS; p++) {
+        case_send(p, 1);
+    }
+    stuck_partitions = CASE_PARTITIONS;
+    memory.before = hold_up_partitions;
+    case_start(&thread, 0);
+    pass_retries(&thread, 12);
+    stuck_partitions = CASE_PARTITIONS - 1;
+    pass_retries(&thread, 30);
+    case_stop(&thread);
+    case_expect_rows(1);
+}
+
 static leat_status hold_up_and_tell(leat_context *ctx, const leat_batch *batch)
 {
     leat_status status = hold_up(ctx, batch);
