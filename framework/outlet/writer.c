@@ -42,6 +42,7 @@ struct writer {
     bool reading;      /* Their positions are known, and the consumer fetches from there. */
     bool uncommitted;  /* The group does not know the last positions. */
     size_t next_input; /* where write_due goes on */
+    bool behind;       /* A long write has ended, and what arrived meanwhile is yet to be polled. */
     int64_t scanned_us, maintained_us, published_us, purged_us, end_checked_us;
 
     int64_t backoff_ms; /* 0 unless the last try has failed */
@@ -491,12 +492,26 @@ static struct input *first_in_line(const struct writer *writer, struct input *du
     return first;
 }
 
+/* A poll gives one record. If a write followed each, slow writes would leave time for batches of
+   one. So after a long write the writer polls until nothing is left, or a limit is reached. */
+static bool has_caught_up(const struct writer *writer, const struct consumer_event *event)
+{
+    return event->kind == CONSUMER_NOTHING ||
+           writer->buffered >= (size_t)writer->sink.config->commit.size ||
+           (event->kind == CONSUMER_RECORD &&
+            input_due_us(writer->inputs[event->slot], false) == INT64_MIN);
+}
+
 /* W3: writes at most one batch for each input, because the group must be polled too. For the same
    reason a long write leaves the other inputs to the next turn. After a record, they are checked
    once per millisecond. */
 static enum status write_due(struct writer *writer, const struct consumer_event *event,
                              struct error *error)
 {
+    if (writer->behind && !has_caught_up(writer, event)) {
+        return STATUS_OK;
+    }
+    writer->behind = false;
     bool all = event->kind == CONSUMER_NOTHING || writer->now_us - writer->scanned_us >= 1000;
     size_t first = all ? writer->next_input : event->kind == CONSUMER_RECORD ? event->slot : 0;
     size_t end = all ? writer->input_count : event->kind == CONSUMER_RECORD ? first + 1 : 0;
@@ -509,6 +524,7 @@ static enum status write_due(struct writer *writer, const struct consumer_event 
         TRY(write_input(writer, first_in_line(writer, writer->inputs[i]), error));
         if (writer->now_us - writer->scanned_us >= WRITING_US) {
             writer->next_input = (i + 1) % writer->input_count;
+            writer->behind = true;
             return STATUS_OK;
         }
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "spy.h"
 
+#include "writer_case.h"
+
 struct spy spy;
 static const struct broker_ops *real_broker_ops;
 static struct consumer *real;
@@ -9,7 +11,11 @@ static enum status pass_poll(struct consumer *consumer, int64_t timeout_ms,
                              struct consumer_event *event, struct error *error)
 {
     (void)consumer;
-    return consumer_poll(real, timeout_ms, event, error);
+    enum status status = consumer_poll(real, timeout_ms, event, error);
+    if (status == STATUS_OK && event->kind == CONSUMER_NOTHING) {
+        case_pass_ms(spy.idle_ms);
+    }
+    return status;
 }
 
 static void pass_release(struct consumer *consumer, struct broker_record *record)

@@ -265,6 +265,42 @@ Test(intents, the_group_is_polled_between_long_writes_of_several_partitions)
     cr_assert_eq(call_count, 10 * CASE_PARTITIONS);
 }
 
+enum { SLOW_WRITES = 8 };
+static atomic_size_t slow_writes;
+
+/* Five more records of the partition arrive during each write. */
+static leat_status take_long_while_more_come(void *self, leat_context *ctx, leat_batch *batch)
+{
+    (void)self, (void)ctx;
+    if (slow_writes < SLOW_WRITES) {
+        calls[slow_writes].batch = *batch;
+        case_send(batch->to.partition, 5);
+        case_pass_ms(2000);
+        slow_writes++;
+    }
+    return LEAT_OK;
+}
+
+Test(intents, batches_do_not_shrink_when_each_write_takes_long)
+{
+    struct case_thread thread;
+    leat_outlet slow = plugin;
+    slow.write = take_long_while_more_come;
+    case_open((struct case_keys){.sink = ",'commit':{'interval':'1s'}", .outlet = &slow});
+    case_send(0, 5);
+    case_send(1, 5);
+    spy.idle_ms = 1000;
+    spy_on_consumer(writer_case.broker);
+    case_start(&thread, 0);
+    for (int ms = 0; slow_writes < SLOW_WRITES && ms < CASE_PATIENCE_MS; ms++) {
+        clock_sleep_ms(clock_system(), 1);
+    }
+    case_stop(&thread);
+    for (size_t i = 0; i < SLOW_WRITES; i++) {
+        cr_assert_eq(calls[i].batch.count, 5, "batch %zu has %zu", i, calls[i].batch.count);
+    }
+}
+
 static leat_status recreate_topic(leat_context *ctx, leat_batch *batch)
 {
     (void)ctx, (void)batch;
