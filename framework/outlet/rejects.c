@@ -81,7 +81,9 @@ static enum status send_dead_letter(struct rejects *rejects, const leat_record *
         return error_prefix(error, "sink \"%s\": topic %s takes no dead letter for %s",
                             sink->config->name, config->dead_letter, place);
     }
-    if (status == STATUS_ABORT) { /* To the writer, STATUS_ABORT means that the position moved. */
+    /* The next try opens a new producer. To the writer, these two would mean that the position has
+       moved and that its consumer is dead. */
+    if (status == STATUS_ABORT || status == STATUS_REOPEN) {
         error->status = status = STATUS_RETRY;
     }
     return status;

@@ -225,6 +225,52 @@ Test(intents, later_tries_keep_the_progress_and_lack_rejected_records)
     cr_assert_eq(case_meter(writer_case.recorder, METER_OUT), 3);
 }
 
+static const struct broker_ops *good_broker;
+
+static enum status report_death(struct producer *producer, int64_t timeout_ms, struct error *error)
+{
+    (void)producer, (void)timeout_ms;
+    return error_set(error, STATUS_REOPEN, ERROR_FENCED, "the producer is dead");
+}
+
+static void close_dead(struct producer *producer)
+{
+    (void)producer;
+}
+
+static enum status open_dead(struct broker *broker, const char *id, struct producer **producer,
+                             struct error *error)
+{
+    (void)id, (void)error;
+    static const struct producer_ops ops = {.ready = report_death, .close = close_dead};
+    static struct producer dead = {.ops = &ops};
+    broker->ops = good_broker;
+    *producer = &dead;
+    return STATUS_OK;
+}
+
+static leat_status reject_with_a_dead_producer(leat_context *ctx, leat_batch *batch)
+{
+    (void)batch;
+    static const struct broker_ops once = {.producer_open = open_dead};
+    if (call_count == 1) {
+        good_broker = writer_case.broker->ops;
+        writer_case.broker->ops = &once;
+    }
+    return leat_outlet_reject(ctx, 0, "too large");
+}
+
+Test(intents, a_dead_letter_is_sent_again_by_a_new_producer_when_the_old_one_dies)
+{
+    open_case(",'dead_letter':'letters'", "", ",'on_error':'dead_letter'");
+    case_send(0, 2);
+    answer = reject_with_a_dead_producer;
+    case_run_well();
+    expect_call(1, "0 1", 2, true);
+    cr_assert_eq(case_meter(writer_case.recorder, METER_LETTERS), 1);
+    case_expect_log("the producer is dead");
+}
+
 /* With a backoff, so many tries would outlast the test. */
 static leat_status advance_slowly(leat_context *ctx, leat_batch *batch)
 {
