@@ -103,8 +103,8 @@ typedef struct leat_batch {
     /** Whether any writer may have tried this batch before. */
     bool repeated;
     /** In and out, 0 at first: the outlet's note of how far it got. The next try of this writer
-     * gets it back, unless the broker then gives fewer records. If it has risen, the try after
-     *  LEAT_ERR_RETRY follows without a backoff, so a batch may take longer than `timeout`. */
+     * gets it back, unless it lacks a record that the outlet did not reject. If it has risen, the
+     * try after LEAT_ERR_RETRY has no backoff, so a batch may take longer than `timeout`. */
     int64_t progress;
 } leat_batch;
 
