@@ -450,6 +450,7 @@ const struct broker_contract_case broker_contract_cases[] = {
     {"the same instance fences the older member",
      contract_the_same_instance_fences_the_older_member},
     {"a group is seen from outside", contract_a_group_is_seen_from_outside},
+    {"no part of an assignment is seen", contract_no_part_of_an_assignment_is_seen},
     {"offsets are set while nobody is there", contract_offsets_are_set_while_nobody_is_there},
     {"what is set outlives older transactions", contract_what_is_set_outlives_older_transactions},
     {"a time has an offset", a_time_has_an_offset},

@@ -415,6 +415,35 @@ void contract_a_group_is_seen_from_outside(struct broker_contract *contract)
     broker_close(broker);
 }
 
+/* A part of an assignment would look like a topic that has grown (former_members.c). */
+void contract_no_part_of_an_assignment_is_seen(struct broker_contract *contract)
+{
+    struct error error = {0};
+    struct broker *broker = opened(contract);
+    const char *name = named(contract, "part");
+    const char *group = named(contract, "part-group");
+    const struct broker_member *members = NULL;
+    size_t count = 0;
+    struct arena arena;
+    arena_init(&arena, 0);
+    step_topic(broker, name, 2);
+    struct consumer *stays = step_member(broker, group, "a", name);
+    free(step_assigned(stays, contract->patience_ms));
+    step_assign(stays, name, 0, 1);
+    struct consumer *leaves = step_member(broker, group, "b", name);
+    free(reassigned(stays, contract->patience_ms));
+    step_assign(stays, name, 0, 0);
+    free(step_assigned(leaves, contract->patience_ms));
+    step_assign(leaves, name, 1, 1);
+    consumer_leave(leaves);
+    must(EVENTUALLY(broker_group(broker, group, &arena, &members, &count, &error)));
+    cr_assert_not(broker_members_lack(members, count, name, 0));
+    cr_assert_not(broker_members_lack(members, count, name, 1));
+    consumer_close(stays);
+    arena_finish(&arena);
+    broker_close(broker);
+}
+
 /* Tries while the group still knows somebody, or its coordinator is not ready. */
 static void set_offset(struct broker *broker, const char *group, const char *topic, int64_t offset)
 {

@@ -17,6 +17,7 @@ void contract_a_static_restart_disturbs_nobody(struct broker_contract *contract)
 void contract_a_static_member_can_leave(struct broker_contract *contract);
 void contract_the_same_instance_fences_the_older_member(struct broker_contract *contract);
 void contract_a_group_is_seen_from_outside(struct broker_contract *contract);
+void contract_no_part_of_an_assignment_is_seen(struct broker_contract *contract);
 void contract_offsets_are_set_while_nobody_is_there(struct broker_contract *contract);
 void contract_what_is_set_outlives_older_transactions(struct broker_contract *contract);
 

@@ -17,22 +17,23 @@ static struct local_environment *environment_of(struct broker *broker)
 
 /* ---- Members ---- */
 
+/* A rebalance shows no assignment, as on Kafka: the old one lacks the partitions of who is gone. */
 static const struct broker_member *copy_members(const struct local_group *group,
                                                 struct arena *arena)
 {
     struct broker_member *members = arena_take(arena, group->count * sizeof *members);
     for (size_t i = 0; i < group->count; i++) {
         const struct local_group_member *from = &group->members[i];
-        struct broker_partition *partitions =
-            arena_take(arena, from->assigned_count * sizeof *partitions);
-        for (size_t p = 0; p < from->assigned_count; p++) {
+        size_t assigned = group->preparing ? 0 : from->assigned_count;
+        struct broker_partition *partitions = arena_take(arena, assigned * sizeof *partitions);
+        for (size_t p = 0; p < assigned; p++) {
             const char *topic = from->assigned[p].topic;
             partitions[p] = (struct broker_partition){arena_copy(arena, topic, strlen(topic) + 1),
                                                       from->assigned[p].partition};
         }
-        members[i] = (struct broker_member){
-            arena_copy(arena, from->instance, strlen(from->instance) + 1), partitions,
-            from->assigned_count, from->id[0] == LOCAL_MEMBER_MARK};
+        members[i] =
+            (struct broker_member){arena_copy(arena, from->instance, strlen(from->instance) + 1),
+                                   partitions, assigned, from->id[0] == LOCAL_MEMBER_MARK};
     }
     return members;
 }
