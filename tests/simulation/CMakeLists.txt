@@ -31,6 +31,7 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
         add_dependencies(simulate leat_engine)
     endif()
     set_target_properties(simulate PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
+    leat_add_test(sim_standby LABEL simulation LINK leat_simulation leat_engine)
     if(NOT LEAT_SANITIZE STREQUAL "thread")
         add_test(NAME simulate COMMAND simulate --seeds 1..20)
         add_test(NAME simulate_more COMMAND simulate --seeds 21..400)

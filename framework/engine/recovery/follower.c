@@ -124,7 +124,7 @@ static enum status commit_copy(struct follower *follower, struct copy *copy, str
     return recover(follower, copy, error);
 }
 
-/* A build is finished first, since the worker would have to begin it again. */
+/* A build that has begun is finished first, since the worker would have to begin it again. */
 static enum status hand_over(struct follower *follower, struct copy *copy, struct error *error)
 {
     int64_t now_us = follower->env->now_us;
@@ -133,7 +133,6 @@ static enum status hand_over(struct follower *follower, struct copy *copy, struc
         bool soon =
             restore_is_between_markers(copy->restore) && now_us - copy->wanted_us < MARKER_WAIT_US;
         if (soon || restore_is_building(copy->restore)) {
-            inputs_rank_changelog(copy->assigned, copy->assigned->changelog->is_short, true);
             return STATUS_OK;
         }
     }

@@ -681,7 +681,8 @@ bool restore_has_caught_up(const struct restore *restore)
 
 bool restore_is_building(const struct restore *restore)
 {
-    return restore->sorted != NULL && (restore->end < 0 || restore->unmarked == 0);
+    return restore->sorted != NULL && restore->assigned->changelog->slot != NO_SLOT &&
+           (restore->end < 0 || restore->unmarked == 0);
 }
 
 bool restore_is_between_markers(const struct restore *restore)

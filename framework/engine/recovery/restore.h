@@ -56,7 +56,8 @@ void restore_report(const struct restore *restore);
 /* ---- For a follower ---- */
 
 bool restore_has_caught_up(const struct restore *restore);
-/** Whether a build is under way that can finish without a takeover. */
+/** Whether a build is under way that can finish without a takeover. One that waits for its turn to
+ * read is not, since other restores may keep theirs for ever. */
 bool restore_is_building(const struct restore *restore);
 /** Whether the store is still to be read into the system's cache. */
 bool restore_is_reading_ahead(const struct restore *restore);

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * An instance with an empty disk starts beside one that runs, and some of its builds go badly. The
+ * waits of a warm-up last minutes, so these cases use virtual time.
+ */
+#include "sim_store.h"
+#include "world.h"
+
+#include "base/log.h"
+#include "engine/open_stores.h"
+#include "engine/recovery/follower.h"
+#include "engine/recovery/standby.h"
+#include "engine/shape_wait.h"
+#include "engine/worker.h"
+
+#include <criterion/criterion.h>
+#include <ftw.h>
+#include <leat/operator.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Each changelog is too long to be read without a turn (SHORT_RESTORE in inputs.c). */
+enum { PARTITIONS = 4, KEYS = 300, SLOTS = 16, PATIENCE_MS = 600000 };
+
+/* How a changelog comes to the follower. */
+struct supply {
+    bool stalled;
+};
+
+/* The broker's operations have no context, and a case has a process of its own. */
+static struct {
+    struct world *world;
+    char *directory;
+    struct config *configs[2];
+    struct program *programs[2];
+    atomic_int stop;
+    const struct broker_ops *broker;
+    const struct consumer_ops *consumer;
+    int32_t partition_of[SLOTS];
+    struct supply supplies[PARTITIONS];
+    bool joined_cold;
+} run;
+
+/* ---- The follower's reader ---- */
+
+static enum status assign(struct consumer *consumer, const struct consumer_assignment *list,
+                          size_t count, struct error *error)
+{
+    for (size_t i = 0; i < count; i++) {
+        ensure(list[i].slot < SLOTS);
+        run.partition_of[list[i].slot] = list[i].partition;
+    }
+    return run.consumer->assign(consumer, list, count, error);
+}
+
+static enum status poll_restore(struct consumer *consumer, uint32_t slot, int64_t timeout_ms,
+                                struct consumer_event *event, struct error *error)
+{
+    struct supply *supply = &run.supplies[run.partition_of[slot]];
+    if (supply->stalled) {
+        *event = (struct consumer_event){.kind = CONSUMER_NOTHING};
+        return STATUS_OK;
+    }
+    return run.consumer->poll_restore(consumer, slot, timeout_ms, event, error);
+}
+
+static enum status open_consumer(struct broker *broker, const struct consumer_options *options,
+                                 struct consumer **consumer, struct error *error)
+{
+    static struct consumer_ops supplied;
+    TRY(run.broker->consumer_open(broker, options, consumer, error));
+    if (options->group == NULL) {
+        run.consumer = (*consumer)->ops;
+        supplied = *run.consumer;
+        supplied.assign = assign;
+        supplied.poll_restore = poll_restore;
+        (*consumer)->ops = &supplied;
+    }
+    return STATUS_OK;
+}
+
+static void supply_readers(struct broker *broker)
+{
+    static struct broker_ops supplied;
+    run.broker = broker->ops;
+    supplied = *run.broker;
+    supplied.consumer_open = open_consumer;
+    broker->ops = &supplied;
+}
+
+/* ---- The instances: a runs from the beginning, and b keeps copies ---- */
+
+static void sample(void *stores)
+{
+    atomic_bool fed = false;
+    struct error error;
+    (void)open_stores_run(stores, &run.stop, &fed, &error);
+}
+
+static void follow(void *argument)
+{
+    struct worker_options options = *(struct worker_options *)argument;
+    struct error error = {0};
+    options.recorder = recorder_create(options.program->graph, GRAPH_NONE);
+    cr_expect_eq(follower_run(&options, &error), STATUS_OK, "%s", error.text);
+    recorder_destroy(options.recorder);
+}
+
+static bool pause_start(void *clock, int64_t ms)
+{
+    clock_sleep_ms(clock, ms);
+    return atomic_load(&run.stop) == 0;
+}
+
+static bool live(struct instance *instance)
+{
+    const struct program *program = run.programs[instance->index];
+    struct clock *clock = &instance->clock.clock;
+    instance->broker = sim_broker_open(run.world->cluster, &run.world->options.settings);
+    const struct shape_wait wait = {.program = program,
+                                    .broker = instance->broker,
+                                    .clock = clock,
+                                    .pause = pause_start,
+                                    .self = clock};
+    struct prepared_topics prepared = {0};
+    struct error error = {0};
+    ensure(shape_wait_and_prepare(&wait, &prepared, &error) == STATUS_OK);
+    struct worker_options options = {.program = program,
+                                     .broker = instance->broker,
+                                     .recorder = recorder_create(program->graph, GRAPH_NONE),
+                                     .clock = clock,
+                                     .seed = instance->index,
+                                     .stop = &run.stop,
+                                     .topics = prepared.items,
+                                     .begun = prepared.begun,
+                                     .store_open = sim_store_open};
+    if (program->config->state.standby) {
+        supply_readers(instance->broker);
+        options.stores = open_stores_create(program, clock);
+        open_stores_start(options.stores, options.broker, options.topics);
+        options.standby = standby_create(program->graph, options.stores);
+        world_spawn(instance, sample, options.stores);
+        world_spawn(instance, follow, &options);
+    }
+    cr_expect_eq(worker_run(&options, &error), STATUS_OK, "%s", error.text);
+    while (!world_alone(instance)) {
+        sim_wait_us(run.world->sim, 1000);
+    }
+    standby_destroy(options.standby);
+    open_stores_destroy(options.stores);
+    recorder_destroy(options.recorder);
+    prepare_finish(&prepared);
+    return false;
+}
+
+static leat_status keep_init(leat_context *context, void **self)
+{
+    leat_store *store = NULL;
+    leat_status status = leat_store_open(context, "values", &store);
+    *self = store;
+    return status;
+}
+
+static leat_status keep_process(void *self, leat_context *context, const leat_record *record)
+{
+    leat_status status = leat_put(self, record->key, record->value);
+    return status == LEAT_OK ? leat_forward(context, 0, record) : status;
+}
+
+static void load_file(uint32_t index)
+{
+    static const leat_store_spec stores[] = {{"values", "the last value of each key", 0}, {0}};
+    static const leat_operator keep = {
+        LEAT_OPERATOR_SIZES, .name = "keep",    .version = "1",         .summary = "keeps values",
+        .stores = stores,    .init = keep_init, .process = keep_process};
+    AUTO_FREE char *text = memory_format(
+        "{\"application\": \"app\", \"instance\": \"%s\", \"workers\": 1, \"broker\": {\"kind\": "
+        "\"local\", \"directory\": \"none\"}, \"state\": {\"directory\": \"%s\", \"standby\": "
+        "\"%s\"}, \"sources\": {\"in\": {\"topic\": \"in\"}}, \"operators\": {\"keep\": {\"use\": "
+        "\"keep\", \"from\": \"in\"}}, \"sinks\": {\"out\": {\"topic\": \"out\", \"from\": "
+        "\"keep\"}}}",
+        run.world->instances[index].name, run.directory, index == 0 ? "none" : "all");
+    struct error error;
+    ensure(config_parse(text, strlen(text), "/standby.json", NULL, &run.configs[index], &error) ==
+           STATUS_OK);
+    ensure(program_adopt(run.configs[index], &keep, &run.programs[index], &error) == STATUS_OK);
+}
+
+/* ---- Steps ---- */
+
+static void take_log(void *opaque, const char *line)
+{
+    (void)opaque;
+    run.joined_cold = run.joined_cold || strstr(line, "the standby cannot keep up") != NULL;
+}
+
+static void feed(int32_t partition, int keys)
+{
+    for (int i = 0; i < keys; i++) {
+        AUTO_FREE char *key = memory_format("%d-%d", (int)partition, i);
+        (void)sim_append(run.world->cluster, "in", partition, bytes_of(key), bytes_of("x"),
+                         sim_wall_ms(run.world->sim));
+    }
+}
+
+static bool is_processed(struct world *world)
+{
+    bool all = true;
+    for (int32_t p = 0; p < PARTITIONS; p++) {
+        all = all && sim_group_offset(world->cluster, "app", "in", p) ==
+                         sim_log_end(world->cluster, "in", p);
+    }
+    return all;
+}
+
+static bool has_joined_cold(struct world *world)
+{
+    (void)world;
+    return run.joined_cold;
+}
+
+static bool has_rebalanced(struct world *world)
+{
+    return sim_cluster_statistics(world->cluster)->rebalances > 1;
+}
+
+static bool all_stopped(struct world *world)
+{
+    return world->instances[0].fiber_count == 0 && world->instances[1].fiber_count == 0;
+}
+
+/* The changelogs grow with the partition, so a follower reads them in that order. */
+static void start_first(void)
+{
+    const char *parent = getenv("TMPDIR");
+    run.directory = memory_format("%s/leat-standby-XXXXXX", parent == NULL ? "/tmp" : parent);
+    ensure(mkdtemp(run.directory) != NULL);
+    run.world = world_create(&(struct world_options){.seed = 1,
+                                                     .instance_count = 2,
+                                                     .settings = {.session_timeout_ms = 10000,
+                                                                  .transaction_timeout_ms = 10000,
+                                                                  .callback_timeout_ms = 60000},
+                                                     .directory = run.directory,
+                                                     .body = live});
+    log_set_sink(take_log, NULL);
+    sim_store_attach(run.world->sim, &(struct sim_disk_faults){0});
+    sim_topic_make(run.world->cluster, "in", PARTITIONS, false);
+    sim_topic_make(run.world->cluster, "out", 1, false);
+    load_file(0);
+    load_file(1);
+    for (int32_t p = 0; p < PARTITIONS; p++) {
+        feed(p, KEYS + 20 * p);
+    }
+    world_revive(&run.world->instances[0]);
+    cr_assert(world_run(run.world, PATIENCE_MS, is_processed));
+}
+
+static int remove_entry(const char *path, const struct stat *facts, int kind, struct FTW *place)
+{
+    (void)facts;
+    (void)kind;
+    (void)place;
+    return remove(path);
+}
+
+static void stop_all(void)
+{
+    atomic_store(&run.stop, 2);
+    ensure(world_run(run.world, PATIENCE_MS, all_stopped));
+    log_set_sink(NULL, NULL);
+    world_destroy(run.world);
+    for (uint32_t i = 0; i < 2; i++) {
+        program_destroy(run.programs[i]);
+        config_destroy(run.configs[i]);
+    }
+    sim_store_attach(NULL, NULL);
+    sim_store_reset();
+    (void)nftw(run.directory, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+    free(run.directory);
+}
+
+TestSuite(sim_standby, .init = start_first, .fini = stop_all);
+
+/* The builds of tasks 0 and 1 keep the follower's two turns, and b gets tasks 2 and 3. */
+Test(sim_standby, a_worker_does_not_wait_for_a_build_that_has_not_begun)
+{
+    run.supplies[0].stalled = run.supplies[1].stalled = true;
+    world_revive(&run.world->instances[1]);
+    cr_assert(world_run(run.world, PATIENCE_MS, has_joined_cold));
+    cr_assert(world_run(run.world, PATIENCE_MS, has_rebalanced));
+    feed(2, 1);
+    feed(3, 1);
+    cr_assert(world_run(run.world, PATIENCE_MS, is_processed), "the tasks of b do not run");
+}
