@@ -26,6 +26,9 @@ enum { PARTITIONS = 4, KEYS = 300, SLOTS = 16, PATIENCE_MS = 600000 };
 /* How a changelog comes to the follower. */
 struct supply {
     bool stalled;
+    int64_t record_us; /* Each record takes so long. */
+    int64_t fails_at;  /* The reader fails once after so many records, unless it is 0. */
+    int64_t records;
 };
 
 /* The broker's operations have no context, and a case has a process of its own. */
@@ -62,7 +65,16 @@ static enum status poll_restore(struct consumer *consumer, uint32_t slot, int64_
         *event = (struct consumer_event){.kind = CONSUMER_NOTHING};
         return STATUS_OK;
     }
-    return run.consumer->poll_restore(consumer, slot, timeout_ms, event, error);
+    if (supply->fails_at > 0 && supply->records == supply->fails_at) {
+        supply->fails_at = 0;
+        return error_set(error, STATUS_FATAL, ERROR_TIMED_OUT, "the reader has failed");
+    }
+    TRY(run.consumer->poll_restore(consumer, slot, timeout_ms, event, error));
+    if (event->kind == CONSUMER_RECORD) {
+        supply->records += 1;
+        sim_wait_us(run.world->sim, supply->record_us);
+    }
+    return STATUS_OK;
 }
 
 static enum status open_consumer(struct broker *broker, const struct consumer_options *options,
@@ -292,4 +304,24 @@ Test(sim_standby, a_worker_does_not_wait_for_a_build_that_has_not_begun)
     feed(2, 1);
     feed(3, 1);
     cr_assert(world_run(run.world, PATIENCE_MS, is_processed), "the tasks of b do not run");
+}
+
+/* Each attempt takes several steps before it comes to the foreign record. */
+Test(sim_standby, a_build_that_keeps_failing_ends_the_warm_up)
+{
+    run.supplies[0].record_us = 100;
+    (void)sim_append(run.world->cluster, "app-in-changelog", 0, bytes_of("stranger"), bytes_of("1"),
+                     sim_wall_ms(run.world->sim));
+    world_revive(&run.world->instances[1]);
+    cr_assert(world_run(run.world, PATIENCE_MS, has_joined_cold), "b warms up for ever");
+}
+
+/* The second attempt needs more than a minute to come as far as the first. */
+Test(sim_standby, a_long_build_is_awaited_after_one_error)
+{
+    run.supplies[0] = (struct supply){.record_us = 300000, .fails_at = KEYS - 10};
+    world_revive(&run.world->instances[1]);
+    cr_assert(world_run(run.world, PATIENCE_MS, has_rebalanced));
+    cr_assert_eq(run.supplies[0].fails_at, 0);
+    cr_assert_not(run.joined_cold);
 }

@@ -26,6 +26,7 @@ struct copy {
     int64_t retry_us;        /* it rests until then after an error */
     int64_t mended_us;       /* until then a damaged store waits as after any error */
     int64_t wanted_us;       /* since when a worker waits for it; 0: none does */
+    unsigned failures;       /* since the follower took the task; a full map is none */
     unsigned returns;        /* of the task, when it was left out */
 };
 
@@ -63,6 +64,7 @@ static void create_copy(struct follower *follower, struct copy *copy)
     copy->store =
         local_store_create(follower->env, copy->assigned->task, copy->assigned->checkpoint);
     copy->retry_us = copy->wanted_us = 0;
+    copy->failures = 0;
     gauge_set(&copy->assigned->metrics->followed_us, follower->env->now_us);
     gauge_set(&copy->assigned->metrics->current_us, COPY_NEVER_CURRENT);
 }
@@ -104,6 +106,7 @@ static enum status recover(struct follower *follower, struct copy *copy, struct 
     if (task->grow && error->code == ERROR_MAP_FULL) {
         return STATUS_OK;
     }
+    copy->failures += 1;
     if (task->corrupt && now_us >= copy->mended_us) {
         copy->mended_us = now_us + RETRY_US;
         return STATUS_OK;
@@ -318,9 +321,10 @@ static enum status read_copy(struct follower *follower, struct copy *copy, struc
     const struct changelog_reader *reader = copy->assigned->changelog;
     int64_t began_us = env->now_us;
     int64_t next = reader->next;
-    /* A copy that keeps failing reads ahead at each attempt, which must not pass for progress. */
-    bool building = restore_is_building(copy->restore) ||
-                    (restore_is_reading_ahead(copy->restore) && copy->retry_us == 0);
+    /* A copy that keeps failing does the same work at each attempt, which must not pass for
+       progress (warm_up.h). One error may be a passing one, so the second attempt still counts. */
+    bool building = copy->failures <= 1 &&
+                    (restore_is_building(copy->restore) || restore_is_reading_ahead(copy->restore));
     enum status status = restore_step(copy->restore, assignment_consumer(follower->assignment),
                                       STEP_MS, true, error);
     if (status != STATUS_OK) {

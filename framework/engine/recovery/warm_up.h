@@ -7,7 +7,8 @@
  *
  *  - no other instance is in the group, or
  *  - each copy is at most 5 s old, or
- *  - no build has advanced and the lag has not shrunk for a minute.
+ *  - no build has advanced and the lag has not shrunk for a minute. The build of a copy that has
+ *    failed twice does not count.
  *
  * Results are right whenever they join. Only the pause of the tasks that move depends on it.
  */
