@@ -368,7 +368,7 @@ static inline enum status broker_committed_unstable(struct broker *broker, const
     return broker->ops->committed_unstable(broker, group, offsets, count, timeout_ms, error);
 }
 /** The members of a group, in the arena; none if there is no such group. One that was killed, or a
- * static one that stopped, stays for its session time-out. */
+ * static one that stopped, stays for its session time-out. In a rebalance none has partitions. */
 static inline enum status broker_group(struct broker *broker, const char *group,
                                        struct arena *arena, const struct broker_member **members,
                                        size_t *count, struct error *error)

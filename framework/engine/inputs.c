@@ -288,9 +288,6 @@ void inputs_set_table_time(const struct input *table, int64_t time_ms, int64_t e
 
 static bool goes_before(const struct changelog_reader *one, const struct changelog_reader *other)
 {
-    if (one->urgent != other->urgent && one->is_short == other->is_short) {
-        return one->urgent;
-    }
     return one->target - one->next < other->target - other->next;
 }
 
@@ -760,11 +757,9 @@ void inputs_open_changelog(struct assigned_task *assigned, int64_t from, int64_t
     assigned->changelog = memory_copy(&reader, sizeof reader);
 }
 
-void inputs_rank_changelog(struct assigned_task *assigned, bool is_short, bool urgent)
+void inputs_mark_changelog_short(struct assigned_task *assigned)
 {
-    struct changelog_reader *reader = (struct changelog_reader *)assigned->changelog;
-    reader->is_short = is_short;
-    reader->urgent = urgent;
+    ((struct changelog_reader *)assigned->changelog)->is_short = true;
 }
 
 void inputs_close_changelog(struct inputs *inputs, struct assigned_task *assigned)

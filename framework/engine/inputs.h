@@ -85,7 +85,6 @@ struct changelog_reader {
     int64_t next, target;
     int64_t progress_us; /* when it got its slot or its last record */
     bool is_short;       /* so short that it never waits for other restores */
-    bool urgent;         /* a worker waits for this restore of a follower */
 };
 
 struct inputs;
@@ -197,8 +196,8 @@ size_t inputs_purge(struct inputs *inputs, size_t first);
 /* ---- Changelogs ---- */
 
 void inputs_open_changelog(struct assigned_task *assigned, int64_t from, int64_t target);
-/** For a follower: says how its changelog is admitted from now on. */
-void inputs_rank_changelog(struct assigned_task *assigned, bool is_short, bool urgent);
+/** For a follower that has caught up: its changelog no longer waits for other restores. */
+void inputs_mark_changelog_short(struct assigned_task *assigned);
 /** Does nothing if none is open. */
 void inputs_close_changelog(struct inputs *inputs, struct assigned_task *assigned);
 /** Moves the reader past a CONSUMER_RECORD or CONSUMER_END. False: it had that record before. */

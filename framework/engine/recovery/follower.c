@@ -338,7 +338,7 @@ static enum status read_copy(struct follower *follower, struct copy *copy, struc
     }
     atomic_fetch_add(&copy->shared->built, building && (cut_short || reader->next > next));
     if (caught_up && !reader->is_short) { /* the next long restore may begin */
-        inputs_rank_changelog(copy->assigned, true, false);
+        inputs_mark_changelog_short(copy->assigned);
         assignment_mark_stale(follower->assignment);
     }
     atomic_store(&copy->shared->next, reader->next);
