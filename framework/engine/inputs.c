@@ -752,8 +752,8 @@ size_t inputs_purge(struct inputs *inputs, size_t first)
 void inputs_open_changelog(struct assigned_task *assigned, int64_t from, int64_t target)
 {
     ensure(assigned->changelog == NULL);
-    const struct changelog_reader reader = {
-        NO_SLOT, from, target, 0, target - from <= SHORT_RESTORE, false};
+    const struct changelog_reader reader = {NO_SLOT, from, target, 0,
+                                            target - from <= SHORT_RESTORE};
     assigned->changelog = memory_copy(&reader, sizeof reader);
 }
 

@@ -231,7 +231,7 @@ static bool find_key_after_last(const struct instance *instance, struct sort_key
 }
 
 /* A timer that was set in the past continues the unit before it, and so keeps that unit's key. Its
-   own would put a later update of a row before an earlier one, and so would that of a late record. */
+   own, or that of a late record, would put a later update of a row before an earlier one. */
 void task_key_timer(struct instance *instance, const leat_timer *timer, int64_t due_ms)
 {
     struct task *task = instance->task;
