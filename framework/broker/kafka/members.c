@@ -65,8 +65,12 @@ static enum status describe(const struct kafka_handle *handle, const char *group
     int code = refusal == NULL ? 0 : (int)rd_kafka_error_code(refusal);
     *count = code == 0 ? rd_kafka_ConsumerGroupDescription_member_count(found) : 0;
     struct broker_member *all = arena_take(arena, *count * sizeof *all);
+    /* In a rebalance Kafka may show the old assignment, without the partitions of who is gone. */
+    bool stable =
+        rd_kafka_ConsumerGroupDescription_state(found) == RD_KAFKA_CONSUMER_GROUP_STATE_STABLE;
     for (size_t i = 0; i < *count; i++) {
         copy_member(&all[i], rd_kafka_ConsumerGroupDescription_member(found, i), arena);
+        all[i].partition_count = stable ? all[i].partition_count : 0;
     }
     *members = all;
     return code == GROUP_UNKNOWN ? STATUS_OK : kafka_status(error, code, NULL, "%s", what);

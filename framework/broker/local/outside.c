@@ -17,7 +17,7 @@ static struct local_environment *environment_of(struct broker *broker)
 
 /* ---- Members ---- */
 
-/* A rebalance shows no assignment, as on Kafka: the old one lacks the partitions of who is gone. */
+/* A rebalance shows no assignment, because the old one lacks the partitions of who is gone. */
 static const struct broker_member *copy_members(const struct local_group *group,
                                                 struct arena *arena)
 {
