@@ -72,9 +72,10 @@ class Guard(harness.TestCase):
         self.send("left", ("ann", 2))
         self.warns('key "ann" is in partition 0 and in partition 2')
         self.send("left", ("bob", 2))
-        message = 'topology: node "n": key "bob" is in partition 1 and in partition 2; earlier results may be partial'
-        self.stops(message)
-        self.stops(message)
+        shared = [f'node "n": key "{key}" is in partition {first} and in partition 2; earlier results may be partial'
+                  for key, first in (("ann", 0), ("bob", 1))]
+        for _ in range(2):  # The order in which the tasks start decides which key warns, and which one stops the run.
+            self.stops(*shared, 'topology: node "n": key "', "a second one stops the run")
         self.job.call("reset", "--to", "end", "--execute")
         self.send("left", ("bob", 2))
         self.passes()
