@@ -55,9 +55,9 @@ static bool resize_entries(struct index *index, uint32_t capacity)
    place, since a copy would exceed the bound on memory. */
 static bool rebuild(struct index *index)
 {
-    uint32_t head_count = (index_count(index) + index_count(index) / 2) / 2;
-    head_count = head_count < LEAST_CAPACITY / 2 ? LEAST_CAPACITY / 2 : head_count;
-    uint32_t capacity = 2 * head_count, old_count = index->count;
+    uint32_t wanted = index_count(index) + index_count(index) / 2, old_count = index->count;
+    uint32_t capacity = wanted < LEAST_CAPACITY ? LEAST_CAPACITY : wanted;
+    uint32_t head_count = wanted / 2 < LEAST_CAPACITY / 2 ? LEAST_CAPACITY / 2 : wanted / 2;
     uint32_t *heads = calloc(head_count, sizeof *heads);
     if (heads == NULL || (capacity > index->capacity && !resize_entries(index, capacity))) {
         free(heads);
