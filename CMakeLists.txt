@@ -61,6 +61,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
     add_library(leat::testing ALIAS ${testing})
     get_property(shipped GLOBAL PROPERTY LEAT_PLUGINS)
     add_dependencies(${testing} ${shipped}) # A test of a whole topology loads them.
+    add_dependencies(topology ${shipped})
 endif()
 
 if(LEAT_TESTS)

@@ -22,7 +22,11 @@ add_executable(test_template test_template.c template.c)
 target_link_libraries(test_template PRIVATE leat::testing)
 add_test(NAME test_template COMMAND test_template)
 
-find_program(TOPOLOGY topology HINTS "${leat_BINDIR}" REQUIRED)
+if(TARGET topology) # FetchContent builds it.
+    set(TOPOLOGY $<TARGET_FILE:topology>)
+else()
+    find_program(TOPOLOGY topology HINTS "${leat_BINDIR}" REQUIRED)
+endif()
 add_test(NAME cases WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
     COMMAND "${TOPOLOGY}" test topology.json cases --set operators.some.use=$<TARGET_FILE:template>)
 if(SANITIZE)
