@@ -108,6 +108,11 @@ class Order(Runs):
         self.assertRegex(log, rf'timestamp {T + 20 * SECOND} in different partitions.*"timestamp" of source "in"')
         self.assertIn("step.out_of_order=1", log)
 
+    def test_without_a_duration_a_partition_keeps_its_order_and_nothing_warns(self):
+        self.start([reading(90, 1), reading(30, 2), reading(60, 3)])
+        self.assertNotIn("level=warn", self.job.run())
+        self.assertEqual(self.pairs(), [(None, 1), (1, 2), (2, 3)])
+
     def test_a_sorted_table_keeps_a_change_whose_result_fails(self):
         self.write({"sum": {"use": "aggregate", "from": "in", "by": "'all'", "table": True, "order": "time",
                             "params": {"columns": ["sum(v) AS total"]}, "select": "iif(total = 3, json('{'), total) AS total"}},
