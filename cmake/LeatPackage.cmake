@@ -17,7 +17,7 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_LEAT_PACKAGE_NAME leat)
 set(CPACK_DEBIAN_LEAT_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_LEAT_PACKAGE_DEPENDS tzdata)
-set(CPACK_DEBIAN_LEAT_PACKAGE_SUGGESTS "leat-mysql, leat-postgresql, leat-python, leat-redis")
+set(CPACK_DEBIAN_LEAT_PACKAGE_SUGGESTS "leat-dev, leat-mysql, leat-postgresql, leat-python, leat-redis")
 set(CPACK_COMPONENT_LEAT_DESCRIPTION
 "The program topology runs streams of Kafka records through operators. Each
 record counts exactly once in results, state and offsets, whenever the program

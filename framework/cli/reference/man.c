@@ -61,5 +61,8 @@ void reference_man(struct buffer *out)
         buffer_append_text(out, "\n");
     }
     buffer_append_text(out, ".SH FILES\n.TP\n\\fI/etc/leat/NAME.json\\fR\n"
-                            "the topology that \\fBsystemctl start leat@NAME\\fR runs\n");
+                            "the topology that \\fBsystemctl start leat@NAME\\fR runs\n"
+                            ".SH SEE ALSO\nThe manual begins at "
+                            "\\fI/usr/share/doc/leat/docs/README.md\\fR, in the package "
+                            "\\fBleat\\-dev\\fR.\n");
 }
