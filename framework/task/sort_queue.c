@@ -55,6 +55,7 @@ struct sort_queue {
     uint64_t arrivals;
     uint8_t last[HEAD_LIMIT]; /* The head of the last released item. */
     bool has_last, changed;
+    bool followed; /* A result has taken the key of `last`, with `follows`. */
 };
 
 /* ---- Items ---- */
@@ -371,6 +372,20 @@ void sort_queue_last_key(const struct sort_queue *queue, struct sort_key *key)
     }
 }
 
+void sort_queue_follow_last(struct sort_queue *queue)
+{
+    ensure(queue->has_last);
+    queue->changed |= !queue->followed;
+    queue->followed = true;
+}
+
+bool sort_queue_is_followed(const struct sort_queue *queue, const struct sort_key *key)
+{
+    return queue->followed && key->time_ms == time_of(queue->last) &&
+           bytes_compare((struct bytes){key->origin, key->origin_size}, origin_of(queue->last)) ==
+               0;
+}
+
 static enum status report_damage(const struct sort_queue *queue, struct error *error)
 {
     return error_set(error, STATUS_FATAL, ERROR_CORRUPT,
@@ -437,6 +452,8 @@ void sort_queue_pop(struct sort_queue *queue)
 {
     ensure(queue->heap.count > 0 && queue->heap.runs[0]->loaded);
     const uint8_t *item = next_item(queue->heap.runs[0]);
+    queue->followed = queue->followed && time_of(item) == time_of(queue->last) &&
+                      bytes_compare(origin_of(item), origin_of(queue->last)) == 0;
     memcpy(queue->last, item, head_size(item));
     queue->has_last = queue->changed = true;
     queue->count -= 1;
@@ -489,6 +506,7 @@ bool sort_queue_load(struct sort_queue *queue, struct bytes key, struct bytes va
     queue->newest_ms = (int64_t)get_u64(data + 16);
     if (queue->has_last) {
         memcpy(queue->last, data + STATE_SIZE, head_size(data + STATE_SIZE));
+        queue->followed = value.size > STATE_SIZE + head_size(queue->last);
     }
     return true;
 }
@@ -549,12 +567,15 @@ enum status sort_queue_save(struct sort_queue *queue, struct sort_writer writer,
         forget_released_block(queue);
     }
     TRY(write_blocks(queue, writer, error));
-    uint8_t state[STATE_SIZE + HEAD_LIMIT];
+    uint8_t state[STATE_SIZE + HEAD_LIMIT + 1];
     size_t last_size = queue->has_last ? head_size(queue->last) : 0;
     put_u64(state, queue->arrivals);
     put_u64(state + 8, (uint64_t)queue->count);
     put_u64(state + 16, (uint64_t)queue->newest_ms);
     memcpy(state + STATE_SIZE, queue->last, last_size);
+    if (queue->followed) {
+        state[STATE_SIZE + last_size++] = 1;
+    }
     return writer.write(writer.opaque, (struct bytes){queue->name, strlen(queue->name) + 1},
                         (struct bytes){state, STATE_SIZE + last_size}, error);
 }

@@ -62,6 +62,9 @@ uint64_t sort_queue_first_arrival(const struct sort_queue *queue);
 int64_t sort_queue_newest_time(const struct sort_queue *queue);
 /** The key of the last released item; it is no sort key if there was none. */
 void sort_queue_last_key(const struct sort_queue *queue, struct sort_key *key);
+/** Notes that a result has taken that key with `follows`, until another key is released. */
+void sort_queue_follow_last(struct sort_queue *queue);
+bool sort_queue_is_followed(const struct sort_queue *queue, const struct sort_key *key);
 
 /** Reads the first item. Its views last until the queue changes, and its headers are in `arena`. */
 enum status sort_queue_peek(struct sort_queue *queue, struct store_table *table,

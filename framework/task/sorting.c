@@ -10,7 +10,7 @@
  *            that is due at the record's sort time + D + 1.
  *
  * Invariants
- *  - A sorter changes only when a unit ends clean, so a failed unit has nothing to undo here.
+ *  - A sorter's records change only when a unit ends clean, so a failed unit has nothing to undo.
  *  - Its changes reach the store before each commit. After an abort it is loaded again.
  *  - It drops nothing. A record that comes too late for its place is processed at once.
  */
@@ -244,6 +244,7 @@ void task_key_timer(struct instance *instance, const leat_timer *timer, int64_t 
         sort_key_of_timer(&task->sort_key, due_ms - 1, key);
     } else if (find_key_after_last(instance, &last) && sort_key_is_before(&task->sort_key, &last)) {
         task->sort_key = last;
+        sort_queue_follow_last(instance->sorter->queue);
     } else if (task->sort_key.time_ms < 0) {
         sort_key_of_timer(&task->sort_key, fired, key);
     }
@@ -283,6 +284,7 @@ static void process_at_once(struct instance *instance, const struct sort_item *i
                 larger(last.time_ms - item->key.time_ms, 0));
     if (find_key_after_last(instance, &last)) {
         instance->task->sort_key = last;
+        sort_queue_follow_last(instance->sorter->queue);
     }
 }
 
@@ -459,6 +461,8 @@ enum status task_release(struct task *task, uint32_t flags)
     node_times_fire_until(task->times, task_next_release(instance));
     task->sort_key = item->key;
     task->sort_key.time_ms = plus(item->key.time_ms, order_ms);
+    /* Several items can have one key. Those after a late record must not overtake its results. */
+    task->sort_key.follows |= sort_queue_is_followed(instance->sorter->queue, &item->key);
     task->record_time.ms = item->time_ms < 0
                                ? NO_TIME
                                : smaller(task->sort_key.time_ms, plus(item->time_ms, order_ms));

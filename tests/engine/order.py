@@ -177,6 +177,21 @@ class Order(Runs):
         self.job.run()
         self.assertEqual([self.values()[-1][side]["v"] for side in ("left", "right")], [2, 2])
 
+    def test_a_release_does_not_overtake_the_results_of_late_records_with_its_sort_key(self):
+        copy = {"use": "sql_keyed", "params": {"state": "1", "select": "SELECT * FROM record"}}
+        count = {"state": "coalesce(before, 0) + 1", "select": "SELECT coalesce(before, 0) + 1 AS n FROM record"}
+        self.write({"first": {**copy, "from": "in", "by": "device", "partitions": 2},
+                    "count": {"use": "sql_keyed", "from": "first", "by": "'s'", "partitions": 1, "params": count},
+                    "second": {**copy, "from": ["count", "regrouped"]}},
+                   ("in", "more"), repartitions={"regrouped": {"from": "more", "partitions": 1}})
+        self.job.create_topics("in", partitions=2)
+        self.job.create_topics("more", "out")
+        self.job.produce("in", [reading(300, 0, 0, "a"), reading(600, 0, 1, "d")])
+        self.job.run()
+        self.job.produce("in", [reading(seconds, 0, 0, device) for seconds in (60, 120, 180) for device in "da"])
+        self.job.run()
+        self.assertEqual([value["n"] for value in self.values()], list(range(1, 9)))
+
     def test_the_writer_of_a_large_table_that_is_read_first_never_pauses(self):
         self.write({"named": {"use": "join_table", "from": {"left": "in", "right": "shops"}, "by": {"right": "key"},
                               "params": {"wait": "1s"}, "select": "right.v"},

@@ -84,6 +84,7 @@ leat_add_test(time LINK leat_engine)
 leat_add_test(worker LINK test_support leat_engine)
 leat_add_test(metrics LINK leat_task)
 leat_add_test(program LINK leat_task)
+leat_add_test(sort_queue LINK leat_task)
 leat_add_test(source_time LINK leat_task)
 add_dependencies(test_program split filter sqlite)
 
