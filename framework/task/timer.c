@@ -60,10 +60,12 @@ struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer 
     timer->id = get_u32(end + 1);
     size_t used = (size_t)(end - data) + 6;
     timer->key = end[5] == 0 ? (leat_bytes){0} : (leat_bytes){data + used, stored.size - used};
+    /* The parts of a node have its name too, but no timers. */
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
-        if (strcmp(instance->graph_node->name, node) == 0) {
-            return instance->plugin->descriptor.timer == NULL ? NULL : instance;
+        if (instance->plugin->descriptor.timer != NULL &&
+            strcmp(instance->graph_node->name, node) == 0) {
+            return instance;
         }
     }
     return NULL;

@@ -35,6 +35,24 @@ class Job(harness.TestCase):
             "sinks": {"out": {"topic": "out", "from": "n"}}, **more})
 
 
+class Timers(Job):
+    """The part that computes `where` has the name of its node, by which timers are stored."""
+
+    def start(self, **more):
+        self.write({**COUNT, "where": "n > 0", "params": {"window": "tumbling", "size": "10ms"}, **more})
+        self.job.create_topics()
+        self.job.produce("a", [{"key": key, "value": {"n": 1}, "timestamp_ms": 1} for key in "aabc"])
+
+    def test_a_window_goes_on_closing_after_a_result_that_fails(self):
+        self.start(having="iif(count = 2, json('['), 1)", on_error="skip")
+        self.job.run("--close-windows")
+        self.assertEqual([record["key"] for record in self.job.consume("out")], ["b", "c"])
+
+    def test_the_end_of_a_run_names_open_windows(self):
+        self.start()
+        self.assertRegex(self.job.run(), r'node "n".*--close-windows')
+
+
 class Results(Job):
     def case(self, node, *steps, others=None, **more):
         self.write(node, others, **more)
