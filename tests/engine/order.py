@@ -222,6 +222,16 @@ class Delay(Runs):
         self.assertNotIn("late", self.job.run("--close-windows"))
         self.assertEqual(self.counts(), [(0, 12), (1, 12), (2, 12)])
 
+    def test_a_node_that_is_sorted_for_a_later_one_does_not_warn_within_its_extra_grace(self):
+        join = {"use": "join_streams", "params": {"type": "left", "before": "1m", "after": "1m", "grace": "5m"}}
+        self.write({"late": {**join, "from": {"left": "in", "right": "in"}, "by": {"left": "key", "right": "key"}},
+                    "again": {**join, "from": {"left": "late", "right": "late"}, "by": {"left": "left.v", "right": "left.v"},
+                              "params": {"before": "0ms", "after": "0ms"}},
+                    "step": {"use": "sql_keyed", "from": "again", "order": "10m", "params": {"state": "1", "select": ""}}})
+        self.job.create_topics(partitions=2)
+        self.job.produce("in", [row("a", 4, 1, 0), row("b", 5, 2, 1), row("c", 3, 1, 1)])
+        self.assertNotIn("level=warn", self.job.run("--close-windows"))
+
     def test_a_closed_window_stays_closed_when_the_extra_grace_grows(self):
         self.write_orders("1m")
         self.job.create_topics()

@@ -136,10 +136,11 @@ static void choose_sorter(struct planning *planning, uint32_t index)
     bool wanted = order->ms > 0 || node->sorted.order != PLAN_ORDERED;
     *waiting = (struct graph_waiting){
         .sorter = node->ordered_for != GRAPH_NONE && allowed && wanted, .order_ms = order->ms};
-    /* A node that is sorted for the sake of a later one has its own `grace` for disorder. */
-    if (node->ordered_for != index && declared->input_count > 0 &&
-        declared->inputs[0].grace_ms != INT64_MAX) {
-        waiting->tolerated_ms = declared->inputs[0].grace_ms;
+    /* A node that is sorted for the sake of a later one has its own `grace` for disorder, which
+       the extra grace raises to the delay of its input. */
+    int64_t grace = declared->input_count > 0 ? declared->inputs[0].grace_ms : -1;
+    if (node->ordered_for != index && grace >= 0 && grace != INT64_MAX) {
+        waiting->tolerated_ms = grace > node->sorted.delay_ms ? grace : node->sorted.delay_ms;
     }
 }
 
