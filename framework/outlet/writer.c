@@ -523,7 +523,7 @@ static enum status write_due(struct writer *writer, const struct consumer_event 
         }
         TRY(write_input(writer, first_in_line(writer, writer->inputs[i]), error));
         if (writer->now_us - writer->scanned_us >= WRITING_US) {
-            writer->next_input = (i + 1) % writer->input_count;
+            writer->next_input = i + 1 < writer->input_count ? i + 1 : 0;
             writer->behind = true;
             return STATUS_OK;
         }
