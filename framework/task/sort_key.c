@@ -9,7 +9,7 @@ void sort_key_of_record(struct sort_key *key, int64_t time_ms, struct sort_sourc
                         int64_t offset)
 {
     key->time_ms = time_ms;
-    key->follows = false;
+    key->input = SORT_NO_INPUT;
     key->origin_size = RECORD_ORIGIN_SIZE;
     key->origin[0] = OF_RECORD;
     put_u16(key->origin + 1, (uint16_t)source.topic);
@@ -21,7 +21,7 @@ void sort_key_of_timer(struct sort_key *key, int64_t time_ms, struct bytes timer
 {
     size_t size = timer_key.size < SORT_ORIGIN_LIMIT ? timer_key.size : SORT_ORIGIN_LIMIT - 1;
     key->time_ms = time_ms;
-    key->follows = false;
+    key->input = SORT_NO_INPUT;
     key->origin_size = (uint8_t)(1 + size);
     key->origin[0] = OF_TIMER;
     if (size > 0) {
@@ -31,10 +31,12 @@ void sort_key_of_timer(struct sort_key *key, int64_t time_ms, struct bytes timer
 
 bool sort_key_is_before(const struct sort_key *key, const struct sort_key *other)
 {
-    return key->time_ms != other->time_ms
-               ? key->time_ms < other->time_ms
-               : bytes_compare((struct bytes){key->origin, key->origin_size},
-                               (struct bytes){other->origin, other->origin_size}) < 0;
+    if (key->time_ms != other->time_ms) {
+        return key->time_ms < other->time_ms;
+    }
+    int order = bytes_compare((struct bytes){key->origin, key->origin_size},
+                              (struct bytes){other->origin, other->origin_size});
+    return order != 0 ? order < 0 : key->input < other->input;
 }
 
 bool sort_key_source(const struct sort_key *key, struct sort_source *source)
@@ -61,7 +63,7 @@ struct bytes sort_key_encode(const struct sort_key *key, struct arena *arena)
 void sort_key_decode(struct sort_key *key, struct bytes encoded)
 {
     key->time_ms = -1;
-    key->follows = false;
+    key->input = SORT_NO_INPUT;
     if (encoded.size > TIME_SIZE && encoded.size <= TIME_SIZE + SORT_ORIGIN_LIMIT) {
         key->time_ms = (int64_t)get_u64(encoded.data);
         key->origin_size = (uint8_t)(encoded.size - TIME_SIZE);

@@ -6,6 +6,8 @@
  *   sort time  the record time of a source record, or the time just before that of a timer
  *   origin     breaks ties. A source record has 00, its topic's position in the file (2 bytes), its
  *              partition (4) and its offset (8). A timer has 01 and the first 64 bytes of its key.
+ *   input      breaks the ties that are left: the position of the task's input that the record came
+ *              by. It holds within a task, so no repartition carries it.
  */
 #ifndef LEAT_TASK_SORT_KEY_H
 #define LEAT_TASK_SORT_KEY_H
@@ -14,10 +16,12 @@
 #include "base/bytes.h"
 
 enum { SORT_ORIGIN_LIMIT = 65 };
+/* The input of a timer, and of a late record. It comes last. */
+enum { SORT_NO_INPUT = UINT16_MAX };
 
 struct sort_key {
     int64_t time_ms; /* Below 0: the record has no sort key. */
-    bool follows;    /* Among equal keys it comes last, whatever its input. This is not encoded. */
+    uint16_t input;
     uint8_t origin_size;
     uint8_t origin[SORT_ORIGIN_LIMIT];
 };
@@ -28,6 +32,7 @@ struct sort_source {
     int32_t partition;
 };
 
+/** These and sort_key_decode give SORT_NO_INPUT. */
 void sort_key_of_record(struct sort_key *key, int64_t time_ms, struct sort_source source,
                         int64_t offset);
 void sort_key_of_timer(struct sort_key *key, int64_t time_ms, struct bytes timer_key);

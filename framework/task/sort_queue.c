@@ -55,7 +55,7 @@ struct sort_queue {
     uint64_t arrivals;
     uint8_t last[HEAD_LIMIT]; /* The head of the last released item. */
     bool has_last, changed;
-    bool followed; /* A result has taken the key of `last`, with `follows`. */
+    bool followed; /* The result of a late record has taken the key of `last`. */
 };
 
 /* ---- Items ---- */
@@ -86,6 +86,7 @@ static int compare_items(const uint8_t *a, const uint8_t *b)
 static void read_key(const uint8_t *item, struct sort_key *key)
 {
     key->time_ms = time_of(item);
+    key->input = get_u16(item + AT_INPUT);
     key->origin_size = item[AT_ORIGIN_SIZE];
     memcpy(key->origin, item + AT_ORIGIN, key->origin_size);
 }
@@ -129,7 +130,7 @@ struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena)
     uint8_t *encoded = arena_take(arena, size);
     put_u32(encoded, (uint32_t)size);
     put_u64(encoded + AT_TIME, (uint64_t)item->key.time_ms);
-    put_u16(encoded + AT_INPUT, item->input);
+    put_u16(encoded + AT_INPUT, item->key.input);
     put_u64(encoded + AT_ARRIVAL, 0);
     put_u64(encoded + AT_RECORD_TIME, (uint64_t)item->time_ms);
     encoded[AT_ORIGIN_SIZE] = item->key.origin_size;
@@ -156,7 +157,6 @@ static bool decode_item(const uint8_t *encoded, struct arena *arena, struct sort
     struct bytes_reader rest = {fields + FIELDS_SIZE,
                                 get_u32(encoded) - head_size(encoded) - FIELDS_SIZE};
     read_key(encoded, &item->key);
-    item->input = get_u16(encoded + AT_INPUT);
     item->arrival = get_u64(encoded + AT_ARRIVAL);
     item->time_ms = (int64_t)get_u64(encoded + AT_RECORD_TIME);
     item->counts = (fields[AT_FLAGS] & 1) != 0;
@@ -303,8 +303,7 @@ void sort_queue_destroy(struct sort_queue *queue)
     free(queue);
 }
 
-bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key *key,
-                           uint16_t input)
+bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key *key)
 {
     int64_t last_ms = queue->has_last ? time_of(queue->last) : -1;
     if (key->time_ms != last_ms) {
@@ -312,7 +311,7 @@ bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key
     }
     int order =
         bytes_compare((struct bytes){key->origin, key->origin_size}, origin_of(queue->last));
-    return order != 0 ? order < 0 : input < get_u16(queue->last + AT_INPUT);
+    return order != 0 ? order < 0 : key->input < get_u16(queue->last + AT_INPUT);
 }
 
 void sort_queue_add(struct sort_queue *queue, struct bytes encoded)
@@ -369,6 +368,7 @@ void sort_queue_last_key(const struct sort_queue *queue, struct sort_key *key)
     key->time_ms = -1;
     if (queue->has_last) {
         read_key(queue->last, key);
+        key->input = queue->followed ? SORT_NO_INPUT : key->input;
     }
 }
 
@@ -379,11 +379,15 @@ void sort_queue_follow_last(struct sort_queue *queue)
     queue->followed = true;
 }
 
+static bool is_followed(const struct sort_queue *queue, int64_t time_ms, struct bytes origin)
+{
+    return queue->followed && time_ms == time_of(queue->last) &&
+           bytes_equal(origin, origin_of(queue->last));
+}
+
 bool sort_queue_is_followed(const struct sort_queue *queue, const struct sort_key *key)
 {
-    return queue->followed && key->time_ms == time_of(queue->last) &&
-           bytes_compare((struct bytes){key->origin, key->origin_size}, origin_of(queue->last)) ==
-               0;
+    return is_followed(queue, key->time_ms, (struct bytes){key->origin, key->origin_size});
 }
 
 static enum status report_damage(const struct sort_queue *queue, struct error *error)
@@ -452,8 +456,7 @@ void sort_queue_pop(struct sort_queue *queue)
 {
     ensure(queue->heap.count > 0 && queue->heap.runs[0]->loaded);
     const uint8_t *item = next_item(queue->heap.runs[0]);
-    queue->followed = queue->followed && time_of(item) == time_of(queue->last) &&
-                      bytes_compare(origin_of(item), origin_of(queue->last)) == 0;
+    queue->followed = is_followed(queue, time_of(item), origin_of(item));
     memcpy(queue->last, item, head_size(item));
     queue->has_last = queue->changed = true;
     queue->count -= 1;

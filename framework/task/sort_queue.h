@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Sort queue: the records that wait in one sorter, in order of sort key, task input and arrival.
+ * Sort queue: the records that wait in one sorter, in order of sort key and arrival.
  * It decides nothing about when they are released; sorting.c does.
  *
  *   item   one record, with all that is needed to process it later
@@ -24,12 +24,9 @@
 #include "state/store.h"
 #include "task/sort_key.h"
 
-/* The input of a timer's result, and of an item whose key has `follows`. */
-enum { SORT_NO_INPUT = UINT16_MAX };
-
 struct sort_item {
     struct sort_key key;
-    uint16_t input;       /* Its position among the task's inputs; SORT_NO_INPUT: it comes last. */
+    uint16_t input;       /* The position of `record.topic` in the task now. It is not stored. */
     uint64_t arrival;     /* The queue numbers its items. */
     int64_t time_ms;      /* Its record time. */
     bool counts;          /* As in struct record_time. */
@@ -47,8 +44,7 @@ void sort_queue_destroy(struct sort_queue *queue);
 /** The result is null if the item is too large for the store. */
 struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena);
 /** Whether an item with this key would come before the last released one. */
-bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key *key,
-                           uint16_t input);
+bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key *key);
 /** Copies an encoded item, which the queue has not passed. */
 void sort_queue_add(struct sort_queue *queue, struct bytes encoded);
 
@@ -60,9 +56,9 @@ int64_t sort_queue_first_record_time(const struct sort_queue *queue);
 uint64_t sort_queue_first_arrival(const struct sort_queue *queue);
 /** The largest sort time that was ever added, or -1. */
 int64_t sort_queue_newest_time(const struct sort_queue *queue);
-/** The key of the last released item; it is no sort key if there was none. */
+/** The key that the results of the last released item have, but for D; or no sort key. */
 void sort_queue_last_key(const struct sort_queue *queue, struct sort_key *key);
-/** Notes that a result has taken that key with `follows`, until another key is released. */
+/** That key, and the results of further items with its time and origin, get SORT_NO_INPUT. */
 void sort_queue_follow_last(struct sort_queue *queue);
 bool sort_queue_is_followed(const struct sort_queue *queue, const struct sort_key *key);
 

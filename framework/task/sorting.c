@@ -100,7 +100,9 @@ static enum status load_entry(struct task *task, struct bytes key, struct bytes 
     const char *name = key.data;
     const char *end = memchr(name, 0, key.size);
     bool good = end != NULL;
-    if (good && end == name + key.size - 1) {
+    if (end == name) {
+        good = task_load_continuation(task, key, value);
+    } else if (good && end == name + key.size - 1) {
         *owner = find_owner(task, name);
         struct sort_queue *probe = sort_queue_create(name);
         bool waits = sort_queue_load(probe, key, value) && sort_queue_count(probe) > 0;
@@ -141,6 +143,7 @@ enum status task_open_sorters(struct task *task, struct error *error)
     const struct graph *graph = task->program->graph;
     task_close_sorters(task);
     task->sort_key.time_ms = NO_TIME;
+    task_forget_continuations(task);
     for (uint32_t i = 0; i < task->sub->node_count; i++) {
         const struct graph_node *node = &graph->nodes[task->sub->nodes[i]];
         if (node->waiting.sorter) {
@@ -206,13 +209,15 @@ enum status task_save_sorters(struct task *task, struct error *error)
 
 void task_key_record(struct task *task, const leat_record *record)
 {
-    uint32_t topic = task->sub->inputs[node_times_input(task->times)];
+    uint32_t input = node_times_input(task->times);
+    uint32_t topic = task->sub->inputs[input];
     if (task->program->graph->topics[topic].role == TOPIC_SOURCE) {
         sort_key_of_record(&task->sort_key, task->record_time.ms,
                            (struct sort_source){topic, task->partition}, record->offset);
     } else {
         sort_key_decode(&task->sort_key, task->taken_sort_key);
     }
+    task->sort_key.input = (uint16_t)input;
 }
 
 /* The key for what must follow the results of the last released record. False: there was none. */
@@ -226,26 +231,27 @@ static bool find_key_after_last(const struct instance *instance, struct sort_key
         return false;
     }
     key->time_ms = plus(key->time_ms, instance->sorter->order_ms);
-    key->follows = true;
     return true;
 }
 
-/* A timer that was set in the past continues the unit before it, and so keeps that unit's key. Its
-   own, or that of a late record, would put a later update of a row before an earlier one. */
+/* A timer that was set in the past continues its node's last callback, and so keeps its key. Its
+   own, or that of a row which bypassed the sorter, would put a later update before an earlier. */
 void task_key_timer(struct instance *instance, const leat_timer *timer, int64_t due_ms)
 {
     struct task *task = instance->task;
     int64_t fired = node_times_fired(task->times, instance->node);
     const struct bytes key = {timer->key.data, timer->key.size};
+    const struct sort_key *continued = &instance->continuation.key;
     struct sort_key last;
     if (timer->kind != LEAT_STREAM_TIME && due_ms > 0) {
         task->sort_key.time_ms = NO_TIME;
     } else if (due_ms > larger(fired, 0)) {
         sort_key_of_timer(&task->sort_key, due_ms - 1, key);
-    } else if (find_key_after_last(instance, &last) && sort_key_is_before(&task->sort_key, &last)) {
+    } else if (find_key_after_last(instance, &last) && sort_key_is_before(continued, &last)) {
         task->sort_key = last;
-        sort_queue_follow_last(instance->sorter->queue);
-    } else if (task->sort_key.time_ms < 0) {
+    } else if (continued->time_ms >= 0) {
+        task->sort_key = *continued;
+    } else {
         sort_key_of_timer(&task->sort_key, fired, key);
     }
 }
@@ -282,9 +288,9 @@ static void process_at_once(struct instance *instance, const struct sort_item *i
     sort_queue_last_key(instance->sorter->queue, &last);
     watch_order(instance, &item->record, &item->key, item->time_ms,
                 larger(last.time_ms - item->key.time_ms, 0));
-    if (find_key_after_last(instance, &last)) {
-        instance->task->sort_key = last;
+    if (last.time_ms >= 0) {
         sort_queue_follow_last(instance->sorter->queue);
+        (void)find_key_after_last(instance, &instance->task->sort_key);
     }
 }
 
@@ -314,14 +320,11 @@ bool task_sort_record(struct instance *instance, const struct graph_edge *edge,
         return false;
     }
     struct sort_item item = {.key = task->sort_key,
-                             .input = SORT_NO_INPUT,
                              .time_ms = task->record_time.ms,
                              .counts = task->record_time.counts,
                              .record = *record};
     if (task->origin != NULL) {
-        uint32_t input = node_times_input(task->times);
-        item.input = item.key.follows ? SORT_NO_INPUT : (uint16_t)input;
-        item.topic_hash = task->topic_hashes[input];
+        item.topic_hash = task->topic_hashes[node_times_input(task->times)];
         item.pack_number = task->releasing != NULL ? task_released_number(task) : task->pack_number;
     }
     if (record->value.data != NULL && record->timestamp_ms >= 0 &&
@@ -329,7 +332,7 @@ bool task_sort_record(struct instance *instance, const struct graph_edge *edge,
         item.key.time_ms = larger(record->timestamp_ms, item.key.time_ms - sorter->order_ms);
     }
     struct bytes encoded = {0};
-    if (item.key.time_ms >= 0 && !sort_queue_has_passed(sorter->queue, &item.key, item.input)) {
+    if (item.key.time_ms >= 0 && !sort_queue_has_passed(sorter->queue, &item.key)) {
         encoded = sort_item_encode(&item, &task->arena);
     }
     if (encoded.data == NULL) {
@@ -387,11 +390,10 @@ bool task_release_is_due(struct instance *instance, bool above_may_send)
     return true;
 }
 
-/* The position is that of the file when the record came, so the hash decides. */
+/* The position is that of the file when the record came, so the hash decides. A timer has none. */
 static uint32_t find_input(const struct task *task, const struct sort_item *item)
 {
-    bool of_timer = item->input == SORT_NO_INPUT && item->topic_hash == 0;
-    for (uint32_t i = 0; !of_timer && i < task->sub->input_count; i++) {
+    for (uint32_t i = 0; item->topic_hash != 0 && i < task->sub->input_count; i++) {
         if (task->topic_hashes[i] == item->topic_hash) {
             return i;
         }
@@ -413,7 +415,6 @@ static struct bytes identify(struct instance *instance, const struct sort_item *
 
 static void complete_item(const struct task *task, struct sort_item *item)
 {
-    item->key.follows = item->input == SORT_NO_INPUT;
     item->input = (uint16_t)find_input(task, item);
     item->record.partition = task->partition;
     if (item->input != SORT_NO_INPUT) {
@@ -462,7 +463,9 @@ enum status task_release(struct task *task, uint32_t flags)
     task->sort_key = item->key;
     task->sort_key.time_ms = plus(item->key.time_ms, order_ms);
     /* Several items can have one key. Those after a late record must not overtake its results. */
-    task->sort_key.follows |= sort_queue_is_followed(instance->sorter->queue, &item->key);
+    if (sort_queue_is_followed(instance->sorter->queue, &item->key)) {
+        task->sort_key.input = SORT_NO_INPUT;
+    }
     task->record_time.ms = item->time_ms < 0
                                ? NO_TIME
                                : smaller(task->sort_key.time_ms, plus(item->time_ms, order_ms));

@@ -521,6 +521,9 @@ static inline enum status call_process(struct instance *instance, const leat_rec
 {
     struct task *task = instance->task;
     instance->input = record->input;
+    if (task->sorts) {
+        task_note_callback(instance);
+    }
     task_enter(instance, record->timestamp_ms);
     leat_status returned = lookup ? process_row(instance, record)
                            : record->value.data == NULL

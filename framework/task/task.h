@@ -113,6 +113,12 @@ struct next_timer {
     bool exact;      /* one is set for that time */
 };
 
+/** The sort key of an instance's last callback, which a timer in the past takes. */
+struct continuation {
+    struct sort_key key;
+    bool stored; /* ORDER_TABLE has an entry for it. */
+};
+
 struct instance {
     struct leat_context context;
     struct task *task;
@@ -133,6 +139,7 @@ struct instance {
     uint32_t input;          /* of the record that it handles, or handled last */
     struct sorter *sorter;   /* NULL: it has none, or is closed. sorting.c writes it. */
     struct answers *answers; /* NULL: it does not prepare. answers.c writes it. */
+    struct continuation continuation; /* continuation.c writes it. */
     const struct leat_write_buffer *buffer; /* as init has declared it, or NULL */
     struct instance_keys keys;
     int busy_before;           /* what the worker did before the running callback */
@@ -416,6 +423,8 @@ void instance_close(struct instance *instance);
 void task_renew_writers(struct task *task);
 /** timer.c. Gives the store the step, if there is one. No undo takes that back. */
 enum status task_save_step(struct task *task, struct error *error);
+/** timer.c. Whether the instance has a timer that was set in the past. This moves no time. */
+enum status timer_find_past(struct instance *instance, bool *found, struct error *error);
 /** Undoes the unit if it failed, and returns its status. */
 enum status task_finish_unit(struct task *task, struct error *error);
 /** Notes a failure of the running unit, the first one only; returns its status. */
@@ -470,6 +479,14 @@ void *loans_exact(struct instance *instance, size_t size);
 /** For the test driver: a copy of exactly that size, or null for null. */
 leat_bytes loans_copy(leat_bytes bytes);
 void loans_free(leat_bytes copy);
+
+/* continuation.c. Its entries of ORDER_TABLE begin with 00. */
+void task_forget_continuations(struct task *task);
+/** False: the entry is damaged. */
+bool task_load_continuation(struct task *task, struct bytes key, struct bytes value);
+enum status task_save_continuations(struct task *task, struct error *error);
+/** A callback of the instance begins, with task->sort_key. */
+void task_note_callback(struct instance *instance);
 
 /* sorting.c. Sorters are closed with the instances. */
 void task_close_sorters(struct task *task);

@@ -387,6 +387,21 @@ static bool find_continuation(struct task *task, struct due *due)
            due->instance != NULL && due->schedule == NULL;
 }
 
+enum status timer_find_past(struct instance *instance, bool *found, struct error *error)
+{
+    struct task *task = instance->task;
+    int64_t fired = instance_time(instance, node_times_fired(task->times, instance->node));
+    *found = false;
+    for (leat_time_kind kind = LEAT_STREAM_TIME; kind <= LEAT_WALL_TIME; kind++) {
+        int64_t past_ms = kind == LEAT_STREAM_TIME ? larger(fired, 0) : 0;
+        if (timer_seek(instance, kind, past_ms, NULL, error) != STATUS_OK) {
+            return task_store_failed(task, error);
+        }
+        *found |= instance->next_timer[kind].time_ms <= past_ms;
+    }
+    return STATUS_OK;
+}
+
 void task_note_fired(struct task *task)
 {
     struct due due;
@@ -575,6 +590,7 @@ static void timer_set_now(struct instance *instance, const leat_timer *timer)
     int64_t due_ms = due_time(instance, timer->kind, timer->time_ms);
     if (task->sorts) {
         task_key_timer(instance, timer, due_ms);
+        task_note_callback(instance);
     }
     if (stream || !task->sorts || due_ms > 0) {
         node_times_fire_until(task->times, stream ? due_ms : INT64_MAX);

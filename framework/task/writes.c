@@ -156,6 +156,7 @@ enum status task_write_deferred(struct task *task, struct error *error)
 {
     TRY(task_save_step(task, error));
     TRY(task_save_sorters(task, error));
+    TRY(task_save_continuations(task, error));
     TRY(write_buffers_flush(task, error));
     for (size_t i = 0; task->changes.deferred_count > 0; i++) {
         const struct change *change = &task->changes.items[i];

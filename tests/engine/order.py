@@ -204,6 +204,71 @@ class Order(Runs):
         self.assertEqual(self.pairs(), [(None, 99)])
 
 
+class TimerInThePast(Runs):
+    """The node `step` sets a timer in the past. The sorter of `second` must keep the order of its results."""
+
+    COPY = {"use": "sql_keyed", "params": {"state": "1", "select": "SELECT * FROM record"}}
+
+    def write_below(self, above, reads, end="'expired'", **repartitions):
+        step = {"state": "ends", "until": "state", "select": "SELECT name FROM record",
+                "end": f"SELECT {end} AS name FROM record"}
+        self.write({**above, "step": {"use": "sql_keyed", "params": step, **reads},
+                    "second": {**self.COPY, "from": ["step", "regrouped"]}}, ("in", "more"),
+                   repartitions={name: {"from": node, "partitions": 1}
+                                 for name, node in {**repartitions, "regrouped": "more"}.items()})
+
+    def write_job(self, below_sorter, end="'expired'"):
+        parts = "SELECT record.key AS key, j.value AS value FROM record, json_each(record.value) j"
+        regrouped = {"from": "parts", "by": "key", "partitions": 1}
+        self.write_below({"parts": {"use": "sql", "from": "in", "params": {"select": parts}},
+                          **({"first": {**self.COPY, **regrouped}} if below_sorter else {})},
+                         {"from": "first"} if below_sorter else regrouped, end)
+
+    def check(self, below_sorter, stops):
+        """One record becomes two with one sort key, and the first sets the timer."""
+        self.write_job(below_sorter, "json(key)")
+        self.job.create_topics("in", partitions=2)
+        self.job.create_topics("more", "out")
+        value = [{"name": "old", "ends": T}, {"name": "new", "ends": T + 60 * MINUTE}]
+        self.job.produce("in", [{"key": "a", "value": value, "timestamp_ms": T}])
+        for _ in range(stops):
+            self.assertIn("malformed JSON", self.job.run("--set", "commit.records=1", code=1))
+        self.write_job(below_sorter)
+        self.job.run()
+        self.assertEqual([value["name"] for value in self.values()], ["old", "expired", "new"])
+
+    def test_the_next_release_does_not_overtake_its_results(self):
+        self.check(below_sorter=False, stops=0)
+
+    def test_nor_at_a_node_below_the_sorter(self):
+        self.check(below_sorter=True, stops=0)
+
+    def test_nor_after_restarts_before_the_timer(self):
+        self.check(below_sorter=False, stops=2)
+
+    def test_nor_after_such_restarts_at_a_node_below_the_sorter(self):
+        self.check(below_sorter=True, stops=2)
+
+    def names_with_a_late_record(self):
+        self.job.create_topics("in", partitions=2)
+        self.job.create_topics("more", "out")
+        for partition, name, minutes, ends in (0, "early", 10, T + 60 * MINUTE), (1, "late", 1, T):
+            self.job.produce("in", [{**event("a", minutes), "value": {"name": name, "ends": ends}, "partition": partition}])
+            self.job.run()
+        return [value["name"] for value in self.values()]
+
+    def test_it_does_not_overtake_the_results_of_the_late_record_that_set_it(self):
+        self.write_below({"first": {**self.COPY, "from": "in", "by": "key", "partitions": 1}}, {"from": "first"})
+        self.assertEqual(self.names_with_a_late_record(), ["early", "late", "expired"])
+
+    def test_nor_if_that_record_is_late_by_its_input_alone(self):
+        early = "SELECT * FROM record WHERE name = 'early'"
+        self.write_below({"up": {**self.COPY, "from": "in", "by": "key", "partitions": 1},
+                          "only": {"use": "sql", "from": "in", "params": {"select": early}},
+                          "first": {**self.COPY, "from": ["all", "some"]}}, {"from": "first"}, all="up", some="only")
+        self.assertEqual(self.names_with_a_late_record(), ["early", "early", "late", "expired"])
+
+
 class Delay(Runs):
     def write_orders(self, after):
         self.write({"paid": {"use": "join_streams", "from": {"left": "in", "right": "payments"},
