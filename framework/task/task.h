@@ -136,9 +136,9 @@ struct instance {
     bool makes_shared;     /* The `make` of leat_shared is running. */
     uint32_t declarations; /* How often this init has declared a port or its state. */
     enum instance_phase phase;
-    uint32_t input;          /* of the record that it handles, or handled last */
-    struct sorter *sorter;   /* NULL: it has none, or is closed. sorting.c writes it. */
-    struct answers *answers; /* NULL: it does not prepare. answers.c writes it. */
+    uint32_t input;                   /* of the record that it handles, or handled last */
+    struct sorter *sorter;            /* NULL: it has none, or is closed. sorting.c writes it. */
+    struct answers *answers;          /* NULL: it does not prepare. answers.c writes it. */
     struct continuation continuation; /* continuation.c writes it. */
     const struct leat_write_buffer *buffer; /* as init has declared it, or NULL */
     struct instance_keys keys;

@@ -592,6 +592,11 @@ static void timer_set_now(struct instance *instance, const leat_timer *timer)
         task_key_timer(instance, timer, due_ms);
         task_note_callback(instance);
     }
+    /* A tick that skips others moves the time past the timers of any node, so they continue it. */
+    bool may_skip = task->sorts && stream && task->tick != NULL;
+    for (size_t i = 0; may_skip && i < task->instance_count; i++) {
+        task_note_callback(&task->instances[i]);
+    }
     if (stream || !task->sorts || due_ms > 0) {
         node_times_fire_until(task->times, stream ? due_ms : INT64_MAX);
     }

@@ -268,6 +268,19 @@ class TimerInThePast(Runs):
                           "first": {**self.COPY, "from": ["all", "some"]}}, {"from": "first"}, all="up", some="only")
         self.assertEqual(self.names_with_a_late_record(), ["early", "early", "late", "expired"])
 
+    def test_a_timer_that_the_tick_of_another_node_has_passed_stays_behind_earlier_records(self):
+        script = str(harness.BUILD / "tests" / "engine_operators" / "script.so")
+        timer = {"do": f"set s 1 {T + 5500} k", "on_timer": 'fwd {"n":"expired"}'}
+        self.write({"tick": {"use": script, "from": {"left": "in"}, "params": {"init": "every s 1000 0", "on_timer": "try"}},
+                    "step": {"use": script, "from": {"left": "tick.other"}, "params": timer},
+                    "second": {**self.COPY, "from": ["tick.out", "step.out"], "by": "key", "partitions": 1}})
+        self.job.create_topics(partitions=2)
+        orders = {0: "out 1 x", **{ms: f'fwd {{"n":{ms}}}' for ms in (2000, 4900, 20000)}}
+        self.job.produce("in", [{"key": "t", "value": order, "timestamp_ms": T + ms, "partition": 0}
+                                for ms, order in orders.items()])
+        self.job.run()
+        self.assertEqual([value["n"] for value in self.values()], [2000, 4900, "expired", 20000])
+
 
 class Delay(Runs):
     def write_orders(self, after):
