@@ -3,7 +3,7 @@
 # built from test_NAME.c. With Criterion, or PLAIN with an own main. This call is the only list of tests.
 #
 # The label `prove` leaves a test to scripts/prove; all others are part of the gate, scripts/test --full.
-# TIMED is for a program with checks that a busy machine can fail: the bounds of tests/unit/time_bound.h,
+# TIMED is for a program with checks that a busy machine can fail: the bounds of tests/unit/support/time_bound.h,
 # and suites named timed_*. The test NAME runs without these, and NAME_timed, for scripts/prove, with them.
 
 # A limit only ends a hang, so it leaves room for a sanitizer on a busy machine.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-set(test_kinds unit engine serve history simulation power sweep model kafka databases crash abi releases headers fuzz stress random_jobs files formats examples package scripts)
+set(test_kinds unit engine jobs serve history simulation power sweep model kafka databases crash abi releases headers fuzz stress random_jobs formats/produce formats examples package scripts)
 if(LEAT_SANITIZE STREQUAL "thread")
     set(test_kinds stress history crash) # Criterion's programs die under it
 endif()
@@ -10,8 +10,8 @@ if(LEAT_SANITIZE STREQUAL "address")
 endif()
 
 # The helpers of many tests, compiled once. A test links them before the libraries that they call.
-add_library(test_support STATIC engine/engine_run.c unit/broker_steps.c unit/config_case.c unit/local_process.c
-    unit/memory_outlet.c unit/test_folder.c unit/writer_case.c)
+add_library(test_support STATIC engine/engine_run.c unit/broker/broker_steps.c unit/support/config_case.c unit/broker/local_process.c
+    unit/outlet/memory_outlet.c unit/support/test_folder.c unit/outlet/writer_case.c)
 target_link_libraries(test_support PRIVATE leat_flags)
 target_include_directories(test_support PRIVATE ../framework ../include
     $<TARGET_PROPERTY:Criterion::Criterion,INTERFACE_INCLUDE_DIRECTORIES>)

@@ -4,7 +4,7 @@
 #define LEAT_ADMIN_ONLINE_CHECK_H
 
 #include "admin/advice.h"
-#include "engine/judgement.h"
+#include "engine/change/judgement.h"
 
 /** The part that needs no connection: each sink's plugin checks its parameters. Mistakes go to
  * those of the configuration, if it collects them. */

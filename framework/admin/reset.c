@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/try.h"
-#include "engine/judgement.h"
+#include "engine/change/judgement.h"
 #include "outlet/outlet.h"
 #include "outlet/progress.h"
 

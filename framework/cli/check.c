@@ -3,7 +3,7 @@
  * Check: everything that can be wrong before the first record: the file, the graph, the operators
  * with their parameters; with --online also what the broker says about the topics, with warnings
  * (advice.h), and what databases say about the statements of sinks, and what the file does to the
- * job's state (engine/judgement.h). Creates nothing.
+ * job's state (engine/change/judgement.h). Creates nothing.
  * It tells all mistakes at once, in order of lines, but none that only follows from another.
  */
 #include "admin/online_check.h"

@@ -2,7 +2,7 @@
 #include "engine/batches.h"
 
 #include "base/log.h"
-#include "engine/watermark.h"
+#include "engine/time/watermark.h"
 #include "task/look_ahead.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 #include "engine/inputs.h"
 
 #include "base/log.h"
-#include "engine/shape.h"
+#include "engine/change/shape.h"
 #include "policy/start.h"
 #include "task/answers.h"
 #include "topology/source_time.h"

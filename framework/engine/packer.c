@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "broker/pack.h"
 #include "engine/peers.h"
-#include "record/notes.h"
+#include "record/extensions/notes.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
 #include "engine/prepare.h"
 
 #include "base/log.h"
-#include "engine/groupings.h"
-#include "engine/growth.h"
+#include "engine/change/groupings.h"
+#include "engine/change/growth.h"
 #include "engine/offset_metadata.h"
 #include "engine/partitioners.h"
 

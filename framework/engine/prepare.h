@@ -7,7 +7,7 @@
 #ifndef LEAT_ENGINE_PREPARE_H
 #define LEAT_ENGINE_PREPARE_H
 
-#include "engine/judgement.h"
+#include "engine/change/judgement.h"
 #include "engine/worker.h"
 
 /** segment.bytes of a changelog. Kafka never compacts the open segment, so a restore reads it. */

@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "engine/batches.h"
-#include "engine/watermark.h"
+#include "engine/time/watermark.h"
 #include "registry/registry.h"
 #include "task/letter.h"
 #include "topology/source_time.h"

@@ -2,10 +2,10 @@
 #include "engine/runtime.h"
 
 #include "base/log.h"
+#include "engine/change/shape_wait.h"
 #include "engine/open_stores.h"
 #include "engine/recovery/follower.h"
 #include "engine/recovery/standby.h"
-#include "engine/shape_wait.h"
 #include "state/directory.h"
 #include "task/crash.h"
 

@@ -38,14 +38,14 @@
 #include "engine/transaction.h"
 
 #include "base/log.h"
+#include "engine/change/growth.h"
+#include "engine/change/task_shape.h"
 #include "engine/checkpoint.h"
-#include "engine/growth.h"
 #include "engine/key_watch.h"
 #include "engine/packer.h"
 #include "engine/partitioners.h"
-#include "engine/task_shape.h"
-#include "engine/watermark.h"
-#include "task/timer.h"
+#include "engine/time/watermark.h"
+#include "task/time/timer.h"
 
 #include <inttypes.h>
 #include <stdio.h>

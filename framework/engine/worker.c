@@ -13,7 +13,7 @@
 #include "engine/process.h"
 #include "engine/recovery/recovery.h"
 #include "engine/recovery/warm_up.h"
-#include "engine/until_end.h"
+#include "engine/time/until_end.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "record/sink_pattern.h"
+#include "record/extensions/sink_pattern.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "task/answers.h"
 
 #include "record/utf8.h"
-#include "task/sort_queue.h"
+#include "task/time/sort_queue.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/combiner.h"
 
-#include "record/partials.h"
+#include "record/extensions/partials.h"
 #include "task/task.h"
 
 #include <stdlib.h>

@@ -4,13 +4,13 @@
  * the engine's statuses into the operator's; what a call does is in task.c and timer.c.
  */
 #include "base/log.h"
-#include "record/sightings.h"
+#include "record/extensions/sightings.h"
 #include "task/crash.h"
 #include "task/declare.h"
 #include "task/look_ahead.h"
 #include "task/shared.h"
 #include "task/store_format.h"
-#include "task/timer.h"
+#include "task/time/timer.h"
 #include "task/write_buffer.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/letter.h"
 
-#include "record/flags.h"
+#include "record/extensions/flags.h"
 
 const struct config_operator *letter_operator(const struct task *task)
 {

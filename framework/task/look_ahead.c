@@ -2,7 +2,7 @@
 #include "task/look_ahead.h"
 
 #include "base/try.h"
-#include "task/sort_queue.h"
+#include "task/time/sort_queue.h"
 
 /* The turn that is being looked at. */
 struct look {

@@ -9,7 +9,7 @@
 
 #include "base/warnings.h"
 #include "plugin/plugin.h"
-#include "task/late.h"
+#include "task/time/late.h"
 #include "topology/plan.h"
 
 struct program {

@@ -6,7 +6,7 @@
 #ifndef LEAT_TASK_STORE_FORMAT_H
 #define LEAT_TASK_STORE_FORMAT_H
 
-#include "record/store_format.h"
+#include "record/extensions/store_format.h"
 #include "task/task.h"
 
 extern const struct leat_store_format store_format_extension;

@@ -5,7 +5,7 @@
 #include "record/utf8.h"
 #include "task/crash.h"
 #include "task/shared.h"
-#include "task/timer.h"
+#include "task/time/timer.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -31,10 +31,10 @@
 #include "task/changes.h"
 #include "task/combiner.h"
 #include "task/key_sample.h"
-#include "task/node_times.h"
 #include "task/program.h"
 #include "task/routes.h"
-#include "task/sort_key.h"
+#include "task/time/node_times.h"
+#include "task/time/sort_key.h"
 
 struct task;
 struct instance;
@@ -205,14 +205,15 @@ struct task {
     size_t unflushed; /* changes of former transactions that the store has not committed yet */
 
     bool has_buffers; /* An instance has declared a write buffer. write_buffer.c writes it. */
-    size_t indexed;   /* Operators write it: see record/write_buffer.h. */
+    size_t indexed;   /* Operators write it: see record/extensions/write_buffer.h. */
 
     struct node_times *times;
     struct record_time record_time; /* at the node whose callback runs */
     bool assigned;                  /* the running unit has assigned time */
     int64_t quiet_until_ms; /* no timer is due before this wall time; INT64_MIN: not known */
 
-    /* The key of a step (record/parts.h) that is not in TIMER_TABLE yet, and the instance that has
+    /* The key of a step (record/extensions/parts.h) that is not in TIMER_TABLE yet, and the
+     * instance that has
        set it; or NULL. timer.c writes them, and an abort ends them. */
     struct buffer step;
     struct instance *stepping;
@@ -334,7 +335,7 @@ void task_update_time(struct task *task);
 enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task_barred *barred,
                            struct error *error);
 /** Removes a timer that was a bad record and is skipped, so that it does not fire again. A released
- * record leaves its sorter; with `flags` (record/flags.h) it is processed once more. */
+ * record leaves its sorter; with `flags` (record/extensions/flags.h) it is processed once more. */
 enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error);
 /** Whether a timer or tick is due (cheap). */
 bool task_timer_due(struct task *task, int64_t wall_ms);
@@ -514,7 +515,7 @@ int64_t task_next_release(const struct instance *instance);
 bool task_release_is_due(struct instance *instance, bool above_may_send);
 /** Makes that record the subject of the running unit. A failure is that of the store. */
 enum status task_begin_release(struct instance *instance, struct error *error);
-/** Processes it, with these further flags (record/flags.h). */
+/** Processes it, with these further flags (record/extensions/flags.h). */
 enum status task_release(struct task *task, uint32_t flags);
 
 /** The table that operators call through their context. */

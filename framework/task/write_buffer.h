@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Write buffer: the host's side of record/write_buffer.h. */
+/* Write buffer: the host's side of record/extensions/write_buffer.h. */
 #ifndef LEAT_TASK_WRITE_BUFFER_H
 #define LEAT_TASK_WRITE_BUFFER_H
 
-#include "record/write_buffer.h"
+#include "record/extensions/write_buffer.h"
 #include "task/task.h"
 
 extern const struct leat_write_buffers write_buffer_extension;

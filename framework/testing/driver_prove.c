@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/look_ahead.h"
-#include "task/timer.h"
+#include "task/time/timer.h"
 #include "testing/driver.h"
 
 #include <inttypes.h>

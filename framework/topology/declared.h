@@ -6,7 +6,7 @@
 #ifndef LEAT_TOPOLOGY_DECLARED_H
 #define LEAT_TOPOLOGY_DECLARED_H
 
-#include "record/parts.h"
+#include "record/extensions/parts.h"
 #include "topology/graph.h"
 
 struct declared_input {

@@ -162,7 +162,7 @@ struct graph_sub_topology {
     char *changelog;  /* <application>-<name>-changelog; NULL when stateless */
     uint32_t changelog_topic;
     bool stateful;  /* one of its operators has a store or a timer callback */
-    bool publishes; /* other tasks wait for its committed offsets (engine/watermark.c) */
+    bool publishes; /* other tasks wait for its committed offsets (engine/time/watermark.c) */
     bool looped;    /* it reads a looped repartition */
     bool awaits;    /* it reads an awaited repartition */
     struct graph_clock *clocks; /* the first ones are those of `inputs` */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Graph grouping: a hash of what `by` and `table` do to the keys that reach a node. It is stored
- * with the offsets (engine/groupings.h), so a change here stops the runs of existing applications.
+ * with the offsets (engine/change/groupings.h), so a change here stops the runs of existing
+ * applications.
  */
 #include "base/bytes.h"
 #include "base/hash.h"

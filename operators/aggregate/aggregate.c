@@ -4,13 +4,13 @@
  * columns and windows are in windows.c, and tables in tables.c.
  * Per record one get, one put, one forward; the text is made and read by hand, it is the hot path.
  */
+#include "aggregate/windows/pane_closing.h"
+#include "aggregate/windows/sliding.h"
 #include "base/stored.h"
 #include "declarations.h"
-#include "pane_closing.h"
 #include "reader.h"
-#include "record/parts.h"
-#include "record/store_format.h"
-#include "sliding.h"
+#include "record/extensions/parts.h"
+#include "record/extensions/store_format.h"
 #include "tables.h"
 #include "ttl.h"
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Arrivals: the records that one callback adds to a key, in the order in which they came. That is
- * one whole record, or the items of a value of partials (record/partials.h). An item is a record's
- * timestamp and its totals, in the layout of the store.
+ * one whole record, or the items of a value of partials (record/extensions/partials.h). An item is
+ * a record's timestamp and its totals, in the layout of the store.
  */
 #ifndef LEAT_AGGREGATE_ARRIVALS_H
 #define LEAT_AGGREGATE_ARRIVALS_H
 
-#include "record/partials.h"
+#include "record/extensions/partials.h"
 #include "totals.h"
 
 struct arrivals {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "columns.h"
 
+#include "aggregate/functions/functions.h"
 #include "base/fields.h"
-#include "functions.h"
 #include "parameters.h"
 #include "record/path.h"
 #include "syntax.h"

@@ -2,7 +2,7 @@
 #include "declarations.h"
 
 #include "parameters.h"
-#include "record/parts.h"
+#include "record/extensions/parts.h"
 
 enum { OUT, LATE };
 

@@ -9,7 +9,7 @@
 #ifndef LEAT_AGGREGATE_GROUPS_H
 #define LEAT_AGGREGATE_GROUPS_H
 
-#include "windows.h"
+#include "aggregate/windows/windows.h"
 
 enum { GROUP_TIME = -1 /* T of a group in both stores, which no window has */ };
 

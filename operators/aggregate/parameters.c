@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "parameters.h"
 
-#include "months.h"
+#include "aggregate/windows/months.h"
 
 #include <string.h>
 

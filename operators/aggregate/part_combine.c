@@ -6,7 +6,7 @@
  * A record that is bad or late goes whole, so that the node treats it as if this part were not
  * there.
  */
-#include "windows.h"
+#include "aggregate/windows/windows.h"
 
 #include <stdlib.h>
 

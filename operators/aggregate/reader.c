@@ -3,9 +3,9 @@
  * key to key with one search each, however many sessions or records lie between. */
 #include "reader.h"
 
+#include "aggregate/windows/sliding.h"
 #include "base/stored.h"
 #include "groups.h"
-#include "sliding.h"
 
 static leat_bytes bound_of(leat_context *ctx, leat_bytes key)
 {

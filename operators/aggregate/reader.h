@@ -3,8 +3,8 @@
 #ifndef LEAT_AGGREGATE_READER_H
 #define LEAT_AGGREGATE_READER_H
 
+#include "aggregate/windows/windows.h"
 #include "base/expiry.h"
-#include "windows.h"
 
 /** Forwards the rows of the record keys in [from, to), without `having` and `window_key`. */
 leat_status reader_forward(const struct windows *windows, const struct expiry *expiry,

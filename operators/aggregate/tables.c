@@ -5,7 +5,7 @@
 #include "base/unchanged.h"
 #include "equality.h"
 #include "groups.h"
-#include "record/flags.h"
+#include "record/extensions/flags.h"
 
 enum { CHANGE_REMOVES = 1, CHANGE_ADDS = 2 };
 

@@ -10,7 +10,7 @@
 #ifndef LEAT_AGGREGATE_TABLES_H
 #define LEAT_AGGREGATE_TABLES_H
 
-#include "windows.h"
+#include "aggregate/windows/windows.h"
 
 /** The first half. `windows` was opened on the store `rows`. */
 leat_status tables_process_row(const struct windows *windows, leat_context *ctx,

@@ -3,7 +3,7 @@
  * Expressions, the functions beyond list, `having`, `window_key` and tables, as a topology file has
  * them. Every case ends with leat_driver_prove. In the texts here ' stands for " and ` for '.
  */
-#include "record/partials.h"
+#include "record/extensions/partials.h"
 #include "test_expect.h"
 
 #include <stdlib.h>

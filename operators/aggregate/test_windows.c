@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Columns and windows by cases that were worked out by hand. */
-#include "pane_merge.h"
-#include "record/parts.h"
+#include "aggregate/windows/pane_merge.h"
+#include "aggregate/windows/windows.h"
+#include "record/extensions/parts.h"
 #include "test_expect.h"
-#include "windows.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ttl.h"
 
+#include "aggregate/functions/ranks.h"
 #include "base/stored.h"
-#include "ranks.h"
 
 /* What the readers of the output have of a key. */
 struct shown {

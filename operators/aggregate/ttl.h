@@ -9,8 +9,8 @@
 #ifndef LEAT_AGGREGATE_TTL_H
 #define LEAT_AGGREGATE_TTL_H
 
+#include "aggregate/windows/windows.h"
 #include "base/expiry.h"
-#include "windows.h"
 
 /** The id of that second timer, plus the number of the key's ranks. Windows have those below. */
 enum { TTL_TIMER_TOMBSTONE = 2 };

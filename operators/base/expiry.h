@@ -18,7 +18,7 @@
 #ifndef LEAT_OPERATORS_EXPIRY_H
 #define LEAT_OPERATORS_EXPIRY_H
 
-#include "record/parts.h"
+#include "record/extensions/parts.h"
 
 /** The summaries of the two stores that the operator's descriptor needs. */
 #define EXPIRY_TOUCHED "with ttl: a key -> when it was last changed, and when its timer fires"

@@ -6,7 +6,7 @@
  * describes them.
  */
 #include "list_key.h"
-#include "record/partials.h"
+#include "record/extensions/partials.h"
 #include "sql_base/expressions.h"
 #include "sql_base/statement.h"
 

@@ -2,8 +2,8 @@
 /* filter: passes the records whose key or value matches a pattern, or whose JSON value has a field
  * that holds a given value, unchanged. See README.md. */
 #include "base/fields.h"
+#include "record/extensions/parts.h"
 #include "record/json.h"
-#include "record/parts.h"
 
 #include <regex.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #ifndef LEAT_HTTP_LOOKUP_POOLS_H
 #define LEAT_HTTP_LOOKUP_POOLS_H
 
-#include "outlets/web/transfer.h"
+#include "http_base/transfer.h"
 
 struct pool {
     struct pool *next;

@@ -3,7 +3,7 @@
 #ifndef LEAT_HTTP_LOOKUP_REQUESTS_H
 #define LEAT_HTTP_LOOKUP_REQUESTS_H
 
-#include "outlets/web/verdict.h"
+#include "http_base/verdict.h"
 #include "pools.h"
 
 /** One instance of the operator. */

@@ -2,7 +2,7 @@
 #include "blocks.h"
 
 #include "base/stored.h"
-#include "record/store_format.h"
+#include "record/extensions/store_format.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -25,7 +25,7 @@ enum { BLOCKS_INDEX_LIMIT = 2 * 1024 * 1024 };
 
 struct blocks_options {
     leat_store *store;
-    size_t *indexed;          /* of the task: see record/write_buffer.h */
+    size_t *indexed;          /* of the task: see record/extensions/write_buffer.h */
     int64_t wait;             /* from the time of a record to its deadline */
     int64_t width;            /* No range of blocks_find has more milliseconds. */
     unsigned char timer_head; /* A timer's key is this byte and the block's number, 8 bytes. */

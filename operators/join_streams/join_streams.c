@@ -14,8 +14,8 @@
  */
 #include "base/joined.h"
 #include "blocks.h"
-#include "record/store_format.h"
-#include "record/write_buffer.h"
+#include "record/extensions/store_format.h"
+#include "record/extensions/write_buffer.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/stored.h"
 #include "blocks.h"
-#include "record/write_buffer.h"
+#include "record/extensions/write_buffer.h"
 #include "test_joined.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Outlets: plugins by which sinks write into databases and services; one a folder. sql/ is what those
-# for SQL databases share, network.c those that speak to a server, and web/ those that speak HTTP.
+# for SQL databases share, network.c those that speak to a server, and ../http_base/ those that speak HTTP.
 add_subdirectory(sql)
 if(LEAT_TESTS) # What the tests of the sinks share.
     add_library(outlets_testing STATIC testing_trial.c sql/testing_cases.c)
@@ -26,7 +26,10 @@ function(leat_outlet name package version)
         message(STATUS "Sink ${name} is left out: no ${package} ${version} (scripts/setup installs it)")
     endif()
 endfunction()
-leat_outlet(web CURL 7.88)
+find_package(CURL 7.88 QUIET GLOBAL)
+if(CURL_FOUND)
+    add_subdirectory(../http_base ../http_base)
+endif()
 leat_outlet(elasticsearch CURL 7.88)
 leat_outlet(files CURL 7.88)
 leat_outlet(hbase CURL 7.88)

@@ -16,7 +16,7 @@
 
 #include "base/scratch.h"
 #include "base/stored.h"
-#include "record/parts.h"
+#include "record/extensions/parts.h"
 
 /* No result waits for the second, so its id is one that the end of a run does not count. */
 enum { ALARM_CALLS, ALARM_CLEARS = LEAT_PARTS_TIMER_EXPIRE };

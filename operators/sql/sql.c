@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sql: runs one SELECT for each record and forwards its rows. See README.md. */
-#include "record/parts.h"
+#include "record/extensions/parts.h"
 #include "sql_base/statement.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Prepares statements. statement.c runs them. */
 #include "columns.h"
-#include "record/notes.h"
+#include "record/extensions/notes.h"
 #include "shortcut.h"
 #include "statement.h"
 

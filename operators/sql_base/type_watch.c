@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "type_watch.h"
 
-#include "record/sightings.h"
+#include "record/extensions/sightings.h"
 #include "record/time_text.h"
 #include "record/utf8.h"
 

@@ -31,19 +31,6 @@ foreach(part stores timers units slow graph restart lost formats letters inputs)
     add_dependencies(test_engine_${part} topology engine_script engine_pure engine_newer
         aggregate distinct extract filter split)
 endforeach()
-foreach(part clauses key_guard late_joins local_days long_keys look_ahead natural order partials plan reset_times seconds standby)
-    leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
-endforeach()
-leat_add_script_test(engine_packs LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packs.py" Backlog)
-leat_add_script_test(engine_changes LABEL engine COMMAND env LEAT_EVERY=3 "${CMAKE_CURRENT_SOURCE_DIR}/changes.py")
-leat_add_script_test(engine_rollout LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/rollout.py" -k within -k waits_for)
-leat_add_script_test(engine_changes_all LABEL engine prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/changes.py")
-leat_add_script_test(engine_standby_stalled LABEL engine prove TIMEOUT 300
-    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/standby.py" Stalled)
-leat_add_script_test(engine_patterns LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/patterns.py" Sources Sinks)
-leat_add_script_test(engine_patterns_live LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/patterns.py" Live)
-leat_add_script_test(engine_partials_more LABEL engine prove TIMEOUT 900
-    COMMAND env LEAT_SEEDS=6 LEAT_RECORDS=1500 "${CMAKE_CURRENT_SOURCE_DIR}/partials.py")
 leat_add_test(engine_verify LABEL engine LINK test_support leat_broker leat_state)
 add_dependencies(test_engine_verify topology engine_script aggregate)
 if(NOT LEAT_SANITIZE) # a sanitizer tells of these signals itself

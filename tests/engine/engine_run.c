@@ -2,7 +2,7 @@
 #include "engine_run.h"
 
 #include "base/clock.h"
-#include "tests/unit/test_folder.h"
+#include "tests/unit/support/test_folder.h"
 
 #include <criterion/criterion.h>
 #include <fcntl.h>

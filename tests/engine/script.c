@@ -36,7 +36,7 @@
  */
 #include <leat/operator.h>
 #ifdef FORMAT
-#include "record/store_format.h"
+#include "record/extensions/store_format.h"
 #endif
 
 #include <signal.h>

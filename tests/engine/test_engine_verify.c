@@ -6,7 +6,7 @@
 #include "broker/local/opening.h"
 #include "engine_run.h"
 #include "state/store.h"
-#include "tests/unit/test_folder.h"
+#include "tests/unit/support/test_folder.h"
 
 #include <criterion/criterion.h>
 #include <signal.h>

@@ -54,9 +54,9 @@ leat_add_fuzz(json LINK leat_base leat::json Jansson::Jansson RUNS 200000)
 leat_add_fuzz(config LINK leat_topology Jansson::Jansson RUNS 30000)
 leat_add_fuzz(date LINK leat_base RUNS 200000)
 leat_add_fuzz(zone LINK leat_base RUNS 50000)
-leat_add_fuzz(local_rows SOURCES ${unit}/test_folder.c LINK leat_broker RUNS 20000)
-leat_add_fuzz(store_image SOURCES ${unit}/test_folder.c LINK leat_state RUNS 2000)
-set(store_model ${unit}/store_steps.c ${unit}/store_model.c ${unit}/test_folder.c)
+leat_add_fuzz(local_rows SOURCES ${unit}/support/test_folder.c LINK leat_broker RUNS 20000)
+leat_add_fuzz(store_image SOURCES ${unit}/support/test_folder.c LINK leat_state RUNS 2000)
+set(store_model ${unit}/state/store_steps.c ${unit}/state/store_model.c ${unit}/support/test_folder.c)
 leat_add_fuzz(store_model SOURCES ${store_model} LINK leat_state RUNS 300)
 leat_add_fuzz(parameters LINK leat_plugin RUNS 50000)
 leat_add_fuzz(command_line SOURCES ${cli}/command_line.c ${cli}/command_help.c LINK leat_base RUNS 50000)
@@ -70,7 +70,7 @@ leat_add_fuzz(sql LINK leat_base operators_sql RUNS 3000)
 foreach(name avro protobuf descriptor text_formats)
     leat_add_fuzz(${name} LINK leat_codec RUNS 20000)
 endforeach()
-leat_add_fuzz(local_open SOURCES ${unit}/test_folder.c LINK leat_broker RUNS 1000)
+leat_add_fuzz(local_open SOURCES ${unit}/support/test_folder.c LINK leat_broker RUNS 1000)
 
 # Bugs that are planted, to show that the targets would find them. leat_add_planted(TARGET IN source
 # FROM text TO text [SOURCES ...] LINK ...): the target with that text of the source replaced; it
@@ -111,9 +111,9 @@ leat_add_planted(record_format IN record/utf8.c FROM "value <= 0xdfff" TO "false
 leat_add_planted(config IN topology/config/json.c FROM "reading->last = c;" TO ""
     LINK leat_topology Jansson::Jansson)
 leat_add_planted(local_rows IN broker/local/log.c FROM "row->start > row->end ||" TO ""
-    SOURCES ${unit}/test_folder.c LINK leat_broker)
+    SOURCES ${unit}/support/test_folder.c LINK leat_broker)
 leat_add_planted(store_image IN base/lmdb_check.c FROM "*count >= (depth > 1 ? 2 : 1)" TO "true"
-    SOURCES ${unit}/test_folder.c LINK leat_state)
+    SOURCES ${unit}/support/test_folder.c LINK leat_state)
 leat_add_planted(store_model IN state/store_lmdb_scan.c FROM "cursor->writes == cursor->table->writes &&"
     TO "" SOURCES ${store_model} LINK leat_state)
 leat_add_planted(parameters IN base/value.c
@@ -122,4 +122,4 @@ leat_add_planted(parameters IN base/value.c
 leat_add_planted(command_line IN cli/command_line.c FROM "list_index(spec->values, value) >= 0" TO "true"
     SOURCES ${cli}/command_help.c LINK leat_base)
 leat_add_planted(local_open IN broker/local/opening.c FROM "file_check(environment, file, true, error)"
-    TO "STATUS_OK" SOURCES ${unit}/test_folder.c LINK leat_broker)
+    TO "STATUS_OK" SOURCES ${unit}/support/test_folder.c LINK leat_broker)

@@ -4,7 +4,7 @@
  * or its value, in the order given, or the whole is refused with a text; numbers of arguments keep
  * their bounds and values of options their lists.
  */
-#include "tests/unit/command_paint.h"
+#include "tests/unit/support/command_paint.h"
 
 #include "fuzz_input.h"
 

@@ -11,7 +11,7 @@
 #include "base/lmdb_check.h"
 
 #include "fuzz_input.h"
-#include "tests/unit/test_folder.h"
+#include "tests/unit/support/test_folder.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -12,7 +12,7 @@
 #include "broker/local/opening.h"
 
 #include "fuzz_input.h"
-#include "tests/unit/test_folder.h"
+#include "tests/unit/support/test_folder.h"
 
 #include <stdio.h>
 #include <stdlib.h>

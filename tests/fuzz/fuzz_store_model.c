@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The store as a whole against a sorted array (tests/unit/store_steps.h): the bytes of an input
- * choose the operations. One byte a choice below 256, two where it has more.
+ * The store as a whole against a sorted array (tests/unit/state/store_steps.h): the bytes of an
+ * input choose the operations. One byte a choice below 256, two where it has more.
  */
-#include "tests/unit/store_steps.h"
+#include "tests/unit/state/store_steps.h"
 
 #include "fuzz_input.h"
 

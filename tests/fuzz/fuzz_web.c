@@ -4,8 +4,8 @@
  * that kind, then a line with the key, and the rest is the value. 3: the answer to a bulk request,
  * after a byte with the number of its items.
  */
+#include "http_base/template.h"
 #include "outlets/elasticsearch/answer.h"
-#include "outlets/web/template.h"
 
 #include "fuzz_host.h"
 

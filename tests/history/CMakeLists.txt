@@ -12,8 +12,7 @@ set_target_properties(check-history PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE
 
 leat_add_test(history_mutations TIMED LABEL history SOURCES mutation.c history_maker.c
     LINK leat_history Jansson::Jansson)
-leat_add_test(history_files LABEL history SOURCES ../unit/case_file.c LINK leat_history)
-target_include_directories(test_history_files PRIVATE ../unit)
+leat_add_test(history_files LABEL history SOURCES ../unit/support/case_file.c LINK leat_history)
 leat_add_script_test(check_history LABEL history
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_check_history")
 if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET leat_state)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The histories by hand of histories.txt: each says what is to be found in it. */
-#include "case_file.h"
 #include "examine.h"
+#include "tests/unit/support/case_file.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

@@ -18,7 +18,7 @@ target_link_libraries(kafka_fixture PRIVATE leat_flags leat_broker Criterion::Cr
 target_compile_definitions(kafka_fixture PUBLIC LEAT_KAFKA_ADDRESS="127.0.0.1:${kafka_port}")
 target_compile_options(kafka_fixture PRIVATE ${LEAT_UNOPTIMISED})
 
-set(kafka_contract_sources ../unit/broker_contract.c ../unit/broker_contract_cases.c)
+set(kafka_contract_sources ../unit/broker/broker_contract.c ../unit/broker/broker_contract_cases.c)
 set(kafka_slow_options prove timed) # Its transactions last a second.
 foreach(name kafka_log kafka_group kafka_producer)
     set(${name}_options TIMED)
@@ -27,7 +27,6 @@ foreach(name kafka_log kafka_group kafka_producer kafka_fence kafka_leave kafka_
     kafka_expired kafka_time)
     leat_add_test(${name} LABEL kafka ${${name}_options}
         SOURCES ${${name}_sources} LINK kafka_fixture test_support leat_broker)
-    target_include_directories(test_${name} PRIVATE ../unit)
     leat_needs_fixture(${name} kafka)
 endforeach()
 
@@ -61,11 +60,11 @@ leat_add_script_test(kafka_joins LABEL kafka prove
 set_tests_properties(kills_kafka kafka_drain_windows kafka_joins PROPERTIES FIXTURES_REQUIRED kafka)
 
 leat_add_script_test(kafka_standby LABEL kafka prove
-    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/engine/standby.py")
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/standby.py")
 leat_needs_fixture(kafka_standby kafka)
 
 leat_add_script_test(kafka_patterns LABEL kafka prove
-    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/engine/patterns.py" Live)
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/patterns.py" Live)
 leat_needs_fixture(kafka_patterns kafka)
 
 leat_add_script_test(kafka_queries LABEL kafka prove TIMEOUT 600
@@ -73,9 +72,9 @@ leat_add_script_test(kafka_queries LABEL kafka prove TIMEOUT 600
 leat_needs_fixture(kafka_queries kafka)
 
 leat_add_script_test(kafka_rollout LABEL kafka
-    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/engine/rollout.py" -k within -k grows)
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/rollout.py" -k within -k grows)
 leat_add_script_test(kafka_rollout_more LABEL kafka prove TIMEOUT 900
-    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" LEAT_ROUNDS=20 "${PROJECT_SOURCE_DIR}/tests/engine/rollout.py")
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" LEAT_ROUNDS=20 "${PROJECT_SOURCE_DIR}/tests/jobs/rollout.py")
 leat_needs_fixture(kafka_rollout kafka)
 leat_needs_fixture(kafka_rollout_more kafka)
 
@@ -86,11 +85,11 @@ leat_needs_fixture(kafka_recreated kafka)
 # A rolling upgrade from the real program of release 0.2.0.
 set(old_build "${CMAKE_BINARY_DIR}/release_9a006e8")
 leat_add_script_test(kafka_packs LABEL kafka prove TIMEOUT 1200
-    COMMAND sh -c "scripts/build-release 9a006e8 \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/engine/packs.py"
+    COMMAND sh -c "scripts/build-release 9a006e8 \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/jobs/packs.py"
     "${old_build}" "127.0.0.1:${kafka_port}")
 leat_needs_fixture(kafka_packs kafka)
 leat_add_script_test(kafka_join_upgrade LABEL kafka prove TIMEOUT 1200
-    COMMAND sh -c "scripts/build-release 9a006e8 \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/engine/join_upgrade.py"
+    COMMAND sh -c "scripts/build-release 9a006e8 \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/jobs/join_upgrade.py"
     "${old_build}" "127.0.0.1:${kafka_port}")
 leat_needs_fixture(kafka_join_upgrade kafka)
 set_property(TEST kafka_packs kafka_join_upgrade APPEND PROPERTY RESOURCE_LOCK release_9a006e8)
@@ -102,7 +101,7 @@ foreach(release cdd1ed2 4d16479 9a006e8)
         set(cases "-k release -k upgrade")
     endif()
     leat_add_script_test(kafka_upgrade_${release} LABEL kafka prove TIMEOUT 1200
-        COMMAND sh -c "scripts/build-release ${release} \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/engine/rollout.py ${cases}"
+        COMMAND sh -c "scripts/build-release ${release} \"$0\" && LEAT_OLD_BUILD=$0 LEAT_TEST_KAFKA=$1 tests/jobs/rollout.py ${cases}"
         "${CMAKE_BINARY_DIR}/release_${release}" "127.0.0.1:${kafka_port}")
     leat_needs_fixture(kafka_upgrade_${release} kafka)
     set_property(TEST kafka_upgrade_${release} APPEND PROPERTY RESOURCE_LOCK release_${release})

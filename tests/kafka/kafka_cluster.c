@@ -2,7 +2,7 @@
 #include "kafka_cluster.h"
 
 #include "base/clock.h"
-#include "tests/unit/await_leaders.h"
+#include "tests/unit/broker/await_leaders.h"
 
 #include <criterion/criterion.h>
 #include <stdatomic.h>

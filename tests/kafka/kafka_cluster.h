@@ -9,7 +9,7 @@
 #define LEAT_TESTS_KAFKA_CLUSTER_H
 
 #include "broker/broker.h"
-#include "tests/unit/eventually.h"
+#include "tests/unit/support/eventually.h"
 
 enum { NAME_SIZE = 64 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The contract of broker.h, kept by Kafka: the cases that every broker must pass. */
-#include "broker_contract.h"
 #include "kafka_cluster.h"
+#include "tests/unit/broker/broker_contract.h"
 
 #include <criterion/criterion.h>
 #include <criterion/parameterized.h>

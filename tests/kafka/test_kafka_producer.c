@@ -4,7 +4,7 @@
 #include "kafka_cluster.h"
 
 #include "base/clock.h"
-#include "tests/unit/time_bound.h"
+#include "tests/unit/support/time_bound.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

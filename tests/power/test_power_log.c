@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "power_log.h"
 #include "store_life.h"
-#include "tests/unit/test_folder.h"
+#include "tests/unit/support/test_folder.h"
 
 #include <criterion/criterion.h>
 #include <dirent.h>

@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "content.h"
 #include "power_log.h"
-#include "tests/unit/test_folder.h"
+#include "tests/unit/support/test_folder.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

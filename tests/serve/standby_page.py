@@ -8,7 +8,7 @@ import unittest
 import harness
 from browser import Browser
 
-sys.path.append(str(harness.ROOT / "tests" / "engine"))
+sys.path.append(str(harness.ROOT / "tests" / "jobs"))
 from standby import Count, Instance  # noqa: E402
 
 

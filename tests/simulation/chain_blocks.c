@@ -8,7 +8,7 @@
 
 #include "base/hash.h"
 #include "join_streams/blocks.h"
-#include "record/write_buffer.h"
+#include "record/extensions/write_buffer.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  * The operator in front of the windows, for each enum front. None of them may change which records
  * are late or which windows close, so judge_windows.c stays the oracle of all.
  */
-#include "record/partials.h"
+#include "record/extensions/partials.h"
 #include "scenario.h"
 
 #include <string.h>

@@ -8,7 +8,7 @@
  *   timer   sends "<key>@<window> <count>:<sum>" and removes the entry. The last letter of the key
  *           is the new key, so that windows of windows can follow behind another repartition.
  */
-#include "record/partials.h"
+#include "record/extensions/partials.h"
 #include "scenario.h"
 
 #include <inttypes.h>

@@ -8,7 +8,7 @@
  */
 #include "judge.h"
 
-#include "engine/judgement.h"
+#include "engine/change/judgement.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 
 #include "base/hash.h"
 #include "base/log.h"
-#include "engine/shape_wait.h"
+#include "engine/change/shape_wait.h"
 
 #include <stdio.h>
 #include <stdlib.h>

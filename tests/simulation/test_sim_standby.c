@@ -7,10 +7,10 @@
 #include "world.h"
 
 #include "base/log.h"
+#include "engine/change/shape_wait.h"
 #include "engine/open_stores.h"
 #include "engine/recovery/follower.h"
 #include "engine/recovery/standby.h"
-#include "engine/shape_wait.h"
 #include "engine/worker.h"
 
 #include <criterion/criterion.h>

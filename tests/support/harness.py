@@ -9,7 +9,7 @@
             self.job.run()
             self.assertEqual([record["value"] for record in self.job.consume("out")], ["1"])
 
-ctest puts this folder on the module path. By hand: PYTHONPATH=tests/support tests/engine/clauses.py
+ctest puts this folder on the module path. By hand: PYTHONPATH=tests/support tests/jobs/clauses.py
 LEAT_BUILD names the build, by default build/dev.
 """
 import json

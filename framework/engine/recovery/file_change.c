@@ -2,7 +2,7 @@
 #include "engine/recovery/file_change.h"
 
 #include "base/log.h"
-#include "engine/growth.h"
+#include "engine/change/growth.h"
 
 #include <inttypes.h>
 #include <string.h>

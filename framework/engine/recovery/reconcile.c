@@ -3,11 +3,11 @@
 
 #include "base/log.h"
 #include "engine/audit.h"
+#include "engine/change/task_shape.h"
 #include "engine/key_watch.h"
 #include "engine/recovery/file_change.h"
 #include "engine/recovery/replacement.h"
-#include "engine/task_shape.h"
-#include "engine/watermark.h"
+#include "engine/time/watermark.h"
 #include "task/store_format.h"
 
 #include <inttypes.h>

@@ -2,14 +2,14 @@
 #include "engine/recovery/recovery.h"
 
 #include "base/log.h"
+#include "engine/change/growth.h"
+#include "engine/change/task_shape.h"
 #include "engine/checkpoint.h"
-#include "engine/growth.h"
 #include "engine/key_watch.h"
 #include "engine/open_stores.h"
 #include "engine/recovery/reconcile.h"
 #include "engine/recovery/restore.h"
 #include "engine/recovery/standby.h"
-#include "engine/task_shape.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

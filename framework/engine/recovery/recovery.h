@@ -29,8 +29,8 @@
 #ifndef LEAT_ENGINE_RECOVERY_RECOVERY_H
 #define LEAT_ENGINE_RECOVERY_RECOVERY_H
 
+#include "engine/time/watermark.h"
 #include "engine/transaction.h"
-#include "engine/watermark.h"
 
 struct recovery;
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/elasticsearch/action.h"
 
-#include "outlets/web/line.h"
-#include "outlets/web/record_id.h"
+#include "http_base/line.h"
+#include "http_base/record_id.h"
 #include "record/json_escape.h"
 
 enum { LONGEST_ID = 512, SYNTAX_SIZE = 128, OFFSET_BITS = 20 };

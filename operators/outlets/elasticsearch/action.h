@@ -3,8 +3,8 @@
 #ifndef LEAT_ELASTICSEARCH_ACTION_H
 #define LEAT_ELASTICSEARCH_ACTION_H
 
-#include "outlets/web/body.h"
-#include "outlets/web/template.h"
+#include "http_base/body.h"
+#include "http_base/template.h"
 
 enum { ACTION_LONGEST_NAME = 255 };
 

@@ -6,10 +6,10 @@
  * The *queue* holds the actions that are made but not done, in the order of their records. A
  * request takes some from its front, and those that the server asks for again stay there.
  */
+#include "http_base/verdict.h"
 #include "outlets/elasticsearch/action.h"
 #include "outlets/elasticsearch/answer.h"
 #include "outlets/elasticsearch/names.h"
-#include "outlets/web/verdict.h"
 
 #include <poll.h>
 

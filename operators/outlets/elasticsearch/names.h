@@ -6,7 +6,7 @@
 #ifndef LEAT_ELASTICSEARCH_NAMES_H
 #define LEAT_ELASTICSEARCH_NAMES_H
 
-#include "outlets/web/transfer.h"
+#include "http_base/transfer.h"
 
 struct name {
     char *text;

@@ -9,7 +9,7 @@
 #ifndef LEAT_ELASTICSEARCH_TESTING_ENGINE_H
 #define LEAT_ELASTICSEARCH_TESTING_ENGINE_H
 
-#include "outlets/web/testing_server.h"
+#include "http_base/testing_server.h"
 
 server_mock engine_mock;
 /** Forgets all documents. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/files/bucket.h"
 
-#include "outlets/web/verdict.h"
+#include "http_base/verdict.h"
 
 #include <stdlib.h>
 #include <string.h>

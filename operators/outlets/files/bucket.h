@@ -3,7 +3,7 @@
 #ifndef LEAT_FILES_BUCKET_H
 #define LEAT_FILES_BUCKET_H
 
-#include "outlets/web/transfer.h"
+#include "http_base/transfer.h"
 
 /** It must not move after bucket_init. */
 struct bucket {

@@ -3,8 +3,8 @@
 #ifndef LEAT_FILES_CONTENT_H
 #define LEAT_FILES_CONTENT_H
 
+#include "http_base/body.h"
 #include "outlets/files/layout.h"
-#include "outlets/web/body.h"
 
 #include <zlib.h>
 

@@ -7,7 +7,7 @@
 #include "outlets/files/bucket.h"
 #include "outlets/files/content.h"
 #include "outlets/files/folder.h"
-#include "record/sink_pattern.h"
+#include "record/extensions/sink_pattern.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/files/layout.h"
 
-#include "outlets/web/line.h"
+#include "http_base/line.h"
 #include "record/partitioner.h"
 
 #include <inttypes.h>

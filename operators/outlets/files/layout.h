@@ -3,7 +3,7 @@
 #ifndef LEAT_FILES_LAYOUT_H
 #define LEAT_FILES_LAYOUT_H
 
-#include "outlets/web/template.h"
+#include "http_base/template.h"
 
 /** The plugin sets the first three fields, and leaves the rest zero for layout_init. */
 struct layout {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/files/testing_store.h"
 
+#include "http_base/template.h"
 #include "outlets/files/testing_s3.h"
-#include "outlets/web/template.h"
 
 #include <criterion/criterion.h>
 #include <curl/curl.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/hbase/gateway.h"
 
-#include "outlets/web/body.h"
-#include "outlets/web/verdict.h"
+#include "http_base/body.h"
+#include "http_base/verdict.h"
 #include "record/base64.h"
 
 #include <stdio.h>

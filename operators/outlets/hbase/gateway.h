@@ -3,7 +3,7 @@
 #ifndef LEAT_HBASE_GATEWAY_H
 #define LEAT_HBASE_GATEWAY_H
 
-#include "outlets/web/transfer.h"
+#include "http_base/transfer.h"
 
 /** All zero at first. It must not move. Only gateway.c writes it. */
 struct gateway {

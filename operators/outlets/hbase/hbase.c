@@ -3,9 +3,9 @@
  * hbase: writes rows into HBase through its REST gateway. Cells get the batch version V as their
  * timestamp, and deletions V - 1. So neither the order of requests nor their repetition matters.
  */
+#include "http_base/body.h"
 #include "outlets/hbase/gateway.h"
 #include "outlets/hbase/rows.h"
-#include "outlets/web/body.h"
 #include "record/base64.h"
 
 #include <inttypes.h>

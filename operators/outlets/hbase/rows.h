@@ -7,7 +7,7 @@
 #ifndef LEAT_HBASE_ROWS_H
 #define LEAT_HBASE_ROWS_H
 
-#include "outlets/web/template.h"
+#include "http_base/template.h"
 
 /** Only rows.c writes it. */
 struct row_rules {

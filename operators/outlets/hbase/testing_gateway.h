@@ -4,7 +4,7 @@
 #ifndef LEAT_HBASE_TESTING_GATEWAY_H
 #define LEAT_HBASE_TESTING_GATEWAY_H
 
-#include "outlets/web/testing_server.h"
+#include "http_base/testing_server.h"
 
 server_mock gateway_mock;
 /** Drops the table. */

@@ -3,8 +3,8 @@
  * http: sends each record to an address. The other side keeps no position, so a record may come
  * again after a failure; the header Idempotency-Key tells it by.
  */
-#include "outlets/web/record_id.h"
-#include "outlets/web/verdict.h"
+#include "http_base/record_id.h"
+#include "http_base/verdict.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
  * http_batch: sends each batch to an address as one request. The host fixes a batch by an intent,
  * so every repetition has the same id and the same records, and the other side can drop it.
  */
-#include "outlets/web/line.h"
-#include "outlets/web/verdict.h"
+#include "http_base/line.h"
+#include "http_base/verdict.h"
 
 #include <ctype.h>
 #include <inttypes.h>

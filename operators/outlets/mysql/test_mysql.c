@@ -2,7 +2,7 @@
 #include "outlets/sql/testing_cases.h"
 
 #include "base/clock.h"
-#include "tests/unit/time_bound.h"
+#include "tests/unit/support/time_bound.h"
 
 #include <criterion/criterion.h>
 #include <mysql.h>

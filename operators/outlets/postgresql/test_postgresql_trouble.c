@@ -2,7 +2,7 @@
 /* Lost connections and answers, stopped writers, and pgbouncer between. */
 #include "base/clock.h"
 #include "test_database.h"
-#include "tests/unit/time_bound.h"
+#include "tests/unit/support/time_bound.h"
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>

@@ -2,7 +2,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "outlets/testing_trial.h"
-#include "tests/unit/time_bound.h"
+#include "tests/unit/support/time_bound.h"
 
 #include <criterion/criterion.h>
 #include <hiredis/hiredis.h>

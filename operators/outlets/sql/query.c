@@ -2,9 +2,9 @@
 #include "outlets/sql/query.h"
 
 #include "base/unchanged.h"
+#include "record/extensions/sink_pattern.h"
 #include "record/json.h"
 #include "record/similar.h"
-#include "record/sink_pattern.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * snapshots of a real store. */
 #include "engine/open_stores.h"
 #include "task/task.h"
-#include "tests/unit/test_folder.h"
+#include "tests/unit/support/test_folder.h"
 
 #include <criterion/criterion.h>
 #include <pthread.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "spy.h"
 
-#include "writer_case.h"
+#include "tests/unit/outlet/writer_case.h"
 
 struct spy spy;
 static const struct broker_ops *real_broker_ops;

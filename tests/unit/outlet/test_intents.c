@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The writer of a sink whose plugin has LEAT_OUTLET_INTENTS. */
-#include "broker_steps.h"
 #include "outlet/progress.h"
 #include "spy.h"
-#include "writer_case.h"
+#include "tests/unit/broker/broker_steps.h"
+#include "tests/unit/outlet/writer_case.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

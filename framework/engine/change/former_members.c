@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/change/former_members.h"
+
+#include "base/log.h"
+
+#include <stdlib.h>
+
+enum { JOIN_MS = 5000, POLL_MS = 10 };
+
+/* In the following, the outlet NULL stands for the workers. */
+static const char *group_of(const struct graph *graph, const struct graph_outlet *outlet)
+{
+    return outlet == NULL ? graph->config->application
+                          : graph->config->sinks[graph->nodes[outlet->node].config_index].group;
+}
+
+static bool reads(const struct graph *graph, const struct graph_outlet *outlet, uint32_t topic)
+{
+    return outlet == NULL ? graph_is_input(&graph->topics[topic])
+                          : topic >= outlet->topic && topic < outlet->topic + outlet->topic_count;
+}
+
+static bool is_assigned(struct consumer *consumer)
+{
+    struct consumer_event event = {.kind = CONSUMER_NOTHING};
+    struct error ignored;
+    return consumer_poll(consumer, POLL_MS, &event, &ignored) == STATUS_OK &&
+           event.kind == CONSUMER_ASSIGNED;
+}
+
+/* All join before the first one leaves, or the rebalance would wait for the others. */
+static void dismiss(const struct former_members *former, const struct graph_outlet *outlet,
+                    const struct broker_member *members, size_t count)
+{
+    const struct graph *graph = former->graph;
+    AUTO_FREE const char **names =
+        (const char **)memory_allocate(graph->topic_count * sizeof *names);
+    AUTO_FREE struct consumer **consumers =
+        (struct consumer **)memory_allocate(count * sizeof(struct consumer *));
+    AUTO_FREE bool *done = memory_allocate(count * sizeof *done);
+    struct consumer_options options = {.group = group_of(graph, outlet), .topics = names};
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        if (reads(graph, outlet, t) && !former->topics->items[t].missing) {
+            names[options.topic_count++] = graph->topics[t].name;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct error ignored;
+        options.instance_id = members[i].instance;
+        done[i] = !former_member_is_own(graph->config, &members[i]) ||
+                  consumer_open(former->broker, &options, &consumers[i], &ignored) != STATUS_OK;
+        consumers[i] = done[i] ? NULL : consumers[i];
+    }
+    int64_t until_ms = clock_monotonic_ms(former->clock) + JOIN_MS;
+    for (bool all = false; !all && clock_monotonic_ms(former->clock) < until_ms;) {
+        all = true;
+        for (size_t i = 0; i < count; i++) {
+            done[i] = done[i] || is_assigned(consumers[i]);
+            all = all && done[i];
+        }
+        clock_sleep_ms(former->clock, 1); /* A poll that fails does not wait. */
+    }
+    for (size_t i = 0; i < count; i++) {
+        consumer_leave(consumers[i]);
+    }
+}
+
+void former_members_dismiss(const struct former_members *former,
+                            const struct broker_member *members, size_t count)
+{
+    dismiss(former, NULL, members, count);
+}
+
+/* Whether a member holds a partition that the topic has lost, since it was recreated with fewer. */
+static bool holds_beyond(const struct broker_member *members, size_t count, const char *topic,
+                         int32_t partition_count)
+{
+    for (size_t i = 0; i < count; i++) {
+        for (size_t p = 0; p < members[i].partition_count; p++) {
+            const struct broker_partition *held = &members[i].partitions[p];
+            if (held->partition >= partition_count && strcmp(held->topic, topic) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* A group in a rebalance shows no assignment, and will assign all partitions anyway. */
+static bool is_outgrown(const struct former_members *former, const struct graph_outlet *outlet,
+                        const struct broker_member *members, size_t count)
+{
+    const struct graph *graph = former->graph;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        const char *topic = graph->topics[t].name;
+        int32_t partitions = former->topics->items[t].partition_count;
+        if (reads(graph, outlet, t) &&
+            (broker_members_lack(members, count, topic, partitions - 1) ||
+             holds_beyond(members, count, topic, partitions))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void dismiss_if_outgrown(const struct former_members *former,
+                                const struct graph_outlet *outlet)
+{
+    const char *group = group_of(former->graph, outlet);
+    AUTO(arena_finish) struct arena arena;
+    arena_init(&arena, 0);
+    const struct broker_member *members = NULL;
+    size_t count = 0;
+    struct error error;
+    if (broker_group(former->broker, group, &arena, &members, &count, &error) != STATUS_OK) {
+        log_debug("group", "%s", error.text);
+    } else if (is_outgrown(former, outlet, members, count)) {
+        log_info("group",
+                 "a topic has other partitions: this instance's former members leave group=%s",
+                 group);
+        dismiss(former, outlet, members, count);
+    }
+}
+
+void former_members_dismiss_outgrown(const struct former_members *former)
+{
+    const struct graph *graph = former->graph;
+    if (!graph->config->broker.static_membership) {
+        return;
+    }
+    if (graph->sub_topology_count > 0) {
+        dismiss_if_outgrown(former, NULL);
+    }
+    for (uint32_t i = 0; i < graph->outlet_count; i++) {
+        dismiss_if_outgrown(former, &graph->outlets[i]);
+    }
+}

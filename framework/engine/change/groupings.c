@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/change/groupings.h"
+
+#include "base/log.h"
+#include "engine/change/shape.h"
+#include "engine/changelog.h"
+#include "engine/environment.h"
+#include "engine/offset_metadata.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { ANSWER_MS = 5000 };
+
+static bool is_source_above(const struct graph *graph, const struct graph_topic *topic,
+                            uint32_t node)
+{
+    return topic->role == TOPIC_SOURCE && graph_reaches(graph, topic->node, node, GRAPH_ANYWHERE);
+}
+
+bool groupings_note(const struct graph *graph, const struct graph_topic *topic,
+                    char metadata[BROKER_METADATA_SIZE])
+{
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        const struct graph_node *node = &graph->nodes[n];
+        if (node->grouping != 0 && is_source_above(graph, topic, n) &&
+            !metadata_add(metadata, METADATA_GROUPING, node->name_hash, node->grouping)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_checked(const struct graph *graph, uint32_t node)
+{
+    return graph->nodes[node].has_store && !graph_is_part(graph, node);
+}
+
+/* A node without a store leaves the state of its name as it is. */
+static bool has_node(const struct graph *graph, uint32_t name_hash)
+{
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (graph->nodes[n].name_hash == name_hash && is_checked(graph, n)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void groupings_read_removed(struct removed_groupings *removed, const struct graph *graph,
+                            const char *metadata)
+{
+    static const enum metadata_entry entries[] = {METADATA_GROUPING, METADATA_REMOVED};
+    removed->count = 0;
+    for (size_t i = 0; i < sizeof entries / sizeof *entries; i++) {
+        const char *at = metadata;
+        uint32_t hash = 0;
+        int64_t grouping = 0;
+        while (removed->count < REMOVED_GROUPINGS &&
+               metadata_next(&at, entries[i], &hash, &grouping)) {
+            if (!has_node(graph, hash)) {
+                removed->items[removed->count].name_hash = hash;
+                removed->items[removed->count++].grouping = grouping;
+            }
+        }
+    }
+}
+
+void groupings_note_removed(const struct removed_groupings *removed,
+                            char metadata[BROKER_METADATA_SIZE])
+{
+    for (size_t i = 0; i < removed->count; i++) {
+        (void)metadata_add(metadata, METADATA_REMOVED, removed->items[i].name_hash,
+                           removed->items[i].grouping);
+    }
+}
+
+/* Whether a run with this node may have followed one of that shape. Older releases do not tell. */
+static bool may_have_run_since(const struct graph *graph, const struct graph_node *node,
+                               struct job_shape shape, const struct broker_offset *offsets,
+                               size_t count)
+{
+    bool found = shape.version == 0 || shape.hash == shape_hash(graph);
+    for (size_t i = 0; i < count && !found; i++) {
+        struct offset_metadata metadata;
+        metadata_read(&metadata, offsets[i].metadata, graph->config->application);
+        found = metadata.known && shape_is_later(metadata.shape, shape) &&
+                (metadata_find(offsets[i].metadata, METADATA_STATE, node->name_hash, -1) >= 0 ||
+                 (metadata.has_task && !metadata.has_all_nodes));
+    }
+    return found;
+}
+
+/* One offset that agrees is enough: the run that wrote it has passed this check, and may have ended
+   before it had written the others. But a node without grouping has no entry, and neither has a
+   source that never fed it. */
+static bool has_changed(const struct graph *graph, uint32_t index,
+                        const struct broker_offset *offsets, size_t count)
+{
+    const struct graph_node *node = &graph->nodes[index];
+    bool agrees = false;
+    bool differs = false;
+    struct job_shape latest = {0}; /* of the offsets that differ */
+    for (size_t i = 0; i < count; i++) {
+        struct offset_metadata metadata;
+        metadata_read(&metadata, offsets[i].metadata, graph->config->application);
+        if (!metadata.known ||
+            !is_source_above(graph, &graph->topics[graph_find_input(graph, offsets[i].topic)],
+                             index)) {
+            continue;
+        }
+        const char *text = offsets[i].metadata;
+        int64_t removed = metadata_find(text, METADATA_REMOVED, node->name_hash, 0);
+        if (metadata_find(text, METADATA_GROUPING, node->name_hash, removed) == node->grouping) {
+            agrees = true;
+        } else {
+            differs = true;
+            latest = shape_is_later(metadata.shape, latest) ? metadata.shape : latest;
+        }
+    }
+    if (differs && agrees) {
+        return node->grouping == 0 && !may_have_run_since(graph, node, latest, offsets, count);
+    }
+    return differs;
+}
+
+/* ---- The search for state ---- */
+
+/* The old changelog may be named after a node that the file no longer has. Names of nodes have no
+   hyphen, which tells the topics of "shop" from those of "shop-eu". */
+static bool is_changelog(const char *topic, const char *application)
+{
+    size_t size = strlen(application);
+    if (strncmp(topic, application, size) != 0 || topic[size] != '-') {
+        return false;
+    }
+    const char *end = strchr(topic + size + 1, '-');
+    return end != NULL && strcmp(end, "-changelog") == 0;
+}
+
+static bool is_state_of(const struct broker_record *record, const char *node)
+{
+    const char *table = NULL;
+    struct bytes key;
+    size_t size = strlen(node);
+    return record->value.data != NULL && changelog_split(record->key, &table, &key) &&
+           strncmp(table, node, size) == 0 && table[size] == '/';
+}
+
+static enum status search_partition(struct consumer *reader,
+                                    const struct consumer_assignment *partition, const char *node,
+                                    bool *found, struct error *error)
+{
+    TRY(consumer_assign(reader, partition, 1, error));
+    while (!*found) {
+        struct consumer_event event = {.kind = CONSUMER_NOTHING};
+        TRY(consumer_poll(reader, ANSWER_MS, &event, error));
+        if (event.kind == CONSUMER_END) {
+            break;
+        }
+        if (event.kind != CONSUMER_RECORD) {
+            return error_set(error, STATUS_RETRY, ERROR_TIMED_OUT,
+                             "topic %s partition %d cannot be read now", partition->topic,
+                             (int)partition->partition);
+        }
+        *found = is_state_of(&event.record, node);
+        consumer_release(reader, &event.record);
+    }
+    return STATUS_OK;
+}
+
+static enum status search_changelog(struct broker *broker, struct consumer *reader,
+                                    const char *topic, const char *node, bool *found,
+                                    struct error *error)
+{
+    struct broker_topic facts;
+    TRY(broker_topic_get(broker, topic, &facts, error));
+    for (int32_t p = 0; p < facts.partition_count && !*found; p++) {
+        struct consumer_assignment partition = {.topic = topic, .partition = p};
+        int64_t end = 0;
+        TRY(broker_log_range(broker, topic, p, &partition.offset, &end, error));
+        if (partition.offset < end) {
+            TRY(search_partition(reader, &partition, node, found, error));
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status refuse_state(const struct graph *graph, const struct graph_node *node,
+                                struct broker *broker, struct consumer *reader, const char *topic,
+                                struct error *error)
+{
+    bool found = false;
+    if (!is_changelog(topic, graph->config->application)) {
+        return STATUS_OK;
+    }
+    log_info("topics", "node %s is new or regrouped; looking for its state in topic=%s", node->name,
+             topic);
+    TRY(search_changelog(broker, reader, topic, node->name, &found, error));
+    if (!found) {
+        return STATUS_OK;
+    }
+    return error_set(
+        error, STATUS_FATAL, ERROR_MISMATCH,
+        "node \"%s\" has state in %s, but \"by\" or \"table\" was added, removed or changed since, "
+        "on it or on a node that feeds it: that state is of other groups. Nothing was processed. "
+        "To go on: undo the change; or run topology reset FILE --to beginning --execute; or give "
+        "the node a new name, and it starts empty",
+        node->name, topic);
+}
+
+static enum status check_node(const struct graph *graph, const struct graph_node *node,
+                              struct broker *broker, struct error *error)
+{
+    const struct consumer_options plain = {.group = NULL};
+    struct consumer *reader = NULL;
+    char **topics = NULL;
+    size_t count = 0;
+    TRY(broker_topic_list(broker, &topics, &count, error));
+    enum status status = consumer_open(broker, &plain, &reader, error);
+    for (size_t i = 0; i < count; i++) {
+        if (status == STATUS_OK) {
+            status = refuse_state(graph, node, broker, reader, topics[i], error);
+        }
+        free(topics[i]);
+    }
+    free(topics);
+    consumer_close(reader);
+    return status;
+}
+
+enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,
+                            size_t count, struct broker *broker, const struct graph_node **refused,
+                            struct error *error)
+{
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (is_checked(graph, n) && has_changed(graph, n, offsets, count) &&
+            check_node(graph, &graph->nodes[n], broker, error) != STATUS_OK) {
+            *refused = error->code == ERROR_MISMATCH ? &graph->nodes[n] : NULL;
+            return error->status;
+        }
+    }
+    return STATUS_OK;
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/change/growth.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum { WAIT_MS = 100 };
+
+struct growth {
+    struct environment *env;
+    size_t count; /* Of the topics that were asked about. */
+    uint32_t *topics;
+    const char **names;
+    int32_t *counts;
+    bool pending; /* The producer has the question. */
+};
+
+enum status growth_refuse(const struct graph *graph, const struct graph_topic *topic, int32_t from,
+                          int32_t to, struct error *error)
+{
+    const char *source = graph->nodes[topic->node].name;
+    if (topic->role != TOPIC_SOURCE) {
+        return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                         "internal topic %s has grown from %" PRId32 " to %" PRId32
+                         " partitions: its keys would move away from their state. To go on: run "
+                         "under another \"application\"",
+                         topic->name, from, to);
+    }
+    return error_set(
+        error, STATUS_FATAL, ERROR_MISMATCH,
+        "topic %s has grown from %" PRId32 " to %" PRId32 " partitions; nothing was processed "
+        "since. To go on: rename the source, and give its name and old count to a repartition with "
+        "the writer's \"partitioner\": \"sources\": {\"%s_in\": {\"topic\": \"%s\", \"start\": "
+        "\"earliest\"}}, \"repartitions\": {\"%s\": {\"from\": \"%s_in\", \"partitions\": %" PRId32
+        "}} (docs/changing-a-job.md)",
+        topic->name, from, to, source, topic->name, source, source, from);
+}
+
+enum status growth_find(const struct environment *env, const struct graph_sub_topology *sub,
+                        struct error *error)
+{
+    for (uint32_t i = 0; i < sub->input_count; i++) {
+        const struct graph_topic *topic = &env->graph->topics[sub->inputs[i]];
+        int32_t known = env->options.topics[sub->inputs[i]].partition_count;
+        struct broker_topic found = {0};
+        enum status status = broker_topic_get(env->broker, topic->name, &found, error);
+        TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+        if (found.partition_count > known) {
+            return growth_refuse(env->graph, topic, known, found.partition_count, error);
+        }
+    }
+    return STATUS_OK;
+}
+
+bool growth_regroups(const struct graph *graph, uint32_t topic, uint32_t repartition)
+{
+    return topic != GRAPH_NONE && topic != repartition &&
+           graph->topics[repartition].role == TOPIC_REPARTITION &&
+           graph_reaches(graph, graph->topics[topic].node, graph->topics[repartition].node,
+                         GRAPH_ANYWHERE);
+}
+
+struct growth *growth_create(struct environment *env)
+{
+    size_t most = env->graph->topic_count;
+    struct growth *growth = memory_allocate(sizeof *growth);
+    *growth = (struct growth){.env = env,
+                              .topics = memory_allocate(most * sizeof *growth->topics),
+                              .names = (const char **)memory_allocate(most * sizeof *growth->names),
+                              .counts = memory_allocate(most * sizeof *growth->counts)};
+    return growth;
+}
+
+void growth_destroy(struct growth *growth)
+{
+    free(growth->topics);
+    free((void *)growth->names);
+    free(growth->counts);
+    free(growth);
+}
+
+static bool takes_part(const struct assignment *assignment, uint32_t sub_topology)
+{
+    FOR_EACH_TASK (assigned, assignment) {
+        if (assigned->in_transaction && assigned->task->sub_index == sub_topology) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void growth_ask(struct growth *growth, const struct assignment *assignment,
+                struct producer *producer)
+{
+    const struct graph *graph = growth->env->graph;
+    growth->count = 0;
+    for (uint32_t t = 0; t < graph->topic_count && graph->topics[t].role == TOPIC_SOURCE; t++) {
+        uint32_t sub = graph->topics[t].sub_topology;
+        if (graph->sub_topologies[sub].stateful && takes_part(assignment, sub)) {
+            growth->topics[growth->count] = t;
+            growth->names[growth->count++] = graph->topics[t].name;
+        }
+    }
+    growth->pending =
+        growth->count > 0 && producer_ask_counts(producer, growth->names, growth->count);
+}
+
+static enum status await_counts(struct growth *growth, struct producer *producer,
+                                struct error *error)
+{
+    struct environment *env = growth->env;
+    int64_t deadline_us = env->now_us + env->config->broker.transaction_timeout_ms * 1000;
+    do {
+        enum status status = producer_counts(producer, growth->counts, WAIT_MS, error);
+        if (status != STATUS_RETRY) {
+            return status;
+        }
+        env_tick(env);
+    } while (env->now_us <= deadline_us && env_stop(env) < 2);
+    return error->status = STATUS_ABORT;
+}
+
+static enum status get_counts(struct growth *growth, struct error *error)
+{
+    for (size_t i = 0; i < growth->count; i++) {
+        struct broker_topic found = {0};
+        enum status status = broker_topic_get(growth->env->broker, growth->names[i], &found, error);
+        TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+        growth->counts[i] = found.partition_count;
+    }
+    return STATUS_OK;
+}
+
+enum status growth_check(struct growth *growth, struct producer *producer, struct error *error)
+{
+    const struct environment *env = growth->env;
+    TRY(growth->pending ? await_counts(growth, producer, error) : get_counts(growth, error));
+    for (size_t i = 0; i < growth->count; i++) {
+        int32_t known = env->options.topics[growth->topics[i]].partition_count;
+        if (growth->counts[i] > known) {
+            return growth_refuse(env->graph, &env->graph->topics[growth->topics[i]], known,
+                                 growth->counts[i], error);
+        }
+    }
+    return STATUS_OK;
+}

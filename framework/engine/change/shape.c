@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/change/shape.h"
+
+#include "base/hash.h"
+
+#include <string.h>
+
+uint32_t shape_name_hash(const char *name)
+{
+    return hash_crc32c(0, name, strlen(name));
+}
+
+static uint32_t add_number(uint32_t hash, uint32_t number)
+{
+    uint8_t bytes[4];
+    put_u32(bytes, number);
+    return hash_crc32c(hash, bytes, sizeof bytes);
+}
+
+/* Topics and nodes are added up, so the order of the file does not matter. The multiplication keeps
+   changes of two of them from cancelling out, as they easily do in a sum of CRCs. */
+static uint32_t scatter(uint32_t hash)
+{
+    return (hash ^ hash >> 15) * UINT32_C(0x9e3779b1);
+}
+
+uint32_t shape_hash(const struct graph *graph)
+{
+    uint32_t hash = 0;
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        const struct graph_sub_topology *sub = &graph->sub_topologies[s];
+        uint32_t topics = 0;
+        uint32_t nodes = 0;
+        for (uint32_t i = 0; i < sub->input_count; i++) {
+            topics += scatter(shape_name_hash(graph->topics[sub->inputs[i]].name));
+        }
+        for (uint32_t i = 0; i < sub->node_count; i++) {
+            const struct graph_node *node = &graph->nodes[sub->nodes[i]];
+            if (shape_is_stateful(node)) {
+                nodes += scatter(add_number(node->name_hash, shape_signature(graph, node)->value));
+            }
+        }
+        hash = add_number(add_number(add_number(hash, shape_name_hash(sub->name)), topics), nodes);
+    }
+    return hash;
+}
+
+const struct graph_node *shape_find_node(const struct graph *graph,
+                                         const struct graph_sub_topology *sub, uint32_t name_hash)
+{
+    for (uint32_t i = 0; i < sub->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[sub->nodes[i]];
+        if (shape_is_stateful(node) && node->name_hash == name_hash) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+bool shape_add_note(char metadata[BROKER_METADATA_SIZE], struct node_note note)
+{
+    return metadata_add(metadata, METADATA_STATE, note.name_hash,
+                        2 * (int64_t)note.signature + note.has_state);
+}
+
+bool shape_next_note(const char **metadata, struct node_note *note)
+{
+    int64_t number = 0;
+    bool found = metadata_next(metadata, METADATA_STATE, &note->name_hash, &number);
+    note->signature = (uint32_t)(number / 2);
+    note->has_state = number % 2 == 1;
+    return found;
+}
+
+enum signature_match shape_match(const struct graph_signature *signature, uint32_t stored)
+{
+    if (stored == 0 || stored == signature->value) {
+        return SIGNATURE_SAME;
+    }
+    for (uint32_t i = 0; i < signature->older_count; i++) {
+        if (signature->older[i] == stored) {
+            return SIGNATURE_OLDER;
+        }
+    }
+    return SIGNATURE_OTHER;
+}

@@ -1,0 +1,485 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/time/progress.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { COUNT_US = 30000000 }; /* how often the partitions of a source are counted */
+
+/* ---- What a worker keeps between fetches ---- */
+
+/* Since when the end of a partition has not moved, and where it was a while ago. */
+struct silence {
+    int64_t committed, end, since_us;
+    int64_t older_end, newer_end, newer_us; /* two former ends, about 2 s apart */
+};
+
+struct topic_history {
+    int32_t partitions;
+    struct silence *silences; /* by partition */
+};
+
+struct fetch_history {
+    struct environment *env;
+    const struct worker_options *options;
+    const struct graph *graph;
+    int64_t counted_us;
+    struct topic_history *topics; /* by index of graph->topics */
+};
+
+struct fetch_history *fetch_history_create(struct environment *env)
+{
+    struct fetch_history *all = memory_allocate(sizeof *all);
+    *all = (struct fetch_history){env, &env->options, env->graph};
+    all->topics = memory_allocate(all->graph->topic_count * sizeof *all->topics);
+    for (uint32_t t = 0; t < all->graph->topic_count; t++) {
+        struct topic_history *topic = &all->topics[t];
+        topic->partitions = env->options.topics[t].partition_count;
+        topic->silences =
+            memory_allocate((size_t)(topic->partitions + 1) * sizeof *topic->silences);
+    }
+    return all;
+}
+
+void fetch_history_destroy(struct fetch_history *all)
+{
+    for (uint32_t t = 0; t < all->graph->topic_count; t++) {
+        free(all->topics[t].silences);
+    }
+    free(all->topics);
+    free(all);
+}
+
+/* ---- What the metadata of an offset say ---- */
+
+bool progress_needs_mark(const struct graph *graph, uint32_t node)
+{
+    const struct graph_node *own = &graph->nodes[node];
+    bool needs = graph_releases(own);
+    for (uint32_t i = 0; own->kind == GRAPH_REPARTITION && i < graph->node_count && !needs; i++) {
+        needs = (graph->nodes[i].has_timers || graph_releases(&graph->nodes[i])) &&
+                graph_reaches(graph, i, node, GRAPH_IN_TASK);
+    }
+    return needs;
+}
+
+int64_t progress_published(const struct graph *graph, const struct offset_metadata *parsed,
+                           const char *metadata, const struct graph_node *node, uint32_t position)
+{
+    if (!parsed->known) {
+        return NO_TIME;
+    }
+    int64_t own = metadata_find(metadata, METADATA_PUBLISHED, node->name_hash, INT64_MIN);
+    int64_t shared = parsed->published;
+    for (uint32_t f = 0; own == INT64_MIN && f < node->follow_count; f++) {
+        const struct graph_clock *clock =
+            &graph->sub_topologies[node->sub_topology].clocks[node->follows[f].clock];
+        if (clock->input == position && !node->follows[f].holds) {
+            shared = larger(shared, metadata_find(metadata, METADATA_SUMMARY,
+                                                  clock_hash(graph, clock), NO_TIME));
+        }
+    }
+    return own == INT64_MIN ? shared : own;
+}
+
+static bool closed_in(const char *metadata, const struct graph_node *node)
+{
+    bool own = metadata_find(metadata, METADATA_PUBLISHED, node->name_hash, INT64_MIN) != INT64_MIN;
+    return metadata_find(metadata, METADATA_CLOSED, node->name_hash, 0) == 1 ||
+           (!own && metadata_find(metadata, METADATA_CLOSED, 0, 0) == 1);
+}
+
+/* Whether records wait in a sorter of the task, at the node or above it. */
+static bool waiting_in(const struct graph *graph, const char *metadata, uint32_t node)
+{
+    bool waiting = false;
+    for (uint32_t i = 0; i < graph->node_count && !waiting; i++) {
+        const struct graph_node *above = &graph->nodes[i];
+        waiting = above->waiting.sorter &&
+                  (i == node || (graph_reaches(graph, i, node, GRAPH_IN_TASK) &&
+                                 graph_reaches(graph, i, node, GRAPH_IN_TIME))) &&
+                  (metadata_find(metadata, METADATA_WAITING, above->name_hash, 0) == 1 ||
+                   metadata_find(metadata, METADATA_WAITING, 0, 0) == 1);
+    }
+    return waiting;
+}
+
+int64_t progress_clock(const struct graph *graph, const struct offset_metadata *parsed,
+                       const char *metadata, const struct graph_clock *clock)
+{
+    return clock->assigner == GRAPH_NONE || !parsed->known
+               ? parsed->record_time
+               : metadata_find(metadata, METADATA_ASSIGNED, graph->nodes[clock->assigner].name_hash,
+                               smaller(parsed->published, parsed->record_time));
+}
+
+/* ---- A fetch: what the group has committed, and where the logs end ---- */
+
+struct fetch fetch_begin(struct fetch_history *all)
+{
+    return (struct fetch){
+        .all = all,
+        .graph = all->graph,
+        .topics = memory_allocate(all->graph->topic_count * sizeof(struct seen_topic)),
+        .nodes = memory_allocate(all->graph->node_count * sizeof(struct found)),
+    };
+}
+
+void fetch_end(struct fetch *fetch)
+{
+    free(fetch->offsets);
+    free(fetch->partitions);
+    free(fetch->topics);
+    free(fetch->nodes);
+}
+
+int32_t fetch_partitions(const struct fetch *fetch, uint32_t topic)
+{
+    return fetch->all->topics[topic].partitions;
+}
+
+size_t fetch_place(const struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    ensure(fetch->topics[topic].asked && fetch->partitions != NULL);
+    return fetch->topics[topic].first + (size_t)partition;
+}
+
+void fetch_add_topic(struct fetch *fetch, uint32_t topic)
+{
+    if (fetch->topics[topic].asked) {
+        return;
+    }
+    size_t count = fetch->count + (size_t)fetch_partitions(fetch, topic);
+    fetch->topics[topic] = (struct seen_topic){true, fetch->count};
+    fetch->offsets = memory_resize(fetch->offsets, count * sizeof *fetch->offsets);
+    for (int32_t p = 0; fetch->count < count; p++) {
+        fetch->offsets[fetch->count++] =
+            (struct broker_offset){fetch->graph->topics[topic].name, p, BROKER_NO_OFFSET, ""};
+    }
+}
+
+void fetch_add_above(struct fetch *fetch, uint32_t node)
+{
+    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
+        const struct graph_topic *topic = &fetch->graph->topics[t];
+        if (graph_is_input(topic) &&
+            graph_reaches(fetch->graph, topic->node, node, GRAPH_ANYWHERE)) {
+            fetch_add_topic(fetch, t);
+        }
+    }
+}
+
+int64_t fetch_log_end(const struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    const int64_t *targets = fetch->all->options->topics[topic].ends;
+    int64_t end = fetch->partitions[fetch_place(fetch, topic, partition)].end;
+    return targets != NULL ? smaller(end, targets[partition]) : end;
+}
+
+/* Whether the partition is idle by the answers of the broker (T3). */
+static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    struct fetch_history *all = fetch->all;
+    size_t at = fetch_place(fetch, topic, partition);
+    int64_t committed = fetch->offsets[at].offset;
+    struct silence *silence = &all->topics[topic].silences[partition];
+    if (silence->since_us == 0 || silence->committed != committed ||
+        silence->end != fetch->partitions[at].end) {
+        silence->committed = committed;
+        silence->end = fetch->partitions[at].end;
+        silence->since_us = all->env->now_us;
+    }
+    const struct graph_node *node = &all->graph->nodes[all->graph->topics[topic].node];
+    int64_t idle_us = node->kind != GRAPH_SOURCE
+                          ? 0
+                          : all->graph->config->sources[node->config_index].idle_ms * 1000;
+    return committed >= larger(fetch_log_end(fetch, topic, partition), 0) &&
+           (all->options->until_end ||
+            fetch->asked_us - silence->since_us >= larger(idle_us, IDLE_US));
+}
+
+/* Without a recent end to compare with, all that is unread counts. */
+static bool has_backlog(const struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    struct silence *ends = &fetch->all->topics[topic].silences[partition];
+    int64_t end = fetch_log_end(fetch, topic, partition);
+    int64_t age_us = ends->newer_us == 0 ? INT64_MAX : fetch->all->env->now_us - ends->newer_us;
+    if (age_us >= IDLE_US) {
+        ends->older_end = age_us >= 2 * (int64_t)IDLE_US ? end : ends->newer_end;
+        ends->newer_end = end;
+        ends->newer_us = fetch->all->env->now_us;
+    }
+    return larger(fetch->offsets[fetch_place(fetch, topic, partition)].offset, 0) < ends->older_end;
+}
+
+enum status fetch_ask(struct fetch *fetch, struct error *error)
+{
+    ensure(fetch->count > 0 && fetch->partitions == NULL);
+    struct broker *broker = fetch->all->options->broker;
+    const char *application = fetch->graph->config->application;
+    fetch->asked_us = fetch->all->env->now_us;
+    TRY(broker_committed_unstable(broker, application, fetch->offsets, fetch->count, FETCH_WAIT_MS,
+                                  error));
+    AUTO_FREE struct broker_partition *partitions =
+        memory_allocate(fetch->count * sizeof *partitions);
+    AUTO_FREE int64_t *ends = memory_allocate(fetch->count * sizeof *ends);
+    for (size_t i = 0; i < fetch->count; i++) {
+        partitions[i] =
+            (struct broker_partition){fetch->offsets[i].topic, fetch->offsets[i].partition};
+    }
+    enum status status = broker_log_ends(broker, partitions, fetch->count, ends, error);
+    env_tick(fetch->all->env);
+    TRY(status);
+    fetch->partitions = memory_allocate(fetch->count * sizeof *fetch->partitions);
+    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
+        for (int32_t p = 0; fetch->topics[t].asked && p < fetch_partitions(fetch, t); p++) {
+            size_t at = fetch_place(fetch, t, p);
+            metadata_read(&fetch->partitions[at].parsed, fetch->offsets[at].metadata, application);
+            fetch->partitions[at].end = ends[at];
+            fetch->partitions[at].silent = is_silent(fetch, t, p);
+            fetch->partitions[at].backlog = has_backlog(fetch, t, p);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* ---- How far the tasks of a node are ---- */
+
+/* One task of a node, as its committed offsets show it. */
+struct progress {
+    bool present;      /* it has an input that the node follows */
+    bool silent;       /* these inputs are, and so is everything above them */
+    bool closed;       /* it has the mark */
+    bool backlog;      /* one of these inputs has */
+    bool waiting;      /* T8 */
+    bool overrun;      /* it has read a source beyond the end that until_end waits for */
+    int64_t published; /* the node's fired time */
+    int64_t reachable; /* the watermark of the node once all inputs are idle */
+};
+
+static uint32_t followed_topic(const struct graph *graph, const struct graph_node *node, uint32_t i)
+{
+    const struct graph_sub_topology *sub = &graph->sub_topologies[node->sub_topology];
+    return sub->inputs[sub->clocks[node->follows[i].clock].input];
+}
+
+static struct progress find_progress(struct fetch *fetch, const struct graph_node *node,
+                                     int32_t partition)
+{
+    const struct graph *graph = fetch->graph;
+    struct progress progress = {.silent = true, .published = NO_TIME, .reachable = NO_TIME};
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        uint32_t topic = followed_topic(graph, node, i);
+        if (partition >= fetch_partitions(fetch, topic)) {
+            continue;
+        }
+        const struct broker_offset *offset = &fetch->offsets[fetch_place(fetch, topic, partition)];
+        const struct seen_partition *seen =
+            &fetch->partitions[fetch_place(fetch, topic, partition)];
+        const struct graph_clock *clock =
+            &graph->sub_topologies[node->sub_topology].clocks[node->follows[i].clock];
+        int64_t time = smaller(progress_clock(graph, &seen->parsed, offset->metadata, clock),
+                               seen->parsed.record_time);
+        if (graph->topics[topic].timed) {
+            const struct found *above = fetch_time(fetch, graph->topics[topic].node);
+            time = above->time;
+            progress.silent &= above->idle;
+        }
+        progress.present = true;
+        progress.silent &= seen->silent;
+        progress.closed |= closed_in(offset->metadata, node);
+        progress.waiting |= waiting_in(graph, offset->metadata, (uint32_t)(node - graph->nodes));
+        progress.backlog |= seen->backlog;
+        progress.overrun |= offset->offset > fetch_log_end(fetch, topic, partition);
+        progress.published =
+            larger(progress.published,
+                   progress_published(graph, &seen->parsed, offset->metadata, node, clock->input));
+        progress.reachable = larger(progress.reachable, node->follows[i].holds ? NO_TIME : time);
+    }
+    return progress;
+}
+
+/* A task is idle when it has nothing to read and has published all that it knows, so that no timer
+   is due. Only the end of a run waits for an operator, and not for what came after its start. */
+static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct progress progress)
+{
+    bool overrun = progress.overrun && fetch->graph->nodes[node].kind == GRAPH_OPERATOR;
+    bool open = fetch->all->options->close_windows && !progress.closed &&
+                progress_needs_mark(fetch->graph, node);
+    return progress.silent && !open && (!progress.waiting || overrun) &&
+           (progress.published >= progress.reachable || overrun);
+}
+
+/* A table moves a join with `wait` forward, but not the repartition behind it, whose own times
+   therefore cannot show that the join still has records to release. Only a run to the end commits
+   the fired times of operators as soon as they move. */
+static bool is_idle_above(struct fetch *fetch, uint32_t node, int32_t partition)
+{
+    const struct graph *graph = fetch->graph;
+    bool held = false;
+    for (uint32_t i = 0; i < graph->nodes[node].follow_count; i++) {
+        held |= graph->nodes[node].follows[i].holds;
+    }
+    for (uint32_t n = 0; held && fetch->all->options->until_end && n < graph->node_count; n++) {
+        const struct graph_node *above = &graph->nodes[n];
+        if (n != node && above->timed && above->kind == GRAPH_OPERATOR &&
+            graph_reaches(graph, n, node, GRAPH_IN_TASK)) {
+            struct progress progress = find_progress(fetch, above, partition);
+            if (progress.present && !is_task_idle(fetch, n, progress)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+const struct found *fetch_time(struct fetch *fetch, uint32_t node)
+{
+    struct found *found = &fetch->nodes[node];
+    if (found->known) {
+        return found;
+    }
+    int64_t least = INT64_MAX;
+    *found = (struct found){.known = true, .idle = true, .most = NO_TIME};
+    for (int32_t p = 0;; p++) {
+        struct progress progress = find_progress(fetch, &fetch->graph->nodes[node], p);
+        if (!progress.present) {
+            break;
+        }
+        found->most = larger(found->most, progress.published);
+        if (progress.published <= least &&
+            !(is_task_idle(fetch, node, progress) && is_idle_above(fetch, node, p))) {
+            found->last = progress.published < least ? p : found->last;
+            found->idle = false;
+            least = progress.published;
+        }
+    }
+    found->time = found->idle ? found->most : least;
+    return found;
+}
+
+/* ---- Who holds the others up ---- */
+
+int64_t fetch_unread(const struct fetch *fetch, size_t at)
+{
+    return fetch->partitions[at].end - larger(fetch->offsets[at].offset, 0);
+}
+
+size_t fetch_laggard(struct fetch *fetch, uint32_t node)
+{
+    const struct graph *graph = fetch->graph;
+    int32_t partition = fetch_time(fetch, node)->last;
+    size_t most = SIZE_MAX;
+    uint32_t waited = GRAPH_NONE;
+    for (uint32_t i = 0; i < graph->nodes[node].follow_count; i++) {
+        uint32_t topic = followed_topic(graph, &graph->nodes[node], i);
+        if (partition >= fetch_partitions(fetch, topic)) {
+            continue;
+        }
+        size_t at = fetch_place(fetch, topic, partition);
+        most = most == SIZE_MAX || fetch_unread(fetch, at) > fetch_unread(fetch, most) ? at : most;
+        if (graph->topics[topic].timed && !fetch_time(fetch, graph->topics[topic].node)->idle) {
+            waited = graph->topics[topic].node;
+        }
+    }
+    ensure(most != SIZE_MAX);
+    return fetch_unread(fetch, most) == 0 && waited != GRAPH_NONE ? fetch_laggard(fetch, waited)
+                                                                  : most;
+}
+
+struct slowest fetch_slowest(struct fetch *fetch, uint32_t node)
+{
+    const struct graph *graph = fetch->graph;
+    struct slowest slowest = {.time = INT64_MAX};
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        const struct graph_node *above = &graph->nodes[n];
+        bool counts = n == node || (above->kind == GRAPH_REPARTITION &&
+                                    graph_reaches(graph, n, node, GRAPH_IN_TIME));
+        for (int32_t p = 0; counts; p++) {
+            struct progress progress = find_progress(fetch, above, p);
+            if (progress.backlog && progress.published < slowest.time) {
+                slowest = (struct slowest){progress.published, above->sub_topology, p};
+            }
+            counts = progress.present;
+        }
+    }
+    return slowest;
+}
+
+static bool is_above(const struct graph *graph, uint32_t topic, uint32_t node)
+{
+    return graph_is_input(&graph->topics[topic]) &&
+           graph_reaches(graph, graph->topics[topic].node, node, GRAPH_IN_TIME);
+}
+
+static bool is_source_above(const struct graph *graph, uint32_t topic, uint32_t node)
+{
+    return graph->topics[topic].role == TOPIC_SOURCE && is_above(graph, topic, node);
+}
+
+bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node)
+{
+    bool backlog = false;
+    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
+        for (int32_t p = 0; is_above(fetch->graph, t, node) && p < fetch_partitions(fetch, t);
+             p++) {
+            backlog |= fetch->partitions[fetch_place(fetch, t, p)].backlog;
+        }
+    }
+    return backlog;
+}
+
+size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node)
+{
+    const struct seen_partition *best = NULL;
+    for (uint32_t t = 0; t < fetch->graph->topic_count; t++) {
+        for (int32_t p = 0;
+             is_source_above(fetch->graph, t, node) && p < fetch_partitions(fetch, t); p++) {
+            const struct seen_partition *seen = &fetch->partitions[fetch_place(fetch, t, p)];
+            bool earlier =
+                best == NULL || (seen->silent != best->silent
+                                     ? best->silent
+                                     : seen->parsed.record_time < best->parsed.record_time);
+            best = earlier ? seen : best;
+        }
+    }
+    ensure(best != NULL);
+    return (size_t)(best - fetch->partitions);
+}
+
+int64_t fetch_quiet_since(const struct fetch *fetch, uint32_t node)
+{
+    const struct graph *graph = fetch->graph;
+    int64_t since_us = 0;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        for (int32_t p = 0; is_source_above(graph, t, node) && p < fetch_partitions(fetch, t);
+             p++) {
+            since_us = larger(since_us, fetch->all->topics[t].silences[p].since_us);
+        }
+    }
+    return since_us;
+}
+
+void fetch_count_partitions(const struct fetch *fetch)
+{
+    struct fetch_history *all = fetch->all;
+    if (all->options->until_end || all->env->now_us - all->counted_us < COUNT_US) {
+        return;
+    }
+    for (uint32_t t = 0; t < all->graph->topic_count; t++) {
+        struct topic_history *watch = &all->topics[t];
+        struct broker_topic found;
+        struct error ignored; /* it is asked again */
+        if (fetch->topics[t].asked && all->graph->topics[t].role == TOPIC_SOURCE &&
+            broker_topic_get(all->options->broker, all->graph->topics[t].name, &found, &ignored) ==
+                STATUS_OK &&
+            found.partition_count > watch->partitions) {
+            size_t added = (size_t)(found.partition_count - watch->partitions);
+            watch->silences = memory_resize(watch->silences, (size_t)found.partition_count *
+                                                                 sizeof *watch->silences);
+            memset(watch->silences + watch->partitions, 0, added * sizeof *watch->silences);
+            watch->partitions = found.partition_count;
+        }
+    }
+    all->counted_us = all->env->now_us;
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Progress: how far the tasks of all instances are, as the broker shows it. A *fetch* asks for the
+ * committed offsets with their metadata and for the ends of the logs, and derives from both which
+ * partitions are idle and what time each node has. T1 to T8 are the invariants in watermark.h.
+ */
+#ifndef LEAT_ENGINE_PROGRESS_H
+#define LEAT_ENGINE_PROGRESS_H
+
+#include "engine/environment.h"
+#include "engine/offset_metadata.h"
+#include "task/time/node_times.h"
+
+enum {
+    IDLE_US = 2000000, /* a partition that is silent for so long is not waited for */
+    FETCH_WAIT_MS = 500
+};
+
+/** What a worker remembers of its former fetches. */
+struct fetch_history;
+
+struct fetch_history *fetch_history_create(struct environment *env);
+void fetch_history_destroy(struct fetch_history *all);
+
+struct seen_topic {
+    bool asked;
+    size_t first; /* its partition 0 among the offsets */
+};
+
+struct seen_partition {
+    int64_t end;
+    bool silent;  /* all of it is committed, and has been for a while */
+    bool backlog; /* it is not committed up to where it ended 2 s ago */
+    struct offset_metadata parsed;
+};
+
+/* How far all tasks of a timed node are, or all that write to a timed repartition. */
+struct found {
+    bool known;
+    bool idle;    /* all of them are */
+    int64_t time; /* the smallest time of those that are not; else `most` */
+    int64_t most;
+    int32_t last; /* the partition of the one that is waited for */
+};
+
+/* The task with a backlog that has published the smallest time. */
+struct slowest {
+    int64_t time; /* INT64_MAX: no task has a backlog */
+    uint32_t sub_topology;
+    int32_t partition;
+};
+
+struct fetch {
+    struct fetch_history *all;
+    const struct graph *graph;
+    int64_t asked_us; /* an answer says nothing of what came after that */
+    struct broker_offset *offsets;
+    struct seen_partition *partitions; /* as offsets */
+    size_t count;
+    struct seen_topic *topics; /* by index of graph->topics */
+    struct found *nodes;       /* by index of graph->nodes */
+};
+
+/** What stands for a clock in the metadata of its input. */
+static inline uint32_t clock_hash(const struct graph *graph, const struct graph_clock *clock)
+{
+    return clock->assigner == GRAPH_NONE ? 0 : graph->nodes[clock->assigner].name_hash;
+}
+/** Whether --close-windows waits for a mark of this node: timers may still send something to it. */
+bool progress_needs_mark(const struct graph *graph, uint32_t node);
+/** What a task has committed of a node's fired time, with the offset of the input at `position`. */
+int64_t progress_published(const struct graph *graph, const struct offset_metadata *parsed,
+                           const char *metadata, const struct graph_node *node, uint32_t position);
+/** The same of the largest timestamp of a clock that is not a timed repartition. A renamed node
+ * has no entry, and the record time alone may be years ahead of what it assigns. */
+int64_t progress_clock(const struct graph *graph, const struct offset_metadata *parsed,
+                       const char *metadata, const struct graph_clock *clock);
+
+struct fetch fetch_begin(struct fetch_history *all);
+void fetch_end(struct fetch *fetch);
+int32_t fetch_partitions(const struct fetch *fetch, uint32_t topic);
+size_t fetch_place(const struct fetch *fetch, uint32_t topic, int32_t partition);
+void fetch_add_topic(struct fetch *fetch, uint32_t topic);
+/** Adds every topic whose records can get to the node. */
+void fetch_add_above(struct fetch *fetch, uint32_t node);
+/** With until_end a source ends where it did at the start. */
+int64_t fetch_log_end(const struct fetch *fetch, uint32_t topic, int32_t partition);
+/** Fetches the committed offsets first, and then the ends of the logs (T1). */
+enum status fetch_ask(struct fetch *fetch, struct error *error);
+
+/** Nodes form no cycle, so this ends also where a task reads what it writes. */
+const struct found *fetch_time(struct fetch *fetch, uint32_t node);
+int64_t fetch_unread(const struct fetch *fetch, size_t at);
+/** Where the task that is waited for has most to read. If it has read all, it waits itself. */
+size_t fetch_laggard(struct fetch *fetch, uint32_t node);
+/** Among the tasks of a timed node, and those that write the repartitions above it. */
+struct slowest fetch_slowest(struct fetch *fetch, uint32_t node);
+bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node);
+/** The place of the source partition above the node that has the smallest time, idle ones last. */
+size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node);
+/** When a fetch last saw a source above the node move. */
+int64_t fetch_quiet_since(const struct fetch *fetch, uint32_t node);
+/** Partitions may be added to a source while it is read. */
+void fetch_count_partitions(const struct fetch *fetch);
+
+#endif

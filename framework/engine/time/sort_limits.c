@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/time/sort_limits.h"
+
+#include <inttypes.h>
+
+enum { LEAD_SIZE = 64 << 20, MARKS = 64, WAIT_LIMIT_US = 60000000 };
+
+/* Records up to a sort time have been waiting since then. */
+struct waiting {
+    int64_t newest_ms, since_us;
+};
+
+struct sort_limits {
+    const struct environment *env;
+    struct task *task;
+    bool may_pause;
+    int64_t marks[MARKS]; /* The record time after each 64th of the limit that was sent; a ring. */
+    uint64_t mark_count;
+    int64_t unmarked;   /* Bytes since the last mark. */
+    int64_t slowest_ms; /* The time of the slowest task with a backlog, as last fetched. */
+    bool free;          /* The last fetch has found no such task, or this one. */
+    bool asked_size, asked_time;
+    struct waiting waiting[]; /* By instance. */
+};
+
+/* The readers of a table that is read first take nothing else until its writers are done. They
+   would be the slowest tasks for ever. */
+static bool may_pause(const struct graph *graph, const struct graph_sub_topology *sub)
+{
+    const struct graph_topic *input = &graph->topics[sub->inputs[0]];
+    bool may = sub->input_count == 1 && input->role == TOPIC_SOURCE;
+    for (uint32_t t = 0; t < graph->topic_count && may; t++) {
+        may = !graph_fills_first(&graph->topics[t]) ||
+              !graph_reaches(graph, input->node, graph->topics[t].node, GRAPH_ANYWHERE);
+    }
+    return may;
+}
+
+struct sort_limits *sort_limits_create(const struct environment *env, struct task *task)
+{
+    struct sort_limits *limits =
+        memory_allocate(sizeof *limits + task->instance_count * sizeof *limits->waiting);
+    limits->env = env;
+    limits->task = task;
+    limits->may_pause = may_pause(env->graph, task->sub);
+    sort_limits_reset(limits);
+    return limits;
+}
+
+void sort_limits_reset(struct sort_limits *limits)
+{
+    limits->mark_count = 0;
+    limits->unmarked = 0;
+    limits->slowest_ms = NO_TIME;
+    limits->free = false;
+    for (size_t i = 0; i < limits->task->instance_count; i++) {
+        limits->waiting[i].newest_ms = NO_TIME;
+    }
+}
+
+/* ---- Size ---- */
+
+void sort_limits_count(struct sort_limits *limits, const struct task_output *output)
+{
+    const leat_record *record = &output->record;
+    int64_t lead = limits->env->options.sort_lead_size;
+    int64_t step = (lead > 0 ? lead : LEAD_SIZE) / MARKS;
+    size_t size = SORT_ITEM_OVERHEAD + record->key.size + record->value.size;
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        size += record->headers[i].value.size;
+    }
+    for (limits->unmarked += (int64_t)size; limits->unmarked >= step; limits->unmarked -= step) {
+        limits->marks[limits->mark_count++ % MARKS] = output->time_ms;
+    }
+}
+
+/* Whether the task has sent so many marks beyond the slowest task. */
+static bool leads_by(const struct sort_limits *limits, uint64_t marks)
+{
+    return limits->may_pause && limits->mark_count >= marks &&
+           limits->marks[(limits->mark_count - marks) % MARKS] > limits->slowest_ms;
+}
+
+bool sort_limits_pauses(const struct sort_limits *limits)
+{
+    return !limits->free && leads_by(limits, MARKS);
+}
+
+static bool is_sorter_below(const struct sort_limits *limits, uint32_t node)
+{
+    const struct graph *graph = limits->env->graph;
+    const struct task *task = limits->task;
+    return graph->nodes[node].waiting.sorter &&
+           graph->nodes[node].sub_topology != task->sub_index &&
+           graph_reaches(graph, graph->topics[task->sub->inputs[0]].node, node, GRAPH_IN_TIME) &&
+           !graph_sorter_passes(graph, node, task->partitions);
+}
+
+static void take_slowest(struct sort_limits *limits, struct fetch *fetch)
+{
+    const struct graph *graph = limits->env->graph;
+    int64_t least = INT64_MAX;
+    bool is_slowest = false;
+    for (uint32_t node = 0; node < graph->node_count; node++) {
+        struct slowest slowest = {.time = INT64_MAX};
+        if (is_sorter_below(limits, node)) {
+            slowest = fetch_slowest(fetch, node);
+        }
+        least = smaller(least, slowest.time);
+        is_slowest |= slowest.time != INT64_MAX &&
+                      slowest.sub_topology == limits->task->sub_index &&
+                      slowest.partition == limits->task->partition;
+    }
+    limits->free = least == INT64_MAX || is_slowest;
+    limits->slowest_ms = least == INT64_MAX ? limits->slowest_ms : least;
+}
+
+/* ---- Time ---- */
+
+static bool waits_for_watermark(const struct instance *instance)
+{
+    return instance->graph_node->waiting.sorter && instance->graph_node->waiting.order_ms == 0 &&
+           task_view_sorter(instance).count > 0;
+}
+
+static void warn_of_release(const struct sort_limits *limits, const struct fetch *fetch,
+                            const struct instance *instance, int64_t first_ms)
+{
+    size_t at = fetch_earliest_source(fetch, instance->node);
+    warnings_once(limits->env->options.program->warnings, instance->graph_node->name, "waited",
+                  "a record of time %" PRId64 " has waited a minute for topic %s partition %" PRId32
+                  ", whose time is %" PRId64 "; all that waited is processed now, and earlier "
+                  "records are processed as they come. Check the clocks of the producers, or set "
+                  "\"max_ahead\" on the source",
+                  first_ms, fetch->offsets[at].topic, fetch->offsets[at].partition,
+                  fetch->partitions[at].parsed.record_time);
+}
+
+static void limit_wait(struct sort_limits *limits, const struct fetch *fetch, size_t index)
+{
+    struct instance *instance = &limits->task->instances[index];
+    struct waiting *waiting = &limits->waiting[index];
+    struct sorter_view view = task_view_sorter(instance);
+    int64_t now_us = limits->env->now_us;
+    if (view.first_ms > waiting->newest_ms || fetch_has_backlog_above(fetch, instance->node)) {
+        *waiting = (struct waiting){view.newest_ms, now_us};
+    } else if (now_us - waiting->since_us >= WAIT_LIMIT_US) {
+        warn_of_release(limits, fetch, instance, view.first_ms);
+        task_drain_sorter(instance);
+    }
+}
+
+/* ---- A fetch ---- */
+
+/* A writer asks from half of the limit on, so that it need not pause for the answer. */
+bool sort_limits_ask(struct sort_limits *limits, struct fetch *fetch)
+{
+    const struct task *task = limits->task;
+    limits->asked_size = leads_by(limits, MARKS / 2);
+    limits->free = limits->free && limits->asked_size;
+    limits->asked_time = false;
+    for (uint32_t node = 0; limits->asked_size && node < limits->env->graph->node_count; node++) {
+        if (is_sorter_below(limits, node)) {
+            fetch_add_above(fetch, node);
+        }
+    }
+    if (limits->asked_size) {
+        fetch_add_topic(fetch, task->sub->inputs[0]); /* A fetch needs a topic in any case. */
+    }
+    for (size_t i = 0; task->sorts && i < task->instance_count; i++) {
+        if (waits_for_watermark(&task->instances[i])) {
+            fetch_add_above(fetch, task->instances[i].node);
+            limits->asked_time = true;
+        } else {
+            limits->waiting[i].newest_ms = NO_TIME;
+        }
+    }
+    return limits->asked_size || limits->asked_time;
+}
+
+void sort_limits_take(struct sort_limits *limits, struct fetch *fetch)
+{
+    if (limits->asked_size) {
+        take_slowest(limits, fetch);
+    }
+    for (size_t i = 0; limits->asked_time && i < limits->task->instance_count; i++) {
+        if (waits_for_watermark(&limits->task->instances[i])) {
+            limit_wait(limits, fetch, i);
+        }
+    }
+}

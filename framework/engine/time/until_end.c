@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/time/until_end.h"
+
+static enum status check_topic(const struct environment *env, struct consumer *consumer,
+                               uint32_t index, bool *done, struct error *error)
+{
+    const char *topic = env->graph->topics[index].name;
+    const struct topic_facts *facts = &env->options.topics[index];
+    size_t count = (size_t)facts->partition_count;
+    AUTO_FREE struct broker_offset *offsets = memory_allocate(count * sizeof *offsets);
+    AUTO_FREE struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
+    AUTO_FREE int64_t *ends = memory_allocate(count * sizeof *ends);
+    for (int32_t p = 0; p < facts->partition_count; p++) {
+        offsets[p] = (struct broker_offset){topic, p, BROKER_NO_OFFSET, ""};
+        partitions[p] = (struct broker_partition){topic, p};
+        ends[p] = facts->ends == NULL ? 0 : facts->ends[p];
+    }
+    TRY(facts->ends == NULL ? broker_log_ends(env->broker, partitions, count, ends, error)
+                            : STATUS_OK);
+    TRY(consumer_committed(consumer, offsets, count, 1000, error));
+    for (size_t p = 0; p < count; p++) {
+        *done = *done && offsets[p].offset >= larger(ends[p], 0);
+    }
+    return STATUS_OK;
+}
+
+/* A task that was revoked at the very end still counts. */
+static enum status count_open_timers(const struct environment *env, struct assigned_task *assigned,
+                                     struct error *error)
+{
+    struct task *task = assigned->task;
+    bool wanted = false;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        wanted = wanted || late_wants_timers(task->instances[i].graph_node);
+        if (assigned->state == TASK_RUNNING && !env->options.close_windows) {
+            late_note_waiting(task->program->late, task->instances[i].graph_node->owner,
+                              task_view_sorter(&task->instances[i]).count);
+        }
+    }
+    if (!wanted || task->store == NULL) {
+        return STATUS_OK;
+    }
+    AUTO_FREE int64_t *counts =
+        memory_allocate(2 * sizeof *counts * task->program->graph->node_count);
+    enum status status = task_count_timers(task, counts, error);
+    recorder_open_timers(assigned->metrics, counts, assigned->state == TASK_RUNNING);
+    return status;
+}
+
+enum status until_end_count_timers(const struct environment *env,
+                                   const struct assignment *assignment, struct error *error)
+{
+    FOR_EACH_TASK (assigned, assignment) {
+        TRY(count_open_timers(env, assigned, error));
+    }
+    return STATUS_OK;
+}
+
+/* The graph lists sources first, and then repartitions from the top down. So the end of a
+   repartition is asked for only after all its writers are done. */
+enum status until_end_check(const struct environment *env, const struct assignment *assignment,
+                            struct watermarks *watermarks, bool *done, struct error *error)
+{
+    bool reached = true;
+    TRY(watermarks_done(watermarks, &reached, error));
+    for (uint32_t t = 0; t < env->graph->topic_count && reached; t++) {
+        if (graph_is_input(&env->graph->topics[t])) {
+            TRY(check_topic(env, assignment_consumer(assignment), t, &reached, error));
+        }
+    }
+    TRY(reached ? until_end_count_timers(env, assignment, error) : STATUS_OK);
+    *done = reached;
+    return STATUS_OK;
+}

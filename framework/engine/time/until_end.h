@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Until end: when a run with --until-end may stop.
+ *
+ * The decision rests on the committed offsets of the whole group, so every instance comes to the
+ * same one. First, every timed node must have reached the time of its inputs, and with
+ * --close-windows be closed, so that no timer writes any more. Then each source must be committed
+ * up to the end that it had at the start, and each repartition up to its present end.
+ */
+#ifndef LEAT_ENGINE_UNTIL_END_H
+#define LEAT_ENGINE_UNTIL_END_H
+
+#include "engine/time/watermark.h"
+
+/** Notes the timers that the tasks have left, for the warning on open windows. */
+enum status until_end_count_timers(const struct environment *env,
+                                   const struct assignment *assignment, struct error *error);
+/** Sets `done`. If so, it counts the timers too. */
+enum status until_end_check(const struct environment *env, const struct assignment *assignment,
+                            struct watermarks *watermarks, bool *done, struct error *error);
+
+#endif

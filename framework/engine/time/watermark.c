@@ -1,0 +1,940 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/time/watermark.h"
+
+#include "base/log.h"
+#include "engine/change/groupings.h"
+#include "engine/checkpoint.h"
+#include "engine/time/progress.h"
+#include "engine/time/sort_limits.h"
+#include "topology/source_time.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    FETCH_MS = 200,       /* least time between two fetches */
+    FETCH_TO_END_MS = 20, /* also while a record waits for a table */
+    FAILED_FACTOR = 10,   /* the pause after a fetch without an answer is so many times as long, */
+    FAILED_SHARE = 4,     /* and so many times as long as that fetch took: records need the time */
+    BUSY_SHARE = 19,      /* While input waits, the pause is so many times as long as the fetch, */
+    BUSY_LIMIT_MS = 5000, /* but no longer than this. */
+    STALLED_MS = 60000,   /* after this, the log names the partition that holds a watermark back */
+    SLEPT_US = 1000000,   /* a longer gap between two turns means that the process was suspended */
+    LOOK_US = 1000000,
+    PENDING_LIMIT = 32,
+    OWN_ENTRIES_SIZE = 2500 /* of the metadata, if the other nodes are summarized */
+};
+
+/* In `first_end` of a repartition, until a fetch has found it. */
+#define FIRST_END_UNKNOWN INT64_MAX
+
+/* ---- What a worker keeps between fetches ---- */
+
+struct topic_watch {
+    int64_t stalled_time, stalled_us;
+    int64_t *filled_ends; /* where it ended when it had all that was above it at the start */
+    int32_t filled_count;
+};
+
+struct watermarks {
+    struct environment *env;
+    const struct worker_options *options;
+    const struct graph *graph;
+    const struct assignment *assignment;
+    struct fetch_history *history;
+    int64_t next_us;
+    int64_t busy_us;             /* While input waits, no fetch begins before this. */
+    int64_t soon_us, at_once_us; /* in place of next_us while a record waits: enum table_wait */
+    struct topic_watch *topics;  /* by index of graph->topics */
+};
+
+/* ---- What a task keeps ---- */
+
+/* A watermark that was fetched: from offset `end` on, no record is earlier than `time`. */
+struct pending {
+    int64_t end, time;
+    bool idle;
+};
+
+struct input_watch {
+    bool timed;          /* a timed repartition */
+    bool repartition;    /* its records may have TIME_HEADER */
+    bool idle;           /* of a timed repartition */
+    int64_t record_time; /* of a timed repartition: that of its last record */
+    int64_t quiet_us;    /* of a timed repartition: since when the sources above it stand still */
+    int64_t idle_end;    /* of another input: the end at which the broker found it idle, or -1 */
+    struct pending pending[PENDING_LIMIT];
+    size_t pending_count;
+    struct removed_groupings removed;
+};
+
+struct watermark {
+    const struct watermarks *all;
+    int64_t turned_us, awake_us; /* when it last advanced, and since when without a gap */
+    struct sort_limits *limits;
+    int64_t looked_us;           /* when it last looked for a timer that a quiet partition keeps */
+    int64_t kept_us;             /* since when there is one; 0: there is none */
+    struct input_watch inputs[]; /* by position in the sub-topology */
+};
+
+static struct input_watch *watch_of(const struct input *input)
+{
+    return &input->assigned->watermark->inputs[input->position];
+}
+
+struct watermarks *watermarks_create(struct environment *env, const struct assignment *assignment)
+{
+    struct watermarks *all = memory_allocate(sizeof *all);
+    *all =
+        (struct watermarks){env, &env->options, env->graph, assignment, fetch_history_create(env)};
+    all->topics = memory_allocate(all->graph->topic_count * sizeof *all->topics);
+    return all;
+}
+
+void watermarks_destroy(struct watermarks *all)
+{
+    for (uint32_t t = 0; t < all->graph->topic_count; t++) {
+        free(all->topics[t].filled_ends);
+    }
+    fetch_history_destroy(all->history);
+    free(all->topics);
+    free(all);
+}
+
+struct watermark *watermark_create(const struct watermarks *all, struct task *task)
+{
+    const struct graph_sub_topology *sub = task->sub;
+    struct watermark *watermark =
+        memory_allocate(sizeof *watermark + sub->input_count * sizeof *watermark->inputs);
+    watermark->all = all;
+    watermark->limits = sort_limits_create(all->env, task);
+    for (uint32_t i = 0; i < sub->input_count; i++) {
+        const struct graph_topic *topic = &all->graph->topics[sub->inputs[i]];
+        watermark->inputs[i].timed = topic->timed;
+        watermark->inputs[i].repartition = topic->role == TOPIC_REPARTITION;
+        watermark->inputs[i].record_time = NO_TIME;
+        watermark->inputs[i].idle_end = -1;
+    }
+    return watermark;
+}
+
+void watermark_destroy(struct watermark *watermark)
+{
+    free(watermark->limits);
+    free(watermark);
+}
+
+/* ---- The time of a task's inputs ---- */
+
+/* A record that is about to run is still to be read. */
+static bool is_idle(const struct input *input)
+{
+    const struct worker_options *options = input->assigned->watermark->all->options;
+    const struct input_watch *watch = watch_of(input);
+    const struct topic_facts *facts = &options->topics[input->index];
+    if (watch->timed) {
+        return watch->idle;
+    }
+    if (input->end < 0 || input->next < input->end) {
+        return false;
+    }
+    if (options->close_windows && facts->ends != NULL &&
+        input->partition < facts->partition_count) {
+        return input->next >= facts->ends[input->partition]; /* also past an open transaction */
+    }
+    return options->until_end || input->end == watch->idle_end;
+}
+
+static void note_idle(const struct assigned_task *assigned)
+{
+    FOR_EACH_INPUT (input, assigned) {
+        node_times_set_idle(assigned->task->times, input->position, is_idle(input));
+    }
+}
+
+/* Ends the idleness of an input (T4). */
+static void wake(struct input_watch *watch)
+{
+    watch->idle = false;
+    for (size_t i = 0; i < watch->pending_count; i++) {
+        watch->pending[i].idle = false;
+    }
+}
+
+/* The record of a source may be on its way to another input of the same task. */
+static void wake_below(const struct input *source)
+{
+    struct assigned_task *assigned = source->assigned;
+    const struct graph *graph = assigned->watermark->all->graph;
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        if (graph_reaches(graph, source->node, assigned->inputs[i].node, GRAPH_IN_TIME)) {
+            wake(watch_of(&assigned->inputs[i]));
+        }
+    }
+}
+
+/* The readers of a timed repartition decide by the record time whether a record is late. A record
+   without a timestamp gets one from the broker, which is no record time either. */
+void watermark_add_header(const struct assigned_task *assigned, struct task_output *output)
+{
+    struct task *task = assigned->task;
+    leat_record *record = &output->record;
+    bool needs_time = record->timestamp_ms != output->time_ms || output->time_ms == NO_TIME;
+    if (!needs_time && output->sort_key.data == NULL) {
+        return;
+    }
+    if (output->sort_key.data != NULL) {
+        sort_limits_count(assigned->watermark->limits, output);
+    }
+    leat_header *headers = arena_take(&task->arena, (record->header_count + 2) * sizeof *headers);
+    if (record->header_count > 0) {
+        memcpy(headers, record->headers, record->header_count * sizeof *headers);
+    }
+    if (output->sort_key.data != NULL) {
+        headers[record->header_count++] =
+            (leat_header){SORT_HEADER, {output->sort_key.data, output->sort_key.size}};
+    }
+    if (needs_time) {
+        uint8_t *time = arena_take(&task->arena, 8);
+        put_u64(time, (uint64_t)output->time_ms);
+        headers[record->header_count++] = (leat_header){TIME_HEADER, {time, 8}};
+    }
+    record->headers = headers;
+}
+
+static int64_t take_header(leat_record *record)
+{
+    const leat_header *last =
+        record->header_count == 0 ? NULL : &record->headers[record->header_count - 1];
+    if (last == NULL || last->value.size != 8 || strcmp(last->name, TIME_HEADER) != 0) {
+        return record->timestamp_ms;
+    }
+    record->header_count -= 1;
+    return larger((int64_t)get_u64(last->value.data), NO_TIME);
+}
+
+static struct bytes take_sort_key(leat_record *record)
+{
+    if (record->header_count == 0 ||
+        strcmp(record->headers[record->header_count - 1].name, SORT_HEADER) != 0) {
+        return (struct bytes){0};
+    }
+    leat_bytes value = record->headers[--record->header_count].value;
+    return (struct bytes){value.data, value.size};
+}
+
+void watermark_strip_headers(const struct input *input, leat_record *record)
+{
+    if (watch_of(input)->repartition) {
+        (void)take_header(record);
+        (void)take_sort_key(record);
+    }
+}
+
+void watermark_take_record(const struct input *input, leat_record *record)
+{
+    struct assigned_task *assigned = input->assigned;
+    struct input_watch *watch = watch_of(input);
+    struct record_time time = {record->timestamp_ms,
+                               !input->extracts_time || source_time_counts(input->source, record)};
+    struct bytes sort_key = {0};
+    if (watch->repartition) {
+        time.ms = take_header(record);
+        sort_key = take_sort_key(record);
+        watch->record_time = time.ms == NO_TIME ? watch->record_time : time.ms;
+        watch->idle = false;
+    }
+    if (assigned->input_count > 1) {
+        if (assigned->task->sub->looped && !watch->repartition) {
+            wake_below(input);
+        }
+        note_idle(assigned);
+    }
+    task_take_time(assigned->task, input->position, time, sort_key);
+}
+
+int64_t watermark_record_time(const struct input *input)
+{
+    const struct input_watch *watch = watch_of(input);
+    return watch->timed ? watch->record_time
+                        : node_times_clock(input->assigned->task->times, input->position);
+}
+
+/* T1: takes the watermarks whose records have all been read. */
+static void take_pending(const struct input *input)
+{
+    struct input_watch *watch = watch_of(input);
+    size_t taken = 0;
+    while (taken < watch->pending_count && input->next >= watch->pending[taken].end) {
+        node_times_raise_input(input->assigned->task->times, input->position,
+                               watch->pending[taken].time);
+        watch->idle = watch->pending[taken].idle;
+        taken += 1;
+    }
+    if (taken > 0) {
+        watch->pending_count -= taken;
+        memmove(watch->pending, watch->pending + taken,
+                watch->pending_count * sizeof *watch->pending);
+    }
+}
+
+/* `idle_advance`. A repartition does not go on by the clock: its readers do. */
+static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
+{
+    struct watermark *watermark = assigned->watermark;
+    const struct task *task = assigned->task;
+    int64_t now_us = watermark->all->env->now_us;
+    if (now_us - watermark->turned_us > SLEPT_US) {
+        watermark->awake_us = now_us; /* records may have come, and are on their way */
+    }
+    watermark->turned_us = now_us;
+    FOR_EACH_INPUT (input, assigned) {
+        const struct input_watch *watch = watch_of(input);
+        bool quiet = input->end >= 0 && input->buffered == 0 && (!watch->timed || watch->idle);
+        int64_t since_us =
+            larger(watch->timed ? watch->quiet_us : input->end_us, watermark->awake_us);
+        node_times_set_quiet(task->times, input->position, quiet ? since_us / 1000 : INT64_MAX);
+    }
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct instance *instance = &task->instances[i];
+        /* The same clock moves the nodes above it, whose results need time to get here. */
+        int64_t behind_ms = (int64_t)instance->graph_node->releases_above * (IDLE_US / 1000);
+        node_times_advance_quiet(task->times, instance->node, now_us / 1000, wait_ms + behind_ms);
+    }
+}
+
+/* A task that reads a source sees only its own partitions. While these are quiet its windows stay
+   open, which no default can cure without a loss. */
+static void look_for_kept_timers(const struct assigned_task *assigned)
+{
+    struct watermark *watermark = assigned->watermark;
+    struct task *task = assigned->task;
+    const struct program *program = task->program;
+    int64_t now_us = watermark->all->env->now_us;
+    bool at_end = true;
+    const struct instance *keeper = NULL;
+    watermark->looked_us = now_us;
+    FOR_EACH_INPUT (input, assigned) {
+        at_end = at_end && input->end >= 0 && now_us - input->end_us >= IDLE_US;
+    }
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        if (graph_releases(instance->graph_node) && !instance->config->per_partition &&
+            !graph_follows_repartition(program->graph, instance->node)) {
+            int64_t most = late_note_watermark(program->late, instance->node,
+                                               node_times_watermark(task->times, instance->node));
+            keeper = at_end && task_next_result(instance) <= most ? instance : keeper;
+        }
+    }
+    if (keeper == NULL || watermark->kept_us == 0) {
+        watermark->kept_us = keeper == NULL ? 0 : now_us;
+    } else if (now_us - watermark->kept_us >= STALLED_MS * INT64_C(1000)) {
+        late_warn_quiet(program->warnings, keeper->graph_node, keeper->plugin->input_count,
+                        task->partition);
+    }
+}
+
+bool watermark_is_ahead(const struct assigned_task *assigned)
+{
+    return sort_limits_pauses(assigned->watermark->limits);
+}
+
+bool watermark_advance(struct assigned_task *assigned)
+{
+    const struct worker_options *options = assigned->watermark->all->options;
+    ensure(assigned->state == TASK_RUNNING);
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        take_pending(&assigned->inputs[i]);
+    }
+    note_idle(assigned);
+    if (options->program->config->idle_advance_ms > 0) {
+        advance_quiet(assigned, options->program->config->idle_advance_ms);
+    }
+    task_update_time(assigned->task);
+    if (assigned->watermark->all->env->now_us - assigned->watermark->looked_us >= LOOK_US) {
+        look_for_kept_timers(assigned);
+    }
+    watermark_report(assigned);
+    return node_times_moved(assigned->task->times) >=
+           (options->until_end ? MOVED_NODE : MOVED_REPARTITION);
+}
+
+void watermark_report(const struct assigned_task *assigned)
+{
+    const struct task *task = assigned->task;
+    int64_t least = INT64_MAX;
+    int64_t newest = NO_TIME;
+    for (uint32_t i = 0; i < task->sub->node_count; i++) {
+        uint32_t node = task->sub->nodes[i];
+        if (task->program->graph->nodes[node].timed) {
+            int64_t watermark = node_times_watermark(task->times, node);
+            gauge_set(&assigned->metrics->watermarks_ms[node], watermark);
+            least = smaller(least, watermark);
+        }
+    }
+    for (size_t i = 0; least != INT64_MAX && i < assigned->input_count; i++) {
+        newest = larger(newest, watermark_record_time(&assigned->inputs[i]));
+    }
+    gauge_set(&assigned->metrics->time_lag_ms,
+              least != NO_TIME && newest > least ? newest - least : 0);
+}
+
+/* ---- Commit and recovery ---- */
+
+void watermark_prepare_commit(struct assigned_task *assigned)
+{
+    if (assigned->state == TASK_RUNNING) {
+        task_update_time(assigned->task);
+    }
+    task_note_fired(assigned->task); /* T2 */
+    node_times_committing(assigned->task->times);
+}
+
+/* The smallest published watermark. It stands for each node without an entry of its own. */
+static int64_t least_fired(const struct task *task)
+{
+    int64_t least = INT64_MAX;
+    for (uint32_t i = 0; i < task->sub->node_count; i++) {
+        if (task->program->graph->nodes[task->sub->nodes[i]].timed) {
+            least = smaller(least, node_times_fired(task->times, task->sub->nodes[i]));
+        }
+    }
+    return least == INT64_MAX ? node_times_least_input(task->times) : least;
+}
+
+static bool is_closed(struct assigned_task *assigned, uint32_t node)
+{
+    const struct watermarks *all = assigned->watermark->all;
+    return all->options->close_windows && progress_needs_mark(all->graph, node) &&
+           !assigned->override.replacing &&
+           task_is_closed(assigned->task, node, env_wall_ms(all->env));
+}
+
+/* A fired time that equals `implied` needs no entry. */
+static bool publish_node(struct assigned_task *assigned, uint32_t node, int64_t implied,
+                         char *metadata)
+{
+    uint32_t hash = assigned->watermark->all->graph->nodes[node].name_hash;
+    int64_t fired = node_times_fired(assigned->task->times, node);
+    return (fired == implied || metadata_add(metadata, METADATA_PUBLISHED, hash, fired)) &&
+           (!is_closed(assigned, node) || metadata_add(metadata, METADATA_CLOSED, hash, 1));
+}
+
+/* Adds the clocks of an input: each one's summary unless `summaries` is NULL, and its assigned
+   time. In that order, no reader sees a clock ahead of the nodes that follow it. */
+static bool publish_clocks(const struct input *input, const int64_t *summaries, int64_t least,
+                           char *metadata)
+{
+    const struct task *task = input->assigned->task;
+    int64_t record_time = watermark_record_time(input);
+    bool fits = true;
+    for (uint32_t c = 0; c < task->sub->clock_count && fits; c++) {
+        const struct graph_clock *clock = &task->sub->clocks[c];
+        if (clock->input != input->position) {
+            continue;
+        }
+        uint32_t hash = clock_hash(task->program->graph, clock);
+        int64_t time = node_times_clock(task->times, c);
+        fits = (summaries == NULL || summaries[c] == INT64_MAX ||
+                metadata_add(metadata, METADATA_SUMMARY, hash, summaries[c])) &&
+               (clock->assigner == GRAPH_NONE || time == smaller(least, record_time) ||
+                metadata_add(metadata, METADATA_ASSIGNED, hash, time));
+    }
+    return fits;
+}
+
+/* Kafka takes 4,096 bytes of metadata, which is about 150 entries. Beyond that, the nodes that
+   follow a clock share one time, the smallest of theirs. That is safe, because a lower watermark
+   promises less. Once the task is idle, none of them is behind the clock, so readers still see it
+   idle.
+
+   Repartitions keep their own entries while there is room, and then the operators of a task that
+   reads what it writes: a shared time could make such a task wait for itself. Whatever finds no
+   room at all is published as the task's smallest time. */
+static void publish_summary(const struct input *input, int64_t least, char *metadata)
+{
+    struct assigned_task *assigned = input->assigned;
+    const struct graph_sub_topology *sub = assigned->task->sub;
+    const struct watermarks *all = assigned->watermark->all;
+    int64_t *summaries = arena_take(&assigned->task->arena, sub->clock_count * sizeof *summaries);
+    for (uint32_t c = 0; c < sub->clock_count; c++) {
+        summaries[c] = INT64_MAX;
+    }
+    bool closed = all->options->close_windows;
+    for (uint32_t i = 0; i < 2 * sub->node_count; i++) { /* repartitions in the first round */
+        uint32_t index = sub->nodes[i % sub->node_count];
+        const struct graph_node *node = &all->graph->nodes[index];
+        bool repartition = node->kind == GRAPH_REPARTITION;
+        bool follows = false;
+        for (uint32_t f = 0; f < node->follow_count; f++) {
+            follows |= sub->clocks[node->follows[f].clock].input == input->position;
+        }
+        if (!node->timed || repartition != (i < sub->node_count) || !follows) {
+            continue;
+        }
+        if ((repartition || sub->looped) && strlen(metadata) < OWN_ENTRIES_SIZE) {
+            (void)publish_node(assigned, index, INT64_MIN, metadata);
+            continue;
+        }
+        closed = closed && (!progress_needs_mark(all->graph, index) || is_closed(assigned, index));
+        for (uint32_t f = 0; f < node->follow_count; f++) {
+            int64_t *summary = &summaries[node->follows[f].clock];
+            if (!node->follows[f].holds) {
+                *summary = smaller(*summary, node_times_fired(assigned->task->times, index));
+            }
+        }
+    }
+    if (closed) {
+        (void)metadata_add(metadata, METADATA_CLOSED, 0, 1);
+    }
+    (void)publish_clocks(input, summaries, least, metadata);
+}
+
+/* T8. If there is little room, one entry stands for all sorters. */
+static bool publish_waiting(const struct task *task, char *metadata)
+{
+    for (size_t i = 0; task->sorts && i < task->instance_count; i++) {
+        const struct graph_node *node = task->instances[i].graph_node;
+        if (node->waiting.order_ms > 0 || task_view_sorter(&task->instances[i]).count == 0) {
+            continue;
+        }
+        if (strlen(metadata) >= OWN_ENTRIES_SIZE) {
+            return metadata_add(metadata, METADATA_WAITING, 0, 1);
+        }
+        (void)metadata_add(metadata, METADATA_WAITING, node->name_hash, 1);
+    }
+    return true;
+}
+
+enum status watermark_publish(const struct input *input, int64_t sequence,
+                              char metadata[BROKER_METADATA_SIZE], struct error *error)
+{
+    const struct task *task = input->assigned->task;
+    const struct environment *env = input->assigned->watermark->all->env;
+    int64_t least = least_fired(task);
+    metadata_write(metadata, env->transactional_id, sequence, least, watermark_record_time(input));
+    if (input->done > 0) {
+        ensure(metadata_add(metadata, METADATA_DONE, 0, input->done));
+    }
+    if (!groupings_note(env->graph, &env->graph->topics[input->index], metadata) ||
+        !publish_waiting(task, metadata)) {
+        return error_set(
+            error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+            "topic %s feeds too many nodes with \"by\" or \"table\": an offset takes %d "
+            "bytes of metadata, about 150 of them; divide the topology",
+            input->topic, BROKER_METADATA_SIZE - 1);
+    }
+    size_t fixed = strlen(metadata);
+    bool fits = !env->options.summarize_watermarks;
+    for (uint32_t i = 0; i < task->sub->node_count && fits; i++) {
+        uint32_t node = task->sub->nodes[i];
+        fits =
+            !env->graph->nodes[node].timed || publish_node(input->assigned, node, least, metadata);
+    }
+    if (!fits || !publish_clocks(input, NULL, least, metadata)) {
+        metadata[fixed] = 0;
+        publish_summary(input, least, metadata);
+    }
+    if (strlen(metadata) < OWN_ENTRIES_SIZE) {
+        groupings_note_removed(&watch_of(input)->removed, metadata);
+    }
+    return STATUS_OK;
+}
+
+void watermark_restore(struct assigned_task *assigned, const struct broker_offset *offsets)
+{
+    struct task *task = assigned->task;
+    const struct graph *graph = task->program->graph;
+    sort_limits_reset(assigned->watermark->limits);
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        const struct input *input = &assigned->inputs[i];
+        struct input_watch *watch = watch_of(input);
+        watch->record_time = input->metadata.record_time;
+        watch->idle = false;
+        watch->pending_count = 0;
+        groupings_read_removed(&watch->removed, graph, offsets[i].metadata);
+        for (uint32_t c = 0; c < task->sub->clock_count; c++) {
+            const struct graph_clock *clock = &task->sub->clocks[c];
+            if (clock->input == input->position) {
+                int64_t time = progress_clock(graph, &input->metadata, offsets[i].metadata, clock);
+                node_times_restore_clock(task->times, c, watch->timed ? NO_TIME : time);
+            }
+        }
+    }
+    for (uint32_t n = 0; n < task->sub->node_count; n++) {
+        const struct graph_node *node = &graph->nodes[task->sub->nodes[n]];
+        int64_t fired = NO_TIME;
+        for (size_t i = 0; i < assigned->input_count; i++) {
+            fired = larger(fired, progress_published(graph, &assigned->inputs[i].metadata,
+                                                     offsets[i].metadata, node,
+                                                     assigned->inputs[i].position));
+        }
+        node_times_restore_fired(task->times, task->sub->nodes[n], fired);
+    }
+}
+
+/* ---- The end of a run ---- */
+
+enum status watermarks_done(struct watermarks *all, bool *done, struct error *error)
+{
+    const struct graph *graph = all->graph;
+    AUTO(fetch_end) struct fetch fetch = fetch_begin(all->history);
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (graph->nodes[n].timed) {
+            fetch_add_above(&fetch, n);
+        }
+    }
+    TRY(fetch.count == 0 ? STATUS_OK : fetch_ask(&fetch, error));
+    for (uint32_t n = 0; n < graph->node_count && *done; n++) {
+        *done = !graph->nodes[n].timed || fetch_time(&fetch, n)->idle;
+    }
+    return STATUS_OK;
+}
+
+/* ---- Who holds the others up ---- */
+
+/* One line a minute while a watermark stands and other writers are ahead. */
+static void warn_stalled(struct fetch *fetch, const struct input *input)
+{
+    const struct watermarks *all = input->assigned->watermark->all;
+    struct topic_watch *topic = &all->topics[input->index];
+    const struct found *found = fetch_time(fetch, input->node);
+    int64_t now_us = all->env->now_us;
+    if (found->most - STALLED_MS <= found->time || topic->stalled_time != found->time) {
+        topic->stalled_time = found->time;
+        topic->stalled_us = now_us;
+    }
+    if (now_us - topic->stalled_us < STALLED_MS * INT64_C(1000)) {
+        return;
+    }
+    topic->stalled_us = now_us;
+    size_t at = fetch_laggard(fetch, input->node);
+    char time[24] = "-"; /* some task has none yet */
+    if (found->time != NO_TIME) {
+        (void)snprintf(time, sizeof time, "%" PRId64, found->time);
+    }
+    log_warn("task",
+             "time stands at=%s task=%s waits for topic=%s partition=%" PRId32 " unread=%" PRId64,
+             time, input->assigned->task->name, fetch->offsets[at].topic,
+             fetch->offsets[at].partition, fetch_unread(fetch, at));
+}
+
+/* ---- A table that is read first ---- */
+
+/* Notes where a topic ends, as soon as all above it is committed up to the ends that were noted
+   there (T1). Returns whether the topic itself is committed that far. */
+static bool note_filled(const struct watermarks *all, const struct fetch *fetch, uint32_t topic)
+{
+    const struct graph *graph = fetch->graph;
+    struct topic_watch *watch = &all->topics[topic];
+    size_t first = fetch_place(fetch, topic, 0);
+    bool passed = true;
+    for (uint32_t t = 0; watch->filled_ends == NULL && t < graph->topic_count; t++) {
+        if (graph_is_input(&graph->topics[t]) &&
+            graph_reaches(graph, graph->topics[t].node, graph->topics[topic].node, GRAPH_IN_TASK)) {
+            passed = note_filled(all, fetch, t) && passed;
+        }
+    }
+    if (watch->filled_ends == NULL && passed) {
+        watch->filled_count = fetch_partitions(fetch, topic);
+        watch->filled_ends = memory_allocate((size_t)watch->filled_count * sizeof(int64_t));
+        for (int32_t p = 0; p < watch->filled_count; p++) {
+            watch->filled_ends[p] = fetch->partitions[first + (size_t)p].end;
+        }
+    }
+    for (int32_t p = 0; passed && p < watch->filled_count; p++) {
+        passed = fetch->offsets[first + (size_t)p].offset >=
+                 smaller(watch->filled_ends[p], fetch_log_end(fetch, topic, p));
+    }
+    return passed;
+}
+
+/* Whether nothing of the task was ever committed, or not since a reset. */
+static bool is_new(const struct assigned_task *assigned)
+{
+    bool fresh = checkpoint_sequence(assigned->checkpoint) == 0;
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        fresh = fresh && assigned->inputs[i].committed == BROKER_NO_OFFSET;
+    }
+    return fresh || inputs_were_reset(assigned);
+}
+
+/* Whether the task has inputs that are not read first, and has taken no record of them. */
+static bool is_before_first(const struct assigned_task *assigned)
+{
+    bool others = false;
+    bool taken = false;
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        if (!assigned->watermark->all->graph->topics[assigned->inputs[i].index].first) {
+            others = true;
+            taken = taken || watermark_record_time(&assigned->inputs[i]) != NO_TIME;
+        }
+    }
+    return others && !taken;
+}
+
+static enum status read_end(const struct input *input, int64_t *end, struct error *error)
+{
+    int64_t start = 0;
+    return broker_log_range(input->assigned->watermark->all->options->broker, input->topic,
+                            input->partition, &start, end, error);
+}
+
+static enum status note_first_end(const struct input *input, struct bytes key, struct error *error)
+{
+    int64_t end = 0;
+    uint8_t value[8];
+    TRY(read_end(input, &end, error));
+    inputs_set_first_end(input, end);
+    put_u64(value, (uint64_t)end);
+    return task_put(input->assigned->task, FORMAT_TABLE, key, (struct bytes){value, sizeof value},
+                    error);
+}
+
+/* The topic may have been recreated since: then nothing may ever lie where the old one ended. */
+static enum status load_first_end(const struct input *input, struct bytes key, struct error *error)
+{
+    struct bytes value;
+    enum status status =
+        store_get(input->assigned->task->tables[FORMAT_TABLE].table, key, &value, error);
+    if (status != STATUS_OK || value.size != 8) {
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    }
+    int64_t noted = (int64_t)get_u64(value.data);
+    int64_t end = noted;
+    status = input->next < noted ? read_end(input, &end, error) : STATUS_OK;
+    inputs_set_first_end(input, smaller(end, noted));
+    return status;
+}
+
+/* The ends are stored in the claim, so that a crash does not move them (T6). */
+enum status watermark_claim_first(struct assigned_task *assigned, struct error *error)
+{
+    const struct watermarks *all = assigned->watermark->all;
+    ensure(assigned->state == TASK_READY && assigned->in_transaction);
+    FOR_EACH_INPUT (input, assigned) {
+        const struct graph_topic *topic = &all->graph->topics[input->index];
+        if (!assigned->task->stateful || !topic->first) {
+            continue;
+        }
+        if (graph_fills_first(topic)) {
+            inputs_set_first_end(input, is_before_first(assigned) ? FIRST_END_UNKNOWN : 0);
+            continue;
+        }
+        AUTO_FREE char *key = memory_format("=first/%s", input->topic);
+        bool added = input->committed == BROKER_NO_OFFSET; /* The file has got this table. */
+        TRY(added || is_new(assigned) ? note_first_end(input, bytes_of(key), error)
+                                      : load_first_end(input, bytes_of(key), error));
+    }
+    return STATUS_OK;
+}
+
+/* ---- When a worker fetches ---- */
+
+/* Whether the time of what it reads matters to a task at present. */
+static bool needs_time(const struct assigned_task *assigned)
+{
+    const struct watermarks *all = assigned->watermark->all;
+    return assigned->state == TASK_RUNNING &&
+           (all->options->until_end || all->graph->config->idle_advance_ms > 0 ||
+            assigned->task->sub->publishes || assigned->task->sub->awaits ||
+            inputs_read_first(assigned) || task_waits_for_time(assigned->task));
+}
+
+static bool needs_fetch(const struct input *input)
+{
+    const struct input_watch *watch = watch_of(input);
+    return (watch->timed || input->first_end == FIRST_END_UNKNOWN) && needs_time(input->assigned);
+}
+
+/* Only a task with several inputs waits for one of them, and a sorter for its only one. */
+static bool seems_silent(const struct input *input)
+{
+    struct assigned_task *assigned = input->assigned;
+    const struct input_watch *watch = watch_of(input);
+    return (assigned->input_count > 1 || assigned->task->sorts) && !watch->timed &&
+           input->end >= 0 && input->end != watch->idle_end &&
+           assigned->watermark->all->env->now_us - input->end_us >=
+               larger(input->idle_us, IDLE_US) &&
+           needs_time(assigned);
+}
+
+/* Applies T3 to the inputs that take their time from their records. */
+static enum status find_idle_sources(struct watermarks *all, struct error *error)
+{
+    AUTO_FREE struct broker_partition *partitions = NULL;
+    size_t count = 0;
+    FOR_EACH_TASK (assigned, all->assignment) {
+        FOR_EACH_INPUT (in, assigned) {
+            if (seems_silent(in)) {
+                partitions = memory_resize(partitions, (count + 1) * sizeof *partitions);
+                partitions[count++] = (struct broker_partition){in->topic, in->partition};
+            }
+        }
+    }
+    if (count == 0) {
+        return STATUS_OK;
+    }
+    AUTO_FREE int64_t *ends = memory_allocate(count * sizeof *ends);
+    TRY(broker_log_ends(all->options->broker, partitions, count, ends, error));
+    size_t at = 0; /* no time has passed for the worker, so the same inputs are found again */
+    FOR_EACH_TASK (assigned, all->assignment) {
+        FOR_EACH_INPUT (in, assigned) {
+            if (seems_silent(in)) {
+                watch_of(in)->idle_end = ends[at++] == in->end ? in->end : -1;
+            }
+        }
+    }
+    return STATUS_OK;
+}
+
+static void note_pending(const struct input *input, struct pending fresh)
+{
+    struct input_watch *watch = watch_of(input);
+    if (!fresh.idle) {
+        wake(watch);
+    }
+    struct pending last =
+        watch->pending_count > 0
+            ? watch->pending[watch->pending_count - 1]
+            : (struct pending){
+                  .time = node_times_clock(input->assigned->task->times, input->position),
+                  .idle = watch->idle,
+              };
+    if (fresh.time <= last.time && fresh.idle == last.idle) {
+        return;
+    }
+    if (watch->pending_count == PENDING_LIMIT) {
+        watch->pending_count -= 1;
+    }
+    watch->pending[watch->pending_count++] = fresh;
+}
+
+static enum table_wait table_wait_of(const struct assigned_task *assigned)
+{
+    enum table_wait most = TABLE_NOT_WAITED_FOR;
+    for (size_t i = 0; i < assigned->input_count; i++) {
+        most = assigned->inputs[i].table_wait > most ? assigned->inputs[i].table_wait : most;
+    }
+    return most;
+}
+
+static void take_found(struct fetch *fetch, const struct input *input)
+{
+    struct input_watch *watch = watch_of(input);
+    const struct watermarks *all = input->assigned->watermark->all;
+    const struct topic_watch *topic = &all->topics[input->index];
+    if (watch->timed) {
+        const struct found *found = fetch_time(fetch, input->node);
+        int64_t end = fetch->partitions[fetch_place(fetch, input->index, input->partition)].end;
+        note_pending(input, (struct pending){end, found->time, found->idle});
+        watch->quiet_us = fetch_quiet_since(fetch, input->node);
+        warn_stalled(fetch, input);
+        if (fetch->graph->topics[input->index].awaited &&
+            table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) { /* T7 */
+            inputs_set_table_time(input, found->idle ? INT64_MAX : found->time, end);
+        }
+    }
+    if (input->first_end == FIRST_END_UNKNOWN) {
+        (void)note_filled(all, fetch, input->index);
+        inputs_set_first_end(input, topic->filled_ends != NULL
+                                        ? topic->filled_ends[input->partition]
+                                        : FIRST_END_UNKNOWN);
+    }
+}
+
+/* These ends were asked for together with those of the tables' sources, in no known order. So they
+   are noted last, and count from the next fetch on. */
+static void note_log_ends(const struct fetch *fetch, const struct assigned_task *assigned)
+{
+    FOR_EACH_INPUT (input, assigned) {
+        if (input->partition < fetch_partitions(fetch, input->index)) {
+            inputs_set_log_end(
+                input, fetch->partitions[fetch_place(fetch, input->index, input->partition)].end);
+        }
+    }
+}
+
+/* Every worker asks for all partitions above its own, so many workers each ask more seldom. */
+static enum status fetch_for(const struct watermarks *all, struct fetch *fetch, int64_t *wait_ms,
+                             struct error *error)
+{
+    int64_t own = 0;
+    int64_t partitions = 0;
+    bool limited = false;
+    FOR_EACH_TASK (assigned, all->assignment) {
+        limited |=
+            assigned->state == TASK_RUNNING && sort_limits_ask(assigned->watermark->limits, fetch);
+        FOR_EACH_INPUT (input, assigned) {
+            if (needs_fetch(input)) {
+                fetch_add_topic(fetch, input->index);
+                fetch_add_above(fetch, input->node);
+                partitions = larger(partitions, fetch_partitions(fetch, input->index));
+                own += 1;
+            } else if (assigned->task->sub->awaits && assigned->state == TASK_RUNNING) {
+                fetch_add_topic(fetch, input->index);
+            }
+        }
+    }
+    if (own == 0 && !limited) {
+        return STATUS_OK;
+    }
+    *wait_ms = larger(*wait_ms, (int64_t)fetch->count * partitions / larger(own, 1) / 10);
+    TRY(fetch_ask(fetch, error));
+    FOR_EACH_TASK (assigned, all->assignment) {
+        for (size_t i = 0; assigned->state == TASK_RUNNING && i < assigned->input_count; i++) {
+            if (fetch->topics[assigned->inputs[i].index].asked) {
+                take_found(fetch, &assigned->inputs[i]);
+            }
+        }
+        if (assigned->state == TASK_RUNNING) {
+            sort_limits_take(assigned->watermark->limits, fetch);
+        }
+        if (assigned->task->sub->awaits && assigned->state == TASK_RUNNING) {
+            note_log_ends(fetch, assigned);
+        }
+    }
+    fetch_count_partitions(fetch);
+    return STATUS_OK;
+}
+
+/* A fetch blocks the worker for two round trips, and librdkafka 2.0 cannot ask where logs end
+   without waiting. So a worker that has records to process asks a distant broker less often. */
+static int64_t next_fetch_us(const struct watermarks *all, bool drained)
+{
+    int64_t next_us = drained ? all->next_us : larger(all->next_us, all->busy_us);
+    FOR_EACH_TASK (assigned, all->assignment) {
+        enum table_wait wait =
+            assigned->task->sub->awaits ? table_wait_of(assigned) : TABLE_NOT_WAITED_FOR;
+        if (wait != TABLE_NOT_WAITED_FOR) {
+            next_us = smaller(next_us, wait == TABLE_FETCH_NOW ? all->at_once_us : all->soon_us);
+        }
+    }
+    return next_us;
+}
+
+void watermarks_fetch(struct watermarks *all, bool drained)
+{
+    struct error error;
+    bool until_end = all->options->until_end;
+    int64_t began_us = all->env->now_us;
+    int64_t least_ms = FETCH_TO_END_MS;
+    if (began_us < next_fetch_us(all, drained)) {
+        return;
+    }
+    bool answered = until_end || find_idle_sources(all, &error) == STATUS_OK;
+    AUTO(fetch_end) struct fetch fetch = fetch_begin(all->history);
+    answered = fetch_for(all, &fetch, &least_ms, &error) == STATUS_OK && answered;
+    env_tick(all->env);
+    int64_t took_us = all->env->now_us - began_us;
+    int64_t wait_ms = until_end ? least_ms : larger(least_ms, FETCH_MS);
+    if (!answered) { /* the watermarks stand */
+        least_ms = wait_ms = larger(wait_ms * FAILED_FACTOR, took_us / 1000 * FAILED_SHARE);
+    }
+    all->next_us = all->env->now_us + wait_ms * 1000;
+    all->busy_us = all->env->now_us + smaller(BUSY_SHARE * took_us, (int64_t)BUSY_LIMIT_MS * 1000);
+    all->soon_us = all->env->now_us + least_ms * 1000;
+    all->at_once_us = answered ? all->env->now_us : all->soon_us;
+}

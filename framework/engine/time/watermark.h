@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Watermark: how event time gets from task to task, and through a commit. What follows for each
+ * node of a task is in task/time/node_times.h.
+ *
+ * A task that reads a source knows its time from the records. A task that reads a repartition must
+ * know how far all tasks are that write to it. These *publish* their fired time in the metadata of
+ * their offsets (offset_metadata.h), and the readers *fetch* it from the broker. The same answer
+ * tells which inputs are idle, where a table ends that is read first, and when `--until-end` may
+ * stop.
+ *
+ * Invariants
+ *  T1. No committed record that a reader has still to read has a record time before the watermark
+ *      that it has taken. So a fetch asks for the committed offsets first and for the ends of the
+ *      logs after that, and the reader takes the watermark when it has read up to that end.
+ *  T2. A published time is a promise: no record that the task writes to that repartition from now
+ *      on is earlier. So it stays behind the timers that are due.
+ *  T3. A partition is idle when the broker has said twice, 2 s apart, that it ends where it was
+ *      committed or read. That no record came here proves nothing: the process may have slept.
+ *  T4. An input stops being idle at once: when a fetch finds a busy writer, or when the task takes
+ *      a record of a source above it.
+ *  T5. With `--close-windows` a writer is idle only when it has also marked itself closed.
+ *  T6. Where a source ended that is read first is noted in the transaction that claims the new
+ *      task, in the table of formats: "=first/TOPIC" -> 8 bytes. So a crash does not cut it short.
+ *      The end of such a repartition is found again until the task has taken another record.
+ *  T7. The watermark of an awaited table (inputs.h) is replaced only while a record needs a newer
+ *      one. Else the end that goes with it could run away from the reader.
+ *  T8. While records wait in a sorter that idle inputs would release, neither its node nor a node
+ *      downstream of it is idle. The offsets say so with an entry 'w'.
+ */
+#ifndef LEAT_ENGINE_WATERMARK_H
+#define LEAT_ENGINE_WATERMARK_H
+
+#include "engine/inputs.h"
+
+/** The last header of a record in a timed repartition whose record time is not its timestamp: that
+ * time, 8 bytes, big-endian; -1 = none. */
+#define TIME_HEADER "leat.time"
+/** The header before that one in a repartition above a sorter: the encoded sort key. */
+#define SORT_HEADER "leat.sort"
+
+/* ---- Of a worker ---- */
+
+struct watermarks;
+
+struct watermarks *watermarks_create(struct environment *env, const struct assignment *assignment);
+void watermarks_destroy(struct watermarks *all);
+/** Fetches the watermarks of the repartitions that the tasks read, if it is time to.
+ * `drained` says that the last poll has found nothing. */
+void watermarks_fetch(struct watermarks *all, bool drained);
+/** With until_end: clears `done` while some timed node, in any instance, has not committed the time
+ * of its inputs, or is still to be closed. */
+enum status watermarks_done(struct watermarks *all, bool *done, struct error *error);
+
+/* ---- Of a task ---- */
+
+struct watermark *watermark_create(const struct watermarks *all, struct task *task);
+void watermark_destroy(struct watermark *watermark);
+
+/** Takes the time of the record that runs next. Operators do not see these headers. */
+void watermark_take_record(const struct input *input, leat_record *record);
+/** Only takes those headers off a record that is not processed yet. */
+void watermark_strip_headers(const struct input *input, leat_record *record);
+/** Adds SORT_HEADER and TIME_HEADER to an output for a timed repartition, if they are needed. */
+void watermark_add_header(const struct assigned_task *assigned, struct task_output *output);
+/** Takes what was fetched, as far as the task has read, and `idle_advance`. True: others wait for
+ * the result, so the task is to be committed even if it has no record. */
+bool watermark_advance(struct assigned_task *assigned);
+/** Whether the task is so far ahead of the others that a sorter would grow (sort_limits.h). */
+bool watermark_is_ahead(const struct assigned_task *assigned);
+/** Shows the watermarks in the task's metrics. */
+void watermark_report(const struct assigned_task *assigned);
+/** The time of the last record taken from an input, or NO_TIME. */
+int64_t watermark_record_time(const struct input *input);
+
+/** Before the commit marker and the metadata of a commit are made. */
+void watermark_prepare_commit(struct assigned_task *assigned);
+/** The metadata of an input's offset. STATUS_BAD_CONFIG: its groupings do not fit. */
+enum status watermark_publish(const struct input *input, int64_t sequence,
+                              char metadata[BROKER_METADATA_SIZE], struct error *error);
+/** Goes back to the times of the committed offsets, one for each input (R4). */
+void watermark_restore(struct assigned_task *assigned, const struct broker_offset *offsets);
+
+/** With the claim of a task: notes where the inputs end that are read first, or finds that. */
+enum status watermark_claim_first(struct assigned_task *assigned, struct error *error);
+
+#endif

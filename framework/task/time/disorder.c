@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/time/disorder.h"
+
+#include "base/bounds.h"
+#include "base/hash.h"
+
+#include <inttypes.h>
+
+enum { KEYS = 4096, PAUSE_MS = 2000 };
+
+struct last_record {
+    uint64_t hash;
+    int64_t timestamp_ms;
+    struct sort_source source;
+};
+
+struct disorder {
+    const struct graph *graph;
+    const struct graph_node *node;
+    struct warnings *warnings;
+    int64_t passed_ms;
+    bool warned_back, warned_equal;
+    struct last_record keys[KEYS];
+};
+
+struct disorder *disorder_create(const struct graph *graph, uint32_t node,
+                                 struct warnings *warnings, int64_t passed_ms)
+{
+    struct disorder *disorder = memory_allocate(sizeof *disorder);
+    disorder->graph = graph;
+    disorder->node = &graph->nodes[node];
+    disorder->warnings = warnings;
+    disorder->passed_ms = passed_ms;
+    return disorder;
+}
+
+/* The record may have waited while the file lost a source. */
+static const char *source_name(const struct graph *graph, struct sort_source source)
+{
+    bool known =
+        source.topic < graph->topic_count && graph->topics[source.topic].role == TOPIC_SOURCE;
+    return known ? graph->nodes[graph->topics[source.topic].node].name : "?";
+}
+
+static void warn_back(const struct disorder *disorder, const struct last_record *last,
+                      const struct last_record *now, int64_t time_ms, int64_t missed_ms)
+{
+    const char *source = source_name(disorder->graph, now->source);
+    int64_t behind_ms = larger(time_ms, last->timestamp_ms) - now->timestamp_ms;
+    char duration[DURATION_TEXT_SIZE];
+    struct buffer cure = {0};
+    if (missed_ms >= 0) {
+        value_print_duration(missed_ms + PAUSE_MS, duration);
+        buffer_format(&cure, "its partition had paused; set \"idle\": \"%s\" on source \"%s\", or",
+                      duration, source);
+        behind_ms = larger(behind_ms, disorder->node->waiting.order_ms + missed_ms + 1);
+    } else {
+        buffer_format(&cure, "a partition of source \"%s\" is not in order of time; set", source);
+    }
+    value_print_duration(behind_ms, duration);
+    warnings_once(disorder->warnings, disorder->node->name, "out of order",
+                  "records are out of order: timestamp %" PRId64 " came after %" PRId64
+                  ", because %s \"order\": \"%s\" on this node",
+                  now->timestamp_ms, last->timestamp_ms, buffer_text(&cure), duration);
+    buffer_finish(&cure);
+}
+
+static void warn_equal(const struct disorder *disorder, const struct last_record *now)
+{
+    warnings_once(
+        disorder->warnings, disorder->node->name, "equal timestamps",
+        "two records of a key have the timestamp %" PRId64 " in different partitions, so "
+        "the partitions decide their order; set \"timestamp\" of source \"%s\" to a field "
+        "that tells them apart",
+        now->timestamp_ms, source_name(disorder->graph, now->source));
+}
+
+bool disorder_take(struct disorder *disorder, const leat_record *record, const struct sort_key *key,
+                   int64_t time_ms, int64_t missed_ms)
+{
+    struct last_record now = {.timestamp_ms = record->timestamp_ms};
+    /* A tombstone has Kafka's timestamp, which may be years after that of its row. */
+    if (record->key.data == NULL || record->value.data == NULL || record->timestamp_ms < 0 ||
+        !sort_key_source(key, &now.source)) {
+        return false;
+    }
+    now.hash = hash_table(record->key.data, record->key.size) + record->input;
+    struct last_record *slot = &disorder->keys[now.hash % KEYS];
+    struct last_record last = *slot;
+    *slot = now;
+    if (last.hash != now.hash && key->time_ms < disorder->passed_ms) {
+        /* Nobody knows any more whether an earlier run had a later record of this key. */
+        last = (struct last_record){now.hash, disorder->passed_ms, {GRAPH_NONE, 0}};
+    }
+    if (last.hash != now.hash || last.timestamp_ms < now.timestamp_ms) {
+        return false;
+    }
+    bool apart =
+        last.source.topic != now.source.topic || last.source.partition != now.source.partition;
+    if (last.timestamp_ms == now.timestamp_ms) {
+        if (apart && !disorder->warned_equal) {
+            disorder->warned_equal = true;
+            warn_equal(disorder, &now);
+        }
+        return false;
+    }
+    /* Without a duration in `order`, a partition keeps its own order on purpose. */
+    bool back = (apart || disorder->node->waiting.order_ms > 0) &&
+                last.timestamp_ms - now.timestamp_ms > disorder->node->waiting.tolerated_ms;
+    if (back && !disorder->warned_back) {
+        disorder->warned_back = true;
+        warn_back(disorder, &last, &now, time_ms, missed_ms);
+    }
+    return back;
+}

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/time/late.h"
+
+#include "base/bytes.h"
+#include "base/log.h"
+
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+enum { WARN_EVERY_MS = 60000 };
+
+struct late_node {
+    atomic_llong behind_ms, grace_ms, watermark; /* the largest of each */
+    atomic_llong waiting, order_ms;
+    atomic_bool disordered;
+    atomic_bool backdates, delays, keeps_late;
+    int64_t warned_count, warned_ms;
+};
+
+struct late {
+    const struct graph *graph;
+    struct late_node nodes[];
+};
+
+struct late *late_create(const struct graph *graph)
+{
+    struct late *late = memory_allocate(sizeof *late + graph->node_count * sizeof *late->nodes);
+    late->graph = graph;
+    return late;
+}
+
+void late_destroy(struct late *late)
+{
+    free(late);
+}
+
+static void raise_to(atomic_llong *largest, int64_t value)
+{
+    long long seen = atomic_load(largest);
+    while (seen < value && !atomic_compare_exchange_weak(largest, &seen, value)) {
+    }
+}
+
+void late_note(struct late *late, uint32_t node, int64_t behind_ms, int64_t grace_ms)
+{
+    raise_to(&late->nodes[node].behind_ms, behind_ms);
+    raise_to(&late->nodes[node].grace_ms, grace_ms);
+}
+
+static bool is_first(atomic_bool *seen)
+{
+    return !atomic_load_explicit(seen, memory_order_relaxed) && !atomic_exchange(seen, true);
+}
+
+static bool feeds_timed_repartition(const struct graph *graph, uint32_t node)
+{
+    bool feeds = false;
+    for (uint32_t t = 0; t < graph->topic_count && !feeds; t++) {
+        feeds = graph->topics[t].timed &&
+                graph_reaches(graph, node, graph->topics[t].node, GRAPH_IN_TASK);
+    }
+    return feeds;
+}
+
+/* A plugin that declares nothing may be followed by windows that do not report late records. */
+void late_note_backdating(struct late *late, uint32_t node)
+{
+    const struct graph *graph = late->graph;
+    if (!is_first(&late->nodes[node].backdates)) {
+        return;
+    }
+    if (!graph->nodes[node].time_use.declared && feeds_timed_repartition(graph, node)) {
+        log_warn("task",
+                 "node \"%s\" gives records an older timestamp than they came with, and a "
+                 "repartition with windows or timers after it follows: they may be late there; set "
+                 "\"timestamp\" of the source, or let the operator declare LEAT_TIME_ASSIGNS",
+                 graph->nodes[node].name);
+    }
+}
+
+/* The first operator with timers of event time that an output leads to, or GRAPH_NONE. */
+static uint32_t timed_reader(const struct graph *graph, const struct graph_output *output)
+{
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        uint32_t node = graph->order[i];
+        for (uint32_t e = 0; graph_has_event_timers(&graph->nodes[node]) && e < output->edge_count;
+             e++) {
+            const struct graph_edge *edge = &output->edges[e];
+            if (edge->counts &&
+                (edge->node == node || graph_reaches(graph, edge->node, node, GRAPH_IN_TIME))) {
+                return node;
+            }
+        }
+    }
+    return GRAPH_NONE;
+}
+
+void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node,
+                     const struct graph_output *output, int64_t delay_ms)
+{
+    const struct graph *graph = late->graph;
+    uint32_t reader =
+        is_first(&late->nodes[node].delays) ? timed_reader(graph, output) : GRAPH_NONE;
+    if (reader != GRAPH_NONE) {
+        char grace[DURATION_TEXT_SIZE];
+        value_print_duration(delay_ms + graph->nodes[node].waiting.extra_grace_ms, grace);
+        warnings_once(warnings, graph->nodes[node].name, "delay",
+                      "a timer has forwarded an earlier timestamp than the operator declares, so "
+                      "the result may be late for \"%s\"; that node needs a \"grace\" of at least "
+                      "\"%s\"",
+                      graph->nodes[reader].name, grace);
+    }
+}
+
+/* After a repartition, lateness goes by the record time, but timers fire by the watermark. That
+   lags under a backlog, so such a record may still find a window that live input has closed. */
+void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t node,
+                       int64_t grace_ms)
+{
+    const struct graph *graph = late->graph;
+    if (is_first(&late->nodes[node].keeps_late) && graph_follows_repartition(graph, node) &&
+        !graph->nodes[node].waiting.sorter) {
+        char grace[DURATION_TEXT_SIZE];
+        value_print_duration(grace_ms, grace);
+        warnings_once(warnings, graph->nodes[node].name, "backlog",
+                      "a record that is more than \"grace\" out of order still counts, so the "
+                      "results of a backlog and of live input can differ; it needed \"grace\": "
+                      "\"%s\"",
+                      grace);
+    }
+}
+
+static void append_duration(struct buffer *text, int64_t ms)
+{
+    char duration[DURATION_TEXT_SIZE];
+    value_print_duration(ms, duration);
+    buffer_append_text(text, duration);
+}
+
+static bool sets_time_in_vain(struct late *late, uint32_t index)
+{
+    const struct graph_node *node = &late->graph->nodes[index];
+    bool assigns = false;
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        assigns = assigns || node->outputs[o].assigns;
+    }
+    return !assigns && (node->time_use.assigns != 0 || atomic_load(&late->nodes[index].backdates));
+}
+
+static void append_counts(struct buffer *text, struct late_counts counts)
+{
+    if (counts.dropped > 0) {
+        buffer_format(text, "%" PRId64 " late record%s dropped", counts.dropped,
+                      counts.dropped == 1 ? " was" : "s were");
+    }
+    if (counts.partial > 0) {
+        buffer_format(text, "%s%" PRId64 " record%s late for some of %s hopping windows",
+                      counts.dropped > 0 ? ", and " : "", counts.partial,
+                      counts.partial == 1 ? " was" : "s were",
+                      counts.partial == 1 ? "its" : "their");
+    }
+}
+
+void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool warned)
+{
+    raise_to(&late->nodes[node].order_ms, order_ms);
+    if (warned) {
+        atomic_store(&late->nodes[node].disordered, true);
+    }
+}
+
+/* The sorter's own warning knows only the first record that was out of order. */
+static void warn_of_disorder(struct late *late, uint32_t node)
+{
+    const struct graph_node *own = &late->graph->nodes[node];
+    int64_t order_ms = atomic_load(&late->nodes[node].order_ms);
+    if (atomic_load(&late->nodes[node].disordered) && order_ms > own->waiting.order_ms) {
+        char order[DURATION_TEXT_SIZE];
+        value_print_duration(order_ms, order);
+        log_warn("task",
+                 "node \"%s\": \"order\": \"%s\" would have put all records of this run in order "
+                 "within their partitions",
+                 own->name, order);
+    }
+}
+
+void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
+               bool end)
+{
+    const struct graph *graph = late->graph;
+    struct late_node *own = &late->nodes[node];
+    int64_t count = counts.dropped + counts.partial;
+    int64_t since_ms = own->warned_count == 0 ? INT64_MAX : now_ms - own->warned_ms;
+    bool due = end || (count > own->warned_count && since_ms >= WARN_EVERY_MS);
+    if (end) {
+        warn_of_disorder(late, node);
+    }
+    if (count == 0 || !due) {
+        return;
+    }
+    own->warned_count = count;
+    own->warned_ms = now_ms;
+    struct buffer text = {0};
+    append_counts(&text, counts);
+    buffer_append_text(&text, end ? "; the latest came " : " so far; the latest came ");
+    append_duration(&text, atomic_load(&own->behind_ms));
+    bool looks_up = graph->nodes[node].time_use.lookups != 0;
+    buffer_format(&text, " late, and \"%s\": \"", looks_up ? "history" : "grace");
+    append_duration(&text, atomic_load(&own->grace_ms));
+    buffer_append_text(&text, "\" would have kept it");
+    if (end && !looks_up) {
+        buffer_append_text(&text, ", unless an earlier --close-windows had closed its window");
+    }
+    if (end) {
+        buffer_append_text(&text, "; topology reset reads dropped records again");
+    }
+    for (uint32_t above = 0; above < graph->node_count; above++) {
+        if (graph_reaches(graph, above, node, GRAPH_IN_TIME) && sets_time_in_vain(late, above)) {
+            buffer_format(&text,
+                          "; node \"%s\" sets the timestamp, but the watermark follows only the "
+                          "\"timestamp\" of a source, or of a sql node with no repartition or "
+                          "timed node above it",
+                          graph->nodes[above].name);
+        }
+    }
+    log_warn("task", "node \"%s\": %s", graph->nodes[node].name, buffer_text(&text));
+    buffer_finish(&text);
+}
+
+int64_t late_note_watermark(struct late *late, uint32_t node, int64_t watermark)
+{
+    raise_to(&late->nodes[node].watermark, watermark);
+    return atomic_load(&late->nodes[node].watermark);
+}
+
+void late_warn_quiet(struct warnings *warnings, const struct graph_node *node, uint32_t input_count,
+                     int32_t partition)
+{
+    warnings_once(warnings, node->name, "kept by a quiet partition",
+                  "partition %" PRId32 " is quiet, and has kept results back for a minute although "
+                  "other partitions are past their time; set \"by\": %s on \"%s\". An application "
+                  "that has state needs a reset for that",
+                  partition,
+                  input_count > 1 ? "{\"left\": \"key\", \"right\": \"key\"}" : "\"key\"",
+                  node->name);
+}
+
+void late_note_waiting(struct late *late, uint32_t node, int64_t count)
+{
+    atomic_fetch_add(&late->nodes[node].waiting, count);
+}
+
+void late_warn_waiting(struct late *late, uint32_t node)
+{
+    int64_t count = atomic_load(&late->nodes[node].waiting);
+    if (count > 0) {
+        log_warn("task",
+                 "%" PRId64
+                 " record%s still wait%s for the \"order\" or \"grace\" of node \"%s\"; if the "
+                 "input is complete, run again with --until-end --close-windows",
+                 count, count == 1 ? "" : "s", count == 1 ? "s" : "",
+                 late->graph->nodes[node].name);
+    }
+}
+
+bool late_wants_timers(const struct graph_node *node)
+{
+    return node->has_timers && (node->time_use.releases || !node->time_use.expires);
+}
+
+void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers)
+{
+    if (timers > 0 && node->time_use.releases) {
+        log_warn("task",
+                 "%" PRId64 " windows of node \"%s\" are still open, so their results are not "
+                 "written yet; if the input is complete, run again with --until-end "
+                 "--close-windows",
+                 timers, node->name);
+    } else if (timers > 0) {
+        log_warn("task",
+                 "%" PRId64 " timers of node \"%s\" have not fired yet; --close-windows fires them "
+                 "if its operator declares LEAT_TIME_RELEASES, and with LEAT_TIME_EXPIRES no "
+                 "result waits for them",
+                 timers, node->name);
+    }
+    if (wall_timers > 0) {
+        log_warn("task",
+                 "%" PRId64
+                 " timers of node \"%s\" have not fired yet, since they wait for the wall "
+                 "clock; --close-windows does not fire them, but a run at a later time does",
+                 wall_timers, node->name);
+    }
+}

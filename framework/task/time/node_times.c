@@ -1,0 +1,376 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/time/node_times.h"
+
+#include "base/bounds.h"
+#include "base/bytes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct time_input {
+    bool present, idle;
+    bool published; /* a timed repartition: its time comes from its writers, not from records */
+    bool unlimited;
+    int64_t quiet_since_ms;
+};
+
+struct time_clock {
+    int64_t time;
+    int64_t assigning; /* the largest timestamp that the running record has been given */
+};
+
+struct time_node {
+    int64_t watermark, fired;
+    int64_t committed_fired;
+    int64_t pull;        /* how far it and the timed nodes below it have come by their own clocks */
+    int64_t stream_pull; /* the same for the nodes above its inputs that are no lookup tables */
+    int64_t advanced_ms; /* `idle_advance` has counted the wall clock up to here */
+};
+
+struct node_times {
+    const struct graph *graph;
+    const struct graph_sub_topology *sub;
+    struct time_input *inputs;
+    struct time_clock *clocks; /* the first ones are those of the inputs */
+    struct time_node *nodes;   /* by index in the graph */
+    bool has_timed;            /* one of the operators is timed */
+    bool lagging;              /* some fired time may be behind its watermark */
+    enum node_times_moved moved;
+    uint32_t taken_input;
+    struct record_time taken;
+};
+
+struct node_times *node_times_create(const struct graph *graph, uint32_t sub_topology)
+{
+    const struct graph_sub_topology *sub = &graph->sub_topologies[sub_topology];
+    struct node_times *times = memory_allocate(sizeof *times);
+    times->graph = graph;
+    times->sub = sub;
+    times->inputs = memory_allocate((sub->input_count + 1) * sizeof *times->inputs);
+    times->clocks = memory_allocate((sub->clock_count + 1) * sizeof *times->clocks);
+    times->nodes = memory_allocate(graph->node_count * sizeof *times->nodes);
+    times->taken = (struct record_time){NO_TIME, true};
+    for (uint32_t i = 0; i < sub->input_count; i++) {
+        times->inputs[i].idle = true;
+        times->inputs[i].published = graph->topics[sub->inputs[i]].timed;
+    }
+    for (uint32_t i = 0; i < sub->clock_count; i++) {
+        times->clocks[i] = (struct time_clock){NO_TIME, NO_TIME};
+    }
+    for (uint32_t i = 0; i < sub->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[sub->nodes[i]];
+        times->nodes[sub->nodes[i]] =
+            (struct time_node){NO_TIME, NO_TIME, NO_TIME, NO_TIME, NO_TIME, 0};
+        times->has_timed |= node->kind == GRAPH_OPERATOR && node->timed;
+    }
+    return times;
+}
+
+void node_times_destroy(struct node_times *times)
+{
+    free(times->inputs);
+    free(times->clocks);
+    free(times->nodes);
+    free(times);
+}
+
+void node_times_copy(struct node_times *to, const struct node_times *from)
+{
+    ensure(to->sub == from->sub);
+    memcpy(to->inputs, from->inputs, to->sub->input_count * sizeof *to->inputs);
+    memcpy(to->clocks, from->clocks, to->sub->clock_count * sizeof *to->clocks);
+    memcpy(to->nodes, from->nodes, to->graph->node_count * sizeof *to->nodes);
+    to->lagging = from->lagging;
+    to->moved = from->moved;
+    to->taken_input = from->taken_input;
+    to->taken = from->taken;
+}
+
+/* ---- Inputs ---- */
+
+bool node_times_take_record(struct node_times *times, uint32_t input, struct record_time time)
+{
+    int64_t *latest = &times->clocks[input].time;
+    times->inputs[input].idle = false;
+    times->taken_input = input;
+    times->taken = time;
+    if (times->inputs[input].published) {
+        return false;
+    }
+    if (!time.counts || time.ms <= *latest) {
+        times->taken.ms = *latest;
+        return false;
+    }
+    *latest = time.ms;
+    return times->has_timed;
+}
+
+void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time)
+{
+    times->clocks[input].time = larger(times->clocks[input].time, time);
+}
+
+void node_times_set_idle(struct node_times *times, uint32_t input, bool idle)
+{
+    times->inputs[input].idle = idle;
+}
+
+void node_times_lift_limit(struct node_times *times, uint32_t input)
+{
+    times->inputs[input].unlimited = true;
+}
+
+void node_times_set_quiet(struct node_times *times, uint32_t input, int64_t since_ms)
+{
+    times->inputs[input].quiet_since_ms = since_ms;
+}
+
+/* ---- Watermarks ---- */
+
+static const struct time_input *input_of(const struct node_times *times, uint32_t clock)
+{
+    return &times->inputs[times->sub->clocks[clock].input];
+}
+
+/* An assigned time is never ahead of its source: a due date must not close windows. */
+static int64_t limited(const struct node_times *times, uint32_t clock, int64_t time)
+{
+    uint32_t input = times->sub->clocks[clock].input;
+    return times->inputs[input].unlimited ? time : smaller(time, times->clocks[input].time);
+}
+
+/* Without `tables`, the node's lookup tables only hold the time back. */
+static inline int64_t time_of_clocks(const struct node_times *times, const struct graph_node *node,
+                                     bool tables)
+{
+    int64_t least = INT64_MAX;
+    int64_t most = NO_TIME;
+    int64_t hold = INT64_MAX;
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        uint32_t clock = node->follows[i].clock;
+        int64_t time = limited(times, clock, times->clocks[clock].time);
+        int64_t busy = input_of(times, clock)->idle ? INT64_MAX : time;
+        if (node->follows[i].holds || (node->follows[i].table && !tables)) {
+            hold = smaller(hold, busy);
+        } else {
+            least = smaller(least, busy);
+            most = larger(most, time);
+        }
+    }
+    return smaller(smaller(least, most), hold);
+}
+
+/* How far the timed nodes below an operator have come. */
+static int64_t pull_of_readers(const struct node_times *times, const struct graph_node *node)
+{
+    int64_t pull = NO_TIME;
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+            const struct graph_edge *edge = &node->outputs[o].edges[e];
+            if (edge->counts) {
+                const struct time_node *reader = &times->nodes[edge->node];
+                pull = larger(pull, edge->lookup ? reader->pull : reader->stream_pull);
+            }
+        }
+    }
+    return pull;
+}
+
+static void note_moved(struct node_times *times, uint32_t index)
+{
+    const struct graph_node *node = &times->graph->nodes[index];
+    if (node->timed && times->moved != MOVED_REPARTITION) {
+        times->moved = node->kind == GRAPH_REPARTITION ? MOVED_REPARTITION : MOVED_NODE;
+    }
+}
+
+static void raise_watermark(struct node_times *times, uint32_t index, int64_t time)
+{
+    if (time <= times->nodes[index].watermark) {
+        return;
+    }
+    times->nodes[index].watermark = time;
+    times->lagging = true;
+    note_moved(times, index);
+}
+
+void node_times_update(struct node_times *times)
+{
+    for (uint32_t i = times->sub->node_count; i > 0; i--) {
+        uint32_t index = times->sub->nodes[i - 1];
+        const struct graph_node *node = &times->graph->nodes[index];
+        if (node->kind == GRAPH_OPERATOR || node->timed) {
+            int64_t pull = node->kind == GRAPH_OPERATOR ? pull_of_readers(times, node) : NO_TIME;
+            int64_t time = larger(time_of_clocks(times, node, true), pull);
+            struct time_node *own = &times->nodes[index];
+            own->pull = own->stream_pull = node->pulls ? time : pull;
+            if (node->time_use.lookups != 0 && node->pulls && !node->time_use.expires) {
+                own->stream_pull = larger(time_of_clocks(times, node, false), pull);
+            }
+            raise_watermark(times, index, time);
+        }
+    }
+}
+
+/* This is no reason for a commit, so it leaves `moved` alone. */
+void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t now_ms,
+                              int64_t wait_ms)
+{
+    const struct graph_node *planned = &times->graph->nodes[node];
+    struct time_node *own = &times->nodes[node];
+    int64_t since_ms = 0;
+    for (uint32_t i = 0; i < planned->follow_count; i++) {
+        since_ms = larger(since_ms, input_of(times, planned->follows[i].clock)->quiet_since_ms);
+    }
+    if (own->watermark != NO_TIME && now_ms - since_ms > wait_ms) {
+        int64_t ms = now_ms - larger(own->advanced_ms, since_ms + wait_ms);
+        own->watermark += smaller(ms, INT64_MAX - own->watermark);
+        times->lagging = true;
+    }
+    own->advanced_ms = now_ms;
+}
+
+void node_times_close(struct node_times *times, uint32_t node, int64_t time)
+{
+    raise_watermark(times, node, larger(time, 0));
+}
+
+void node_times_fire_until(struct node_times *times, int64_t due)
+{
+    int64_t limit = due == INT64_MAX ? INT64_MAX : larger(due, 0) - 1;
+    for (uint32_t i = 0; times->lagging && i < times->sub->node_count; i++) {
+        struct time_node *node = &times->nodes[times->sub->nodes[i]];
+        node->fired = larger(node->fired, smaller(node->watermark, limit));
+    }
+    times->lagging = times->lagging && due != INT64_MAX;
+}
+
+int64_t node_times_watermark(const struct node_times *times, uint32_t node)
+{
+    return times->nodes[node].watermark;
+}
+
+int64_t node_times_fired(const struct node_times *times, uint32_t node)
+{
+    return times->nodes[node].fired;
+}
+
+bool node_times_idle(const struct node_times *times, uint32_t node)
+{
+    const struct graph_node *planned = &times->graph->nodes[node];
+    uint32_t i = 0;
+    while (i < planned->follow_count && input_of(times, planned->follows[i].clock)->idle) {
+        i++;
+    }
+    return i == planned->follow_count;
+}
+
+/* ---- The record or timer that runs ---- */
+
+struct record_time node_times_begin_record(struct node_times *times)
+{
+    if (times->lagging) {
+        node_times_fire_until(times, INT64_MAX);
+    }
+    return times->taken;
+}
+
+uint32_t node_times_input(const struct node_times *times)
+{
+    return times->taken_input;
+}
+
+void node_times_set_input(struct node_times *times, uint32_t input)
+{
+    times->taken_input = input;
+}
+
+/* What a timer forwards counts for the partition of the last record. */
+struct record_time node_times_assign(struct node_times *times, uint32_t node, int64_t timestamp_ms,
+                                     struct record_time before)
+{
+    for (uint32_t i = times->sub->input_count; i < times->sub->clock_count; i++) {
+        const struct graph_clock *planned = &times->sub->clocks[i];
+        struct time_clock *clock = &times->clocks[i];
+        if (planned->assigner == node && planned->input == times->taken_input) {
+            clock->assigning = larger(clock->assigning, before.counts ? timestamp_ms : NO_TIME);
+            before.ms = limited(times, i, larger(clock->time, clock->assigning));
+        }
+    }
+    return before;
+}
+
+void node_times_end_assign(struct node_times *times, bool clean)
+{
+    for (uint32_t i = times->sub->input_count; i < times->sub->clock_count; i++) {
+        struct time_clock *clock = &times->clocks[i];
+        clock->time = clean ? larger(clock->time, clock->assigning) : clock->time;
+        clock->assigning = NO_TIME;
+    }
+}
+
+/* ---- Commit and recovery ---- */
+
+enum node_times_moved node_times_moved(const struct node_times *times)
+{
+    return times->moved;
+}
+
+/* A timer that holds a fired time back may never run, since the commit lets an operator's write
+   buffer put it off. So what is not published now asks for another commit by itself. */
+void node_times_committing(struct node_times *times)
+{
+    times->moved = MOVED_NOTHING;
+    for (uint32_t i = 0; times->lagging && i < times->sub->node_count; i++) {
+        const struct time_node *node = &times->nodes[times->sub->nodes[i]];
+        if (node->fired < node->watermark) {
+            note_moved(times, times->sub->nodes[i]);
+        }
+    }
+}
+
+int64_t node_times_clock(const struct node_times *times, uint32_t clock)
+{
+    return times->clocks[clock].time;
+}
+
+int64_t node_times_least_input(const struct node_times *times)
+{
+    int64_t least = INT64_MAX;
+    for (uint32_t i = 0; i < times->sub->clock_count; i++) {
+        least = input_of(times, i)->present ? smaller(least, times->clocks[i].time) : least;
+    }
+    return least == INT64_MAX ? NO_TIME : least;
+}
+
+void node_times_restore_clock(struct node_times *times, uint32_t clock, int64_t time)
+{
+    struct time_input *input = &times->inputs[times->sub->clocks[clock].input];
+    times->clocks[clock] = (struct time_clock){time, NO_TIME};
+    input->present = true;
+    input->idle = false;
+}
+
+bool node_times_is_saved(const struct graph_node *node)
+{
+    return node->kind == GRAPH_OPERATOR && (node->has_timers || node->has_store) &&
+           (!node->time_use.unused || node->waiting.sorter);
+}
+
+void node_times_restore_fired(struct node_times *times, uint32_t node, int64_t fired)
+{
+    const struct graph_node *planned = &times->graph->nodes[node];
+    struct time_node *own = &times->nodes[node];
+    own->committed_fired = fired;
+    if (!node_times_is_saved(planned)) {
+        own->watermark = own->fired = planned->timed ? fired : NO_TIME;
+    }
+}
+
+void node_times_restore_watermark(struct node_times *times, uint32_t node, int64_t watermark)
+{
+    struct time_node *own = &times->nodes[node];
+    own->watermark = larger(watermark, NO_TIME);
+    own->fired = smaller(own->committed_fired, own->watermark);
+    times->lagging = true;
+}

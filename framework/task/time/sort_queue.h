@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Sort queue: the records that wait in one sorter, in order of sort key and arrival.
+ * It decides nothing about when they are released; sorting.c does.
+ *
+ *   item   one record, with all that is needed to process it later
+ *   run    items in order. The queue is a heap of runs, and merges them as it releases.
+ *   block  a run of about 64 KiB that is one value in the store. It holds items that a transaction
+ *          has received and not released, and is never changed. One entry per record would cost
+ *          more than most operators do.
+ *
+ * Invariants
+ *  - After sort_queue_save the store alone gives the same queue.
+ *  - No item is added that comes before the last released one. So a block's items up to that one
+ *    are released, and all later ones wait.
+ *  - Only a block's first item is in memory until its turn has come.
+ *
+ * docs/stored-formats.md has the layouts.
+ */
+#ifndef LEAT_TASK_SORT_QUEUE_H
+#define LEAT_TASK_SORT_QUEUE_H
+
+#include "leat/operator.h"
+#include "state/store.h"
+#include "task/time/sort_key.h"
+
+struct sort_item {
+    struct sort_key key;
+    uint16_t input;       /* The position of `record.topic` in the task now. It is not stored. */
+    uint64_t arrival;     /* The queue numbers its items. */
+    int64_t time_ms;      /* Its record time. */
+    bool counts;          /* As in struct record_time. */
+    uint32_t topic_hash;  /* It stands for `record.topic`, which is not stored. */
+    uint32_t pack_number; /* With `record.offset` it names the record that was read. */
+    leat_record record;   /* Its partition is that of the task, and is not stored either. */
+};
+
+struct sort_queue;
+
+/** `name` begins the keys of its entries in the store. */
+struct sort_queue *sort_queue_create(const char *name);
+void sort_queue_destroy(struct sort_queue *queue);
+
+/** The result is null if the item is too large for the store. */
+struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena);
+/** Whether an item with this key would come before the last released one. */
+bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key *key);
+/** Copies an encoded item, which the queue has not passed. */
+void sort_queue_add(struct sort_queue *queue, struct bytes encoded);
+
+int64_t sort_queue_count(const struct sort_queue *queue);
+/** The sort time of the first item, or INT64_MAX. */
+int64_t sort_queue_first_time(const struct sort_queue *queue);
+/** The record time and the number of the first item. The queue is not empty. */
+int64_t sort_queue_first_record_time(const struct sort_queue *queue);
+uint64_t sort_queue_first_arrival(const struct sort_queue *queue);
+/** The largest sort time that was ever added, or -1. */
+int64_t sort_queue_newest_time(const struct sort_queue *queue);
+/** The key that the results of the last released item have, but for D; or no sort key. */
+void sort_queue_last_key(const struct sort_queue *queue, struct sort_key *key);
+/** That key, and the results of further items with its time and origin, get SORT_NO_INPUT. */
+void sort_queue_follow_last(struct sort_queue *queue);
+bool sort_queue_is_followed(const struct sort_queue *queue, const struct sort_key *key);
+
+/** Reads the first item. Its views last until the queue changes, and its headers are in `arena`. */
+enum status sort_queue_peek(struct sort_queue *queue, struct store_table *table,
+                            struct arena *arena, struct sort_item *item, struct error *error);
+struct sort_peek {
+    size_t most;
+    int64_t until_ms;        /* No item has a later sort time. */
+    struct sort_item *items; /* The result, in the arena. */
+    size_t count;
+};
+/** Reads the first items likewise. */
+enum status sort_queue_peek_many(struct sort_queue *queue, struct store_table *table,
+                                 struct arena *arena, struct sort_peek *peek, struct error *error);
+/** Releases the item that sort_queue_peek has read. */
+void sort_queue_pop(struct sort_queue *queue);
+
+/** Takes the queue's entries in the store, in order of their keys. False: this one is damaged. */
+bool sort_queue_load(struct sort_queue *queue, struct bytes key, struct bytes value);
+/** How the queue writes an entry; a null value removes it. */
+struct sort_writer {
+    enum status (*write)(void *opaque, struct bytes key, struct bytes value, struct error *error);
+    void *opaque;
+};
+/** Writes what has changed since the last call. After a failure the queue must be loaded again. */
+enum status sort_queue_save(struct sort_queue *queue, struct sort_writer writer,
+                            struct error *error);
+
+#endif

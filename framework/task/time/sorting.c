@@ -1,0 +1,542 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Sorting: gives a node its records as if one task had read all partitions in order of time
+ * (docs/protocol.md, "Order").
+ *
+ *   sorter   stands in front of a node for which the plan has decided so, and keeps each record
+ *            until no earlier one can come. Its records are in a queue (sort_queue.h).
+ *   D        the disorder within a partition that the sorter also repairs; usually 0
+ *   release  a record leaves the sorter. That is a unit of its own, which timer.c runs like a timer
+ *            that is due at the record's sort time + D + 1.
+ *
+ * Invariants
+ *  - A sorter's records change only when a unit ends clean, so a failed unit has nothing to undo.
+ *  - Its changes reach the store before each commit. After an abort it is loaded again.
+ *  - It drops nothing. A record that comes too late for its place is processed at once.
+ */
+#include "base/hash.h"
+#include "base/log.h"
+#include "base/try.h"
+#include "task/task.h"
+#include "task/time/disorder.h"
+#include "task/time/sort_queue.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { RELEASE_MARK = 0x40 }; /* It tells the identity of a release from that of a timer. */
+
+struct sorter {
+    struct sort_queue *queue;
+    int64_t order_ms;          /* D */
+    bool passes;               /* Records come in order anyway, so none waits. */
+    bool draining;             /* All records are due, until none is left. */
+    struct disorder *disorder; /* NULL until it is needed. */
+    uint32_t waiting_slot, disorder_slot;
+    int64_t reported; /* What the metric sort_waiting has of this sorter. */
+};
+
+/* A record that joins its sorter if the running unit ends clean. */
+struct admitted {
+    struct sorter *sorter;
+    struct bytes item;
+    struct admitted *next;
+};
+
+static int64_t plus(int64_t time_ms, int64_t ms)
+{
+    return time_ms + smaller(ms, INT64_MAX - 1 - larger(time_ms, 0));
+}
+
+/* ---- Opening and closing ---- */
+
+/* A part has the name of its node, and the node may have a sorter too. */
+static char *sorter_name(const struct instance *instance)
+{
+    return memory_format("%s%s", instance->graph_node->name,
+                         instance->config->owner != NULL ? "/rows" : "");
+}
+
+static void open_sorter(struct instance *instance)
+{
+    struct task *task = instance->task;
+    const struct graph_node *node = instance->graph_node;
+    AUTO_FREE char *name = sorter_name(instance);
+    struct sorter *sorter = instance->sorter = memory_allocate(sizeof *sorter);
+    sorter->queue = sort_queue_create(name);
+    sorter->order_ms = node->waiting.order_ms;
+    sorter->passes = !node->waiting.sorter ||
+                     graph_sorter_passes(task->program->graph, instance->node, task->partitions);
+    sorter->waiting_slot = meters_name(task->meters, node->owner, "sort_waiting");
+    sorter->disorder_slot = meters_name(task->meters, node->owner, "out_of_order");
+    task->sorts = true;
+}
+
+static void report_waiting(struct task *task, struct sorter *sorter, int64_t count)
+{
+    meters_publish(task->meters, sorter->waiting_slot, count - sorter->reported);
+    sorter->reported = count;
+}
+
+/* A node that the plan no longer sorts gets a sorter for the records that still wait. */
+static struct instance *find_owner(struct task *task, const char *name)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        AUTO_FREE char *own = sorter_name(instance);
+        bool keeps = instance->config->owner == NULL || instance->graph_node->has_store;
+        if (keeps && strcmp(own, name) == 0) {
+            return instance;
+        }
+    }
+    return NULL;
+}
+
+/* A sorter's entries begin with its name and 00. The one that has no more comes first. */
+static enum status load_entry(struct task *task, struct bytes key, struct bytes value,
+                              struct instance **owner, struct error *error)
+{
+    const char *name = key.data;
+    const char *end = memchr(name, 0, key.size);
+    bool good = end != NULL;
+    if (end == name) {
+        good = task_load_continuation(task, key, value);
+    } else if (good && end == name + key.size - 1) {
+        *owner = find_owner(task, name);
+        struct sort_queue *probe = sort_queue_create(name);
+        bool waits = sort_queue_load(probe, key, value) && sort_queue_count(probe) > 0;
+        if (waits && *owner == NULL) {
+            log_warn("task",
+                     "%" PRId64 " records wait in order for node \"%s\", which the topology no "
+                     "longer has here; they stay in the state task=%s",
+                     sort_queue_count(probe), name, task->name);
+        } else if (waits && (*owner)->sorter == NULL) {
+            open_sorter(*owner);
+        }
+        sort_queue_destroy(probe);
+    }
+    if (good && *owner != NULL && (*owner)->sorter != NULL) {
+        good = sort_queue_load((*owner)->sorter->queue, key, value);
+    }
+    return good ? STATUS_OK
+                : error_set(error, STATUS_FATAL, ERROR_CORRUPT, "an entry of .order is damaged");
+}
+
+static enum status load_sorters(struct task *task, struct error *error)
+{
+    struct store_cursor *cursor = NULL;
+    struct instance *owner = NULL;
+    struct bytes key = {0};
+    struct bytes value = {0};
+    enum status status = store_scan(task->tables[ORDER_TABLE].table, key, key, 0, &cursor, error);
+    while (status == STATUS_OK) {
+        status = store_next(cursor, &key, &value, error);
+        status = status == STATUS_OK ? load_entry(task, key, value, &owner, error) : status;
+    }
+    store_cursor_close(cursor);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : task_store_failed(task, error);
+}
+
+enum status task_open_sorters(struct task *task, struct error *error)
+{
+    const struct graph *graph = task->program->graph;
+    task_close_sorters(task);
+    task->sort_key.time_ms = NO_TIME;
+    task_forget_continuations(task);
+    for (uint32_t i = 0; i < task->sub->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[task->sub->nodes[i]];
+        if (node->waiting.sorter) {
+            open_sorter(task->by_node[task->sub->nodes[i]]);
+        }
+        task->sorts |= node->kind == GRAPH_REPARTITION && graph->topics[node->topic].sorted;
+    }
+    if (task->store != NULL && load_sorters(task, error) != STATUS_OK) {
+        return error->status = task->doom;
+    }
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct sorter *sorter = task->instances[i].sorter;
+        if (sorter != NULL) {
+            report_waiting(task, sorter, sort_queue_count(sorter->queue));
+        }
+    }
+    if (task->sorts) {
+        task->topic_hashes = memory_allocate(task->sub->input_count * sizeof *task->topic_hashes);
+    }
+    for (uint32_t i = 0; task->sorts && i < task->sub->input_count; i++) {
+        const char *topic = graph->topics[task->sub->inputs[i]].name;
+        task->topic_hashes[i] = hash_crc32c(0, topic, strlen(topic));
+    }
+    return STATUS_OK;
+}
+
+void task_close_sorters(struct task *task)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct sorter *sorter = task->instances[i].sorter;
+        if (sorter != NULL) {
+            report_waiting(task, sorter, 0);
+            sort_queue_destroy(sorter->queue);
+            free(sorter->disorder);
+            free(sorter);
+            task->instances[i].sorter = NULL;
+        }
+    }
+    free(task->topic_hashes);
+    task->topic_hashes = NULL;
+    task->sorts = false;
+}
+
+static enum status write_entry(void *task, struct bytes key, struct bytes value,
+                               struct error *error)
+{
+    return task_put(task, ORDER_TABLE, key, value, error);
+}
+
+enum status task_save_sorters(struct task *task, struct error *error)
+{
+    for (size_t i = 0; task->sorts && i < task->instance_count; i++) {
+        struct sorter *sorter = task->instances[i].sorter;
+        if (sorter != NULL) {
+            TRY(sort_queue_save(sorter->queue, (struct sort_writer){write_entry, task}, error));
+            report_waiting(task, sorter, sort_queue_count(sorter->queue));
+        }
+    }
+    return STATUS_OK;
+}
+
+/* ---- The sort key of a unit ---- */
+
+void task_key_record(struct task *task, const leat_record *record)
+{
+    uint32_t input = node_times_input(task->times);
+    uint32_t topic = task->sub->inputs[input];
+    if (task->program->graph->topics[topic].role == TOPIC_SOURCE) {
+        sort_key_of_record(&task->sort_key, task->record_time.ms,
+                           (struct sort_source){topic, task->partition}, record->offset);
+    } else {
+        sort_key_decode(&task->sort_key, task->taken_sort_key);
+    }
+    task->sort_key.input = (uint16_t)input;
+}
+
+/* The key for what must follow the results of the last released record. False: there was none. */
+static bool find_key_after_last(const struct instance *instance, struct sort_key *key)
+{
+    *key = (struct sort_key){.time_ms = NO_TIME};
+    if (instance->sorter != NULL) {
+        sort_queue_last_key(instance->sorter->queue, key);
+    }
+    if (key->time_ms < 0) {
+        return false;
+    }
+    key->time_ms = plus(key->time_ms, instance->sorter->order_ms);
+    return true;
+}
+
+/* A timer that was set in the past continues its node's last callback, and so keeps its key. Its
+   own, or that of a row which bypassed the sorter, would put a later update before an earlier. */
+void task_key_timer(struct instance *instance, const leat_timer *timer, int64_t due_ms)
+{
+    struct task *task = instance->task;
+    int64_t fired = node_times_fired(task->times, instance->node);
+    const struct bytes key = {timer->key.data, timer->key.size};
+    const struct sort_key *continued = &instance->continuation.key;
+    struct sort_key last;
+    if (timer->kind != LEAT_STREAM_TIME && due_ms > 0) {
+        task->sort_key.time_ms = NO_TIME;
+    } else if (due_ms > larger(fired, 0)) {
+        sort_key_of_timer(&task->sort_key, due_ms - 1, key);
+    } else if (find_key_after_last(instance, &last) && sort_key_is_before(continued, &last)) {
+        task->sort_key = last;
+    } else if (continued->time_ms >= 0) {
+        task->sort_key = *continued;
+    } else {
+        sort_key_of_timer(&task->sort_key, fired, key);
+    }
+}
+
+/* ---- A record comes ---- */
+
+static void watch_order(struct instance *instance, const leat_record *record,
+                        const struct sort_key *key, int64_t time_ms, int64_t missed_ms)
+{
+    struct task *task = instance->task;
+    struct sorter *sorter = instance->sorter;
+    if (sorter->disorder == NULL) {
+        struct sort_key last;
+        sort_queue_last_key(sorter->queue, &last);
+        sorter->disorder = disorder_create(task->program->graph, instance->node,
+                                           task->program->warnings, last.time_ms);
+    }
+    bool back = disorder_take(sorter->disorder, record, key, time_ms, missed_ms);
+    if (back) {
+        meters_add(task->meters, sorter->disorder_slot, 1);
+    }
+    bool dated = record->value.data != NULL && record->timestamp_ms >= 0 && time_ms >= 0;
+    int64_t behind_ms = dated ? time_ms - record->timestamp_ms : 0;
+    if (back || behind_ms > sorter->order_ms) {
+        late_note_disorder(task->program->late, instance->node, behind_ms, back);
+    }
+}
+
+/* The results must not overtake those of the last released record in a later sorter, or an older
+   update of a row would come last. So they take its key. */
+static void process_at_once(struct instance *instance, const struct sort_item *item)
+{
+    struct sort_key last;
+    sort_queue_last_key(instance->sorter->queue, &last);
+    watch_order(instance, &item->record, &item->key, item->time_ms,
+                larger(last.time_ms - item->key.time_ms, 0));
+    if (last.time_ms >= 0) {
+        sort_queue_follow_last(instance->sorter->queue);
+        (void)find_key_after_last(instance, &instance->task->sort_key);
+    }
+}
+
+static bool passes(struct instance *instance)
+{
+    struct sorter *sorter = instance->sorter;
+    struct sort_source source;
+    if (sorter->passes && instance->graph_node->waiting.sorter &&
+        sort_key_source(&instance->task->sort_key, &source) && source.partition > 0) {
+        sorter->passes = false; /* The source has grown since the run began. */
+    }
+    return sorter->passes;
+}
+
+bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge)
+{
+    return instance->sorter != NULL && !instance->sorter->passes && !edge->lookup &&
+           !instance->plugin->inputs[edge->input].first;
+}
+
+bool task_sort_record(struct instance *instance, const struct graph_edge *edge,
+                      const leat_record *record)
+{
+    struct task *task = instance->task;
+    struct sorter *sorter = instance->sorter;
+    if (edge->lookup || instance->plugin->inputs[edge->input].first || passes(instance)) {
+        return false;
+    }
+    struct sort_item item = {.key = task->sort_key,
+                             .time_ms = task->record_time.ms,
+                             .counts = task->record_time.counts,
+                             .record = *record};
+    if (task->origin != NULL) {
+        item.topic_hash = task->topic_hashes[node_times_input(task->times)];
+        item.pack_number = task->releasing != NULL ? task_released_number(task) : task->pack_number;
+    }
+    if (record->value.data != NULL && record->timestamp_ms >= 0 &&
+        record->timestamp_ms < item.key.time_ms) {
+        item.key.time_ms = larger(record->timestamp_ms, item.key.time_ms - sorter->order_ms);
+    }
+    struct bytes encoded = {0};
+    if (item.key.time_ms >= 0 && !sort_queue_has_passed(sorter->queue, &item.key)) {
+        encoded = sort_item_encode(&item, &task->arena);
+    }
+    if (encoded.data == NULL) {
+        process_at_once(instance, &item);
+        return false;
+    }
+    struct admitted *admitted = arena_take(&task->arena, sizeof *admitted);
+    *admitted = (struct admitted){sorter, encoded, NULL};
+    *(task->admitted == NULL ? &task->admitted : &task->last_admitted->next) = admitted;
+    task->last_admitted = admitted;
+    return true;
+}
+
+void task_finish_sorting(struct task *task, bool clean)
+{
+    if (clean && task->releasing != NULL) {
+        struct sorter *sorter = task->releasing->sorter;
+        sort_queue_pop(sorter->queue);
+        sorter->draining = sorter->draining && sort_queue_count(sorter->queue) > 0;
+        task->releasing = NULL;
+    }
+    for (; task->admitted != NULL; task->admitted = task->admitted->next) {
+        if (clean) {
+            sort_queue_add(task->admitted->sorter->queue, task->admitted->item);
+            task->quiet_until_ms = INT64_MIN;
+        }
+    }
+}
+
+/* ---- A record is released ---- */
+
+int64_t task_next_release(const struct instance *instance)
+{
+    const struct sorter *sorter = instance->sorter;
+    int64_t first_ms = sorter == NULL ? INT64_MAX : sort_queue_first_time(sorter->queue);
+    return first_ms == INT64_MAX ? INT64_MAX : plus(plus(first_ms, sorter->order_ms), 1);
+}
+
+/* Idle inputs must release, because their last records lie at the watermark. Results of closed
+   windows even lie beyond it, and the watermark follows them, so that earlier timers fire first. */
+bool task_release_is_due(struct instance *instance, bool above_may_send)
+{
+    const struct sorter *sorter = instance->sorter;
+    struct node_times *times = instance->task->times;
+    if (sorter->passes || sorter->draining ||
+        task_next_release(instance) <= node_times_watermark(times, instance->node)) {
+        return true;
+    }
+    if (sorter->order_ms > 0 || above_may_send || !node_times_idle(times, instance->node)) {
+        return false;
+    }
+    node_times_close(
+        times, instance->node,
+        smaller(sort_queue_first_time(sorter->queue), sort_queue_first_record_time(sorter->queue)));
+    return true;
+}
+
+/* The position is that of the file when the record came, so the hash decides. A timer has none. */
+static uint32_t find_input(const struct task *task, const struct sort_item *item)
+{
+    for (uint32_t i = 0; item->topic_hash != 0 && i < task->sub->input_count; i++) {
+        if (task->topic_hashes[i] == item->topic_hash) {
+            return i;
+        }
+    }
+    return SORT_NO_INPUT;
+}
+
+static struct bytes identify(struct instance *instance, const struct sort_item *item)
+{
+    size_t size = 21 + (size_t)item->key.origin_size;
+    uint8_t *identity = arena_take(&instance->task->arena, size);
+    identity[0] = RELEASE_MARK;
+    put_u32(identity + 1, instance->node);
+    put_u64(identity + 5, item->arrival);
+    put_u64(identity + 13, (uint64_t)item->key.time_ms);
+    memcpy(identity + 21, item->key.origin, item->key.origin_size);
+    return (struct bytes){identity, size};
+}
+
+static void complete_item(const struct task *task, struct sort_item *item)
+{
+    item->input = (uint16_t)find_input(task, item);
+    item->record.partition = task->partition;
+    if (item->input != SORT_NO_INPUT) {
+        item->record.topic = task->program->graph->topics[task->sub->inputs[item->input]].name;
+    }
+}
+
+enum status task_begin_release(struct instance *instance, struct error *error)
+{
+    struct task *task = instance->task;
+    struct sorter *sorter = instance->sorter;
+    struct sort_item *item = task->released = arena_take(&task->arena, sizeof *item);
+    TRY(sort_queue_peek(sorter->queue, task->tables[ORDER_TABLE].table, &task->arena, item, error));
+    complete_item(task, item);
+    task->releasing = instance;
+    task->timer = identify(instance, item);
+    task->given = item->record;
+    return STATUS_OK;
+}
+
+const leat_record *task_released_record(const struct task *task)
+{
+    return task->released != NULL && task->released->record.topic != NULL ? &task->released->record
+                                                                          : NULL;
+}
+
+uint32_t task_released_number(const struct task *task)
+{
+    return task->released->pack_number;
+}
+
+/* The results take the time of the release, or they would be late for the next sorter. A record
+   that was processed at once upstream has a later sort time than record time, and keeps that. */
+enum status task_release(struct task *task, uint32_t flags)
+{
+    struct instance *instance = task->releasing;
+    const struct sort_item *item = task->released;
+    int64_t order_ms = instance->sorter->order_ms;
+    leat_record record = item->record;
+    record.flags |= flags;
+    if (record.input >= instance->plugin->input_count) {
+        return task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
+                         "the record has waited for an input that the operator no longer has");
+    }
+    node_times_fire_until(task->times, task_next_release(instance));
+    task->sort_key = item->key;
+    task->sort_key.time_ms = plus(item->key.time_ms, order_ms);
+    /* Several items can have one key. Those after a late record must not overtake its results. */
+    if (sort_queue_is_followed(instance->sorter->queue, &item->key)) {
+        task->sort_key.input = SORT_NO_INPUT;
+    }
+    task->record_time.ms = item->time_ms < 0
+                               ? NO_TIME
+                               : smaller(task->sort_key.time_ms, plus(item->time_ms, order_ms));
+    task->record_time.counts = item->counts;
+    watch_order(instance, &record, &item->key, item->time_ms, -1);
+
+    uint32_t taken = node_times_input(task->times);
+    node_times_set_input(task->times, item->input == SORT_NO_INPUT ? taken : item->input);
+    task->origin = task_released_record(task);
+    task->shared.value = record.value;
+    task->shared.picks.scanned = NULL;
+    enum status status = task_process(instance, &record);
+    task->origin = NULL;
+    task->shared.value = (leat_bytes){0};
+    node_times_set_input(task->times, taken);
+    return status;
+}
+
+/* ---- For looking ahead ---- */
+
+/* The records up to this sort time will be released before any other comes. Unlike
+   task_release_is_due, this moves no time. */
+static int64_t due_until(const struct instance *instance)
+{
+    const struct sorter *sorter = instance->sorter;
+    const struct task *task = instance->task;
+    bool all =
+        sorter->passes || sorter->draining ||
+        ((sorter->order_ms == 0 || task->closing) && node_times_idle(task->times, instance->node));
+    return all ? INT64_MAX - 1
+               : node_times_watermark(task->times, instance->node) - sorter->order_ms - 1;
+}
+
+bool task_first_due_release(const struct instance *instance, uint64_t *arrival)
+{
+    bool due = instance->sorter != NULL &&
+               sort_queue_first_time(instance->sorter->queue) <= due_until(instance);
+    *arrival = due ? sort_queue_first_arrival(instance->sorter->queue) : 0;
+    return due;
+}
+
+enum status task_peek_releases(struct instance *instance, struct sort_peek *peek,
+                               struct error *error)
+{
+    struct task *task = instance->task;
+    peek->until_ms = due_until(instance);
+    if (sort_queue_peek_many(instance->sorter->queue, task->tables[ORDER_TABLE].table, &task->arena,
+                             peek, error) != STATUS_OK) {
+        return task_store_failed(task, error);
+    }
+    for (size_t i = 0; i < peek->count; i++) {
+        complete_item(task, &peek->items[i]);
+    }
+    return STATUS_OK;
+}
+
+/* ---- For the engine ---- */
+
+struct sorter_view task_view_sorter(const struct instance *instance)
+{
+    const struct sorter *sorter = instance->sorter;
+    if (sorter == NULL) {
+        return (struct sorter_view){0, INT64_MAX, NO_TIME};
+    }
+    return (struct sorter_view){sort_queue_count(sorter->queue),
+                                sort_queue_first_time(sorter->queue),
+                                sort_queue_newest_time(sorter->queue)};
+}
+
+void task_drain_sorter(struct instance *instance)
+{
+    instance->sorter->draining = sort_queue_count(instance->sorter->queue) > 0;
+    instance->task->quiet_until_ms = INT64_MIN;
+}

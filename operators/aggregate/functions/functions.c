@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "functions.h"
+
+#include "aggregate/equality.h"
+#include "deviation.h"
+#include "lists.h"
+#include "percentile.h"
+#include "record/utf8.h"
+#include "sorted.h"
+#include "top.h"
+
+#include <strings.h>
+
+/* ---- count ---- */
+
+static leat_status add_count(const struct call *call, const struct total *later)
+{
+    call->total->count += later->count;
+    return LEAT_OK;
+}
+
+static char *write_count(const struct call *call, char *at)
+{
+    char room[NUMBER_SIZE];
+    leat_bytes count = numbers_format((int64_t)call->total->count, room);
+    return mempcpy(at, count.data, count.size);
+}
+
+/* Only the store knows whether a value is new, so this takes over a count and adds none. */
+static leat_status add_distinct(const struct call *call, const struct total *later)
+{
+    if (call->total->count == 0 && later->count > 0) {
+        *call->total = (struct total){.count = later->count, .time = later->time};
+    }
+    return LEAT_OK;
+}
+
+static leat_bytes entry_distinct(const struct call *call)
+{
+    return equality_canonical(call->ctx, call->total->text);
+}
+
+static leat_status finish_distinct(const struct call *call, struct values *values)
+{
+    if (values->pane_count == 1) {
+        return LEAT_OK;
+    }
+    leat_status status = values_next(values);
+    for (call->total->count = 0; status == LEAT_OK; status = values_next(values)) {
+        call->total->count++;
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+/* ---- sum, avg, min and max ---- */
+
+static bool is_upper(const struct call *call)
+{
+    return (call->column->function->traits & UPPER) != 0;
+}
+
+static leat_status add_extreme(const struct call *call, const struct total *later)
+{
+    struct total *total = call->total;
+    if (later->set && (!total->set || (later->number > total->number) == is_upper(call))) {
+        total->number = later->number;
+        total->set = true;
+    }
+    return LEAT_OK;
+}
+
+static leat_status finish_extreme(const struct call *call, struct values *values)
+{
+    leat_status status = values_next(values);
+    call->total->number = sorted_read_number(values->value);
+    call->total->set = true;
+    return status;
+}
+
+static char *write_number(const struct call *call, char *at)
+{
+    const struct total *total = call->total;
+    return total->set ? at + decimal_write(total->number, call->column->numbers.places, at) : at;
+}
+
+static char *write_avg(const struct call *call, char *at)
+{
+    const struct total *sum = call->total;
+    struct total mean = {sum->set ? decimal_divide(sum->number, sum->count) : 0, sum->set};
+    return write_number(&(struct call){call->ctx, call->column, &mean}, at);
+}
+
+/* ---- The functions that keep the JSON text of one record ---- */
+
+static leat_status read_json(const struct call *call, const leat_json_field *field)
+{
+    call->total->text = column_json(field);
+    return LEAT_OK;
+}
+
+static leat_status read_string(const struct call *call, const leat_json_field *field)
+{
+    if (field->kind == LEAT_JSON_STRING) {
+        return read_json(call, field);
+    }
+    const char *name = call->column->function->name;
+    return leat_fail(call->ctx, LEAT_ERR_RECORD,
+                     "\"%.200s\" is %s; %s needs a string. Use %.3s for numbers, or "
+                     "CAST(... AS TEXT) to compare them as text",
+                     call->column->argument.text,
+                     leat_utf8_excerpt(field->text.data, field->text.size).text, name, name);
+}
+
+/* `upper` says whether the later value is the upper one of the two. */
+static leat_status keep_json(const struct call *call, const struct total *later, bool upper)
+{
+    struct total *total = call->total;
+    if (later->text.size > 0 && (total->text.size == 0 || upper == is_upper(call))) {
+        total->time = later->time;
+        total->text.size = 0;
+        total_append(call->ctx, total, later->text);
+    }
+    return LEAT_OK;
+}
+
+static leat_status add_by_time(const struct call *call, const struct total *later)
+{
+    return keep_json(call, later, later->time >= call->total->time);
+}
+
+static leat_status add_by_arrival(const struct call *call, const struct total *later)
+{
+    return keep_json(call, later, true);
+}
+
+static leat_status add_by_text(const struct call *call, const struct total *later)
+{
+    int order = equality_compare_strings(call->ctx, later->text, call->total->text);
+    return keep_json(call, later, order == 0 ? !is_upper(call) : order > 0);
+}
+
+static leat_status finish_text(const struct call *call, struct values *values)
+{
+    leat_bytes order;
+    leat_status status = values_next(values);
+    if (status == LEAT_OK) {
+        call->total->text = sorted_read_json(call->ctx, values->value, &order);
+    }
+    return status;
+}
+
+static char *write_json(const struct call *call, char *at)
+{
+    leat_bytes text = call->total->text;
+    return text.size > 0 ? mempcpy(at, text.data, text.size) : at;
+}
+
+static void change_field(const struct call *call, leat_bytes text, bool adds)
+{
+    call->total->text = adds && text.size > 0 ? text : call->total->text;
+}
+
+/* ---- The table ---- */
+
+static const struct function functions[] = {
+    {"count", PART_COUNT, TAKES_ANY_NAME | TAKES_STAR | TAKES_ONE | RETRACTS | ADDS_UP, NULL,
+     add_count, write_count},
+    {"count(DISTINCT)", PART_COUNT | PART_TIME, DISTINCT | IN_ENTRIES, read_json, add_distinct,
+     write_count, entry_distinct, finish_distinct},
+    {"sum", PART_NUMBER, TAKES_ANY_NAME | TAKES_ONE | RETRACTS | ADDS_UP, column_read_number,
+     column_add_sum, write_number},
+    {"avg", PART_NUMBER | PART_COUNT, TAKES_ANY_NAME | RETRACTS | ADDS_UP, column_read_number,
+     column_add_sum, write_avg},
+    {"min", PART_NUMBER, TAKES_ANY_NAME, column_read_number, add_extreme, write_number,
+     sorted_number, finish_extreme},
+    {"max", PART_NUMBER, TAKES_ANY_NAME | UPPER, column_read_number, add_extreme, write_number,
+     sorted_number, finish_extreme},
+    {"stddev", PART_NUMBER | PART_COUNT | PART_TEXT, RETRACTS | ADDS_UP, deviation_read,
+     deviation_add, deviation_write, .change = deviation_change},
+    {"median", PART_COUNT | PART_TIME, IN_ENTRIES | AT_CLOSE | ADDS_UP, column_read_number,
+     percentile_add, write_number, sorted_number, percentile_finish,
+     .parse = percentile_parse_median},
+    {"percentile", PART_COUNT | PART_TIME, IN_ENTRIES | AT_CLOSE | ADDS_UP, column_read_number,
+     percentile_add, write_number, sorted_number, percentile_finish, .parse = percentile_parse},
+    {"first", PART_TIME | PART_TEXT, TAKES_ANY_NAME | BY_TIME, read_json, add_by_time, write_json},
+    {"last", PART_TIME | PART_TEXT, TAKES_ANY_NAME | BY_TIME | UPPER, read_json, add_by_time,
+     write_json},
+    {"earliest", PART_TEXT, BY_ARRIVAL | NEEDS_ORDER, read_json, add_by_arrival, write_json},
+    {"latest", PART_TEXT, BY_ARRIVAL | UPPER | NEEDS_ORDER, read_json, add_by_arrival, write_json},
+    {"min_text", PART_TEXT, 0, read_string, add_by_text, write_json, sorted_json, finish_text},
+    {"max_text", PART_TEXT, UPPER, read_string, add_by_text, write_json, sorted_json, finish_text},
+    {"list", PART_TEXT, TAKES_ANY_NAME | LISTS | ADDS_UP | NEEDS_ORDER, read_json, list_add,
+     list_write, sorted_json, list_finish},
+    {"set", PART_TEXT, LISTS | DISTINCT | NEEDS_ORDER, read_json, set_add, list_write, sorted_json,
+     list_finish},
+    {"top", PART_TEXT, LISTS | ADDS_UP, top_read, top_add, top_write, .parse = top_parse},
+    {"row_number", PART_TEXT, LISTS | RANKS | ADDS_UP, top_read, top_add, write_json,
+     .parse = top_parse},
+    {"rank", PART_COUNT | PART_TEXT, LISTS | RANKS | TIES | ADDS_UP, top_read, top_add, write_json,
+     .parse = top_parse},
+};
+
+const struct function functions_field_of_row = {
+    "latest", PART_TEXT, RETRACTS, read_json, .write = write_json, .change = change_field};
+
+const struct function *functions_find(const char *name)
+{
+    for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
+        if (strcasecmp(name, functions[i].name) == 0) {
+            return &functions[i];
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* list(x) and set(x). The total's text has the items, with commas between. */
+#ifndef LEAT_AGGREGATE_LISTS_H
+#define LEAT_AGGREGATE_LISTS_H
+
+#include "aggregate/column.h"
+
+leat_status list_add(const struct call *call, const struct total *later);
+leat_status set_add(const struct call *call, const struct total *later);
+char *list_write(const struct call *call, char *at);
+/** Where rows are taken out again, the list is made of the counted values. */
+leat_status list_finish(const struct call *call, struct values *values);
+
+/** Counts the items that `list_limit` has left out, and warns once. */
+void list_report_cut(leat_context *ctx, struct column *column, size_t left_out);
+
+#endif

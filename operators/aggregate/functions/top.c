@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "top.h"
+
+#include "aggregate/equality.h"
+#include "aggregate/syntax.h"
+#include "base/stored.h"
+
+/* An item begins with bytes that sort as the items do: the number with all bits but the sign
+ * inverted, then the timestamp. The size of its JSON text and that text follow. */
+enum { NUMBER_BYTES = 16, ORDER_SIZE = NUMBER_BYTES + 8, HEAD_SIZE = ORDER_SIZE + 4 };
+
+const char *top_parse(struct column *column, char *rest)
+{
+    const char *count = rest == NULL ? "" : syntax_take_argument(&rest);
+    column->shown.text = rest == NULL ? NULL : syntax_take_argument(&rest);
+    unsigned traits = column->function->traits;
+    bool exact = false;
+    if (!leat_json_integer((leat_bytes){count, strlen(count)}, 0, &column->constant, &exact) ||
+        !exact || column->constant < 1 || rest != NULL ||
+        (column->shown.text != NULL && column->shown.text[0] == 0)) {
+        return (traits & RANKS) != 0
+                   ? "must have the arguments (x, n, y), which give y of the n largest x, where n "
+                     "is a whole number of 1 or more"
+                   : "must be top(x, n) or top(x, n, y), where n is a whole number of 1 or more";
+    }
+    if ((size_t)column->constant > column->limit) {
+        return "asks for more items than `list_limit`; raise that";
+    }
+    column->limit = (traits & TIES) != 0 ? column->limit : (size_t)column->constant;
+    return NULL;
+}
+
+leat_status top_read(const struct call *call, const leat_json_field *field)
+{
+    const struct column *column = call->column;
+    struct total *total = call->total;
+    char number[DECIMAL_SIZE];
+    leat_bytes json = {number, 0};
+    leat_status status = column_read_number(call, field);
+    if (status == LEAT_OK && column->shown.text != NULL) {
+        status = arguments_get(column->arguments, call->ctx, column->shown.index, &field);
+        json = field == NULL ? (leat_bytes){"null", 4} : column_json(field);
+    } else {
+        json.size = decimal_write(total->number, column->numbers.places, number);
+        total->time = 0;
+    }
+    unsigned char *item = leat_scratch(call->ctx, HEAD_SIZE + json.size);
+    stored_put(item, (uint64_t)(total->number >> 64) ^ INT64_MAX, 8);
+    stored_put(item + 8, ~(uint64_t)total->number, 8);
+    stored_put(item + NUMBER_BYTES, (uint64_t)total->time, 8);
+    stored_put(item + ORDER_SIZE, json.size, 4);
+    memcpy(item + HEAD_SIZE, json.data, json.size);
+    total->text = (leat_bytes){item, HEAD_SIZE + json.size};
+    total->count = 0;
+    return status;
+}
+
+struct top_item top_take(leat_bytes *items)
+{
+    if (items->size == 0) {
+        return (struct top_item){{0}};
+    }
+    const char *first = items->data;
+    leat_bytes rest = {first + ORDER_SIZE, items->size - ORDER_SIZE};
+    uint64_t size = 0;
+    (void)stored_take(&rest, &size, 4);
+    *items = (leat_bytes){first + HEAD_SIZE + size, rest.size - size};
+    return (struct top_item){{first, HEAD_SIZE + size}, {first + HEAD_SIZE, size}};
+}
+
+bool top_is_tie(const struct column *column, struct top_item before, struct top_item item)
+{
+    return (column->function->traits & TIES) != 0 && before.stored.data != NULL &&
+           memcmp(before.stored.data, item.stored.data, NUMBER_BYTES) == 0;
+}
+
+/* Of equal numbers and timestamps, top takes the first to arrive and ranks the smaller text. */
+static bool precedes(const struct column *column, struct top_item later, struct top_item earlier)
+{
+    if (later.stored.data == NULL || earlier.stored.data == NULL) {
+        return later.stored.data != NULL;
+    }
+    int order = memcmp(later.stored.data, earlier.stored.data, ORDER_SIZE);
+    if (order == 0 && (column->function->traits & RANKS) != 0) {
+        order = equality_compare(later.json, earlier.json);
+    }
+    return order < 0;
+}
+
+/* It writes to new memory, so a view of the items before stays valid. */
+leat_status top_add(const struct call *call, const struct total *later)
+{
+    const struct column *column = call->column;
+    struct total *total = call->total;
+    if (total->text.size == 0 && later->text.size > 0 && (column->function->traits & TIES) == 0) {
+        total_append(call->ctx, total, later->text); /* Only ties can exceed a lowered limit. */
+        return LEAT_OK;
+    }
+    leat_bytes rests[] = {total->text, later->text};
+    const uint64_t left_out[] = {total->count, later->count};
+    *total = (struct total){.room = rests[0].size + rests[1].size};
+    total->own = leat_scratch(call->ctx, total->room);
+    struct top_item heads[] = {top_take(&rests[0]), top_take(&rests[1])}, before = {{0}};
+    for (size_t place = 0;; place++) {
+        size_t side = precedes(column, heads[1], heads[0]);
+        if (heads[side].stored.data == NULL ||
+            (place >= (size_t)column->constant && !top_is_tie(column, before, heads[side]))) {
+            return LEAT_OK;
+        }
+        before = heads[side];
+        if (place < column->limit) {
+            total_append(call->ctx, total, before.stored);
+        }
+        total->count += (place >= column->limit) + (rests[side].size == 0 ? left_out[side] : 0);
+        heads[side] = top_take(&rests[side]);
+    }
+}
+
+char *top_write(const struct call *call, char *at)
+{
+    char before = '[';
+    for (leat_bytes items = call->total->text; items.size > 0; before = ',') {
+        leat_bytes json = top_take(&items).json;
+        *at++ = before;
+        at = mempcpy(at, json.data, json.size);
+    }
+    return call->total->text.size > 0 ? mempcpy(at, "]", 1) : at;
+}

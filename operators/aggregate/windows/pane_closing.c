@@ -1,0 +1,408 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The timer WINDOW begins to close a window. Each key is then closed by a STEP of its own, which
+ * sets the next one (record/extensions/parts.h). So a result is retried, fails and gets its sort
+ * key alone, and a commit may fall between any two. The key of each timer is the window's end and a
+ * record key.
+ *
+ * The *progress* is one entry in the store `windows`, which exists while `panes` has any:
+ *  - Windows close in order and once, also if `grace` changes, when their timers may not.
+ *  - It has the hash of the parameters where init looks for it.
+ *  - Release 0.2.0 does not know `panes`, and stops only at a store of its own that is not empty.
+ */
+#include "pane_closing.h"
+
+#include "old_panes.h"
+#include "pane_times.h"
+#include "record/extensions/parts.h"
+#include "record/extensions/store_format.h"
+
+#include <stdlib.h>
+
+enum { TIMER_SWEEP = LEAT_PARTS_TIMER_WINDOW + 1 };
+
+/* Nothing here is state: without it the stores would give the same. */
+struct closing {
+    struct pane_merge merge; /* of the window that closes */
+    int64_t end;             /* of that window */
+    bool has_old;            /* There may be old panes. */
+};
+
+/* Both are the ends of windows. */
+struct progress {
+    int64_t closed; /* the last that has begun to close, or INT64_MIN */
+    int64_t next;   /* the first that waits, or INT64_MAX */
+};
+
+/* It is shorter than any K T, and sorts before them. */
+static const leat_bytes progress_key = {"\0\0\0\0\0\0\0\0", 8};
+
+/* Call it only in a callback that has moved no key, since an undo would bring that one back. */
+static leat_status look_for_old(const struct windows *windows, leat_context *ctx)
+{
+    leat_bytes key = {0};
+    leat_status status = old_panes_find(windows, ctx, key, &key);
+    windows->closing->has_old = status != LEAT_OK || key.data != NULL;
+    return status;
+}
+
+leat_status closing_open(leat_context *ctx, struct windows *windows)
+{
+    windows->closing = calloc(1, sizeof *windows->closing);
+    if (windows->closing == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    leat_status status = look_for_old(windows, ctx);
+    return status == LEAT_OK ? leat_store_open(ctx, LEAT_PARTS_PANES, &windows->panes) : status;
+}
+
+void closing_close(struct closing *closing)
+{
+    if (closing != NULL) {
+        pane_merge_close(&closing->merge);
+        free(closing);
+    }
+}
+
+void closing_forget(struct closing *closing)
+{
+    closing->merge.key.data = NULL;
+}
+
+/* ---- Progress ---- */
+
+static leat_status load_progress(const struct windows *windows, leat_context *ctx,
+                                 struct progress *progress)
+{
+    leat_bytes value;
+    *progress = (struct progress){INT64_MIN, INT64_MAX};
+    leat_status status = leat_get(windows->store, progress_key, &value);
+    if (status == LEAT_OK) {
+        status = windows_take_hash(windows, ctx, &value, &(size_t){0});
+        (void)stored_take_time(&value, &progress->closed);
+        (void)stored_take_time(&value, &progress->next);
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+leat_status closing_find_last(const struct windows *windows, leat_context *ctx, int64_t *end)
+{
+    struct progress progress;
+    leat_status status = load_progress(windows, ctx, &progress);
+    *end = progress.closed;
+    return status;
+}
+
+static leat_status save_progress(const struct windows *windows, leat_context *ctx,
+                                 struct progress progress)
+{
+    unsigned char value[4 + 8 + 8];
+    stored_put(value, windows->hash, 4);
+    stored_put(value + 4, (uint64_t)progress.closed, 8);
+    stored_put(value + 12, (uint64_t)progress.next, 8);
+    leat_status status = leat_raise_format(ctx, windows->store);
+    return status == LEAT_OK
+               ? leat_put(windows->store, progress_key, (leat_bytes){value, sizeof value})
+               : status;
+}
+
+/* The first window from `end` on that has not begun to close. */
+static int64_t first_unclosed(const struct windows *windows, struct progress progress, int64_t end)
+{
+    return end > progress.closed ? end : pane_plus(windows, progress.closed, windows->advance);
+}
+
+/* Sets a timer for the close of the window that ends at `end`, but not before `earliest`. */
+static leat_status set_timer(const struct windows *windows, leat_context *ctx, uint32_t id,
+                             int64_t end, leat_bytes key, int64_t earliest)
+{
+    int64_t time = pane_due_time(windows, end);
+    return leat_timer_set(ctx, LEAT_STREAM_TIME, id, time > earliest ? time : earliest,
+                          pane_key(ctx, end, key));
+}
+
+/* Lets the window wait for its timer. */
+static leat_status schedule(const struct windows *windows, leat_context *ctx,
+                            struct progress progress, int64_t end, int64_t earliest)
+{
+    end = first_unclosed(windows, progress, end);
+    leat_status status =
+        set_timer(windows, ctx, LEAT_PARTS_TIMER_WINDOW, end, (leat_bytes){0}, earliest);
+    return status == LEAT_OK && end < progress.next
+               ? save_progress(windows, ctx, (struct progress){progress.closed, end})
+               : status;
+}
+
+/* At the time 0, it comes before any window closes. */
+static leat_status set_sweep(const struct windows *windows, leat_context *ctx)
+{
+    return windows->closing->has_old
+               ? leat_timer_set(ctx, LEAT_STREAM_TIME, TIMER_SWEEP, 0, (leat_bytes){0})
+               : LEAT_OK;
+}
+
+/* ---- New panes ---- */
+
+leat_status closing_find_old(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                             bool *found)
+{
+    size_t moved_size = 0;
+    leat_status status =
+        windows->closing->has_old ? old_panes_move(windows, ctx, key, &moved_size) : LEAT_OK;
+    *found = moved_size > 0;
+    return status == LEAT_OK ? set_sweep(windows, ctx) : status;
+}
+
+leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, int64_t start,
+                             bool *late)
+{
+    struct progress progress;
+    leat_status status = load_progress(windows, ctx, &progress);
+    *late = pane_plus(windows, start, windows->size) <= progress.closed;
+    if (status != LEAT_OK || *late) {
+        return status;
+    }
+    int64_t end = first_unclosed(windows, progress, pane_plus(windows, start, windows->advance));
+    if (pane_due_time(windows, end) > leat_stream_time(ctx)) {
+        return schedule(windows, ctx, progress, end, INT64_MIN);
+    }
+    /* The window is over for this record, but another partition of the source may still bring some
+       of it. Its timer finds out. */
+    status = set_timer(windows, ctx, LEAT_PARTS_TIMER_WINDOW, end, (leat_bytes){0}, INT64_MIN);
+    return status == LEAT_OK ? save_progress(windows, ctx, progress) : status;
+}
+
+/* ---- One key of a window ---- */
+
+/* Keeps or removes the mark of the current key, which has the end of its last window with records.
+ * Sets `*filled` if the window gives a result although it is `empty`. */
+static leat_status update_mark(const struct windows *windows, leat_context *ctx, bool empty,
+                               bool *filled)
+{
+    const struct closing *closing = windows->closing;
+    leat_bytes mark = closing->merge.mark;
+    if (!empty && windows->fill_ms > 0) {
+        return leat_put(windows->panes, pane_key(ctx, PANE_MARK, closing->merge.key),
+                        pane_key(ctx, closing->end, (leat_bytes){0}));
+    }
+    int64_t marked = 0;
+    if (!stored_take_time(&mark, &marked)) {
+        return LEAT_OK;
+    }
+    *filled = marked + windows->fill_ms >= closing->end;
+    return marked + windows->fill_ms > closing->end
+               ? LEAT_OK
+               : leat_remove(windows->panes, pane_key(ctx, PANE_MARK, closing->merge.key));
+}
+
+static leat_status add_up(const struct windows *windows, leat_context *ctx,
+                          const struct pane *panes, size_t count, struct total *totals)
+{
+    leat_status status = LEAT_OK;
+    for (size_t i = 0; status == LEAT_OK && i < count; i++) {
+        status = windows_add(windows, ctx, panes[i].value, totals);
+    }
+    if (status != LEAT_OK || windows->entries == NULL || count == 0) {
+        return status;
+    }
+    int64_t *times = leat_scratch(ctx, count * sizeof *times);
+    for (size_t i = 0; i < count; i++) {
+        times[i] = panes[i].time;
+    }
+    const struct entries entries = windows_entries(windows, ctx, windows->closing->merge.key);
+    return entries_finish(&entries, totals, times, count);
+}
+
+/* Removes the current key's panes before the time `kept`, with their counted values. */
+static leat_status remove_panes(const struct windows *windows, leat_context *ctx, int64_t kept)
+{
+    const struct pane_merge *merge = &windows->closing->merge;
+    const struct entries entries = windows_entries(windows, ctx, merge->key);
+    leat_status status = LEAT_OK;
+    for (size_t i = 0; status == LEAT_OK && i < merge->count && merge->panes[i].time < kept; i++) {
+        status = leat_remove(windows->panes, pane_key(ctx, merge->panes[i].time, merge->key));
+        if (status == LEAT_OK && windows->entries != NULL) {
+            status = entries_remove(&entries, NULL, &merge->panes[i].time);
+        }
+    }
+    return status;
+}
+
+/* Closes the window for the current key. Without `reports`, no record can make this fail. */
+static leat_status close_key(const struct windows *windows, leat_context *ctx, bool reports)
+{
+    const struct pane_merge *merge = &windows->closing->merge;
+    int64_t end = windows->closing->end, start = pane_plus(windows, end, -windows->size);
+    size_t first = 0; /* Earlier releases left panes behind when a result was bad. */
+    while (first < merge->count && merge->panes[first].time < start) {
+        first++;
+    }
+    bool empty = first == merge->count, filled = false;
+    int64_t from = pane_instant(windows, start), to = pane_instant(windows, end);
+    leat_status status = update_mark(windows, ctx, empty, &filled);
+    /* A window without a length is a day that the time zone has skipped. */
+    reports = reports && !windows->update && (!empty || filled) && from != to;
+    struct total *totals = totals_none(ctx, &windows->columns);
+    if (status == LEAT_OK && reports) {
+        status = add_up(windows, ctx, merge->panes + first, merge->count - first, totals);
+    }
+    if (status == LEAT_OK) {
+        status = remove_panes(windows, ctx, pane_plus(windows, start, windows->advance));
+    }
+    if (status == LEAT_OK && windows->update) {
+        status = results_forget(windows->results, ctx, merge->key, from);
+    }
+    const leat_record result = {.key = merge->key, .timestamp_ms = to - 1};
+    return status == LEAT_OK && reports
+               ? windows_forward(windows, ctx, result, from, to, totals, true)
+               : status;
+}
+
+/* ---- A window ---- */
+
+/* Finds the time of the first entry of `panes` from a time on. */
+static leat_status find_time(const struct windows *windows, leat_context *ctx, int64_t *time)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes key, value;
+    leat_status status = leat_scan(windows->panes, pane_key(ctx, *time, (leat_bytes){0}),
+                                   (leat_bytes){0}, 0, &cursor);
+    if (status == LEAT_OK && (status = leat_next(cursor, &key, &value)) == LEAT_OK) {
+        (void)stored_take_time(&key, time);
+    }
+    leat_cursor_close(cursor);
+    return status;
+}
+
+/* After the last key: schedules the next window that has a mark or a pane. */
+static leat_status finish_window(const struct windows *windows, leat_context *ctx, int64_t now)
+{
+    const struct progress progress = {windows->closing->end, INT64_MAX};
+    pane_merge_close(&windows->closing->merge);
+    int64_t time = PANE_MARK;
+    leat_status status = windows->closing->has_old ? look_for_old(windows, ctx) : LEAT_OK;
+    status = status == LEAT_OK ? set_sweep(windows, ctx) : status;
+    status = status == LEAT_OK ? find_time(windows, ctx, &time) : status;
+    if (status == LEAT_OK) {
+        return schedule(windows, ctx, progress, progress.closed, now);
+    }
+    time = 0;
+    status = status == LEAT_NOT_FOUND ? find_time(windows, ctx, &time) : status;
+    if (status == LEAT_OK) {
+        int64_t end = pane_plus(windows, pane_local_start(windows, time), windows->advance);
+        return schedule(windows, ctx, progress, end, now);
+    }
+    return status != LEAT_NOT_FOUND    ? status
+           : windows->closing->has_old ? LEAT_OK
+                                       : leat_remove(windows->store, progress_key);
+}
+
+/* Sets the step for the key that the merge stands on. */
+static leat_status go_on(const struct windows *windows, leat_context *ctx, int64_t now)
+{
+    const struct closing *closing = windows->closing;
+    return closing->merge.key.data == NULL
+               ? finish_window(windows, ctx, now)
+               : leat_timer_set(ctx, LEAT_STREAM_TIME, LEAT_PARTS_TIMER_STEP, now,
+                                pane_key(ctx, closing->end, closing->merge.key));
+}
+
+static leat_status open_merge(const struct windows *windows, leat_context *ctx, int64_t end,
+                              leat_bytes from)
+{
+    windows->closing->end = end;
+    return pane_merge_open(&windows->closing->merge, ctx, windows->panes, from, (leat_bytes){0},
+                           end);
+}
+
+/* After a restart, an undo or a record, the merge stands on another key or on none. */
+static leat_status step(const struct windows *windows, leat_context *ctx, const leat_timer *timer,
+                        int64_t end, leat_bytes key)
+{
+    struct closing *closing = windows->closing;
+    struct pane_merge *merge = &closing->merge;
+    bool stands =
+        merge->key.data != NULL && closing->end == end && pane_compare(merge->key, key) == 0;
+    leat_status status = stands ? LEAT_OK : open_merge(windows, ctx, end, key);
+    if (status == LEAT_OK && merge->key.data != NULL) {
+        status = close_key(windows, ctx, timer->id == LEAT_PARTS_TIMER_STEP);
+        status = status == LEAT_OK ? pane_merge_next(merge, ctx) : status;
+    }
+    return status == LEAT_OK ? go_on(windows, ctx, timer->time_ms) : status;
+}
+
+/* If `grace` was lowered, an earlier window may still wait for its timer. Then that closes
+ * first. */
+static leat_status begin_window(const struct windows *windows, leat_context *ctx,
+                                struct progress progress, int64_t end, int64_t now)
+{
+    end = end < progress.next ? end : progress.next;
+    leat_status status = save_progress(windows, ctx, (struct progress){end, INT64_MAX});
+    status = status == LEAT_OK ? open_merge(windows, ctx, end, (leat_bytes){0}) : status;
+    return status == LEAT_OK ? go_on(windows, ctx, now) : status;
+}
+
+/* The timer of an earlier release, for the next window of one key. The progress does not know that
+ * window before, so a later one may have come first. */
+static leat_status adopt(const struct windows *windows, leat_context *ctx, struct progress progress,
+                         int64_t end, leat_bytes key, int64_t now)
+{
+    size_t moved_size = 0;
+    closing_forget(windows->closing);
+    leat_status status = old_panes_move(windows, ctx, key, &moved_size);
+    int64_t next_end = pane_plus(windows, end, windows->advance);
+    if (moved_size == 0 && !windows->update &&
+        leat_stream_time(ctx) >= pane_due_time(windows, next_end)) {
+        leat_warn_once(ctx, "grace",
+                       "`grace` was lowered by more than the step of the windows while the node "
+                       "had state of an earlier release, so a window that was open then may have "
+                       "no result; to compute the windows again, use topology reset");
+    }
+    return status == LEAT_OK ? schedule(windows, ctx, progress, end, now) : status;
+}
+
+static leat_status sweep(const struct windows *windows, leat_context *ctx)
+{
+    closing_forget(windows->closing);
+    leat_status status = old_panes_sweep(windows, ctx, &windows->closing->has_old);
+    return status == LEAT_OK ? set_sweep(windows, ctx) : status;
+}
+
+bool closing_owns(const leat_timer *timer)
+{
+    return timer->id >= LEAT_PARTS_TIMER_STEP && timer->id <= TIMER_SWEEP;
+}
+
+leat_status closing_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
+{
+    leat_bytes key = timer->key;
+    int64_t end = 0, now = timer->time_ms; /* It is after the close if `grace` was more. */
+    if (timer->id == TIMER_SWEEP) {
+        return sweep(windows, ctx);
+    }
+    (void)stored_take_time(&key, &end);
+    if (timer->id == LEAT_PARTS_TIMER_STEP || timer->id == LEAT_PARTS_TIMER_SKIP) {
+        return step(windows, ctx, timer, end, key);
+    }
+    if (pane_due_time(windows, end) > now) { /* `grace` was less when it was set. */
+        return set_timer(windows, ctx, timer->id, end, key, now);
+    }
+    struct progress progress;
+    leat_status status = load_progress(windows, ctx, &progress);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    int64_t stream_time = leat_stream_time(ctx);
+    bool past = stream_time >= now;
+    if (past) { /* The window was closed before the pane began: on to the first that is open. */
+        end = pane_start(windows, stream_time - windows->grace);
+        end = pane_plus(windows, end, windows->advance);
+    }
+    if (timer->id != LEAT_PARTS_TIMER_WINDOW) {
+        return adopt(windows, ctx, progress, end, key, now);
+    }
+    if (past) {
+        return schedule(windows, ctx, progress, end, now);
+    }
+    return end > progress.closed ? begin_window(windows, ctx, progress, end, now) : LEAT_OK;
+}

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Records in panes. Without a window there is one pane for all time, which has K T in `windows`. */
+#include "pane_times.h"
+
+#include "aggregate/equality.h"
+#include "aggregate/functions/ranks.h"
+#include "pane_closing.h"
+#include "pane_merge.h"
+
+#include <string.h>
+
+/* ---- Updates of hopping windows ---- */
+
+/* Reads the key's panes that begin in [first, to) into `panes`, which has NULL for each. */
+static leat_status load_panes(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                              int64_t first, int64_t to, struct total **panes)
+{
+    for (int64_t start = first; start < to; start += windows->advance, panes++) {
+        leat_bytes value;
+        leat_status status =
+            start + windows->advance <= 0
+                ? LEAT_NOT_FOUND
+                : leat_get(windows->panes, pane_key(ctx, pane_time(start), key), &value);
+        if (status == LEAT_OK) {
+            *panes = totals_none(ctx, &windows->columns);
+            status = windows_add(windows, ctx, value, *panes);
+        }
+        if (status != LEAT_OK && status != LEAT_NOT_FOUND) {
+            return status;
+        }
+    }
+    return LEAT_OK;
+}
+
+/* Forwards the result of each open window that has the record's pane. A window is its panes up to
+ * that one, plus those behind it. Both sums are shared, so the cost is linear in the overlap. */
+static leat_status update_windows(const struct windows *windows, leat_context *ctx,
+                                  const leat_record *record, int64_t pane, bool begins)
+{
+    const struct columns *columns = &windows->columns;
+    int64_t start = pane - windows->size + windows->advance, closed = INT64_MIN;
+    leat_status status = closing_find_last(windows, ctx, &closed);
+    if (status != LEAT_OK || pane + windows->size <= closed) {
+        return status;
+    }
+    while (start + windows->size <= closed ||
+           pane_due_time(windows, start + windows->size) <= leat_stream_time(ctx)) {
+        start += windows->advance;
+    }
+    size_t overlap = (size_t)(windows->size / windows->advance);
+    size_t own = (size_t)((pane - start) / windows->advance);
+    size_t size = (own + overlap) * sizeof(struct total *);
+    struct total **panes = memset(leat_scratch(ctx, size), 0, size);
+    status = load_panes(windows, ctx, record->key, start, pane + windows->size, panes);
+    size_t alone = own; /* The windows from this one on have no pane before the record's. */
+    while (alone > 0 && panes[alone - 1] == NULL) {
+        alone--;
+    }
+    if (status == LEAT_OK) {
+        status = panes_add_up_to(columns, ctx, panes, own);
+    }
+    struct total *behind = totals_none(ctx, columns);
+    for (size_t i = 0, next = own + 1; status == LEAT_OK && i <= own; i++) {
+        for (; status == LEAT_OK && next < i + overlap; next++) {
+            if (panes[next] != NULL) {
+                begins = false;
+                status = totals_add(ctx, columns, behind, panes[next]);
+            }
+        }
+        struct total *totals = totals_none(ctx, columns);
+        if (status == LEAT_OK) {
+            status = totals_add(ctx, columns, totals, panes[i]);
+        }
+        if (status == LEAT_OK) {
+            status = totals_add(ctx, columns, totals, behind);
+        }
+        if (status == LEAT_OK) {
+            status = windows_forward(windows, ctx, *record, pane_instant(windows, start),
+                                     pane_instant(windows, start + windows->size), totals,
+                                     begins && i >= alone);
+        }
+        start += windows->advance;
+    }
+    return status;
+}
+
+/* ---- Records ---- */
+
+int64_t pane_close_time(const struct windows *windows, int64_t time)
+{
+    return pane_due_time(windows, pane_plus(windows, pane_start(windows, time), windows->advance));
+}
+
+/* Adds the next record. Those after it follow if they belong to the pane and need no report. */
+static leat_status add_records(const struct windows *windows, leat_context *ctx,
+                               struct arrivals *arrivals, int64_t start, struct total *totals)
+{
+    leat_status status = windows_add_record(windows, ctx, arrivals, pane_time(start), totals);
+    if (!arrivals->more || windows->update) {
+        return status;
+    }
+    int64_t from = pane_instant(windows, start),
+            to = pane_instant(windows, pane_plus(windows, start, windows->advance));
+    bool open = to + windows->grace > leat_stream_time(ctx);
+    while (status == LEAT_OK && open && arrivals->more && arrivals->time >= from &&
+           arrivals->time < to) {
+        status = windows_add_record(windows, ctx, arrivals, pane_time(start), totals);
+    }
+    return status;
+}
+
+/* Forwards what a record has changed. `before` is the first column's text without the record. */
+static leat_status update(const struct windows *windows, leat_context *ctx,
+                          const leat_record *record, int64_t start, struct total *totals,
+                          leat_bytes before, bool begins)
+{
+    if (windows->columns.ranking != NULL) {
+        return ranks_update(&windows->columns, ctx, *record, totals, before);
+    }
+    if (windows->kind == WINDOW_HOPPING) {
+        return update_windows(windows, ctx, record, start, begins);
+    }
+    return windows_forward(windows, ctx, *record, pane_instant(windows, start),
+                           pane_instant(windows, pane_plus(windows, start, windows->size)), totals,
+                           begins);
+}
+
+/* For a record whose pane is not in the store. LEAT_OK: it was an old one, and is there now. */
+static leat_status begin_pane(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                              int64_t start, leat_bytes *stored, bool *late)
+{
+    bool found = false;
+    leat_status status = closing_find_old(windows, ctx, key, &found);
+    status = status == LEAT_OK ? closing_add_pane(windows, ctx, start, late) : status;
+    if (status != LEAT_OK) {
+        return status;
+    }
+    return found ? leat_get(windows->panes, pane_key(ctx, pane_time(start), key), stored)
+                 : LEAT_NOT_FOUND;
+}
+
+static leat_status add_to_pane(const struct windows *windows, leat_context *ctx,
+                               struct arrivals *arrivals, int64_t start)
+{
+    const leat_record record = arrivals_next(arrivals);
+    struct total *totals = totals_none(ctx, &windows->columns);
+    bool timed = windows->kind != WINDOW_NONE, late = false;
+    leat_store *store = timed ? windows->panes : windows->store;
+    leat_bytes key =
+        timed ? pane_key(ctx, pane_time(start), record.key) : windows_key(ctx, record.key, 0);
+    leat_bytes stored;
+    leat_status status = leat_get(store, key, &stored);
+    if (status == LEAT_NOT_FOUND && timed) {
+        status = begin_pane(windows, ctx, record.key, start, &stored, &late);
+    }
+    if (status == LEAT_NOT_FOUND && late) {
+        return windows_late(windows, ctx, arrivals, windows->grace); /* It was raised too late. */
+    }
+    bool begins = status == LEAT_NOT_FOUND;
+    if (status == LEAT_OK) {
+        status = windows_add(windows, ctx, stored, totals);
+    }
+    leat_bytes before = totals->text;
+    if (status == LEAT_OK || begins) {
+        status = add_records(windows, ctx, arrivals, start, totals);
+    }
+    if (status == LEAT_OK && windows->update && windows->columns.ranking != NULL &&
+        before.size == totals->text.size &&
+        (before.size == 0 || equality_compare(before, totals->text) == 0)) {
+        return LEAT_OK; /* Most records change no rank. */
+    }
+    if (status == LEAT_OK) {
+        status = leat_put(store, key, windows_value(windows, ctx, 0, totals));
+    }
+    return status == LEAT_OK && windows->update
+               ? update(windows, ctx, &record, start, totals, before, begins)
+               : status;
+}
+
+leat_status pane_process(const struct windows *windows, leat_context *ctx,
+                         struct arrivals *arrivals)
+{
+    if (windows->kind == WINDOW_NONE) {
+        return add_to_pane(windows, ctx, arrivals, 0);
+    }
+    int64_t start = pane_start(windows, arrivals->time), now = leat_stream_time(ctx);
+    int64_t first_end = pane_instant(windows, pane_plus(windows, start, windows->advance));
+    if (first_end + windows->grace <= now) {
+        if (pane_due_time(windows, pane_plus(windows, start, windows->size)) <= now) {
+            return windows_late(windows, ctx, arrivals, now - first_end + 1);
+        }
+        leat_report_late(ctx, LEAT_LATE_IN_PART, now - first_end + 1);
+    }
+    closing_forget(windows->closing);
+    return add_to_pane(windows, ctx, arrivals, start);
+}

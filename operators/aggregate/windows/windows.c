@@ -1,0 +1,377 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "windows.h"
+
+#include "aggregate/functions/ranks.h"
+#include "base/stored.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { HASH_SIZE = 4, TIME_SIZE = 8 };
+enum { OUTPUT_LATE = 1, OUTPUT_NONE = 2 /* There is no such output, so it counts as dropped. */ };
+
+/* The members `window_start` and `window_end` of the last result. */
+struct bounds {
+    int64_t start, end;
+    size_t size;
+    char text[2 * (sizeof "\"window_start\":," + DECIMAL_SIZE)];
+};
+
+/* ---- Parameters ---- */
+
+static leat_status open_zone(leat_context *ctx, struct windows *windows)
+{
+    const char *name = leat_param_string(ctx, "time_zone");
+    const char *wrong = parameters_have_zone(ctx) ? leat_zone_open(name, &windows->zone) : NULL;
+    if (wrong != NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "`time_zone` is \"%.100s\": %s", name, wrong);
+    }
+    return LEAT_OK;
+}
+
+static void read_parameters(leat_context *ctx, struct windows *windows)
+{
+    int64_t size = leat_param_int(ctx, "size");
+    windows->kind = parameters_window(ctx);
+    windows->months = size < 0;
+    windows->size = windows->months ? -size : size;
+    windows->advance =
+        windows->kind == WINDOW_HOPPING ? leat_param_int(ctx, "advance") : windows->size;
+    windows->offset = leat_param_int(ctx, "offset");
+    if (windows->advance > 0 && !windows->months) {
+        windows->offset %= windows->advance;
+    }
+    windows->gap = leat_param_int(ctx, "gap");
+    windows->grace = leat_param_int(ctx, "grace");
+    windows->fill_ms = leat_param_int(ctx, "fill");
+    windows->update = parameters_update(ctx);
+}
+
+/* A part that a column lacks adds nothing, so the columns of a release keep their hash. */
+static uint32_t add_column_hash(uint32_t hash, const struct column *column)
+{
+    hash = stored_hash(hash, column->function->name);
+    hash = stored_hash(hash, column->argument.text);
+    hash = stored_hash(hash, column->name);
+    if (column->function->parse != NULL) {
+        char constant[32];
+        (void)snprintf(constant, sizeof constant, "%" PRId64, column->constant);
+        hash = stored_hash(hash, constant);
+        hash = stored_hash(hash, column->shown.text == NULL ? "" : column->shown.text);
+    }
+    if (column->filter.text != NULL) {
+        hash = stored_hash(stored_hash(hash, "FILTER"), column->filter.text);
+    }
+    return hash;
+}
+
+/* Covers all that says what a stored value means. `grace`, `fill`, `emit`, `list_limit`,
+ * `window_key`, `ttl` and `having` do not. */
+static uint32_t hash_of(leat_context *ctx, const struct windows *windows, size_t column_count)
+{
+    char text[128];
+    (void)snprintf(text, sizeof text, "%d %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64,
+                   (int)windows->kind, leat_param_int(ctx, "size"), windows->advance,
+                   windows->offset, windows->gap);
+    uint32_t hash = stored_hash(STORED_HASH_START, text);
+    for (size_t i = 0; i < column_count; i++) {
+        hash = add_column_hash(hash, &windows->columns.column[i]);
+    }
+    int places = windows->columns.column[0].numbers.places;
+    if (places != NUMBERS_DEFAULT_PLACES) { /* Stores from before the parameter have the default. */
+        (void)snprintf(text, sizeof text, "places %d", places);
+        hash = stored_hash(hash, text);
+    }
+    if (parameters_have_zone(ctx)) {
+        hash = stored_hash(hash, leat_param_string(ctx, "time_zone"));
+    }
+    if (windows->columns.table) {
+        hash = stored_hash(hash, windows->columns.as_text ? "table as text" : "table");
+    }
+    return hash;
+}
+
+leat_status windows_take_hash(const struct windows *windows, leat_context *ctx, leat_bytes *value,
+                              size_t *count)
+{
+    const struct columns *columns = &windows->columns;
+    uint64_t hash = 0, last = 0;
+    *count = 0;
+    if ((windows->kind != WINDOW_SESSION || stored_take(value, &last, TIME_SIZE)) &&
+        stored_take(value, &hash, HASH_SIZE)) {
+        *count = hash == windows->hash ? columns->count : columns_of_hash(columns, (uint32_t)hash);
+    }
+    if (*count > 0) {
+        return LEAT_OK;
+    }
+    return leat_fail(ctx, LEAT_ERR_FATAL,
+                     "its parameters changed; give the node a new name or restore them");
+}
+
+/* One value is enough to find a change in state that has no signature, before anything is written.
+ * LEAT_NOT_FOUND: the store is empty. */
+static leat_status open_store(const struct windows *windows, leat_context *ctx, const char *name,
+                              leat_store **store)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes key, value;
+    leat_status status = leat_store_open(ctx, name, store);
+    if (status == LEAT_OK) {
+        status = leat_scan(*store, (leat_bytes){0}, (leat_bytes){0}, 0, &cursor);
+    }
+    if (status == LEAT_OK) {
+        status = leat_next(cursor, &key, &value);
+    }
+    if (status == LEAT_OK) {
+        status = windows_take_hash(windows, ctx, &value, &(size_t){0});
+    }
+    leat_cursor_close(cursor);
+    return status;
+}
+
+bool windows_are_used(leat_context *ctx)
+{
+    return parameters_window(ctx) != WINDOW_NONE || leat_param_bool(ctx, "table") ||
+           leat_param_count(ctx, "columns") > 0;
+}
+
+leat_status windows_plan(leat_context *ctx, struct windows *windows)
+{
+    *windows = (struct windows){0};
+    leat_status status = parameters_check_window(ctx);
+    if (status == LEAT_OK) {
+        read_parameters(ctx, windows);
+        status = columns_open(ctx, &windows->columns);
+    }
+    if (status != LEAT_OK) {
+        return status;
+    }
+    windows->one = calloc(windows->columns.count, sizeof *windows->one);
+    windows->bounds = calloc(1, sizeof *windows->bounds);
+    if (windows->one == NULL || windows->bounds == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    for (size_t i = 0; i < windows->columns.shown; i++) {
+        windows->hash = windows->columns.hashes[i] = hash_of(ctx, windows, i + 1);
+    }
+    return open_zone(ctx, windows);
+}
+
+static leat_status open_with(leat_context *ctx, const char *store, struct windows *windows)
+{
+    leat_status status = windows_plan(ctx, windows);
+    if (status == LEAT_OK) {
+        const struct columns *columns = &windows->columns;
+        leat_declare_state(ctx, windows->hash, columns->hashes,
+                           columns->table ? 0 : (uint32_t)columns->shown - 1);
+        status = open_store(windows, ctx, store, &windows->store);
+    }
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+leat_status windows_open(leat_context *ctx, struct windows *windows)
+{
+    leat_status status = open_with(ctx, "windows", windows);
+    if (status == LEAT_OK && (windows->columns.traits & IN_ENTRIES) != 0) {
+        status = leat_store_open(ctx, "entries", &windows->entries);
+    }
+    bool panes = windows->kind == WINDOW_TUMBLING || windows->kind == WINDOW_HOPPING;
+    return status == LEAT_OK && panes ? closing_open(ctx, windows) : status;
+}
+
+leat_status windows_open_rows(leat_context *ctx, struct windows *windows)
+{
+    return open_with(ctx, "rows", windows);
+}
+
+void windows_close(struct windows *windows)
+{
+    closing_close(windows->closing);
+    results_close(windows->results);
+    free(windows->one);
+    free(windows->bounds);
+    columns_close(&windows->columns);
+    leat_zone_close(windows->zone);
+}
+
+/* ---- Callbacks ---- */
+
+bool windows_are_open(const struct windows *windows, leat_context *ctx, int64_t time)
+{
+    if (time <= 0 || time > TIME_LIMIT_MS) {
+        return false;
+    }
+    return windows->kind == WINDOW_NONE ||
+           leat_stream_time(ctx) < (windows->kind == WINDOW_SESSION
+                                        ? time + windows->grace + 1
+                                        : pane_close_time(windows, time));
+}
+
+leat_status windows_check_record(const struct windows *windows, leat_context *ctx,
+                                 const leat_record *record)
+{
+    bool timed = windows->kind != WINDOW_NONE || (windows->columns.traits & BY_TIME) != 0;
+    if (record->key.data == NULL) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; aggregate" STORED_WORKS_PER_KEY);
+    }
+    if (timed && (record->timestamp_ms < 0 || record->timestamp_ms > TIME_LIMIT_MS)) {
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "the timestamp is %" PRId64 "; aggregate needs a time for this",
+                         record->timestamp_ms);
+    }
+    return LEAT_OK;
+}
+
+leat_status windows_process(const struct windows *windows, leat_context *ctx,
+                            struct arrivals *arrivals)
+{
+    leat_status status = windows_check_record(windows, ctx, arrivals->record);
+    if (status != LEAT_OK) {
+        return status;
+    }
+    while (status == LEAT_OK && arrivals->more) {
+        status = windows->kind == WINDOW_SESSION ? session_process(windows, ctx, arrivals)
+                                                 : pane_process(windows, ctx, arrivals);
+    }
+    if (status == LEAT_ERR_RECORD && arrivals->kind == PARTIALS_COMBINABLE) {
+        return leat_fail(ctx, status,
+                         "a sum would have more than %d digits; this record stands for all with "
+                         "its key that one transaction sent to the repartition",
+                         LEAT_NUMBER_DIGITS);
+    }
+    return status;
+}
+
+leat_status windows_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
+{
+    if (windows->panes != NULL) {
+        return closing_timer(windows, ctx, timer);
+    }
+    return windows->kind == WINDOW_SESSION ? session_timer(windows, ctx, timer) : LEAT_OK;
+}
+
+/* ---- For panes, sessions and tables ---- */
+
+leat_bytes windows_key(leat_context *ctx, leat_bytes key, int64_t time)
+{
+    struct stored_key made = stored_key_begin(ctx, key, TIME_SIZE);
+    stored_key_add_time(&made, time);
+    return stored_key_bytes(&made);
+}
+
+int64_t windows_time(leat_bytes stored_key)
+{
+    const char *end = (const char *)stored_key.data + stored_key.size;
+    leat_bytes last = {end - TIME_SIZE, TIME_SIZE};
+    int64_t time = 0;
+    (void)stored_take_time(&last, &time);
+    return time;
+}
+
+leat_status windows_find(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                         int64_t from, int64_t to, int64_t *time)
+{
+    leat_cursor *cursor = NULL;
+    leat_bytes found, value;
+    leat_status status = from >= to ? LEAT_NOT_FOUND
+                                    : leat_scan(windows->store, windows_key(ctx, key, from),
+                                                windows_key(ctx, key, to), 0, &cursor);
+    if (status == LEAT_OK) {
+        status = leat_next(cursor, &found, &value);
+    }
+    *time = status == LEAT_OK ? windows_time(found) : INT64_MAX;
+    leat_cursor_close(cursor);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+leat_bytes windows_value(const struct windows *windows, leat_context *ctx, int64_t last,
+                         const struct total *totals)
+{
+    unsigned char head[TIME_SIZE + HASH_SIZE];
+    size_t skip = windows->kind == WINDOW_SESSION ? 0 : TIME_SIZE;
+    if (skip == 0) {
+        stored_put(head, (uint64_t)last, TIME_SIZE);
+    }
+    const struct columns *columns = &windows->columns;
+    size_t known = totals_known(columns, totals);
+    stored_put(head + TIME_SIZE,
+               known == columns->count ? windows->hash : columns->hashes[known - 1], HASH_SIZE);
+    return totals_store(ctx, columns, totals, (leat_bytes){head + skip, sizeof head - skip});
+}
+
+leat_status windows_put(const struct windows *windows, leat_context *ctx, leat_bytes stored_key,
+                        int64_t last, const struct total *totals)
+{
+    return leat_put(windows->store, stored_key, windows_value(windows, ctx, last, totals));
+}
+
+leat_status windows_add(const struct windows *windows, leat_context *ctx, leat_bytes value,
+                        struct total *totals)
+{
+    size_t count = 0;
+    leat_status status = windows_take_hash(windows, ctx, &value, &count);
+    return status == LEAT_OK ? totals_add_stored(ctx, &windows->columns, count, totals, value)
+                             : status;
+}
+
+leat_status windows_load(const struct windows *windows, leat_context *ctx, leat_bytes *value,
+                         struct total *totals)
+{
+    size_t count = 0;
+    leat_status status = windows_take_hash(windows, ctx, value, &count);
+    return status == LEAT_OK ? totals_load(ctx, &windows->columns, count, value, totals) : status;
+}
+
+leat_status windows_add_record(const struct windows *windows, leat_context *ctx,
+                               struct arrivals *arrivals, int64_t time, struct total *totals)
+{
+    struct total *one = windows->one;
+    leat_status status = arrivals_take(arrivals, ctx, &windows->columns, one);
+    if (status == LEAT_OK && windows->entries != NULL) {
+        const struct entries entries = windows_entries(windows, ctx, arrivals->record->key);
+        status = entries_count(&entries, totals, one, time, 1);
+    }
+    return status == LEAT_OK ? totals_add(ctx, &windows->columns, totals, one) : status;
+}
+
+/* Results of the same window often follow each other. snprintf would take 1,000 instructions. */
+static leat_bytes write_bounds(struct bounds *bounds, int64_t start, int64_t end)
+{
+    if (bounds->size == 0 || bounds->start != start || bounds->end != end) {
+        char *to = stpcpy(bounds->text, "\"window_start\":");
+        to = stpcpy(to + decimal_write(start, 0, to), ",\"window_end\":");
+        to = stpcpy(to + decimal_write(end, 0, to), ",");
+        bounds->start = start;
+        bounds->end = end;
+        bounds->size = (size_t)(to - bounds->text);
+    }
+    return (leat_bytes){bounds->text, bounds->size};
+}
+
+leat_status windows_forward(const struct windows *windows, leat_context *ctx, leat_record record,
+                            int64_t start, int64_t end, struct total *totals, bool first)
+{
+    leat_bytes members = windows->kind == WINDOW_NONE ? (leat_bytes){"", 0}
+                                                      : write_bounds(windows->bounds, start, end);
+    if (windows->columns.ranking != NULL) {
+        return ranks_forward(&windows->columns, windows->results, ctx, record, totals, members);
+    }
+    record.value = totals_result(ctx, &windows->columns, totals, members);
+    return results_forward(windows->results, ctx, &record, start, first);
+}
+
+/* Partials are sent only while nothing takes the output `late`. They can be late all the same, if
+ * the watermark has passed a partition that was idle. */
+leat_status windows_late(const struct windows *windows, leat_context *ctx,
+                         struct arrivals *arrivals, int64_t grace)
+{
+    bool whole = arrivals->kind == PARTIALS_NONE;
+    leat_report_late(ctx, whole ? OUTPUT_LATE : OUTPUT_NONE, grace);
+    leat_count(ctx, "late", 1);
+    if (!whole) {
+        return arrivals_take(arrivals, ctx, &windows->columns, windows->one);
+    }
+    arrivals->more = false;
+    return leat_forward(ctx, OUTPUT_LATE, arrivals->record);
+}

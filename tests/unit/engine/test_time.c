@@ -1,0 +1,512 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a worker learns of event time when it looks, on a clock that the test moves. */
+#include "base/log.h"
+#include "engine/time/watermark.h"
+
+#include <criterion/criterion.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const char topology[] =
+    "{\"application\": \"t\", \"instance\": \"a\", \"idle_advance\": \"10s\", \"sources\": {\"s\": "
+    "{\"topics\": [\"in\", "
+    "\"in2\"]}}, "
+    "\"repartitions\": {\"by\": {\"from\": \"s\"}, \"again\": {\"from\": \"one\"}}, "
+    "\"operators\": {\"one\": {\"use\": \"x\", \"from\": \"by\"}, "
+    "\"two\": {\"use\": \"x\", \"from\": \"again\"}}, "
+    "\"sinks\": {\"out\": {\"topic\": \"out\", \"from\": \"two\"}}}";
+
+/* ---- The world: two partitions of the source, and a clock ---- */
+
+static int64_t now_us, answer_us;
+static enum status answer;
+static int asked;
+static struct {
+    int64_t published, committed, end;
+} parts[3];
+static int32_t part_count;
+static int lines;
+static char last_line[512];
+
+static int64_t read_clock(struct clock *clock)
+{
+    (void)clock;
+    return now_us;
+}
+
+static enum status get_committed(struct broker *broker, const char *group,
+                                 struct broker_offset *offsets, size_t count, int64_t timeout_ms,
+                                 struct error *error)
+{
+    (void)broker, (void)group, (void)timeout_ms, (void)error;
+    for (size_t i = 0; i < count; i++) {
+        bool source = strncmp(offsets[i].topic, "in", 2) == 0;
+        int64_t time = source ? parts[offsets[i].partition].published : METADATA_NO_TIME;
+        offsets[i].offset = source ? parts[offsets[i].partition].committed : 0;
+        metadata_write(offsets[i].metadata, "t/b/0", METADATA_NO_SEQUENCE, time, time);
+    }
+    return STATUS_OK;
+}
+
+static enum status get_ends(struct broker *broker, const struct broker_partition *partitions,
+                            size_t count, int64_t *ends, struct error *error)
+{
+    (void)broker, (void)error;
+    for (size_t i = 0; i < count; i++) {
+        ends[i] =
+            strncmp(partitions[i].topic, "in", 2) == 0 ? parts[partitions[i].partition].end : 0;
+    }
+    now_us += answer_us;
+    asked += 1;
+    return answer;
+}
+
+static enum status get_topic(struct broker *broker, const char *name, struct broker_topic *topic,
+                             struct error *error)
+{
+    (void)broker, (void)name, (void)error;
+    *topic = (struct broker_topic){.partition_count = part_count};
+    return STATUS_OK;
+}
+
+static void take_line(void *opaque, const char *line)
+{
+    (void)opaque;
+    if (strstr(line, "time stands") != NULL) {
+        lines += 1;
+        (void)snprintf(last_line, sizeof last_line, "%s", strstr(line, "time stands"));
+    }
+}
+
+/* ---- A worker with one task behind the repartition ---- */
+
+static struct config *config;
+static struct program *program;
+static struct environment *env;
+static struct assignment *assignment;
+static struct inputs *inputs;
+static struct watermarks *watermarks;
+static struct assigned_task *reader;
+static struct input *input;
+static struct topic_facts facts[16];
+static struct clock still_clock = {.monotonic_us = read_clock, .wall_ms = read_clock};
+static atomic_int stop;
+
+static leat_status on_record(void *self, leat_context *context, const leat_record *record)
+{
+    (void)self;
+    return leat_forward(context, 0, record);
+}
+static leat_status on_init(leat_context *context, void **self)
+{
+    (void)self;
+    leat_declare_time(context, LEAT_TIME_RELEASES, 0);
+    return LEAT_OK;
+}
+static leat_status on_timer(void *self, leat_context *context, const leat_timer *timer)
+{
+    (void)self, (void)context, (void)timer;
+    return LEAT_OK;
+}
+
+static struct assigned_task *run_task(const char *topic)
+{
+    uint32_t sub = program->graph->topics[graph_find_input(program->graph, topic)].sub_topology;
+    const struct graph_sub_topology *part = &program->graph->sub_topologies[sub];
+    static const int32_t partitions[] = {2, 2, 2, 2, 2, 2, 2, 2};
+    struct assigned_task *assigned = assignment_add(assignment, sub, 0, partitions);
+    assigned->watermark = watermark_create(watermarks, assigned->task);
+    for (uint32_t i = 0; i < part->input_count; i++) {
+        inputs_add(inputs, assigned, part->inputs[i]);
+    }
+    static const struct broker_offset none[2] = {{.offset = BROKER_NO_OFFSET},
+                                                 {.offset = BROKER_NO_OFFSET}};
+    inputs_rewind(inputs, assigned, none);
+    watermark_restore(assigned, none);
+    assignment_set_state(assignment, assigned, TASK_FETCHING);
+    assignment_set_state(assignment, assigned, TASK_RUNNING);
+    return assigned;
+}
+
+static void end_task(struct assigned_task *assigned)
+{
+    watermark_destroy(assigned->watermark);
+    inputs_remove(assigned);
+    assignment_remove(assignment, assigned);
+}
+
+/* The tests put an input where they need it, without a consumer. */
+static struct input *input_of(const struct assigned_task *assigned, int index)
+{
+    return (struct input *)&assigned->inputs[index];
+}
+
+static void set_up_with(const char *text)
+{
+    static const leat_operator descriptor = {
+        LEAT_OPERATOR_SIZES, .name = "x",          .version = "1",   .summary = "x",
+        .init = on_init,     .process = on_record, .timer = on_timer};
+    static const struct broker_ops ops = {
+        .topic_get = get_topic, .log_ends = get_ends, .committed_unstable = get_committed};
+    static struct broker broker = {&ops};
+    struct error error;
+    cr_assert_eq(config_parse(text, strlen(text), "/t.json", NULL, &config, &error), STATUS_OK,
+                 "%s", error.text);
+    cr_assert_eq(program_adopt(config, &descriptor, &program, &error), STATUS_OK, "%s", error.text);
+    for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {
+        facts[i].partition_count = 2;
+    }
+    const struct worker_options options = {.program = program,
+                                           .broker = &broker,
+                                           .recorder = recorder_create(program->graph, GRAPH_NONE),
+                                           .clock = &still_clock,
+                                           .stop = &stop,
+                                           .topics = facts};
+    env = env_create(&options);
+    assignment = assignment_create(env);
+    inputs = inputs_create(env, assignment);
+    watermarks = watermarks_create(env, assignment);
+    reader = run_task("t-by-repartition");
+    input = input_of(reader, 0);
+    now_us = 1000000;
+    answer_us = 0;
+    answer = STATUS_OK;
+    asked = 0;
+    part_count = 2;
+    lines = 0;
+    log_set_sink(take_line, NULL);
+}
+
+static void set_up(void)
+{
+    set_up_with(topology);
+}
+
+static void clean_up(void)
+{
+    end_task(reader);
+    watermarks_destroy(watermarks);
+    inputs_destroy(inputs);
+    assignment_destroy(assignment);
+    recorder_destroy(env->recorder);
+    env_destroy(env);
+    program_destroy(program);
+    config_destroy(config);
+    log_set_sink(NULL, NULL);
+}
+TestSuite(time, .init = set_up, .fini = clean_up);
+
+static void look_for(int seconds)
+{
+    for (int i = 0; i < seconds; i++) {
+        now_us += 1000000;
+        env_tick(env);
+        watermarks_fetch(watermarks, true);
+    }
+}
+
+static int64_t watermark_of(const struct assigned_task *assigned, const char *node)
+{
+    return node_times_watermark(assigned->task->times, graph_find(program->graph, node));
+}
+
+/* The watermark behind the repartition, once that is read to its end. */
+static int64_t found(void)
+{
+    input->next = 0;
+    (void)watermark_advance(reader);
+    return watermark_of(reader, "one");
+}
+
+/* ---- The tests ---- */
+
+Test(time, that_stands_while_others_are_ahead_is_told_once_a_minute_with_what_holds_it_up)
+{
+    parts[0].published = 1000000;
+    parts[1].published = 1060001;
+    parts[0].committed = 5;
+    parts[0].end = parts[1].end = 12;
+    look_for(60);
+    cr_expect_eq(lines, 0);
+    look_for(1);
+    cr_expect_eq(lines, 1);
+    cr_expect_str_eq(last_line,
+                     "time stands at=1000000 task=by-0 waits for topic=in partition=0 unread=7");
+    look_for(120);
+    cr_expect_eq(lines, 3);
+    parts[0].published += 1; /* it goes on, though slowly */
+    look_for(60);
+    cr_expect_eq(lines, 3);
+    parts[0].published = parts[1].published; /* nobody is ahead */
+    look_for(200);
+    cr_expect_eq(lines, 3);
+}
+
+Test(time, waits_for_a_partition_until_it_was_silent_for_two_seconds_however_long_an_answer_takes)
+{
+    parts[0].published = 1000;
+    parts[1].published = 2000;
+    parts[0].committed = parts[0].end = 5;
+    parts[1].committed = 5;
+    parts[1].end = 12;
+    look_for(1);
+    answer_us = 9000000; /* as if the process had slept after the answer */
+    look_for(1);
+    cr_expect_eq(found(), 1000);
+    answer_us = 0;
+    look_for(1);
+    cr_expect_eq(found(), 2000);
+}
+
+Test(time, waits_for_partitions_that_are_added_to_a_source)
+{
+    for (int i = 0; i < 3; i++) {
+        parts[i].published = 1000;
+        parts[i].end = 12;
+    }
+    look_for(1);
+    part_count = 3;
+    look_for(30);
+    parts[0].published = parts[1].published = 3000;
+    look_for(1);
+    cr_expect_eq(found(), 1000);
+    parts[2].published = 2000;
+    look_for(1);
+    cr_expect_eq(found(), 2000);
+}
+
+Test(time, of_two_sources_waits_for_a_record_that_has_still_to_run_though_its_partition_is_silent)
+{
+    struct assigned_task *assigned = run_task("in");
+    parts[0].end = 6;
+    for (int i = 0; i < 2; i++) {
+        leat_record record = {.timestamp_ms = 1000 + 1000 * i};
+        watermark_take_record(&assigned->inputs[i], &record);
+        input_of(assigned, i)->next = input_of(assigned, i)->end = 6;
+        input_of(assigned, i)->end_us = now_us;
+    }
+    look_for(3);
+    input_of(assigned, 0)->next = 5; /* the last one is out of the buffer, and about to run */
+    (void)watermark_advance(assigned);
+    cr_expect_eq(watermark_of(assigned, "by"), 1000);
+    input_of(assigned, 0)->next = 6;
+    cr_expect(watermark_advance(assigned));
+    cr_expect_eq(watermark_of(assigned, "by"), 2000);
+    end_task(assigned);
+}
+
+/* A join does that when the commit closes its block of records. No timer then runs. */
+Test(time, is_committed_again_if_a_commit_puts_off_the_timer_that_held_it_back)
+{
+    struct next_timer *next = &reader->task->instances[0].next_timer[LEAT_STREAM_TIME];
+    uint32_t again = graph_find(program->graph, "again");
+    parts[0].published = parts[1].published = 1000;
+    parts[0].end = parts[1].end = 12;
+    look_for(1);
+    cr_assert_eq(found(), 1000);
+    *next = (struct next_timer){500, true};
+    watermark_prepare_commit(reader);
+    cr_expect_eq(node_times_fired(reader->task->times, again), 499);
+    *next = (struct next_timer){2000, true};
+    cr_expect(watermark_advance(reader));
+    watermark_prepare_commit(reader);
+    cr_expect_eq(node_times_fired(reader->task->times, again), 1000);
+    cr_expect_not(watermark_advance(reader));
+}
+
+Test(time, is_asked_for_seldom_while_a_broker_does_not_say_where_a_silent_source_ends)
+{
+    struct assigned_task *assigned = run_task("in");
+    for (int i = 0; i < 2; i++) {
+        input_of(assigned, i)->end = 6;
+        input_of(assigned, i)->end_us = now_us;
+    }
+    answer = STATUS_RETRY;
+    answer_us = 5000000; /* meanwhile no record runs */
+    for (int i = 0; i < 1000; i++) {
+        now_us += 100000;
+        env_tick(env);
+        watermarks_fetch(watermarks, true);
+    }
+    cr_expect_leq(asked, 6);
+    cr_expect_geq(asked, 4);
+    end_task(assigned);
+}
+
+/* How often the worker asks in 20 s. */
+static int count_fetches(bool drained)
+{
+    asked = 0;
+    for (int64_t until_us = now_us + 20000000; now_us < until_us; now_us += 1000) {
+        env_tick(env);
+        watermarks_fetch(watermarks, drained);
+    }
+    return asked;
+}
+
+Test(time, takes_a_twentieth_of_a_busy_worker_when_the_broker_is_far_away)
+{
+    cr_expect_eq(count_fetches(false), 100);
+    answer_us = 100000;
+    cr_expect_eq(count_fetches(false), 10);
+    cr_expect_eq(count_fetches(true), 67);
+    answer_us = 5000000; /* The pause has a limit. */
+    cr_expect_eq(count_fetches(false), 2);
+}
+
+/* The worker goes round every 100 ms. */
+static void idle_for(int seconds)
+{
+    for (int i = 0; i < 10 * seconds; i++) {
+        now_us += 100000;
+        env_tick(env);
+        (void)watermark_advance(reader);
+    }
+}
+
+Test(time, goes_on_by_the_clock_when_nothing_comes_but_not_for_the_time_that_the_process_slept)
+{
+    parts[0].published = parts[1].published = 1000;
+    look_for(4); /* the writers are idle */
+    input->next = input->end = 6;
+    input->end_us = now_us;
+    idle_for(10);
+    cr_expect_eq(watermark_of(reader, "one"), 1000);
+    idle_for(5);
+    cr_expect_eq(watermark_of(reader, "one"), 5900);
+    now_us += 3600000000; /* records may have come, and are on their way */
+    idle_for(10);
+    cr_expect_eq(watermark_of(reader, "one"), 5900);
+    idle_for(5);
+    cr_expect_eq(watermark_of(reader, "one"), 10800);
+}
+
+Test(time, goes_on_by_the_clock_from_the_last_record_of_the_sources_and_not_from_that_of_its_task)
+{
+    parts[0].published = parts[1].published = 1000;
+    input->next = input->end = 0;
+    input->end_us = now_us;
+    for (int second = 0; second < 20; second++) {
+        parts[1].committed = parts[1].end += 1; /* records for other tasks */
+        watermarks_fetch(watermarks, true);
+        idle_for(1);
+    }
+    for (int second = 0; second < 9; second++) {
+        watermarks_fetch(watermarks, true);
+        idle_for(1);
+    }
+    cr_expect_eq(watermark_of(reader, "one"), 1000);
+    idle_for(2);
+    cr_expect_eq(watermark_of(reader, "one"), 3000);
+}
+
+Test(time, waits_longer_for_the_clock_after_a_repartition_with_a_node_above_that_releases)
+{
+    cr_expect_eq(program->graph->nodes[graph_find(program->graph, "one")].releases_above, 0);
+    cr_expect_eq(program->graph->nodes[graph_find(program->graph, "two")].releases_above, 1);
+}
+
+/* ---- The limits on a sorter ---- */
+
+static void set_up_sorted(void)
+{
+    set_up_with(
+        "{\"application\": \"t\", \"instance\": \"a\", \"sources\": {\"s\": {\"topic\": \"in\"}}, "
+        "\"repartitions\": {\"by\": {\"from\": \"s\"}}, \"operators\": {"
+        "\"one\": {\"use\": \"x\", \"from\": \"by\", \"order\": \"time\"}, "
+        "\"own\": {\"use\": \"x\", \"from\": \"s\"}}, "
+        "\"sinks\": {\"out\": {\"topic\": \"out\", \"from\": \"one\"}, "
+        "\"other\": {\"topic\": \"other\", \"from\": \"own\"}}}");
+}
+TestSuite(sorter, .init = set_up_sorted, .fini = clean_up);
+
+static void send_to_sorter(int64_t time_ms)
+{
+    struct error error;
+    uint8_t key[9] = {0};
+    put_u64(key, (uint64_t)time_ms);
+    const leat_header header = {SORT_HEADER, {key, sizeof key}};
+    leat_record record = {.headers = &header, .header_count = 1, .timestamp_ms = time_ms};
+    cr_assert_eq(task_open_instances(reader->task, 0, &error), STATUS_OK);
+    watermark_take_record(input, &record);
+    cr_assert_eq(task_run_record(reader->task, input->node, &record, 0, &error), STATUS_OK);
+}
+
+/* Partition 1 gets a record each second, of which `unread` stay unread. */
+static bool is_released_after(int seconds, int64_t unread)
+{
+    for (int i = 0; i < seconds; i++) {
+        parts[1].published += 1000;
+        parts[1].end += 1;
+        parts[1].committed = parts[1].end - unread;
+        look_for(1);
+        (void)found();
+    }
+    return task_timer_due(reader->task, 0);
+}
+
+Test(sorter, releases_a_record_of_a_wrong_clock_after_a_minute_without_a_backlog)
+{
+    parts[1].end = 100;
+    send_to_sorter(4000000000000);
+    cr_expect_not(is_released_after(100, 50));
+    cr_expect_not(is_released_after(59, 0));
+    cr_expect(is_released_after(1, 0));
+    const char *warning = warnings_find(program->warnings, "one", "waited");
+    cr_assert_not_null(warning);
+    cr_expect_not_null(strstr(warning, "time 4000000000000 has waited a minute for topic in "
+                                       "partition 1, whose time is 160000"),
+                       "%s", warning);
+}
+
+static void send_mebibytes(struct assigned_task *writer, int count, int64_t time_ms)
+{
+    for (int i = 0; i < count; i++) {
+        struct task_output output = {.record = {.value = {"", 1 << 20}, .timestamp_ms = time_ms},
+                                     .time_ms = time_ms,
+                                     .sort_key = {"", 1}};
+        watermark_add_header(writer, &output);
+    }
+}
+
+Test(sorter, pauses_a_writer_64_mib_ahead_of_one_with_a_backlog_but_never_the_slowest)
+{
+    struct assigned_task *writer = run_task("in");
+    parts[0].end = parts[1].end = 100;
+    parts[0].published = 5000;
+    parts[1].published = 1000;
+    send_mebibytes(writer, 63, 5000);
+    look_for(1);
+    cr_expect_not(watermark_is_ahead(writer));
+    send_mebibytes(writer, 1, 5000);
+    look_for(1);
+    cr_expect(watermark_is_ahead(writer));
+    parts[1].committed = 100; /* The other one is slow, but has nothing to catch up on. */
+    look_for(1);
+    cr_expect_not(watermark_is_ahead(writer));
+    parts[1].committed = 0;
+    parts[0].published = 500;
+    look_for(1);
+    cr_expect_not(watermark_is_ahead(writer));
+    end_task(writer);
+}
+
+Test(sorter, a_quiet_partition_that_keeps_a_timer_for_a_minute_warns_of_by)
+{
+    struct assigned_task *quiet = run_task("in");
+    uint32_t node = graph_find(program->graph, "own");
+    input_of(quiet, 0)->next = input_of(quiet, 0)->end = 0;
+    quiet->task->by_node[node]->next_timer[LEAT_STREAM_TIME] = (struct next_timer){5000, true};
+    for (int second = 0; second <= 160; second++) {
+        cr_assert_null(warnings_find(program->warnings, "own", "kept by a quiet partition"));
+        (void)late_note_watermark(program->late, node, second < 100 ? 4999 : 5000);
+        look_for(1);
+        (void)watermark_advance(quiet);
+    }
+    const char *warning = warnings_find(program->warnings, "own", "kept by a quiet partition");
+    cr_assert_not_null(warning);
+    cr_expect_not_null(strstr(warning, "set \"by\": \"key\" on \"own\""), "%s", warning);
+    end_task(quiet);
+}
