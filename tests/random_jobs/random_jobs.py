@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs random jobs, and compares their results with a batch computation. README.md has the method."""
+"""Runs random jobs, and compares their results with a batch computation or with each other. README.md has the method."""
 import argparse
 import collections
 import functools
@@ -15,9 +15,13 @@ import tempfile
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import harness
+from agreement import Agreement
 from draw import draw_job
-from shrink import shrink
+from draw_graph import draw_graph
 from verdict import Judge
+
+# How each kind of test draws a job, and what checks it.
+KINDS = {"oracle": (draw_job, Judge), "graphs": (draw_graph, Agreement)}
 
 
 def seeds(text):
@@ -30,6 +34,7 @@ def parse_options():
     what = parser.add_mutually_exclusive_group(required=True)
     what.add_argument("--seeds", type=seeds, metavar="FIRST[..LAST]")
     what.add_argument("--replay", type=pathlib.Path, metavar="FILE", help="run a failure that was saved")
+    parser.add_argument("--kind", choices=KINDS, default="oracle", help="what is drawn, and how it is checked")
     parser.add_argument("--parallel", type=int, default=1, metavar="N", help="jobs at a time; they mostly wait")
     parser.add_argument("--kafka", metavar="HOST:PORT", help="in place of the embedded broker")
     parser.add_argument("--shrink", action="store_true", help="make each failure as small as it gets")
@@ -55,18 +60,19 @@ def describe(failure):
 
 def report(judge, failure, name, options):
     """Saves the failure, and says how to run it again."""
-    failure = shrink(judge, failure) if options.shrink else failure
+    failure = judge.shrink(failure) if options.shrink else failure
     file = harness.BUILD / "random_jobs" / f"{name}.json"
     file.parent.mkdir(exist_ok=True)
-    file.write_text(json.dumps({"job": failure.job, "way": failure.way}, indent=1))
+    file.write_text(json.dumps({"kind": options.kind, "job": failure.job, "way": failure.way}, indent=1))
     kafka = f" --kafka {options.kafka}" if options.kafka else ""
     return f"FAILED {name}: {describe(failure)}\n    again: tests/random_jobs/random_jobs.py --replay {file} --shrink{kafka}"
 
 
 def try_seed(options, seed):
-    judge = Judge(options.kafka)
-    failure = judge.try_job(draw_job(seed), seed)
-    return judge.events.copy(), failure and report(judge, failure, f"seed-{seed}", options)
+    draw, make_judge = KINDS[options.kind]
+    judge = make_judge(options.kafka)
+    failure = judge.try_job(draw(seed), seed)
+    return judge.events.copy(), failure and report(judge, failure, f"{options.kind}-{seed}", options)
 
 
 def try_seeds(options):
@@ -90,7 +96,9 @@ def try_seeds(options):
 
 
 def replay(options):
-    saved, judge = json.loads(options.replay.read_text()), Judge(options.kafka)
+    saved = json.loads(options.replay.read_text())
+    options.kind = saved["kind"]
+    judge = KINDS[options.kind][1](options.kafka)
     failure = judge.try_way(saved["job"], saved["way"])
     print(report(judge, failure, options.replay.stem, options) if failure else "the results are right")
     return failure

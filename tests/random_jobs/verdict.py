@@ -7,6 +7,7 @@ import oracle
 import ways
 from results import differences
 from running import Trial
+from shrink import shrink
 
 # `kind` lets a shrunk job be told from one that fails for another reason.
 Failure = collections.namedtuple("Failure", "kind text job way")
@@ -26,10 +27,17 @@ class Judge:
         self.kafka, self.plant = kafka, plant or (lambda job: job)
         self.events = collections.Counter()
 
+    def expected(self, job):
+        return oracle.expected(job)
+
+    def shrink(self, failure):
+        return shrink(self, failure)
+
     def try_way(self, job, way):
         """A Failure, or None."""
         with Trial(self.plant(job), self.kafka) as trial:
             try:
+                expected = self.expected(job)
                 written = trial.test() if way == ways.TEST else trial.run(way)
             except subprocess.TimeoutExpired as error:
                 return Failure("a command hangs", f"{error}\n{(error.stderr or b'').decode(errors='replace')[-6000:]}", job, way)
@@ -37,7 +45,7 @@ class Judge:
                 said = [line for line in str(error).splitlines() if "level=info" not in line]
                 return Failure("a command fails", "\n".join(said)[:3000], job, way)
             self.events += trial.events
-        lines = [f"{topic}: {line}" for topic, records in oracle.expected(job).items()
+        lines = [f"{topic}: {line}" for topic, records in expected.items()
                  for line in differences(records, written[topic], with_timestamps=way != ways.TEST)]
         warnings = sorted({line.partition("level=warn ")[2][:400] for line in trial.log.splitlines() if "level=warn" in line})
         if lines:

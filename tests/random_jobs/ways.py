@@ -30,6 +30,12 @@ def live(partitions, seed):
     return backlog(partitions) | {"name": "live input", "rounds": [plain_round() | {"live": pauses, "workers": 2}]}
 
 
+def several_runs(job, partitions, seed):
+    arrivals = [record["arrival"] for records in job["records"].values() for record in records]
+    cuts = sorted(random.Random(f"cuts {seed}").sample(arrivals, 3))
+    return backlog(partitions) | {"name": "several runs", "rounds": list(map(plain_round, [*cuts, None]))}
+
+
 def draw_pauses(chance):
     """A partition is idle after 2 s, and a watermark is fetched every 0.2 s."""
     return chance.choices((0, 0.02, 0.3, 2.6), (10, 10, 10, 1), k=chance.choice((2, 2, 3)))
