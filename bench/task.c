@@ -15,6 +15,7 @@
 #include "task/task.h"
 #include "state/store.h"
 #include "task/program.h"
+#include "task/time/scheduler.h"
 
 #include <inttypes.h>
 #include <stdio.h>

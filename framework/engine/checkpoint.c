@@ -2,6 +2,7 @@
 #include "engine/checkpoint.h"
 
 #include "engine/open_stores.h"
+#include "task/time/timer.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

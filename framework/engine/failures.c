@@ -2,6 +2,8 @@
 #include "engine/failures.h"
 
 #include "policy/errors.h"
+#include "task/time/scheduler.h"
+#include "task/time/sorting.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -15,6 +15,7 @@
 #define LEAT_ENGINE_FAILURES_H
 
 #include "engine/inputs.h"
+#include "task/time/scheduler.h"
 
 enum { FAILURE_LIMIT = 64 }; /* several partitions may each have one at a time */
 

@@ -6,6 +6,8 @@
 #include "engine/time/watermark.h"
 #include "registry/registry.h"
 #include "task/letter.h"
+#include "task/time/closing.h"
+#include "task/time/scheduler.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>

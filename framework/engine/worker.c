@@ -14,6 +14,7 @@
 #include "engine/recovery/recovery.h"
 #include "engine/recovery/warm_up.h"
 #include "engine/time/until_end.h"
+#include "task/time/scheduler.h"
 
 #include <string.h>
 

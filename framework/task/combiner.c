@@ -2,7 +2,8 @@
 #include "task/combiner.h"
 
 #include "record/extensions/partials.h"
-#include "task/task.h"
+#include "task/changes.h"
+#include "task/output.h"
 
 #include <stdlib.h>
 #include <string.h>

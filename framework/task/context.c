@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Context: the table of functions that operators call. It checks when a call is allowed and turns
- * the engine's statuses into the operator's; what a call does is in task.c and timer.c.
+ * the engine's statuses into the operator's; delivery.c, writes.c and time/ do the work.
  */
 #include "base/log.h"
 #include "record/extensions/sightings.h"
@@ -10,6 +10,8 @@
 #include "task/look_ahead.h"
 #include "task/shared.h"
 #include "task/store_format.h"
+#include "task/time/order.h"
+#include "task/time/ticks.h"
 #include "task/time/timer.h"
 #include "task/write_buffer.h"
 
@@ -209,7 +211,18 @@ static leat_status host_schedule(leat_context *context, leat_time_kind kind, int
     if (!allowed(instance_of(context), true, false, "leat_schedule")) {
         return LEAT_ERR_FATAL;
     }
-    return answer(timer_schedule(instance_of(context), kind, interval_ms, id));
+    struct instance *instance = instance_of(context);
+    struct task *task = instance->task;
+    if (instance->plugin->descriptor.timer == NULL || interval_ms <= 0 ||
+        (kind != LEAT_STREAM_TIME && kind != LEAT_WALL_TIME)) {
+        return answer(
+            task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                      "leat_schedule needs a timer callback, a known kind and an interval > 0"));
+    }
+    int64_t stream_ms = instance_time(instance, node_times_watermark(task->times, instance->node));
+    ticks_add(&instance->ticks, kind, id, interval_ms,
+              kind == LEAT_WALL_TIME ? task->wall_ms : stream_ms);
+    return LEAT_OK;
 }
 
 /* ---- Forward ---- */
@@ -222,12 +235,29 @@ static enum status deliver_assigned(struct instance *instance, const struct grap
     task->record_time =
         node_times_assign(task->times, instance->node, record->timestamp_ms, before);
     task->assigned = true;
-    int64_t sort_time_ms = task->sort_key.time_ms;
-    task->sort_key.time_ms = sort_time_ms < 0 ? NO_TIME : task->record_time.ms;
+    const struct sort_key *outer =
+        task->order == NULL ? NULL
+                            : order_assign(task->order, instance->node, task->record_time.ms);
     enum status status = task_deliver(task, output, record);
     task->record_time = before;
-    task->sort_key.time_ms = sort_time_ms;
+    if (outer != NULL) {
+        order_leave(task->order, outer);
+    }
     return status;
+}
+
+/* Notes that a timer of stream time forwards a result, and warns if its timestamp is too early. */
+static void note_timer_result(const struct instance *instance, const struct graph_output *port,
+                              int64_t timestamp_ms)
+{
+    const struct task *task = instance->task;
+    if (task->order != NULL) {
+        order_note_timer_result(task->order, instance->node);
+    }
+    if (timestamp_ms >= 0 && instance->time_ms - 1 - timestamp_ms > port->delay_ms) {
+        late_warn_delay(task->program->late, task->program->warnings, instance->node, port,
+                        instance->time_ms - 1 - timestamp_ms);
+    }
 }
 
 static leat_status forward_outside_callback(struct instance *instance, uint32_t output,
@@ -287,10 +317,8 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
             late_note_backdating(task->program->late, instance->node);
         }
     }
-    if (task->firing == instance && passed.timestamp_ms >= 0 &&
-        instance->time_ms - 1 - passed.timestamp_ms > port->delay_ms) {
-        late_warn_delay(task->program->late, task->program->warnings, instance->node, port,
-                        instance->time_ms - 1 - passed.timestamp_ms);
+    if (task->firing == instance) {
+        note_timer_result(instance, port, passed.timestamp_ms);
     }
     if (passed.value.data == NULL && port->to_table) {
         instance->forwarded_tombstone = true;
@@ -607,6 +635,9 @@ static const void *host_extension(leat_context *context, const char *id)
     static const struct leat_sightings sightings = {host_sight};
     if (strcmp(id, LEAT_PARTS) == 0) {
         return &declare_parts;
+    }
+    if (strcmp(id, LEAT_TIMER_ROLES) == 0) {
+        return &declare_timer_roles;
     }
     if (strcmp(id, LEAT_STORE_FORMAT) == 0) {
         return &store_format_extension;

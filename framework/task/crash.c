@@ -4,6 +4,7 @@
 
 #include "leat/version.h"
 #include "task/task.h"
+#include "task/time/sorting.h"
 
 #include <signal.h>
 #include <stdatomic.h>

@@ -179,3 +179,11 @@ static void advise(leat_context *context, const char *text)
 }
 
 const struct leat_parts declare_parts = {ask_for_parts, advise};
+
+static void keep_timer_roles(leat_context *context, const struct leat_timer_roles *roles)
+{
+    (void)declared_of(context, "leat_declare_timer_roles");
+    context->instance->time_use.timers = *roles;
+}
+
+const struct leat_timer_roles_extension declare_timer_roles = {keep_timer_roles};

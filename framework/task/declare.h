@@ -20,5 +20,6 @@ void declare_state(leat_context *context, uint32_t signature, const uint32_t *ol
 
 /** The extension LEAT_PARTS. */
 extern const struct leat_parts declare_parts;
+extern const struct leat_timer_roles_extension declare_timer_roles;
 
 #endif

@@ -2,6 +2,8 @@
 #include "task/letter.h"
 
 #include "record/extensions/flags.h"
+#include "task/time/scheduler.h"
+#include "task/time/sorting.h"
 
 const struct config_operator *letter_operator(const struct task *task)
 {

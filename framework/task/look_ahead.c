@@ -3,6 +3,7 @@
 
 #include "base/try.h"
 #include "task/time/sort_queue.h"
+#include "task/time/sorting.h"
 
 /* The turn that is being looked at. */
 struct look {

@@ -15,36 +15,29 @@ enum { RENEWS_SINCE = 4 /* the ABI that has LEAT_NODE_NO_CACHE */, WARN_AFTER_US
 
 static bool has_written(const struct instance *instance)
 {
-    const struct task *task = instance->task;
-    for (size_t i = 0; i < task->undo_count; i++) {
-        uint32_t table = task->changes.items[task->undo[i].change].table;
-        for (uint32_t s = 0; s < instance->plugin->store_count; s++) {
-            if (instance->stores[s].table == table) {
-                return true;
-            }
-        }
+    bool written = false;
+    for (uint32_t s = 0; s < instance->plugin->store_count && !written; s++) {
+        written = task_has_written(instance->task, instance->stores[s].table);
     }
-    return false;
+    return written;
 }
 
 /* The periodic timers are not replaced by those of the new init: they would count anew, so frequent
    failures would keep them from ever firing. task->tick also points at one. */
 static enum status renew(struct instance *instance, struct error *error)
 {
-    struct schedule *schedules = instance->schedules;
-    size_t schedule_count = instance->schedule_count;
+    struct ticks *ticks = instance->ticks;
     struct instance_keys keys = instance->keys;
-    instance->schedules = NULL;
+    instance->ticks = NULL;
     instance_close(instance);
     enum status status = instance_open(instance, error);
     if (status != STATUS_OK) {
-        free(schedules);
+        free(ticks);
         instance->task->tick = NULL;
         return status;
     }
-    free(instance->schedules);
-    instance->schedules = schedules;
-    instance->schedule_count = schedule_count;
+    free(instance->ticks);
+    instance->ticks = ticks;
     instance->keys = keys;
     return STATUS_OK;
 }

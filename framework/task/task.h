@@ -31,10 +31,10 @@
 #include "task/changes.h"
 #include "task/combiner.h"
 #include "task/key_sample.h"
+#include "task/output.h"
 #include "task/program.h"
 #include "task/routes.h"
 #include "task/time/node_times.h"
-#include "task/time/sort_key.h"
 
 struct task;
 struct instance;
@@ -82,13 +82,6 @@ enum instance_phase {
     INSTANCE_CLOSING
 };
 
-/** A periodic timer of an instance. */
-struct schedule {
-    leat_time_kind kind;
-    uint32_t id;
-    int64_t interval_ms, next_ms; /* next_ms INT64_MIN: not counted from yet (stream time) */
-};
-
 /** What an instance has borrowed: see loans.c. */
 struct loans {
     bool any;            /* The running callback has a loan or has opened a cursor. */
@@ -105,18 +98,6 @@ struct instance_keys {
     int64_t ttl_ms;                /* as given there */
     struct key_sample *reported;   /* takes the keys of leat_report_key */
     struct key_sample *of_records; /* takes the keys of its records */
-};
-
-/** No durable timer of an instance is earlier than this. */
-struct next_timer {
-    int64_t time_ms; /* INT64_MAX: it has none */
-    bool exact;      /* one is set for that time */
-};
-
-/** The sort key of an instance's last callback, which a timer in the past takes. */
-struct continuation {
-    struct sort_key key;
-    bool stored; /* ORDER_TABLE has an entry for it. */
 };
 
 struct instance {
@@ -136,24 +117,22 @@ struct instance {
     bool makes_shared;     /* The `make` of leat_shared is running. */
     uint32_t declarations; /* How often this init has declared a port or its state. */
     enum instance_phase phase;
-    uint32_t input;                   /* of the record that it handles, or handled last */
-    struct sorter *sorter;            /* NULL: it has none, or is closed. sorting.c writes it. */
-    struct answers *answers;          /* NULL: it does not prepare. answers.c writes it. */
-    struct continuation continuation; /* continuation.c writes it. */
+    uint32_t input;          /* of the record that it handles, or handled last */
+    struct sorter *sorter;   /* NULL: it has none, or is closed. sorting.c writes it. */
+    struct answers *answers; /* NULL: it does not prepare. answers.c writes it. */
     const struct leat_write_buffer *buffer; /* as init has declared it, or NULL */
     struct instance_keys keys;
-    int busy_before;           /* what the worker did before the running callback */
-    int64_t time_ms;           /* of what the running callback handles; < 0 = it has none */
-    struct leat_store *stores; /* by index of plugin->stores */
-    struct schedule *schedules;
-    size_t schedule_count;
-    struct next_timer next_timer[2]; /* by kind */
-    int64_t extra_grace_ms;          /* A part has that of its node. */
-    int64_t least_time_ms;           /* Its stream time is never earlier. grace.c writes it. */
-    struct graph_time_use time_use;  /* as init has declared it */
-    bool forwarded_tombstone;        /* It has forwarded one towards a table: see passes_rows_to. */
-    bool lost_tombstone;             /* It has warned that it did not. */
-    char fail_text[512];             /* of leat_fail in the running callback; "" = none */
+    int busy_before;                /* what the worker did before the running callback */
+    int64_t time_ms;                /* of what the running callback handles; < 0 = it has none */
+    struct leat_store *stores;      /* by index of plugin->stores */
+    struct timers *timers;          /* Private to time/timer.c. */
+    struct ticks *ticks;            /* Private to time/ticks.c. NULL: it has no periodic timer. */
+    int64_t extra_grace_ms;         /* A part has that of its node. */
+    int64_t least_time_ms;          /* Its stream time is never earlier. grace.c writes it. */
+    struct graph_time_use time_use; /* as init has declared it */
+    bool forwarded_tombstone;       /* It has forwarded one towards a table: see passes_rows_to. */
+    bool lost_tombstone;            /* It has warned that it did not. */
+    char fail_text[512];            /* of leat_fail in the running callback; "" = none */
 };
 
 /** The first three of a task are Leat's own; the others are stores of its operators. */
@@ -162,24 +141,6 @@ struct task_table {
     char *name; /* "node/store", or of Leat's own ".timers", ".formats" and ".order" */
     struct store_table *table;
     uint32_t format; /* as the operator declares it */
-};
-
-/** One undone write, newest last. */
-struct undo {
-    size_t change;
-    struct bytes old; /* in the arena; data NULL = was absent */
-    bool was_dirty;
-};
-
-/** One staged output. */
-struct task_output {
-    uint32_t topic;            /* its index in the graph */
-    int32_t partition;         /* to write to */
-    const struct route *route; /* the topic that the record has chosen, or NULL */
-    leat_record record;        /* as task_copy_record leaves it */
-    int64_t time_ms;           /* its record time, if the topic is timed; or NO_TIME */
-    struct bytes sort_key;     /* if the topic is timed: encoded, in the arena; or null */
-    struct task_output *next;
 };
 
 struct task {
@@ -210,35 +171,24 @@ struct task {
     struct node_times *times;
     struct record_time record_time; /* at the node whose callback runs */
     bool assigned;                  /* the running unit has assigned time */
-    int64_t quiet_until_ms; /* no timer is due before this wall time; INT64_MIN: not known */
-
-    /* The key of a step (record/extensions/parts.h) that is not in TIMER_TABLE yet, and the
-     * instance that has
-       set it; or NULL. timer.c writes them, and an abort ends them. */
-    struct buffer step;
-    struct instance *stepping;
+    int64_t quiet_until_ms;         /* Nothing is due before this wall time: see task_reschedule. */
+    struct instance *stepping; /* It holds a step in memory, or NULL. time/timer.c writes it. */
 
     bool closing; /* The input is complete, and windows are being closed. */
 
     bool prepares;     /* An instance has called leat_prepare. */
     struct look *look; /* look_ahead.c has it while it runs pure nodes. */
 
-    /* Order. Only `sorts` counts in a task that has no sorter and feeds none. */
-    bool sorts;
-    struct sort_key sort_key; /* at the node whose callback runs */
-    struct bytes
-        taken_sort_key;     /* of the record that runs next, if a repartition has carried one */
-    uint32_t *topic_hashes; /* by position of the input */
-    struct admitted *admitted, *last_admitted; /* what the running unit has for the sorters */
-    struct instance *releasing;                /* whose sorter releases a record in that unit */
-    struct sort_item *released;                /* that record, in the arena; or NULL */
+    /* Both are NULL in a task that has no sorter and feeds none. */
+    struct order *order;     /* Private to time/order.c. */
+    struct sorting *sorting; /* Private to time/sorting.c. */
 
     uint32_t pack_number; /* The engine sets it for each record: its number in its pack, or 0. */
 
     /* The running unit. */
     const void *thread; /* who runs it: the address of that thread's crash_task */
     struct arena arena;
-    struct undo *undo;
+    struct undo *undo; /* The entries are private to writes.c. */
     size_t undo_count, undo_capacity;
     struct task_output *outputs, **outputs_tail;
     const leat_record *origin;       /* NULL in a timer's unit */
@@ -248,8 +198,10 @@ struct task {
     enum status doom; /* STATUS_OK, or what the transaction is doomed to */
     struct error failure;
     uint32_t failed_node;
-    struct bytes timer;    /* identity of the timer or tick whose unit runs or ran; null: another */
-    struct schedule *tick; /* the schedule, if it was a tick */
+    struct bytes timer; /* identity of the timer or tick whose unit runs or ran; null: another */
+    struct tick *tick;  /* the periodic timer that runs or ran, or NULL */
+    struct instance *releasing;    /* whose sorter releases a record, or NULL */
+    struct sort_item *released;    /* that record, in the arena; or NULL */
     const struct instance *firing; /* whose timer of stream time runs, or NULL */
     leat_record given; /* in a timer's unit: what its failing node was given, or the timer */
     struct leat_cursor *cursors;
@@ -269,13 +221,6 @@ struct task {
     struct routes *routes; /* The caller sets it before a record runs. */
     struct random *random; /* the caller's, as are the meters */
     struct meters *meters;
-};
-
-/** A timer that is not to be called any more, and why. */
-struct task_barred {
-    struct bytes timer; /* as task->timer */
-    const struct error *why;
-    const struct task_barred *next;
 };
 
 /** Longest key of a record's store entry and of a timer, as operators see it. */
@@ -304,10 +249,6 @@ enum status task_settle_grace(struct task *task, struct error *error);
 /** Finds that time for one instance, and writes nothing. */
 enum status task_read_grace(struct instance *instance, struct error *error);
 
-/** Loads what waits in the sorters, as task_open_instances does. A claim needs that earlier: it
- *  publishes times, and these must stay behind the records that wait. */
-enum status task_open_sorters(struct task *task, struct error *error);
-
 /** Init of every instance, in graph order. STATUS_BAD_CONFIG when one fails, STATUS_RETRY when it
  *  asks for that: none is open then. */
 enum status task_open_instances(struct task *task, int64_t wall_ms, struct error *error);
@@ -327,53 +268,9 @@ enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms
  * null; the view must last until the record has run. */
 void task_take_time(struct task *task, uint32_t input, struct record_time time,
                     struct bytes sort_key);
-/** Moves the watermarks after the inputs were changed in `times`. Timers may be due then. */
-void task_update_time(struct task *task);
-/** Runs the earliest due timer or tick. STATUS_NOT_FOUND: none is due. Else as task_run_record, but
- * a bad one stays due. One that is in the list `barred` (may be NULL) is bad for the reason given
- * there, and is not called. */
-enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task_barred *barred,
-                           struct error *error);
-/** Removes a timer that was a bad record and is skipped, so that it does not fire again. A released
- * record leaves its sorter; with `flags` (record/extensions/flags.h) it is processed once more. */
-enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error);
-/** Whether a timer or tick is due (cheap). */
-bool task_timer_due(struct task *task, int64_t wall_ms);
-/** No wall-clock timer or tick is due before this wall time; INT64_MAX = there is none. */
-int64_t task_next_wall(struct task *task, int64_t wall_ms);
-/** Whether a record, a timer or a tick of stream time may be waiting for a watermark. */
-bool task_waits_for_time(const struct task *task);
-/** Moves the fired times as far as the timers have run. */
-void task_note_fired(struct task *task);
-/** The due time of the next timer that releases results, or of the next record in the sorter.
- *  INT64_MAX: there is none. INT64_MIN: the store has failed. */
-int64_t task_next_result(struct instance *instance);
-/** Closing, when no timer is due: moves the watermark of one node that releases results to its next
- * timer. That node's inputs are idle, and the nodes above it are closed. False: there is none. */
-bool task_close_next(struct task *task);
-/** Whether no timer is due, and no node of the task at or above this one has results to release. */
-bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
-/** Adds the durable timers to `counts`, which has two for each node of the graph: by kind. */
-enum status task_count_timers(struct task *task, int64_t *counts, struct error *error);
-
 /** Whether the instance has any key, timer or record in its sorter. Beside many timers of other
  *  nodes it may answer true for some calls, until it has looked through them. */
 enum status task_has_state(struct instance *instance, bool *has_state, struct error *error);
-
-enum { SORT_ITEM_OVERHEAD = 81 }; /* what a sorter stores beside key, value and headers */
-/** What waits in the sorter of an instance. */
-struct sorter_view {
-    int64_t count;
-    int64_t first_ms;  /* the smallest sort time; INT64_MAX: nothing waits */
-    int64_t newest_ms; /* the largest sort time so far, or NO_TIME */
-};
-struct sorter_view task_view_sorter(const struct instance *instance);
-/** Makes all records due that wait in the sorter, whatever the watermark is. */
-void task_drain_sorter(struct instance *instance);
-/** After task_run_timer: the record of a topic that a sorter has released, or NULL. */
-const leat_record *task_released_record(const struct task *task);
-/** If there is such a record: its number in its pack, or 0. */
-uint32_t task_released_number(const struct task *task);
 
 /** Right before task_abort. If the store lags, it takes back what the running transaction wrote and
  * commits the former ones: their changelog may be what is lost. A doomed task keeps nothing. */
@@ -412,8 +309,6 @@ enum status task_put(struct task *task, uint32_t table, struct bytes key, struct
 enum status task_write_deferred(struct task *task, struct error *error);
 /** Dooms the transaction with what the store said; returns the status it is doomed to. */
 enum status task_store_failed(struct task *task, const struct error *error);
-/** The caches of the earliest timer are to be read from the store again. */
-void task_forget_timers(struct task *task);
 
 /* ---- For this room only ---- */
 
@@ -422,15 +317,20 @@ enum status instance_open(struct instance *instance, struct error *error);
 void instance_close(struct instance *instance);
 /** renew.c. After an undo: closes and opens the instances that wrote. A failure dooms the task. */
 void task_renew_writers(struct task *task);
-/** timer.c. Gives the store the step, if there is one. No undo takes that back. */
-enum status task_save_step(struct task *task, struct error *error);
-/** timer.c. Whether the instance has a timer that was set in the past. This moves no time. */
-enum status timer_find_past(struct instance *instance, bool *found, struct error *error);
+/** Whether the running unit has written to the table. */
+bool task_has_written(const struct task *task, uint32_t table);
+/** Writes as task_put does, but no undo of the running unit takes it back. */
+enum status task_put_lasting(struct task *task, uint32_t table, struct bytes key,
+                             struct bytes value, struct error *error);
+/** Lets an undone unit go on, so that it can remove the timer that has failed. */
+void task_clear_failure(struct task *task);
 /** Undoes the unit if it failed, and returns its status. */
 enum status task_finish_unit(struct task *task, struct error *error);
 /** Notes a failure of the running unit, the first one only; returns its status. */
 enum status task_fail(struct task *task, uint32_t node, enum status status, enum error_code code,
                       const char *format, ...) __attribute__((format(printf, 5, 6)));
+/** Notes whether a sink of a new task has a format or `topic_by`, and makes the codec. */
+void task_prepare_sinks(struct task *task);
 /** Stages a copy of a record for a topic of the graph. */
 void task_stage(struct task *task, uint32_t topic, const leat_record *record);
 /** Hands a record to every reader of an output. */
@@ -438,6 +338,18 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record);
 /** Calls `process` of an instance for a record of the running unit, past its sorter. */
 enum status task_process(struct instance *instance, const leat_record *record);
+/** Lets the scheduler search again, since a timer or a sorter's record may have become due. */
+static inline void task_reschedule(struct task *task)
+{
+    task->quiet_until_ms = INT64_MIN;
+}
+/** Whether the records of an edge are part of the instance's order. Tables that it looks up or
+ *  reads first are not. */
+static inline bool instance_sorts_input(const struct instance *instance,
+                                        const struct graph_edge *edge)
+{
+    return !edge->lookup && !instance->plugin->inputs[edge->input].first;
+}
 /** The time of a node before its extra grace is taken off, or NO_TIME. */
 static inline int64_t task_stream_time(const struct task *task, uint32_t node)
 {
@@ -480,43 +392,6 @@ void *loans_exact(struct instance *instance, size_t size);
 /** For the test driver: a copy of exactly that size, or null for null. */
 leat_bytes loans_copy(leat_bytes bytes);
 void loans_free(leat_bytes copy);
-
-/* continuation.c. Its entries of ORDER_TABLE begin with 00. */
-void task_forget_continuations(struct task *task);
-/** False: the entry is damaged. */
-bool task_load_continuation(struct task *task, struct bytes key, struct bytes value);
-enum status task_save_continuations(struct task *task, struct error *error);
-/** A callback of the instance begins, with task->sort_key. */
-void task_note_callback(struct instance *instance);
-
-/* sorting.c. Sorters are closed with the instances. */
-void task_close_sorters(struct task *task);
-enum status task_save_sorters(struct task *task, struct error *error);
-/** These give a unit its sort key, if the task `sorts`. A timer gets it before the fired time
- * moves. */
-void task_key_record(struct task *task, const leat_record *record);
-void task_key_timer(struct instance *instance, const leat_timer *timer, int64_t due_ms);
-/** Whether the records of this edge usually wait in a sorter. */
-bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge);
-/** Whether the first record in the sorter is due or about to be, and its number. */
-bool task_first_due_release(const struct instance *instance, uint64_t *arrival);
-struct sort_peek;
-/** Reads such records into the running unit's arena. A failure is that of the store. */
-enum status task_peek_releases(struct instance *instance, struct sort_peek *peek,
-                               struct error *error);
-/** True: the sorter takes the record. Else it is to be processed now, with task->sort_key. */
-bool task_sort_record(struct instance *instance, const struct graph_edge *edge,
-                      const leat_record *record);
-/** Ends the running unit for the sorters. */
-void task_finish_sorting(struct task *task, bool clean);
-/** The due time of the first record in the sorter of an instance; INT64_MAX: there is none. */
-int64_t task_next_release(const struct instance *instance);
-/** Whether that record is due. It may raise the watermark of the node. */
-bool task_release_is_due(struct instance *instance, bool above_may_send);
-/** Makes that record the subject of the running unit. A failure is that of the store. */
-enum status task_begin_release(struct instance *instance, struct error *error);
-/** Processes it, with these further flags (record/extensions/flags.h). */
-enum status task_release(struct task *task, uint32_t flags);
 
 /** The table that operators call through their context. */
 extern const leat_host context_host;

@@ -23,6 +23,19 @@ static enum status blame(const struct config_operator *node, const char *why, st
     return place_error(node->place, error, "%s", error->text);
 }
 
+/* Returns what init has declared of time. ABI 0.4 had fixed ids in place of declared timer roles,
+   and a plugin that was built for it keeps them. */
+static struct graph_time_use time_use_of(const struct instance *instance)
+{
+    static const struct leat_timer_roles roles_of_abi_0_4 = {
+        .first_expiry_id = 0x7fff7e00, .step_id = 0x7fff7d00, .skip_id = 0x7fff7d01};
+    struct graph_time_use use = instance->time_use;
+    if (instance->plugin->descriptor.abi_version == 4 && use.timers.first_expiry_id == 0) {
+        use.timers = roles_of_abi_0_4;
+    }
+    return use;
+}
+
 void trial_init(struct trial *trial, const struct program *program, size_t index,
                 struct declared *declared)
 {
@@ -60,7 +73,7 @@ static enum status run_trial(const struct program *program, size_t index, struct
     struct task *task = trial.task;
     enum status status = task_open_instances(task, clock_wall_ms(clock_system()), error);
     if (declared != NULL) {
-        declared->time_use = task->instances[0].time_use;
+        declared->time_use = time_use_of(&task->instances[0]);
     }
     if (declared != NULL && program->shared != NULL) {
         shared_note_trial(program->shared, index, task->instances[0].declarations,

@@ -14,11 +14,21 @@
 #include "base/try.h"
 #include "task/crash.h"
 #include "task/task.h"
+#include "task/time/scheduler.h"
+#include "task/time/sorting.h"
+#include "task/time/timer.h"
 #include "task/write_buffer.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+
+/* What a write has replaced. */
+struct undo {
+    size_t change;
+    struct bytes old; /* In the arena. It is null if the key was absent. */
+    bool was_dirty;
+};
 
 void task_note_store_error(struct task *task, enum error_code code)
 {
@@ -156,7 +166,6 @@ enum status task_write_deferred(struct task *task, struct error *error)
 {
     TRY(task_save_step(task, error));
     TRY(task_save_sorters(task, error));
-    TRY(task_save_continuations(task, error));
     TRY(write_buffers_flush(task, error));
     for (size_t i = 0; task->changes.deferred_count > 0; i++) {
         const struct change *change = &task->changes.items[i];
@@ -178,15 +187,28 @@ enum status task_put(struct task *task, uint32_t table, struct bytes key, struct
     return status;
 }
 
-void task_forget_timers(struct task *task)
+enum status task_put_lasting(struct task *task, uint32_t table, struct bytes key,
+                             struct bytes value, struct error *error)
 {
-    for (size_t i = 0; i < task->instance_count; i++) {
-        struct instance *instance = &task->instances[i];
-        bool none = instance->plugin->descriptor.timer == NULL;
-        instance->next_timer[LEAT_STREAM_TIME] = instance->next_timer[LEAT_WALL_TIME] =
-            (struct next_timer){none ? INT64_MAX : INT64_MIN, false};
+    size_t undo_count = task->undo_count;
+    enum status status = task_put(task, table, key, value, error);
+    task->undo_count = undo_count;
+    return status;
+}
+
+bool task_has_written(const struct task *task, uint32_t table)
+{
+    bool written = false;
+    for (size_t i = 0; i < task->undo_count && !written; i++) {
+        written = task->changes.items[task->undo[i].change].table == table;
     }
-    task->quiet_until_ms = INT64_MIN;
+    return written;
+}
+
+void task_clear_failure(struct task *task)
+{
+    task->failed = false;
+    task->undo_count = 0;
 }
 
 static void drop_outputs(struct task *task)
@@ -278,18 +300,12 @@ void task_keep_committed(struct task *task)
     task->writing = false;
 }
 
-void task_update_time(struct task *task)
-{
-    node_times_update(task->times);
-    task->quiet_until_ms = INT64_MIN;
-}
-
 enum status task_finish_unit(struct task *task, struct error *error)
 {
     ensure(!task->failed || task->failure.status != STATUS_OK);
     bool clean = !task->failed && task->doom == STATUS_OK;
     meters_end_unit(task->meters, clean);
-    if (task->sorts) {
+    if (task->order != NULL) {
         task_finish_sorting(task, clean);
     }
     if (task->has_buffers) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/try.h"
 #include "task/letter.h"
+#include "task/time/closing.h"
+#include "task/time/scheduler.h"
 #include "task/write_buffer.h"
 #include "testing/driver.h"
 #include "topology/patterns.h"

@@ -19,6 +19,7 @@
 #ifndef LEAT_TOPOLOGY_GRAPH_H
 #define LEAT_TOPOLOGY_GRAPH_H
 
+#include "record/extensions/timer_roles.h"
 #include "topology/config.h"
 
 enum { GRAPH_NONE = UINT32_MAX };
@@ -70,10 +71,11 @@ struct graph_shape {
 
 enum { GRAPH_TIME_PORTS = 64 };
 
-/** What an operator has said with leat_declare_time. */
+/** What an operator has said with leat_declare_time and leat_declare_timer_roles. */
 struct graph_time_use {
     bool declared, unused, expires, releases;
     uint64_t lookups, assigns; /* one bit for each input, and for each output */
+    struct leat_timer_roles timers;
 };
 
 /** The time of an input, as it is there or behind a node that assigns time (graph_time.c). */
@@ -150,7 +152,8 @@ struct graph_node {
     uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
     uint32_t name_hash;      /* stands for it where its times are committed */
     uint32_t grouping; /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
-    struct graph_waiting waiting; /* Only the plan writes it, and the next two. */
+    struct graph_waiting waiting; /* Only the plan writes it, and the next three. */
+    bool has_ordered_input;       /* Its records come in order without a sorter. */
     struct graph_signature signature;
     const char *passes_rows_to; /* The node whose table needs this one's tombstones, or NULL. */
     bool readable;              /* It has a reader. The plan writes this too, and the next. */
@@ -236,6 +239,8 @@ bool graph_follows_repartition(const struct graph *graph, uint32_t node);
 /** Whether the records of a sorter come in order anyway, so that they pass straight through.
  *  `partitions` is by index of the topics. */
 bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t *partitions);
+/** Whether a sorter gets the results of the node, or what is made of them. */
+bool graph_leads_to_sorter(const struct graph *graph, uint32_t node);
 /** Whether the node or one below it has a timer callback. */
 bool graph_leads_to_timers(const struct graph *graph, uint32_t node);
 /** Whether a repartition is read first, up to all that its writers had to read at the start. Its

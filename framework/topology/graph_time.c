@@ -335,15 +335,13 @@ static bool is_looped(const struct graph *graph, const struct graph_topic *topic
     return looped;
 }
 
-/* Partials have no sort key. They go to a node whose results need none of theirs. */
-static bool is_sorted(const struct graph *graph, const struct graph_topic *topic)
+bool graph_leads_to_sorter(const struct graph *graph, uint32_t node)
 {
-    bool sorted = false;
-    for (uint32_t to = 0; to < graph->node_count && !topic->takes_partials; to++) {
-        sorted |=
-            graph->nodes[to].waiting.sorter && graph_reaches(graph, topic->node, to, GRAPH_IN_TIME);
+    bool leads = false;
+    for (uint32_t to = 0; to < graph->node_count && !leads; to++) {
+        leads = graph->nodes[to].waiting.sorter && graph_reaches(graph, node, to, GRAPH_IN_TIME);
     }
-    return sorted;
+    return leads;
 }
 
 static void mark_repartitions(struct graph *graph)
@@ -354,7 +352,8 @@ static void mark_repartitions(struct graph *graph)
             continue;
         }
         topic->timed = graph->nodes[topic->node].timed;
-        topic->sorted = is_sorted(graph, topic);
+        /* Partials have no sort key. They go to a node whose results need none of theirs. */
+        topic->sorted = !topic->takes_partials && graph_leads_to_sorter(graph, topic->node);
         topic->looped = is_looped(graph, topic);
         topic->awaited = is_awaited(graph, topic->node);
         graph->sub_topologies[topic->sub_topology].looped |= topic->looped;

@@ -9,10 +9,10 @@
 #include "base/stored.h"
 #include "declarations.h"
 #include "reader.h"
-#include "record/extensions/parts.h"
 #include "record/extensions/store_format.h"
 #include "tables.h"
 #include "ttl.h"
+#include "windows/pane_timers.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -268,8 +268,7 @@ static const leat_store_spec stores[] = {
     {"entries", "counted values, and the results that failed `having`", 0},
     {"touched", EXPIRY_TOUCHED, 0},
     {"settings", EXPIRY_SETTINGS, 0},
-    {LEAT_PARTS_PANES, "in tumbling and hopping windows: a time and the record key -> its columns",
-     0},
+    {PANE_STORE, "in tumbling and hopping windows: a time and the record key -> its columns", 0},
     {0},
 };
 

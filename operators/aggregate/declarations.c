@@ -1,10 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "declarations.h"
 
+#include "base/expiry.h"
 #include "parameters.h"
 #include "record/extensions/parts.h"
+#include "windows/pane_timers.h"
 
 enum { OUT, LATE };
+
+static const struct leat_timer_roles timer_roles = {
+    .first_expiry_id = EXPIRY_TIMER_CHECK,
+    .step_id = PANE_TIMER_STEP,
+    .skip_id = PANE_TIMER_SKIP,
+    .windows_id = PANE_TIMER_WINDOW,
+    .windows_store = PANE_STORE,
+};
 
 static uint32_t input_flags(leat_context *ctx, const struct columns *columns)
 {
@@ -42,6 +52,7 @@ void declarations_make(leat_context *ctx, const struct columns *columns)
     bool timed = kind != WINDOW_NONE || leat_param_int(ctx, "ttl") > 0;
     leat_time_use timers = closes ? LEAT_TIME_RELEASES : LEAT_TIME_EXPIRES;
     leat_declare_time(ctx, timed ? timers : LEAT_TIME_UNUSED, 0);
+    leat_declare_timer_roles(ctx, timer_roles);
     /* The `grace` of a sliding window is that of its sorter. */
     int64_t takes = slides ? -1 : grace;
     leat_declare_input(ctx, 0, input_flags(ctx, columns), kind == WINDOW_NONE ? INT64_MAX : takes);

@@ -2,8 +2,8 @@
 /* Columns and windows by cases that were worked out by hand. */
 #include "aggregate/windows/pane_merge.h"
 #include "aggregate/windows/windows.h"
-#include "record/extensions/parts.h"
 #include "test_expect.h"
+#include "windows/pane_timers.h"
 
 #include <stdlib.h>
 
@@ -504,7 +504,7 @@ static leat_status process_changed(void *self, leat_context *ctx, const leat_rec
 static leat_status time_changed(void *self, leat_context *ctx, const leat_timer *timer)
 {
     leat_status status = windows_timer(self, ctx, timer);
-    bool reports = timer->id != LEAT_PARTS_TIMER_WINDOW && timer->id != LEAT_PARTS_TIMER_SKIP;
+    bool reports = timer->id != PANE_TIMER_WINDOW && timer->id != PANE_TIMER_SKIP;
     return bad && reports ? leat_fail(ctx, LEAT_ERR_RECORD, "bad") : status;
 }
 

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 enum { STEPS_PER_TTL = 8, ADOPTED_AT_ONCE = 1000, TIME_SIZE = 8, NO_TIME = -1 };
-enum { TIMER_CHECK = LEAT_PARTS_TIMER_EXPIRE, TIMER_ADOPT = LEAT_PARTS_TIMER_ADOPT };
 
 /* Times and the ttl are cut here, so that their sums fit. */
 #define LIMIT_MS (INT64_C(1) << 61)
@@ -123,7 +122,7 @@ static leat_status put_with_timer(const struct expiry *expiry, leat_context *ctx
     const struct entry entry = {time_ms, time_ms + expiry->ttl_ms};
     leat_status status = put_entry(expiry, key, entry);
     return status == LEAT_OK
-               ? leat_timer_set(ctx, LEAT_STREAM_TIME, TIMER_CHECK, entry.timer_ms, key)
+               ? leat_timer_set(ctx, LEAT_STREAM_TIME, EXPIRY_TIMER_CHECK, entry.timer_ms, key)
                : status;
 }
 
@@ -140,7 +139,7 @@ static leat_status cancel_timer(leat_context *ctx, leat_bytes key, struct entry 
 {
     return entry.timer_ms == NO_TIME
                ? LEAT_OK
-               : leat_timer_cancel(ctx, LEAT_STREAM_TIME, TIMER_CHECK, entry.timer_ms, key);
+               : leat_timer_cancel(ctx, LEAT_STREAM_TIME, EXPIRY_TIMER_CHECK, entry.timer_ms, key);
 }
 
 /* ---- The start ---- */
@@ -180,7 +179,7 @@ static leat_status put_start(const struct expiry *expiry, leat_context *ctx)
         status = stored_find_any(expiry->keys);
     }
     if (status == LEAT_OK) {
-        status = leat_timer_set(ctx, LEAT_STREAM_TIME, TIMER_ADOPT, now, (leat_bytes){0});
+        status = leat_timer_set(ctx, LEAT_STREAM_TIME, EXPIRY_TIMER_ADOPT, now, (leat_bytes){0});
     }
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
@@ -311,7 +310,7 @@ static leat_status adopt(const struct expiry *expiry, leat_context *ctx, const l
     for (int count = 0; status == LEAT_OK && (status = leat_next(cursor, &key, &value)) == LEAT_OK;
          count++) {
         if (count == ADOPTED_AT_ONCE) {
-            status = leat_timer_set(ctx, LEAT_STREAM_TIME, TIMER_ADOPT, timer->time_ms, key);
+            status = leat_timer_set(ctx, LEAT_STREAM_TIME, EXPIRY_TIMER_ADOPT, timer->time_ms, key);
             break;
         }
         struct entry entry;
@@ -349,10 +348,10 @@ leat_status expiry_timer(const struct expiry *expiry, leat_context *ctx, const l
         return status;
     }
     if (start_ms == NO_TIME) {
-        return timer->id == TIMER_CHECK ? remove_entry(expiry, timer->key) : LEAT_OK;
+        return timer->id == EXPIRY_TIMER_CHECK ? remove_entry(expiry, timer->key) : LEAT_OK;
     }
-    return timer->id == TIMER_CHECK ? check(expiry, ctx, timer, start_ms, expires)
-                                    : adopt(expiry, ctx, timer, start_ms);
+    return timer->id == EXPIRY_TIMER_CHECK ? check(expiry, ctx, timer, start_ms, expires)
+                                           : adopt(expiry, ctx, timer, start_ms);
 }
 
 /* ---- Reading ---- */

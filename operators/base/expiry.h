@@ -18,11 +18,14 @@
 #ifndef LEAT_OPERATORS_EXPIRY_H
 #define LEAT_OPERATORS_EXPIRY_H
 
-#include "record/extensions/parts.h"
+#include "record/extensions/timer_roles.h"
 
 /** The summaries of the two stores that the operator's descriptor needs. */
 #define EXPIRY_TOUCHED "with ttl: a key -> when it was last changed, and when its timer fires"
 #define EXPIRY_SETTINGS "with ttl: \"start\" -> the time from which keys expire"
+
+/** The ids of the timers. They are above all others of their node, which declares their role. */
+enum { EXPIRY_TIMER_CHECK = 0x7fff7e00, EXPIRY_TIMER_ADOPT };
 
 enum { EXPIRY_ALIVE = -1 /* in place of the time at which a key has expired */ };
 
@@ -59,7 +62,7 @@ leat_status expiry_forget(const struct expiry *expiry, leat_context *ctx, leat_b
 
 static inline bool expiry_owns(const leat_timer *timer)
 {
-    return leat_parts_is_expiry(timer);
+    return timer->id == EXPIRY_TIMER_CHECK || timer->id == EXPIRY_TIMER_ADOPT;
 }
 /** With or without a ttl. If `*expires`, the caller removes the timer's key. */
 leat_status expiry_timer(const struct expiry *expiry, leat_context *ctx, const leat_timer *timer,

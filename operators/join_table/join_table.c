@@ -72,6 +72,7 @@ static void declare_time(leat_context *ctx)
         leat_declare_time(ctx, LEAT_TIME_RELEASES, 0);
     }
     leat_declare_time(ctx, LEAT_TIME_LOOKUP, JOINED_RIGHT);
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = EXPIRY_TIMER_CHECK});
 }
 
 static leat_status table_read(void *self, leat_context *ctx, leat_bytes from, leat_bytes to)

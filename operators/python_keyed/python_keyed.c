@@ -16,10 +16,10 @@
 
 #include "base/scratch.h"
 #include "base/stored.h"
-#include "record/extensions/parts.h"
+#include "record/extensions/timer_roles.h"
 
-/* No result waits for the second, so its id is one that the end of a run does not count. */
-enum { ALARM_CALLS, ALARM_CLEARS = LEAT_PARTS_TIMER_EXPIRE };
+/* No result waits for the second, so the end of a run does not count it. */
+enum { ALARM_CALLS, ALARM_CLEARS = 0x7fff7e00 };
 enum { LONGEST_KEY = 64 << 10, TIMES_SIZE = 16 };
 
 struct keyed {
@@ -208,6 +208,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
         free(keyed);
         return status;
     }
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = ALARM_CLEARS});
     leat_declare_time(
         ctx, keyed->caller.script->timer != NULL ? LEAT_TIME_RELEASES : LEAT_TIME_UNUSED, 0);
     leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, -1);

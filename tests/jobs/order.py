@@ -282,6 +282,23 @@ class TimerInThePast(Runs):
         self.assertEqual([value["n"] for value in self.values()], [2000, 4900, "expired", 20000])
 
 
+class Timers(Runs):
+    def test_a_timer_does_not_overtake_what_an_upstream_timer_of_its_time_has_caused(self):
+        """`count` numbers its results. Its key sorts before, between and after the keys of the upstream timers."""
+        alarm = {"state": "timestamp", "select": "", "until": "state + 60000", "end": "SELECT 1 AS v FROM record"}
+        count = {"state": "json_object('v', coalesce(state.v, 0) + 1, 'at', coalesce(state.at, timestamp))", "until": "state.at + 60001",
+                 "select": "SELECT state.v AS v FROM record", "end": "SELECT state.v + 1 AS v FROM record"}
+        for key in "amz":
+            with self.subTest(key), harness.Job() as self.job:
+                self.write({"alarm": {"use": "sql_keyed", "from": "in", "by": "key", "params": alarm},
+                            "count": {"use": "sql_keyed", "from": "alarm", "by": f"'{key}'", "params": count},
+                            "step": {"use": "sql_keyed", "from": "count", "by": "key", "params": BEFORE}})
+                self.job.create_topics(partitions=3)
+                self.job.produce("in", [event("b", 0), *({**event(name, 1), "timestamp_ms": T + 60001} for name in "cx")])
+                self.job.run("--close-windows")
+                self.assertEqual([value["v"] for value in self.values()], [1, 2, 3, 4])
+
+
 class Delay(Runs):
     def write_orders(self, after):
         self.write({"paid": {"use": "join_streams", "from": {"left": "in", "right": "payments"},

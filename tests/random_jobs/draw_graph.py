@@ -34,11 +34,14 @@ class Graph:
         self.unit_ms = self.random.choice((1, 1000))
         self.topology = {"sources": {}, "repartitions": {}, "operators": {}, "sinks": {}}
         self.job = {"topology": self.topology, "records": {}}
+        self.sources_tie = self.random.random() < 0.4
+        self.free_units = list(range(SPAN))
         self.outputs = [self.source(f"s{i}") for i in range(self.random.choice((1, 2, 2)))]
 
     def source(self, name):
         choice = self.random.choice
-        units = sorted(self.random.sample(range(SPAN), choice((12, 30, 45))))
+        units = sorted(self.random.sample(self.free_units, choice((12, 30, 35))))
+        self.free_units = [unit for unit in self.free_units if self.sources_tie or unit not in units]
         self.topology["sources"][name] = {"topic": name}
         self.job["records"][name] = [self.record(choice(KEYS), choice(KEYS), unit) for unit in units]
         return Output(name, frozenset([name]))

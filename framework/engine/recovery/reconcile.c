@@ -9,6 +9,7 @@
 #include "engine/recovery/replacement.h"
 #include "engine/time/watermark.h"
 #include "task/store_format.h"
+#include "task/time/sorting.h"
 
 #include <inttypes.h>
 #include <stdio.h>

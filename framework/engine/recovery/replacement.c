@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/recovery/replacement.h"
 
+#include "task/time/timer.h"
+
 #include <stdlib.h>
 
 enum { STEP_KEYS = 10000, STEP_SIZE = 4 << 20, STEP_COMPARED = 100000 };

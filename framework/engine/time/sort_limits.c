@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/time/sort_limits.h"
 
+#include "task/time/sorting.h"
+
 #include <inttypes.h>
 
 enum { LEAD_SIZE = 64 << 20, MARKS = 64, WAIT_LIMIT_US = 60000000 };
@@ -167,7 +169,7 @@ bool sort_limits_ask(struct sort_limits *limits, struct fetch *fetch)
     if (limits->asked_size) {
         fetch_add_topic(fetch, task->sub->inputs[0]); /* A fetch needs a topic in any case. */
     }
-    for (size_t i = 0; task->sorts && i < task->instance_count; i++) {
+    for (size_t i = 0; task->order != NULL && i < task->instance_count; i++) {
         if (waits_for_watermark(&task->instances[i])) {
             fetch_add_above(fetch, task->instances[i].node);
             limits->asked_time = true;

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/time/until_end.h"
 
+#include "task/time/sorting.h"
+#include "task/time/timer.h"
+
 static enum status check_topic(const struct environment *env, struct consumer *consumer,
                                uint32_t index, bool *done, struct error *error)
 {

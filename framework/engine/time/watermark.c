@@ -6,6 +6,9 @@
 #include "engine/checkpoint.h"
 #include "engine/time/progress.h"
 #include "engine/time/sort_limits.h"
+#include "task/time/closing.h"
+#include "task/time/scheduler.h"
+#include "task/time/sorting.h"
 #include "topology/source_time.h"
 
 #include <inttypes.h>
@@ -495,7 +498,7 @@ static void publish_summary(const struct input *input, int64_t least, char *meta
 /* T8. If there is little room, one entry stands for all sorters. */
 static bool publish_waiting(const struct task *task, char *metadata)
 {
-    for (size_t i = 0; task->sorts && i < task->instance_count; i++) {
+    for (size_t i = 0; task->order != NULL && i < task->instance_count; i++) {
         const struct graph_node *node = task->instances[i].graph_node;
         if (node->waiting.order_ms > 0 || task_view_sorter(&task->instances[i]).count == 0) {
             continue;
@@ -754,7 +757,7 @@ static bool seems_silent(const struct input *input)
 {
     struct assigned_task *assigned = input->assigned;
     const struct input_watch *watch = watch_of(input);
-    return (assigned->input_count > 1 || assigned->task->sorts) && !watch->timed &&
+    return (assigned->input_count > 1 || assigned->task->order != NULL) && !watch->timed &&
            input->end >= 0 && input->end != watch->idle_end &&
            assigned->watermark->all->env->now_us - input->end_us >=
                larger(input->idle_us, IDLE_US) &&

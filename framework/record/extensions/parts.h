@@ -30,27 +30,6 @@ enum {
     LEAT_PARTS_DROPS_ROWS = 16
 };
 
-/** The ids of the timers of a `ttl` (operators/base/expiry.h), above all others of their node. They
- *  release nothing, so `--close-windows` does not wait for them where other timers do. */
-enum { LEAT_PARTS_TIMER_EXPIRE = 0x7fff7e00, LEAT_PARTS_TIMER_ADOPT };
-
-static inline bool leat_parts_is_expiry(const leat_timer *timer)
-{
-    return timer->id == LEAT_PARTS_TIMER_EXPIRE || timer->id == LEAT_PARTS_TIMER_ADOPT;
-}
-
-/**
- * The ids of the timers with which a node closes a window for all keys.
- *
- * WINDOW  stands for many windows. The host counts the keys of the store LEAT_PARTS_PANES for it.
- * STEP    is set by a timer of stream time for its own time, and is never cancelled. No other timer
- *         of the node sorts before it. It reaches the store only if it does not fire next.
- * SKIP    is set by the host, with the same time and key, when it drops a STEP that has failed. So
- *         a step may forward a result and set the next step.
- */
-enum { LEAT_PARTS_TIMER_STEP = 0x7fff7d00, LEAT_PARTS_TIMER_SKIP, LEAT_PARTS_TIMER_WINDOW };
-#define LEAT_PARTS_PANES "panes"
-
 struct leat_parts {
     void (*declare)(leat_context *, uint32_t flags, int64_t order_ms);
     void (*advise)(leat_context *, const char *text);

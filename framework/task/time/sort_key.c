@@ -3,13 +3,16 @@
 
 #include <string.h>
 
-enum { OF_RECORD, OF_TIMER, RECORD_ORIGIN_SIZE = 15, TIME_SIZE = 8 };
+/* The first byte of an origin. Release 0.3.0 wrote 1 for a timer, so its results come first. */
+enum { OF_RECORD = 0, OF_TIMER = 2 };
+enum { RECORD_ORIGIN_SIZE = 15, TIME_SIZE = 8, TIMER_HEAD_SIZE = 7 };
+enum { TIMER_KEY_LIMIT = SORT_ORIGIN_LIMIT - TIMER_HEAD_SIZE };
 
 void sort_key_of_record(struct sort_key *key, int64_t time_ms, struct sort_source source,
-                        int64_t offset)
+                        int64_t offset, uint16_t input)
 {
     key->time_ms = time_ms;
-    key->input = SORT_NO_INPUT;
+    key->input = input;
     key->origin_size = RECORD_ORIGIN_SIZE;
     key->origin[0] = OF_RECORD;
     put_u16(key->origin + 1, (uint16_t)source.topic);
@@ -17,26 +20,52 @@ void sort_key_of_record(struct sort_key *key, int64_t time_ms, struct sort_sourc
     put_u64(key->origin + 7, (uint64_t)offset);
 }
 
-void sort_key_of_timer(struct sort_key *key, int64_t time_ms, struct bytes timer_key)
+void sort_key_of_timer(struct sort_key *key, const struct sort_timer *timer)
 {
-    size_t size = timer_key.size < SORT_ORIGIN_LIMIT ? timer_key.size : SORT_ORIGIN_LIMIT - 1;
-    key->time_ms = time_ms;
+    size_t size = timer->key.size < TIMER_KEY_LIMIT ? timer->key.size : TIMER_KEY_LIMIT;
+    key->time_ms = timer->due_ms > 0 ? timer->due_ms - 1 : -1;
     key->input = SORT_NO_INPUT;
-    key->origin_size = (uint8_t)(1 + size);
+    key->origin_size = (uint8_t)(TIMER_HEAD_SIZE + size);
     key->origin[0] = OF_TIMER;
+    put_u16(key->origin + 1, (uint16_t)(2 * timer->rank + (timer->is_tick ? 1 : 0)));
+    put_u32(key->origin + 3, timer->id);
     if (size > 0) {
-        memcpy(key->origin + 1, timer_key.data, size);
+        memcpy(key->origin + TIMER_HEAD_SIZE, timer->key.data, size);
     }
+}
+
+void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time_ms)
+{
+    *key = *from;
+    key->time_ms = from->time_ms < 0 ? -1 : time_ms;
+}
+
+void sort_key_of_view(struct sort_key *key, struct sort_key_view view)
+{
+    key->time_ms = view.time_ms;
+    key->input = view.input;
+    key->origin_size = (uint8_t)view.origin.size;
+    memcpy(key->origin, view.origin.data, view.origin.size);
+}
+
+struct sort_key_view sort_key_view(const struct sort_key *key)
+{
+    return (struct sort_key_view){key->time_ms, {key->origin, key->origin_size}, key->input};
+}
+
+int sort_key_compare(struct sort_key_view one, struct sort_key_view other)
+{
+    if (one.time_ms != other.time_ms) {
+        return one.time_ms < other.time_ms ? -1 : 1;
+    }
+    int order = bytes_compare(one.origin, other.origin);
+    return order != 0 ? order : one.input - other.input;
 }
 
 bool sort_key_is_before(const struct sort_key *key, const struct sort_key *other)
 {
-    if (key->time_ms != other->time_ms) {
-        return key->time_ms < other->time_ms;
-    }
-    int order = bytes_compare((struct bytes){key->origin, key->origin_size},
-                              (struct bytes){other->origin, other->origin_size});
-    return order != 0 ? order < 0 : key->input < other->input;
+    return other->time_ms >= 0 &&
+           (key->time_ms < 0 || sort_key_compare(sort_key_view(key), sort_key_view(other)) < 0);
 }
 
 bool sort_key_source(const struct sort_key *key, struct sort_source *source)
@@ -60,10 +89,10 @@ struct bytes sort_key_encode(const struct sort_key *key, struct arena *arena)
     return (struct bytes){encoded, size};
 }
 
-void sort_key_decode(struct sort_key *key, struct bytes encoded)
+void sort_key_decode(struct sort_key *key, struct bytes encoded, uint16_t input)
 {
     key->time_ms = -1;
-    key->input = SORT_NO_INPUT;
+    key->input = input;
     if (encoded.size > TIME_SIZE && encoded.size <= TIME_SIZE + SORT_ORIGIN_LIMIT) {
         key->time_ms = (int64_t)get_u64(encoded.data);
         key->origin_size = (uint8_t)(encoded.size - TIME_SIZE);

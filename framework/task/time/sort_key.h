@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Sort key: the place of a record in the order of time, which is the same in every run. It travels
- * with the record and its results, up to a sorter.
+ * Sort key: the place of a record, timer or tick in the one order of a job, which is the same in
+ * every run. Results carry the key of what caused them, up to a sorter. Only this module makes and
+ * compares keys.
  *
- *   sort time  the record time of a source record, or the time just before that of a timer
- *   origin     breaks ties. A source record has 00, its topic's position in the file (2 bytes), its
- *              partition (4) and its offset (8). A timer has 01 and the first 64 bytes of its key.
+ *   sort time  the record time of a source record, or the time just before that of a timer or tick
+ *   origin     breaks ties. Records come first, by topic, partition and offset. Timers and ticks
+ *              follow as they fire: by node from upstream to downstream, ticks last, then by id and
+ *              key. docs/stored-formats.md has the bytes.
  *   input      breaks the ties that are left: the position of the task's input that the record came
  *              by. It holds within a task, so no repartition carries it.
+ *
+ * If node A feeds node B, and both have a timer for time 10, the order is: the records of time 9,
+ * the timer of A, the timer of B, the records of time 10.
  */
 #ifndef LEAT_TASK_SORT_KEY_H
 #define LEAT_TASK_SORT_KEY_H
@@ -16,14 +21,20 @@
 #include "base/bytes.h"
 
 enum { SORT_ORIGIN_LIMIT = 65 };
-/* The input of a timer, and of a late record. It comes last. */
-enum { SORT_NO_INPUT = UINT16_MAX };
+enum { SORT_NO_INPUT = UINT16_MAX }; /* The input of a timer. */
 
 struct sort_key {
-    int64_t time_ms; /* Below 0: the record has no sort key. */
+    int64_t time_ms; /* Below 0: there is no key, and the other fields mean nothing. */
     uint16_t input;
     uint8_t origin_size;
     uint8_t origin[SORT_ORIGIN_LIMIT];
+};
+
+/** A key whose origin lies elsewhere, such as in a stored block. */
+struct sort_key_view {
+    int64_t time_ms;
+    struct bytes origin;
+    uint16_t input;
 };
 
 /** The partition of a source that a record comes from. `topic` is its index in the graph. */
@@ -32,17 +43,32 @@ struct sort_source {
     int32_t partition;
 };
 
-/** These and sort_key_decode give SORT_NO_INPUT. */
+struct sort_timer {
+    int64_t due_ms;
+    uint32_t rank; /* The position of its node in graph->order. */
+    bool is_tick;
+    uint32_t id;
+    struct bytes key;
+};
+
 void sort_key_of_record(struct sort_key *key, int64_t time_ms, struct sort_source source,
-                        int64_t offset);
-void sort_key_of_timer(struct sort_key *key, int64_t time_ms, struct bytes timer_key);
+                        int64_t offset, uint16_t input);
+void sort_key_of_timer(struct sort_key *key, const struct sort_timer *timer);
+/** Makes a key with another sort time. If `from` is no key, neither is the result. */
+void sort_key_at(struct sort_key *key, const struct sort_key *from, int64_t time_ms);
+void sort_key_of_view(struct sort_key *key, struct sort_key_view view);
+
+struct sort_key_view sort_key_view(const struct sort_key *key);
+/** Compares two keys, as memcmp does. */
+int sort_key_compare(struct sort_key_view one, struct sort_key_view other);
+/** Whether `key` comes first. A missing key is before every key. */
 bool sort_key_is_before(const struct sort_key *key, const struct sort_key *other);
-/** False: the key is that of a timer, or there is none. */
+/** Finds the source of a record's key. False: the key is that of a timer, or there is none. */
 bool sort_key_source(const struct sort_key *key, struct sort_source *source);
 
-/** The sort time in 8 bytes, and the origin. The result is null if the record has no sort key. */
+/** Returns the sort time in 8 bytes and the origin, or null if there is no key. */
 struct bytes sort_key_encode(const struct sort_key *key, struct arena *arena);
-/** Bytes that are null or no encoded key give no sort key. */
-void sort_key_decode(struct sort_key *key, struct bytes encoded);
+/** Reads an encoded key. Bytes that are null or malformed give no key. */
+void sort_key_decode(struct sort_key *key, struct bytes encoded, uint16_t input);
 
 #endif

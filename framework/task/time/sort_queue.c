@@ -55,7 +55,6 @@ struct sort_queue {
     uint64_t arrivals;
     uint8_t last[HEAD_LIMIT]; /* The head of the last released item. */
     bool has_last, changed;
-    bool followed; /* The result of a late record has taken the key of `last`. */
 };
 
 /* ---- Items ---- */
@@ -65,9 +64,10 @@ static int64_t time_of(const uint8_t *item)
     return (int64_t)get_u64(item + AT_TIME);
 }
 
-static struct bytes origin_of(const uint8_t *item)
+static struct sort_key_view key_of(const uint8_t *item)
 {
-    return (struct bytes){item + AT_ORIGIN, item[AT_ORIGIN_SIZE]};
+    return (struct sort_key_view){
+        time_of(item), {item + AT_ORIGIN, item[AT_ORIGIN_SIZE]}, get_u16(item + AT_INPUT)};
 }
 
 static size_t head_size(const uint8_t *item)
@@ -75,20 +75,11 @@ static size_t head_size(const uint8_t *item)
     return AT_ORIGIN + (size_t)item[AT_ORIGIN_SIZE];
 }
 
-/* Big-endian numbers compare as bytes, and no sort time is negative. */
+/* Compares by sort key, and then by number of arrival, which is big-endian. */
 static int compare_items(const uint8_t *a, const uint8_t *b)
 {
-    int order = memcmp(a + AT_TIME, b + AT_TIME, AT_INPUT - AT_TIME);
-    order = order != 0 ? order : bytes_compare(origin_of(a), origin_of(b));
-    return order != 0 ? order : memcmp(a + AT_INPUT, b + AT_INPUT, AT_RECORD_TIME - AT_INPUT);
-}
-
-static void read_key(const uint8_t *item, struct sort_key *key)
-{
-    key->time_ms = time_of(item);
-    key->input = get_u16(item + AT_INPUT);
-    key->origin_size = item[AT_ORIGIN_SIZE];
-    memcpy(key->origin, item + AT_ORIGIN, key->origin_size);
+    int order = sort_key_compare(key_of(a), key_of(b));
+    return order != 0 ? order : memcmp(a + AT_ARRIVAL, b + AT_ARRIVAL, AT_RECORD_TIME - AT_ARRIVAL);
 }
 
 static size_t size_of(leat_bytes bytes)
@@ -156,7 +147,7 @@ static bool decode_item(const uint8_t *encoded, struct arena *arena, struct sort
     const uint8_t *fields = encoded + head_size(encoded);
     struct bytes_reader rest = {fields + FIELDS_SIZE,
                                 get_u32(encoded) - head_size(encoded) - FIELDS_SIZE};
-    read_key(encoded, &item->key);
+    sort_key_of_view(&item->key, key_of(encoded));
     item->arrival = get_u64(encoded + AT_ARRIVAL);
     item->time_ms = (int64_t)get_u64(encoded + AT_RECORD_TIME);
     item->counts = (fields[AT_FLAGS] & 1) != 0;
@@ -305,13 +296,7 @@ void sort_queue_destroy(struct sort_queue *queue)
 
 bool sort_queue_has_passed(const struct sort_queue *queue, const struct sort_key *key)
 {
-    int64_t last_ms = queue->has_last ? time_of(queue->last) : -1;
-    if (key->time_ms != last_ms) {
-        return key->time_ms < last_ms;
-    }
-    int order =
-        bytes_compare((struct bytes){key->origin, key->origin_size}, origin_of(queue->last));
-    return order != 0 ? order < 0 : key->input < get_u16(queue->last + AT_INPUT);
+    return queue->has_last && sort_key_compare(sort_key_view(key), key_of(queue->last)) < 0;
 }
 
 void sort_queue_add(struct sort_queue *queue, struct bytes encoded)
@@ -365,29 +350,10 @@ int64_t sort_queue_newest_time(const struct sort_queue *queue)
 
 void sort_queue_last_key(const struct sort_queue *queue, struct sort_key *key)
 {
-    key->time_ms = -1;
+    *key = (struct sort_key){.time_ms = -1};
     if (queue->has_last) {
-        read_key(queue->last, key);
-        key->input = queue->followed ? SORT_NO_INPUT : key->input;
+        sort_key_of_view(key, key_of(queue->last));
     }
-}
-
-void sort_queue_follow_last(struct sort_queue *queue)
-{
-    ensure(queue->has_last);
-    queue->changed |= !queue->followed;
-    queue->followed = true;
-}
-
-static bool is_followed(const struct sort_queue *queue, int64_t time_ms, struct bytes origin)
-{
-    return queue->followed && time_ms == time_of(queue->last) &&
-           bytes_equal(origin, origin_of(queue->last));
-}
-
-bool sort_queue_is_followed(const struct sort_queue *queue, const struct sort_key *key)
-{
-    return is_followed(queue, key->time_ms, (struct bytes){key->origin, key->origin_size});
 }
 
 static enum status report_damage(const struct sort_queue *queue, struct error *error)
@@ -456,7 +422,6 @@ void sort_queue_pop(struct sort_queue *queue)
 {
     ensure(queue->heap.count > 0 && queue->heap.runs[0]->loaded);
     const uint8_t *item = next_item(queue->heap.runs[0]);
-    queue->followed = is_followed(queue, time_of(item), origin_of(item));
     memcpy(queue->last, item, head_size(item));
     queue->has_last = queue->changed = true;
     queue->count -= 1;
@@ -509,7 +474,6 @@ bool sort_queue_load(struct sort_queue *queue, struct bytes key, struct bytes va
     queue->newest_ms = (int64_t)get_u64(data + 16);
     if (queue->has_last) {
         memcpy(queue->last, data + STATE_SIZE, head_size(data + STATE_SIZE));
-        queue->followed = value.size > STATE_SIZE + head_size(queue->last);
     }
     return true;
 }
@@ -570,15 +534,12 @@ enum status sort_queue_save(struct sort_queue *queue, struct sort_writer writer,
         forget_released_block(queue);
     }
     TRY(write_blocks(queue, writer, error));
-    uint8_t state[STATE_SIZE + HEAD_LIMIT + 1];
+    uint8_t state[STATE_SIZE + HEAD_LIMIT];
     size_t last_size = queue->has_last ? head_size(queue->last) : 0;
     put_u64(state, queue->arrivals);
     put_u64(state + 8, (uint64_t)queue->count);
     put_u64(state + 16, (uint64_t)queue->newest_ms);
     memcpy(state + STATE_SIZE, queue->last, last_size);
-    if (queue->followed) {
-        state[STATE_SIZE + last_size++] = 1;
-    }
     return writer.write(writer.opaque, (struct bytes){queue->name, strlen(queue->name) + 1},
                         (struct bytes){state, STATE_SIZE + last_size}, error);
 }

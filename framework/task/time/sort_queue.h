@@ -56,11 +56,8 @@ int64_t sort_queue_first_record_time(const struct sort_queue *queue);
 uint64_t sort_queue_first_arrival(const struct sort_queue *queue);
 /** The largest sort time that was ever added, or -1. */
 int64_t sort_queue_newest_time(const struct sort_queue *queue);
-/** The key that the results of the last released item have, but for D; or no sort key. */
+/** Gives the key of the last released item, or no key. */
 void sort_queue_last_key(const struct sort_queue *queue, struct sort_key *key);
-/** That key, and the results of further items with its time and origin, get SORT_NO_INPUT. */
-void sort_queue_follow_last(struct sort_queue *queue);
-bool sort_queue_is_followed(const struct sort_queue *queue, const struct sort_key *key);
 
 /** Reads the first item. Its views last until the queue changes, and its headers are in `arena`. */
 enum status sort_queue_peek(struct sort_queue *queue, struct store_table *table,

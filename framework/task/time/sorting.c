@@ -1,24 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * Sorting: gives a node its records as if one task had read all partitions in order of time
- * (docs/protocol.md, "Order").
- *
- *   sorter   stands in front of a node for which the plan has decided so, and keeps each record
- *            until no earlier one can come. Its records are in a queue (sort_queue.h).
- *   D        the disorder within a partition that the sorter also repairs; usually 0
- *   release  a record leaves the sorter. That is a unit of its own, which timer.c runs like a timer
- *            that is due at the record's sort time + D + 1.
- *
- * Invariants
- *  - A sorter's records change only when a unit ends clean, so a failed unit has nothing to undo.
- *  - Its changes reach the store before each commit. After an abort it is loaded again.
- *  - It drops nothing. A record that comes too late for its place is processed at once.
- */
+#include "task/time/sorting.h"
+
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/try.h"
-#include "task/task.h"
 #include "task/time/disorder.h"
+#include "task/time/order.h"
 #include "task/time/sort_queue.h"
 
 #include <inttypes.h>
@@ -44,6 +31,12 @@ struct admitted {
     struct admitted *next;
 };
 
+struct sorting {
+    struct admitted *admitted, *last_admitted;
+    uint32_t topic_hashes[]; /* By position of the input. */
+};
+
+/* Adds a duration, and stays below INT64_MAX, which means that nothing waits. */
 static int64_t plus(int64_t time_ms, int64_t ms)
 {
     return time_ms + smaller(ms, INT64_MAX - 1 - larger(time_ms, 0));
@@ -58,6 +51,22 @@ static char *sorter_name(const struct instance *instance)
                          instance->config->owner != NULL ? "/rows" : "");
 }
 
+/* Makes what the sorters of a task share, unless it exists. */
+static void open_sorting(struct task *task)
+{
+    const struct graph *graph = task->program->graph;
+    if (task->sorting != NULL) {
+        return;
+    }
+    task->order = order_create(graph, task->sub_index, task->partition);
+    task->sorting =
+        memory_allocate(sizeof *task->sorting + task->sub->input_count * sizeof(uint32_t));
+    for (uint32_t i = 0; i < task->sub->input_count; i++) {
+        const char *topic = graph->topics[task->sub->inputs[i]].name;
+        task->sorting->topic_hashes[i] = hash_crc32c(0, topic, strlen(topic));
+    }
+}
+
 static void open_sorter(struct instance *instance)
 {
     struct task *task = instance->task;
@@ -70,7 +79,7 @@ static void open_sorter(struct instance *instance)
                      graph_sorter_passes(task->program->graph, instance->node, task->partitions);
     sorter->waiting_slot = meters_name(task->meters, node->owner, "sort_waiting");
     sorter->disorder_slot = meters_name(task->meters, node->owner, "out_of_order");
-    task->sorts = true;
+    open_sorting(task);
 }
 
 static void report_waiting(struct task *task, struct sorter *sorter, int64_t count)
@@ -101,7 +110,7 @@ static enum status load_entry(struct task *task, struct bytes key, struct bytes 
     const char *end = memchr(name, 0, key.size);
     bool good = end != NULL;
     if (end == name) {
-        good = task_load_continuation(task, key, value);
+        good = task->order == NULL || order_load(task->order, key, value);
     } else if (good && end == name + key.size - 1) {
         *owner = find_owner(task, name);
         struct sort_queue *probe = sort_queue_create(name);
@@ -138,34 +147,41 @@ static enum status load_sorters(struct task *task, struct error *error)
     return status == STATUS_NOT_FOUND ? STATUS_OK : task_store_failed(task, error);
 }
 
-enum status task_open_sorters(struct task *task, struct error *error)
+static bool needs_order(const struct task *task)
 {
     const struct graph *graph = task->program->graph;
-    task_close_sorters(task);
-    task->sort_key.time_ms = NO_TIME;
-    task_forget_continuations(task);
+    bool needs = false;
     for (uint32_t i = 0; i < task->sub->node_count; i++) {
         const struct graph_node *node = &graph->nodes[task->sub->nodes[i]];
-        if (node->waiting.sorter) {
-            open_sorter(task->by_node[task->sub->nodes[i]]);
+        needs |= node->waiting.sorter ||
+                 (node->kind == GRAPH_REPARTITION && graph->topics[node->topic].sorted);
+    }
+    return needs;
+}
+
+enum status task_open_sorters(struct task *task, struct error *error)
+{
+    task_close_sorters(task);
+    if (needs_order(task)) {
+        open_sorting(task);
+    }
+    for (size_t i = 0; i < task->instance_count; i++) {
+        if (task->instances[i].graph_node->waiting.sorter) {
+            open_sorter(&task->instances[i]);
         }
-        task->sorts |= node->kind == GRAPH_REPARTITION && graph->topics[node->topic].sorted;
     }
     if (task->store != NULL && load_sorters(task, error) != STATUS_OK) {
         return error->status = task->doom;
     }
     for (size_t i = 0; i < task->instance_count; i++) {
         struct sorter *sorter = task->instances[i].sorter;
+        struct sort_key last;
         if (sorter != NULL) {
             report_waiting(task, sorter, sort_queue_count(sorter->queue));
+            sort_queue_last_key(sorter->queue, &last);
+            order_load_release(task->order, task->instances[i].node, &last,
+                               plus(last.time_ms, sorter->order_ms));
         }
-    }
-    if (task->sorts) {
-        task->topic_hashes = memory_allocate(task->sub->input_count * sizeof *task->topic_hashes);
-    }
-    for (uint32_t i = 0; task->sorts && i < task->sub->input_count; i++) {
-        const char *topic = graph->topics[task->sub->inputs[i]].name;
-        task->topic_hashes[i] = hash_crc32c(0, topic, strlen(topic));
     }
     return STATUS_OK;
 }
@@ -182,9 +198,10 @@ void task_close_sorters(struct task *task)
             task->instances[i].sorter = NULL;
         }
     }
-    free(task->topic_hashes);
-    task->topic_hashes = NULL;
-    task->sorts = false;
+    free(task->sorting);
+    free(task->order);
+    task->sorting = NULL;
+    task->order = NULL;
 }
 
 static enum status write_entry(void *task, struct bytes key, struct bytes value,
@@ -195,65 +212,16 @@ static enum status write_entry(void *task, struct bytes key, struct bytes value,
 
 enum status task_save_sorters(struct task *task, struct error *error)
 {
-    for (size_t i = 0; task->sorts && i < task->instance_count; i++) {
+    const struct sort_writer writer = {write_entry, task};
+    TRY(task->order == NULL ? STATUS_OK : order_save(task->order, writer, &task->arena, error));
+    for (size_t i = 0; i < task->instance_count; i++) {
         struct sorter *sorter = task->instances[i].sorter;
         if (sorter != NULL) {
-            TRY(sort_queue_save(sorter->queue, (struct sort_writer){write_entry, task}, error));
+            TRY(sort_queue_save(sorter->queue, writer, error));
             report_waiting(task, sorter, sort_queue_count(sorter->queue));
         }
     }
     return STATUS_OK;
-}
-
-/* ---- The sort key of a unit ---- */
-
-void task_key_record(struct task *task, const leat_record *record)
-{
-    uint32_t input = node_times_input(task->times);
-    uint32_t topic = task->sub->inputs[input];
-    if (task->program->graph->topics[topic].role == TOPIC_SOURCE) {
-        sort_key_of_record(&task->sort_key, task->record_time.ms,
-                           (struct sort_source){topic, task->partition}, record->offset);
-    } else {
-        sort_key_decode(&task->sort_key, task->taken_sort_key);
-    }
-    task->sort_key.input = (uint16_t)input;
-}
-
-/* The key for what must follow the results of the last released record. False: there was none. */
-static bool find_key_after_last(const struct instance *instance, struct sort_key *key)
-{
-    *key = (struct sort_key){.time_ms = NO_TIME};
-    if (instance->sorter != NULL) {
-        sort_queue_last_key(instance->sorter->queue, key);
-    }
-    if (key->time_ms < 0) {
-        return false;
-    }
-    key->time_ms = plus(key->time_ms, instance->sorter->order_ms);
-    return true;
-}
-
-/* A timer that was set in the past continues its node's last callback, and so keeps its key. Its
-   own, or that of a row which bypassed the sorter, would put a later update before an earlier. */
-void task_key_timer(struct instance *instance, const leat_timer *timer, int64_t due_ms)
-{
-    struct task *task = instance->task;
-    int64_t fired = node_times_fired(task->times, instance->node);
-    const struct bytes key = {timer->key.data, timer->key.size};
-    const struct sort_key *continued = &instance->continuation.key;
-    struct sort_key last;
-    if (timer->kind != LEAT_STREAM_TIME && due_ms > 0) {
-        task->sort_key.time_ms = NO_TIME;
-    } else if (due_ms > larger(fired, 0)) {
-        sort_key_of_timer(&task->sort_key, due_ms - 1, key);
-    } else if (find_key_after_last(instance, &last) && sort_key_is_before(continued, &last)) {
-        task->sort_key = last;
-    } else if (continued->time_ms >= 0) {
-        task->sort_key = *continued;
-    } else {
-        sort_key_of_timer(&task->sort_key, fired, key);
-    }
 }
 
 /* ---- A record comes ---- */
@@ -280,26 +248,12 @@ static void watch_order(struct instance *instance, const leat_record *record,
     }
 }
 
-/* The results must not overtake those of the last released record in a later sorter, or an older
-   update of a row would come last. So they take its key. */
-static void process_at_once(struct instance *instance, const struct sort_item *item)
-{
-    struct sort_key last;
-    sort_queue_last_key(instance->sorter->queue, &last);
-    watch_order(instance, &item->record, &item->key, item->time_ms,
-                larger(last.time_ms - item->key.time_ms, 0));
-    if (last.time_ms >= 0) {
-        sort_queue_follow_last(instance->sorter->queue);
-        (void)find_key_after_last(instance, &instance->task->sort_key);
-    }
-}
-
 static bool passes(struct instance *instance)
 {
     struct sorter *sorter = instance->sorter;
     struct sort_source source;
     if (sorter->passes && instance->graph_node->waiting.sorter &&
-        sort_key_source(&instance->task->sort_key, &source) && source.partition > 0) {
+        sort_key_source(order_key(instance->task->order), &source) && source.partition > 0) {
         sorter->passes = false; /* The source has grown since the run began. */
     }
     return sorter->passes;
@@ -307,43 +261,46 @@ static bool passes(struct instance *instance)
 
 bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge)
 {
-    return instance->sorter != NULL && !instance->sorter->passes && !edge->lookup &&
-           !instance->plugin->inputs[edge->input].first;
+    return instance->sorter != NULL && !instance->sorter->passes &&
+           instance_sorts_input(instance, edge);
 }
 
-bool task_sort_record(struct instance *instance, const struct graph_edge *edge,
-                      const leat_record *record)
+enum sort_outcome task_sort_record(struct instance *instance, const leat_record *record)
 {
     struct task *task = instance->task;
+    struct sorting *sorting = task->sorting;
     struct sorter *sorter = instance->sorter;
-    if (edge->lookup || instance->plugin->inputs[edge->input].first || passes(instance)) {
-        return false;
+    if (passes(instance)) {
+        return SORT_IN_TURN;
     }
-    struct sort_item item = {.key = task->sort_key,
-                             .time_ms = task->record_time.ms,
-                             .counts = task->record_time.counts,
-                             .record = *record};
+    const struct sort_key *key = order_key(task->order);
+    int64_t time_ms = key->time_ms;
+    if (record->value.data != NULL && record->timestamp_ms >= 0 && record->timestamp_ms < time_ms) {
+        time_ms = larger(record->timestamp_ms, time_ms - sorter->order_ms);
+    }
+    struct sort_item item = {
+        .time_ms = task->record_time.ms, .counts = task->record_time.counts, .record = *record};
+    sort_key_at(&item.key, key, time_ms);
     if (task->origin != NULL) {
-        item.topic_hash = task->topic_hashes[node_times_input(task->times)];
+        item.topic_hash = sorting->topic_hashes[node_times_input(task->times)];
         item.pack_number = task->releasing != NULL ? task_released_number(task) : task->pack_number;
     }
-    if (record->value.data != NULL && record->timestamp_ms >= 0 &&
-        record->timestamp_ms < item.key.time_ms) {
-        item.key.time_ms = larger(record->timestamp_ms, item.key.time_ms - sorter->order_ms);
-    }
     struct bytes encoded = {0};
-    if (item.key.time_ms >= 0 && !sort_queue_has_passed(sorter->queue, &item.key)) {
+    if (time_ms >= 0 && !sort_queue_has_passed(sorter->queue, &item.key)) {
         encoded = sort_item_encode(&item, &task->arena);
     }
     if (encoded.data == NULL) {
-        process_at_once(instance, &item);
-        return false;
+        struct sort_key last;
+        sort_queue_last_key(sorter->queue, &last);
+        watch_order(instance, record, &item.key, item.time_ms,
+                    larger(last.time_ms - item.key.time_ms, 0));
+        return SORT_OUT_OF_TURN;
     }
     struct admitted *admitted = arena_take(&task->arena, sizeof *admitted);
     *admitted = (struct admitted){sorter, encoded, NULL};
-    *(task->admitted == NULL ? &task->admitted : &task->last_admitted->next) = admitted;
-    task->last_admitted = admitted;
-    return true;
+    *(sorting->admitted == NULL ? &sorting->admitted : &sorting->last_admitted->next) = admitted;
+    sorting->last_admitted = admitted;
+    return SORT_WAITS;
 }
 
 void task_finish_sorting(struct task *task, bool clean)
@@ -354,10 +311,11 @@ void task_finish_sorting(struct task *task, bool clean)
         sorter->draining = sorter->draining && sort_queue_count(sorter->queue) > 0;
         task->releasing = NULL;
     }
-    for (; task->admitted != NULL; task->admitted = task->admitted->next) {
+    for (; task->sorting->admitted != NULL;
+         task->sorting->admitted = task->sorting->admitted->next) {
         if (clean) {
-            sort_queue_add(task->admitted->sorter->queue, task->admitted->item);
-            task->quiet_until_ms = INT64_MIN;
+            sort_queue_add(task->sorting->admitted->sorter->queue, task->sorting->admitted->item);
+            task_reschedule(task);
         }
     }
 }
@@ -394,7 +352,7 @@ bool task_release_is_due(struct instance *instance, bool above_may_send)
 static uint32_t find_input(const struct task *task, const struct sort_item *item)
 {
     for (uint32_t i = 0; item->topic_hash != 0 && i < task->sub->input_count; i++) {
-        if (task->topic_hashes[i] == item->topic_hash) {
+        if (task->sorting->topic_hashes[i] == item->topic_hash) {
             return i;
         }
     }
@@ -459,16 +417,11 @@ enum status task_release(struct task *task, uint32_t flags)
         return task_fail(task, instance->node, STATUS_BAD_RECORD, ERROR_OPERATOR,
                          "the record has waited for an input that the operator no longer has");
     }
+    int64_t time_ms = plus(item->key.time_ms, order_ms);
     node_times_fire_until(task->times, task_next_release(instance));
-    task->sort_key = item->key;
-    task->sort_key.time_ms = plus(item->key.time_ms, order_ms);
-    /* Several items can have one key. Those after a late record must not overtake its results. */
-    if (sort_queue_is_followed(instance->sorter->queue, &item->key)) {
-        task->sort_key.input = SORT_NO_INPUT;
-    }
-    task->record_time.ms = item->time_ms < 0
-                               ? NO_TIME
-                               : smaller(task->sort_key.time_ms, plus(item->time_ms, order_ms));
+    order_begin_release(task->order, &item->key, time_ms);
+    task->record_time.ms =
+        item->time_ms < 0 ? NO_TIME : smaller(time_ms, plus(item->time_ms, order_ms));
     task->record_time.counts = item->counts;
     watch_order(instance, &record, &item->key, item->time_ms, -1);
 
@@ -538,5 +491,5 @@ struct sorter_view task_view_sorter(const struct instance *instance)
 void task_drain_sorter(struct instance *instance)
 {
     instance->sorter->draining = sort_queue_count(instance->sorter->queue) > 0;
-    instance->task->quiet_until_ms = INT64_MIN;
+    task_reschedule(instance->task);
 }

@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Timer: durable keyed timers of a task, and the periodic schedules of its instances.
+ * Timer: the durable keyed timers of a task. scheduler.h decides when they fire.
  *
  * Invariants
- *  - A durable timer is an entry of the table TIMER_TABLE. It goes through that table like any
- *    other write: changelogged, undone with its unit, restored.
- *  - Its key is its identity, in order of firing:
+ *  - A timer is an entry of the table TIMER_TABLE. It is changelogged, undone and restored like any
+ *    other write, and is removed in the unit that runs its callback.
+ *  - Its key is its *identity*, and sorts in the order of firing within a node:
  *      kind, time, node, NUL, id, null mark, key
  *    The sign bit of the time is flipped, so that byte order is numeric order.
- *  - A *step* (record/extensions/parts.h) stays in memory if it fires next. It is written before
- * any other
- *    unit runs, when its own unit fails, and before a commit.
- *  - Firing removes the entry in the same unit that runs the callback.
- *  - A timer of stream time is due when the watermark of its node has reached its time plus the
- *    node's extra grace. That sum is its *due time*, and orders it among the timers of the task.
- *  - Due timers and ticks of one kind fire in order of time; at the same time durable ones first,
- *    of these that of the node nearer to the source.
+ *  - A *step* (record/extensions/timer_roles.h) stays in memory if it fires next. It is written
+ *    before any other unit runs, when its own unit fails, and before a commit.
  *  - A timer of a node that the topology no longer has, or that takes no timers, stays where it is.
  */
 #ifndef LEAT_TASK_TIMER_H
@@ -23,14 +17,49 @@
 
 #include "task/task.h"
 
+/** Finds the instance that an identity belongs to, or NULL. Fills `timer` with views. */
+struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer *timer);
+/** Adds the durable timers to `counts`, which has two for each node of the graph: by kind. */
+enum status task_count_timers(struct task *task, int64_t *counts, struct error *error);
+
+/* ---- For task/ only ---- */
+
+struct timers *timers_create(void);
+void timers_destroy(struct timers *timers);
+/** Forgets what memory has of the timers, a step included, since writes were taken back. */
+void task_forget_timers(struct task *task);
+
 enum status timer_set(struct instance *instance, leat_time_kind kind, uint32_t id, int64_t time_ms,
                       leat_bytes key);
 enum status timer_cancel(struct instance *instance, leat_time_kind kind, uint32_t id,
                          int64_t time_ms, leat_bytes key);
-/** The instance that a key of TIMER_TABLE belongs to, or NULL. Fills `timer` with views. */
-struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer *timer);
-/** In init. */
-enum status timer_schedule(struct instance *instance, leat_time_kind kind, int64_t interval_ms,
-                           uint32_t id);
+/** Notes that the instance has a timer for this time. */
+void timer_note_set(struct instance *instance, leat_time_kind kind, int64_t time_ms);
+/** Writes the step to the store, if there is one. No undo takes that back. */
+enum status task_save_step(struct task *task, struct error *error);
+
+/** A time that no timer of the instance is before. INT64_MAX: it has none. */
+int64_t timer_bound(const struct instance *instance, leat_time_kind kind);
+/** Searches until that bound is the time of the first timer, or is after `now_ms`. */
+enum status timer_search(struct instance *instance, leat_time_kind kind, int64_t now_ms,
+                         struct error *error);
+/** Finds the time of the first timer of stream time that may give a result, or INT64_MAX. */
+enum status timer_first_result(struct instance *instance, int64_t *time_ms, struct error *error);
+/** Finds whether the instance may have a timer. Each call continues a search of bounded length. */
+enum status timer_find_any(struct instance *instance, leat_time_kind kind, bool *found,
+                           struct error *error);
+/** The watermark at which a timer of stream time is due: its time plus the node's extra grace. */
+int64_t timer_due_time(const struct instance *instance, int64_t time_ms);
+
+/** Takes the timer that timer_search has found, for the running unit to call. Its identity becomes
+ *  task->timer. After a failure the transaction must abort. */
+enum status timer_take(struct instance *instance, leat_time_kind kind, leat_timer *timer,
+                       struct error *error);
+/** Keeps that timer due after its unit was undone. */
+enum status timer_put_back(struct task *task, struct error *error);
+/** Removes that timer after its unit was undone. */
+void timer_drop(struct task *task);
+/** Makes the identity of a periodic timer, which no stored timer has, in the arena. */
+struct bytes timer_tick_identity(struct instance *instance, const leat_timer *tick);
 
 #endif

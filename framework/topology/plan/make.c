@@ -58,6 +58,7 @@ static void keep_node(struct planning *planning, uint32_t index)
     struct plan_node *kept = &planning->plan->nodes[index];
     kept->sorted_for =
         planning->graph->nodes[index].waiting.sorter ? node->ordered_for : GRAPH_NONE;
+    planning->graph->nodes[index].has_ordered_input = node->sorted.order == PLAN_ORDERED;
     kept->inputs = memory_allocate((node->input_count + 1) * sizeof *kept->inputs);
     for (uint32_t i = 0; i < node->input_count; i++) {
         const struct flow *flow = &node->inputs[i];

@@ -13,13 +13,13 @@
 #include "pane_closing.h"
 
 #include "old_panes.h"
+#include "pane_timers.h"
 #include "pane_times.h"
-#include "record/extensions/parts.h"
 #include "record/extensions/store_format.h"
 
 #include <stdlib.h>
 
-enum { TIMER_SWEEP = LEAT_PARTS_TIMER_WINDOW + 1 };
+enum { TIMER_SWEEP = PANE_TIMER_WINDOW + 1 };
 
 /* Nothing here is state: without it the stores would give the same. */
 struct closing {
@@ -53,7 +53,7 @@ leat_status closing_open(leat_context *ctx, struct windows *windows)
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     leat_status status = look_for_old(windows, ctx);
-    return status == LEAT_OK ? leat_store_open(ctx, LEAT_PARTS_PANES, &windows->panes) : status;
+    return status == LEAT_OK ? leat_store_open(ctx, PANE_STORE, &windows->panes) : status;
 }
 
 void closing_close(struct closing *closing)
@@ -126,8 +126,7 @@ static leat_status schedule(const struct windows *windows, leat_context *ctx,
                             struct progress progress, int64_t end, int64_t earliest)
 {
     end = first_unclosed(windows, progress, end);
-    leat_status status =
-        set_timer(windows, ctx, LEAT_PARTS_TIMER_WINDOW, end, (leat_bytes){0}, earliest);
+    leat_status status = set_timer(windows, ctx, PANE_TIMER_WINDOW, end, (leat_bytes){0}, earliest);
     return status == LEAT_OK && end < progress.next
                ? save_progress(windows, ctx, (struct progress){progress.closed, end})
                : status;
@@ -168,7 +167,7 @@ leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, i
     }
     /* The window is over for this record, but another partition of the source may still bring some
        of it. Its timer finds out. */
-    status = set_timer(windows, ctx, LEAT_PARTS_TIMER_WINDOW, end, (leat_bytes){0}, INT64_MIN);
+    status = set_timer(windows, ctx, PANE_TIMER_WINDOW, end, (leat_bytes){0}, INT64_MIN);
     return status == LEAT_OK ? save_progress(windows, ctx, progress) : status;
 }
 
@@ -303,7 +302,7 @@ static leat_status go_on(const struct windows *windows, leat_context *ctx, int64
     const struct closing *closing = windows->closing;
     return closing->merge.key.data == NULL
                ? finish_window(windows, ctx, now)
-               : leat_timer_set(ctx, LEAT_STREAM_TIME, LEAT_PARTS_TIMER_STEP, now,
+               : leat_timer_set(ctx, LEAT_STREAM_TIME, PANE_TIMER_STEP, now,
                                 pane_key(ctx, closing->end, closing->merge.key));
 }
 
@@ -325,7 +324,7 @@ static leat_status step(const struct windows *windows, leat_context *ctx, const 
         merge->key.data != NULL && closing->end == end && pane_compare(merge->key, key) == 0;
     leat_status status = stands ? LEAT_OK : open_merge(windows, ctx, end, key);
     if (status == LEAT_OK && merge->key.data != NULL) {
-        status = close_key(windows, ctx, timer->id == LEAT_PARTS_TIMER_STEP);
+        status = close_key(windows, ctx, timer->id == PANE_TIMER_STEP);
         status = status == LEAT_OK ? pane_merge_next(merge, ctx) : status;
     }
     return status == LEAT_OK ? go_on(windows, ctx, timer->time_ms) : status;
@@ -370,7 +369,7 @@ static leat_status sweep(const struct windows *windows, leat_context *ctx)
 
 bool closing_owns(const leat_timer *timer)
 {
-    return timer->id >= LEAT_PARTS_TIMER_STEP && timer->id <= TIMER_SWEEP;
+    return timer->id >= PANE_TIMER_STEP && timer->id <= TIMER_SWEEP;
 }
 
 leat_status closing_timer(const struct windows *windows, leat_context *ctx, const leat_timer *timer)
@@ -381,7 +380,7 @@ leat_status closing_timer(const struct windows *windows, leat_context *ctx, cons
         return sweep(windows, ctx);
     }
     (void)stored_take_time(&key, &end);
-    if (timer->id == LEAT_PARTS_TIMER_STEP || timer->id == LEAT_PARTS_TIMER_SKIP) {
+    if (timer->id == PANE_TIMER_STEP || timer->id == PANE_TIMER_SKIP) {
         return step(windows, ctx, timer, end, key);
     }
     if (pane_due_time(windows, end) > now) { /* `grace` was less when it was set. */
@@ -398,7 +397,7 @@ leat_status closing_timer(const struct windows *windows, leat_context *ctx, cons
         end = pane_start(windows, stream_time - windows->grace);
         end = pane_plus(windows, end, windows->advance);
     }
-    if (timer->id != LEAT_PARTS_TIMER_WINDOW) {
+    if (timer->id != PANE_TIMER_WINDOW) {
         return adopt(windows, ctx, progress, end, key, now);
     }
     if (past) {

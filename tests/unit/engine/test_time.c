@@ -2,6 +2,8 @@
 /* What a worker learns of event time when it looks, on a clock that the test moves. */
 #include "base/log.h"
 #include "engine/time/watermark.h"
+#include "task/time/scheduler.h"
+#include "task/time/timer.h"
 
 #include <criterion/criterion.h>
 #include <inttypes.h>
@@ -297,19 +299,27 @@ Test(time, of_two_sources_waits_for_a_record_that_has_still_to_run_though_its_pa
     end_task(assigned);
 }
 
+/* These tasks have no store, so the timer is only in memory. */
+static void pretend_timer(struct instance *instance, int64_t time_ms)
+{
+    task_forget_timers(instance->task);
+    cr_assert_eq(timer_search(instance, LEAT_STREAM_TIME, INT64_MAX, &(struct error){0}),
+                 STATUS_OK);
+    timer_note_set(instance, LEAT_STREAM_TIME, time_ms);
+}
+
 /* A join does that when the commit closes its block of records. No timer then runs. */
 Test(time, is_committed_again_if_a_commit_puts_off_the_timer_that_held_it_back)
 {
-    struct next_timer *next = &reader->task->instances[0].next_timer[LEAT_STREAM_TIME];
     uint32_t again = graph_find(program->graph, "again");
     parts[0].published = parts[1].published = 1000;
     parts[0].end = parts[1].end = 12;
     look_for(1);
     cr_assert_eq(found(), 1000);
-    *next = (struct next_timer){500, true};
+    pretend_timer(reader->task->instances, 500);
     watermark_prepare_commit(reader);
     cr_expect_eq(node_times_fired(reader->task->times, again), 499);
-    *next = (struct next_timer){2000, true};
+    pretend_timer(reader->task->instances, 2000);
     cr_expect(watermark_advance(reader));
     watermark_prepare_commit(reader);
     cr_expect_eq(node_times_fired(reader->task->times, again), 1000);
@@ -498,7 +508,7 @@ Test(sorter, a_quiet_partition_that_keeps_a_timer_for_a_minute_warns_of_by)
     struct assigned_task *quiet = run_task("in");
     uint32_t node = graph_find(program->graph, "own");
     input_of(quiet, 0)->next = input_of(quiet, 0)->end = 0;
-    quiet->task->by_node[node]->next_timer[LEAT_STREAM_TIME] = (struct next_timer){5000, true};
+    pretend_timer(quiet->task->by_node[node], 5000);
     for (int second = 0; second <= 160; second++) {
         cr_assert_null(warnings_find(program->warnings, "own", "kept by a quiet partition"));
         (void)late_note_watermark(program->late, node, second < 100 ? 4999 : 5000);

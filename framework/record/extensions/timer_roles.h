@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Timer roles: a shipped operator names those of its timer ids that the host is to treat specially.
+ * It is an extension, and no part of the ABI: raise the number when it changes.
+ */
+#ifndef LEAT_RECORD_TIMER_ROLES_H
+#define LEAT_RECORD_TIMER_ROLES_H
+
+#include "leat/operator.h"
+
+#define LEAT_TIMER_ROLES "leat.timer_roles/1"
+
+/** An id of 0 means that no timer has the role. */
+struct leat_timer_roles {
+    /* Timers with this id or the next only remove state, and no other has a larger id.
+       `--close-windows` does not wait for them, and the end of a run does not count them. */
+    uint32_t first_expiry_id;
+    /* A *step* is set by a timer of stream time for its own time, and is never cancelled. No other
+       timer of the node sorts before it. It reaches the store only if it does not fire next. */
+    uint32_t step_id;
+    /* The host sets this timer, with the same time and key, when it drops a step that has failed.
+       So a step may forward a result and set the next step. */
+    uint32_t skip_id;
+    /* This timer stands for as many open windows as the store has keys. The name is static. */
+    uint32_t windows_id;
+    const char *windows_store;
+};
+
+struct leat_timer_roles_extension {
+    void (*declare)(leat_context *, const struct leat_timer_roles *);
+};
+
+/** In init, and by the parameters alone. */
+static inline void leat_declare_timer_roles(leat_context *ctx, struct leat_timer_roles roles)
+{
+    const struct leat_timer_roles_extension *host = leat_extension(ctx, LEAT_TIMER_ROLES);
+    if (host != NULL) {
+        host->declare(ctx, &roles);
+    }
+}
+
+#endif

@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Delivery: takes a record through the nodes of a task, depth first. An operator gets it in its
+ * `process` callback, unless its sorter takes it. For a sink or repartition it is staged as an
+ * output.
+ */
+#include "base/try.h"
+#include "record/utf8.h"
+#include "task/task.h"
+#include "task/time/order.h"
+#include "task/time/scheduler.h"
+#include "task/time/sorting.h"
+#include "task/time/timer.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* ---- From an input ---- */
+
+void task_take_time(struct task *task, uint32_t input, struct record_time time,
+                    struct bytes sort_key)
+{
+    if (task->order != NULL) {
+        order_take_carried(task->order, sort_key);
+    }
+    if (node_times_take_record(task->times, input, time)) {
+        task_update_time(task);
+    }
+}
+
+enum status task_run_record(struct task *task, uint32_t node, const leat_record *record,
+                            int64_t wall_ms, struct error *error)
+{
+    ensure(task->doom == STATUS_OK);
+    TRY(task_save_step(task, error));
+    task_begin_unit(task, wall_ms);
+    task->record_time = node_times_begin_record(task->times);
+    if (task->order != NULL) {
+        order_begin_record(task->order, node_times_input(task->times), task->record_time.ms,
+                           record->offset);
+    }
+    task->origin = record;
+    task->shared.value = record->value;
+    task->shared.picks.scanned = NULL;
+    (void)task_deliver(task, &task->program->graph->nodes[node].outputs[0], record);
+    task->origin = NULL; /* its views end here; failures have been noted in text */
+    task->shared.value = (leat_bytes){0};
+    return task_finish_unit(task, error);
+}
+
+enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms,
+                               const struct error *why, struct error *error)
+{
+    ensure(why->status == STATUS_BAD_RECORD);
+    TRY(task_save_step(task, error));
+    task_begin_unit(task, wall_ms);
+    (void)task_fail(task, node, STATUS_BAD_RECORD, why->code, "%s", why->text);
+    return task_finish_unit(task, error);
+}
+
+/* ---- To a topic ---- */
+
+static struct formats sink_formats(const struct task *task, uint32_t node)
+{
+    const struct graph_node *sink = &task->program->graph->nodes[node];
+    return sink->kind == GRAPH_SINK
+               ? config_compiled(&task->program->config->sinks[sink->config_index].formats)
+               : (struct formats){0};
+}
+
+static bool is_chosen(const struct task *task, uint32_t node)
+{
+    const struct graph *graph = task->program->graph;
+    return graph->nodes[node].kind == GRAPH_SINK &&
+           graph->topics[graph->nodes[node].topic].role == TOPIC_CHOSEN;
+}
+
+void task_prepare_sinks(struct task *task)
+{
+    for (uint32_t i = 0; i < task->sub->node_count; i++) {
+        uint32_t node = task->sub->nodes[i];
+        if (task->codec == NULL && formats_used(sink_formats(task, node))) {
+            task->codec = codec_create(task->program->warnings);
+        }
+        task->has_special_sink |= task->codec != NULL || is_chosen(task, node);
+    }
+}
+
+static inline int32_t output_partition(struct task *task, uint32_t topic, int32_t count,
+                                       leat_bytes key)
+{
+    ensure(count > 0);
+    if (task->program->graph->topics[topic].partition == CONFIG_PARTITION_SOURCE) {
+        return task->partition;
+    }
+    if (key.data == NULL) {
+        return (int32_t)random_below(task->random, (uint64_t)count);
+    }
+    return leat_key_partition(task->program->graph->topics[topic].partitioner, key, count);
+}
+
+static leat_bytes copy_bytes(struct arena *arena, leat_bytes bytes)
+{
+    if (bytes.data == NULL) {
+        return (leat_bytes){0};
+    }
+    return (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
+}
+
+leat_record task_copy_record(struct arena *arena, const leat_record *record)
+{
+    ensure(record->header_count == 0 || record->headers != NULL);
+    leat_record copy = {.key = copy_bytes(arena, record->key),
+                        .value = copy_bytes(arena, record->value),
+                        .header_count = record->header_count,
+                        .timestamp_ms = record->timestamp_ms};
+    if (record->header_count > 0) {
+        leat_header *headers = arena_take(arena, record->header_count * sizeof *headers);
+        for (uint32_t i = 0; i < record->header_count; i++) {
+            const char *name = record->headers[i].name;
+            headers[i].name = arena_copy(arena, name, strlen(name) + 1);
+            headers[i].value = copy_bytes(arena, record->headers[i].value);
+        }
+        copy.headers = headers;
+    }
+    return copy;
+}
+
+static inline struct task_output *add_output(struct task *task, uint32_t topic, int32_t partition)
+{
+    struct task_output *output = arena_take(&task->arena, sizeof *output);
+    output->topic = topic;
+    output->partition = partition;
+    output->route = NULL;
+    output->next = NULL;
+    *task->outputs_tail = output;
+    task->outputs_tail = &output->next;
+    return output;
+}
+
+void task_stage(struct task *task, uint32_t topic, const leat_record *record)
+{
+    bool all = task->program->graph->topics[topic].partition == CONFIG_PARTITION_ALL;
+    int32_t partition =
+        all ? 0 : output_partition(task, topic, task->partitions[topic], record->key);
+    struct task_output *output = add_output(task, topic, partition);
+    output->record = task_copy_record(&task->arena, record);
+    uint32_t node = task->program->graph->topics[topic].node;
+    if (task->program->graph->topics[topic].timed) {
+        output->time_ms = task_stream_time(task, node);
+        output->sort_key = task->program->graph->topics[topic].sorted
+                               ? sort_key_encode(order_key(task->order), &task->arena)
+                               : (struct bytes){0};
+    }
+    while (all && ++partition < task->partitions[topic]) {
+        struct task_output *copy = add_output(task, topic, partition);
+        copy->record = output->record;
+        copy->time_ms = output->time_ms;
+        copy->sort_key = output->sort_key;
+    }
+    if (node != GRAPH_NONE) {
+        meters_add(task->meters, meter_slot(node, METER_IN), all ? partition : 1);
+    }
+}
+
+static enum status stage_routed(struct task *task, const struct graph_node *sink, leat_bytes name,
+                                const leat_record *record, struct error *error)
+{
+    const struct config_sink *given = &task->program->config->sinks[sink->config_index];
+    const struct route *route = NULL;
+    TRY(routes_find(task->routes, given, (struct bytes){name.data, name.size}, task->wall_ms,
+                    &route, error));
+    int32_t partition = output_partition(task, sink->topic, route->partition_count, record->key);
+    if (partition >= route->partition_count) {
+        return error_set(error, STATUS_BAD_RECORD, ERROR_OPERATOR,
+                         "it keeps the source's partition %" PRId32
+                         ", but topic %s has only %" PRId32,
+                         partition, route->name, route->partition_count);
+    }
+    struct task_output *output = add_output(task, sink->topic, partition);
+    output->route = route;
+    output->record = task_copy_record(&task->arena, record);
+    meters_add(task->meters, meter_slot(sink->owner, METER_IN), 1);
+    return STATUS_OK;
+}
+
+/* The partition is chosen by the encoded key, as Java's producer does. A chosen topic comes in the
+   last header, from the node that the plan has put in front of the sink. */
+static enum status stage_special(struct task *task, uint32_t node, const leat_record *record)
+{
+    const struct graph_node *sink = &task->program->graph->nodes[node];
+    bool chosen = is_chosen(task, node);
+    leat_record plain = *record;
+    leat_bytes topic = chosen ? plain.headers[--plain.header_count].value : (leat_bytes){0};
+    leat_record encoded = plain;
+    struct error error;
+    enum status status = STATUS_OK;
+    if (task->codec != NULL &&
+        (task->round_trip ? codec_round_trip : codec_encode)(
+            task->codec, sink_formats(task, node), sink->name, &encoded, &error) != STATUS_OK) {
+        status = STATUS_BAD_RECORD;
+        error.code = ERROR_OPERATOR;
+    } else if (chosen) {
+        status = stage_routed(task, sink, topic, &encoded, &error);
+    } else {
+        task_stage(task, sink->topic, &encoded);
+    }
+    if (status == STATUS_OK) {
+        return STATUS_OK;
+    }
+    if (task->origin == NULL && !task->failed) {
+        task->given = task_copy_record(&task->arena, &plain);
+    }
+    return task_fail(task, node, status, error.code, "%s", error.text);
+}
+
+/* ---- To an operator ---- */
+
+/* The time of a lookup table says nothing about the node or about what it forwards. */
+static leat_status process_row(struct instance *instance, const leat_record *row)
+{
+    struct task *task = instance->task;
+    struct record_time before = task->record_time;
+    task->record_time = (struct record_time){NO_TIME, false};
+    leat_status returned = instance->process(instance->self, &instance->context, row);
+    task->record_time = before;
+    return returned;
+}
+
+/* A node on the way of rows to a table must pass their tombstones on, or deleted rows stay. */
+static leat_status process_null(struct instance *instance, const leat_record *record)
+{
+    const struct graph_node *node = instance->graph_node;
+    instance->forwarded_tombstone = false;
+    leat_status returned = instance->process(instance->self, &instance->context, record);
+    if (returned == LEAT_OK && node->passes_rows_to != NULL && record->key.data != NULL &&
+        !instance->forwarded_tombstone && !instance->lost_tombstone) {
+        instance->lost_tombstone = true;
+        warnings_once(
+            instance->task->program->warnings, node->name, "lost_tombstone",
+            "it took the tombstone of key \"%s\" and forwarded none, so that row stays in "
+            "the table of \"%s\"; let null values pass: in SQL, begin the condition with "
+            "\"value IS NULL OR\". On sql, \"table\": true passes them too",
+            leat_utf8_excerpt(record->key.data, record->key.size).text, node->passes_rows_to);
+    }
+    return returned;
+}
+
+static inline enum status call_process(struct instance *instance, const leat_record *record,
+                                       bool lookup)
+{
+    struct task *task = instance->task;
+    instance->input = record->input;
+    task_enter(instance, record->timestamp_ms);
+    leat_status returned = lookup ? process_row(instance, record)
+                           : record->value.data == NULL
+                               ? process_null(instance, record)
+                               : instance->process(instance->self, &instance->context, record);
+    enum status status = task_leave(instance, returned);
+    if (status != STATUS_OK && task->origin == NULL &&
+        task->failed_node == instance->graph_node->owner) {
+        task->given = task_copy_record(&task->arena, record);
+    }
+    return status;
+}
+
+/* Calls `process` with the sort key that the node gives its results. */
+static enum status call_with_key(struct instance *instance, const leat_record *record, bool lookup,
+                                 bool in_turn)
+{
+    struct order *order = instance->task->order;
+    const struct sort_key *outer = order_enter(order, instance->node, in_turn);
+    enum status status = call_process(instance, record, lookup);
+    order_leave(order, outer);
+    return status;
+}
+
+enum status task_process(struct instance *instance, const leat_record *record)
+{
+    return call_with_key(instance, record, false, true);
+}
+
+static enum status sort_or_call(struct instance *instance, const struct graph_edge *edge,
+                                const leat_record *record)
+{
+    enum sort_outcome outcome = SORT_OUT_OF_TURN;
+    if (instance_sorts_input(instance, edge)) {
+        outcome = instance->sorter == NULL ? SORT_IN_TURN : task_sort_record(instance, record);
+    }
+    return outcome == SORT_WAITS
+               ? STATUS_OK
+               : call_with_key(instance, record, edge->lookup, outcome == SORT_IN_TURN);
+}
+
+enum status task_deliver(struct task *task, const struct graph_output *output,
+                         const leat_record *record)
+{
+    for (uint32_t i = 0; i < output->edge_count; i++) {
+        uint32_t node = output->edges[i].node;
+        struct instance *instance = task->by_node[node];
+        if (instance == NULL) {
+            if (!task->has_special_sink) {
+                task_stage(task, task->program->graph->nodes[node].topic, record);
+            } else if (stage_special(task, node, record) != STATUS_OK) {
+                return task->doom != STATUS_OK ? task->doom : task->failure.status;
+            }
+            continue;
+        }
+        leat_record given = *record;
+        given.input = output->edges[i].input;
+        if (instance->keys.of_records != NULL) {
+            key_sample_add(instance->keys.of_records, given.key, LEAT_KEY_STATE, given.input, 0);
+        }
+        if (!output->inner) {
+            meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_IN), 1);
+        }
+        enum status status = task->order == NULL
+                                 ? call_process(instance, &given, output->edges[i].lookup)
+                                 : sort_or_call(instance, &output->edges[i], &given);
+        if (status != STATUS_OK) {
+            return status;
+        }
+    }
+    return STATUS_OK;
+}

@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Lifecycle: makes and destroys a task, attaches its store, and opens and closes its instances. */
+#include "base/try.h"
+#include "task/crash.h"
+#include "task/shared.h"
+#include "task/task.h"
+#include "task/time/sorting.h"
+#include "task/time/timer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { TASK_ARENA_KEEP = 1 << 20 };
+
+/* ---- Making ---- */
+
+static void task_make_instances(struct task *task)
+{
+    const struct program *program = task->program;
+    const struct graph *graph = program->graph;
+    task->by_node = memory_allocate(graph->node_count * sizeof *task->by_node);
+    task->instances = memory_allocate(task->sub->node_count * sizeof *task->instances);
+    for (uint32_t i = 0; i < task->sub->node_count; i++) {
+        uint32_t node = task->sub->nodes[i];
+        if (graph->nodes[node].kind != GRAPH_OPERATOR) {
+            continue;
+        }
+        uint32_t index = graph->nodes[node].config_index;
+        struct instance *instance = &task->instances[task->instance_count++];
+        *instance = (struct instance){
+            .context = {&context_host, instance},
+            .task = task,
+            .node = node,
+            .graph_node = &graph->nodes[node],
+            .config = &program->config->operators[index],
+            .plugin = program->plugins[index],
+            .parameters = program->parameters[index],
+            .timers = timers_create(),
+            .extra_grace_ms = graph->nodes[graph->nodes[node].owner].waiting.extra_grace_ms,
+        };
+        uint32_t store_count = instance->plugin->store_count;
+        instance->stores = memory_allocate(store_count * sizeof *instance->stores);
+        for (uint32_t s = 0; s < store_count; s++) {
+            instance->stores[s] = (struct leat_store){&context_host, instance, task->table_count};
+            task->tables =
+                memory_resize(task->tables, (task->table_count + 1) * sizeof *task->tables);
+            task->tables[task->table_count++] =
+                (struct task_table){.name = memory_format("%s/%s", instance->graph_node->name,
+                                                          instance->plugin->stores[s].name),
+                                    .format = instance->plugin->stores[s].format};
+        }
+        task->by_node[node] = instance;
+    }
+}
+
+struct task *task_create(const struct program *program, uint32_t sub_topology, int32_t partition,
+                         const int32_t *partitions, struct random *random, struct meters *meters)
+{
+    ensure(partition >= 0);
+    ensure(sub_topology < program->graph->sub_topology_count);
+    struct task *task = memory_allocate(sizeof *task);
+    task->program = program;
+    task->sub_index = sub_topology;
+    task->sub = &program->graph->sub_topologies[sub_topology];
+    task->partition = partition;
+    task->stateful = task->sub->stateful;
+    task->partitions = partitions;
+    task->random = random;
+    task->meters = meters;
+    (void)snprintf(task->name, sizeof task->name, "%s-%" PRId32, task->sub->name, partition);
+    arena_init(&task->arena, TASK_ARENA_KEEP);
+    changes_init(&task->changes);
+    task->outputs_tail = &task->outputs;
+    task->times = node_times_create(program->graph, sub_topology);
+    task->combiner = combiner_create(program->graph, sub_topology);
+    task->tables = memory_allocate(OWN_TABLES * sizeof *task->tables);
+    task->tables[TIMER_TABLE].name = memory_text(".timers");
+    task->tables[FORMAT_TABLE].name = memory_text(".formats");
+    task->tables[ORDER_TABLE].name = memory_text(".order");
+    task->table_count = OWN_TABLES;
+    task_make_instances(task);
+    task_prepare_sinks(task);
+    task_forget_timers(task);
+    return task;
+}
+
+void task_sample_keys(struct instance *instance, struct key_sample *sample)
+{
+    instance->keys.reported = instance->keys.declared ? sample : NULL;
+    instance->keys.of_records = instance->keys.declared ? NULL : sample;
+}
+
+void task_destroy(struct task *task)
+{
+    if (task == NULL) {
+        return;
+    }
+    task_close_instances(task);
+    task_detach_store(task);
+    for (size_t i = 0; i < task->instance_count; i++) {
+        free(task->instances[i].stores);
+        timers_destroy(task->instances[i].timers);
+    }
+    for (uint32_t i = 0; i < task->table_count; i++) {
+        free(task->tables[i].name);
+    }
+    free(task->tables);
+    free(task->instances);
+    free(task->by_node);
+    free(task->undo);
+    combiner_destroy(task->combiner);
+    codec_destroy(task->codec);
+    node_times_destroy(task->times);
+    changes_finish(&task->changes);
+    arena_finish(&task->arena);
+    free(task);
+}
+
+/* ---- Store ---- */
+
+enum status task_attach_store(struct task *task, struct store *store, struct error *error)
+{
+    ensure(task->store == NULL && task->stateful);
+    task->store = store;
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < task->table_count && status == STATUS_OK; i++) {
+        status = store_table_open(store, task->tables[i].name, &task->tables[i].table, error);
+    }
+    return status;
+}
+
+enum status task_adopt_table(struct task *task, const char *name, struct error *error)
+{
+    struct store_table *table = NULL;
+    enum status status = store_table_open(task->store, name, &table, error);
+    if (status == STATUS_OK) {
+        task->tables = memory_resize(task->tables, (task->table_count + 1) * sizeof *task->tables);
+        task->tables[task->table_count++] =
+            (struct task_table){.name = memory_text(name), .table = table};
+    }
+    return status;
+}
+
+void task_detach_store(struct task *task)
+{
+    ensure(task->changes.count == 0);
+    store_close(task->store);
+    task->store = NULL;
+    task->writing = task->corrupt = false;
+    for (uint32_t i = 0; i < task->table_count; i++) {
+        task->tables[i].table = NULL;
+    }
+}
+
+static enum status find_state(struct instance *instance, bool *found, struct error *error)
+{
+    const struct task *task = instance->task;
+    *found = task_view_sorter(instance).count > 0;
+    for (uint32_t s = 0; s < instance->plugin->store_count && !*found; s++) {
+        uint64_t keys = 0;
+        TRY(store_count(task->tables[instance->stores[s].table].table, &keys, error));
+        *found = keys > 0;
+    }
+    TRY(*found ? STATUS_OK : timer_find_any(instance, LEAT_STREAM_TIME, found, error));
+    return *found ? STATUS_OK : timer_find_any(instance, LEAT_WALL_TIME, found, error);
+}
+
+enum status task_has_state(struct instance *instance, bool *has_state, struct error *error)
+{
+    return find_state(instance, has_state, error) == STATUS_OK
+               ? STATUS_OK
+               : task_store_failed(instance->task, error);
+}
+
+/* ---- Instances ---- */
+
+static bool declares_as_planned(const struct instance *instance)
+{
+    const struct program *program = instance->task->program;
+    const struct graph_time_use *now = &instance->time_use;
+    const struct graph_time_use *planned = &instance->graph_node->time_use;
+    return !program->time_planned || !graph_leads_to_timers(program->graph, instance->node) ||
+           (now->unused == planned->unused && now->releases == planned->releases &&
+            now->lookups == planned->lookups && now->assigns == planned->assigns);
+}
+
+/* A job is loaded even if an init fails, since the cause may pass. But a node whose declarations
+   the plan has missed might run without its sorter, or on state of another meaning. */
+static void require_planned(struct instance *instance)
+{
+    const struct program *program = instance->task->program;
+    const char *why =
+        program->shared == NULL || program->declaring != NULL
+            ? NULL
+            : shared_trial_failure(program->shared, instance->graph_node->config_index,
+                                   instance->declarations);
+    if (why != NULL) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "when the job was planned, it failed before it had declared its ports and "
+                        "its state (%.200s); start again",
+                        *why == 0 ? "it gave no reason" : why);
+    } else if (!declares_as_planned(instance)) {
+        (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
+                        "it declares another use of time than on empty stores; call "
+                        "leat_declare_time first in init, and by the parameters alone");
+    }
+}
+
+enum status instance_open(struct instance *instance, struct error *error)
+{
+    ensure(instance->phase == INSTANCE_CLOSED && instance->ticks == NULL);
+    struct task *task = instance->task;
+    leat_status returned = LEAT_OK;
+    instance->phase = INSTANCE_INIT;
+    instance->self = NULL;
+    instance->keys = (struct instance_keys){0};
+    instance->time_ms = NO_TIME;
+    instance->fail_text[0] = 0;
+    instance->flags = instance->declarations = 0;
+    instance->buffer = NULL;
+    loans_open(instance);
+    if (instance->plugin->descriptor.init != NULL) {
+        returned = instance->plugin->descriptor.init(&instance->context, &instance->self);
+        task_end_callback(instance);
+    }
+    if (returned == LEAT_OK && task->doom == STATUS_OK && !task->failed) {
+        instance->phase = INSTANCE_IDLE;
+        require_planned(instance);
+        if (!task->failed) {
+            return STATUS_OK;
+        }
+        instance_close(instance);
+        instance->fail_text[0] = 0;
+    }
+    instance->phase = INSTANCE_CLOSED;
+    free(instance->ticks);
+    instance->ticks = NULL;
+    loans_close(instance);
+    if (task->doom != STATUS_OK && task->failure.code != ERROR_OPERATOR) {
+        *error = task->failure; /* the store's failure keeps its code: recovery mends it */
+        return task->doom;
+    }
+    const char *why = instance->fail_text[0] != 0 ? instance->fail_text
+                      : task->failed              ? task->failure.text
+                                                  : "it gave no reason";
+    return error_set(error, returned == LEAT_ERR_RETRY ? STATUS_RETRY : STATUS_BAD_CONFIG,
+                     ERROR_OPERATOR, "init of node \"%s\" (operator %s) failed: %s",
+                     instance->graph_node->name, instance->plugin->descriptor.name, why);
+}
+
+enum status task_open_instances(struct task *task, int64_t wall_ms, struct error *error)
+{
+    ensure(!task->writing || task->stateful);
+    task_begin_unit(task, wall_ms);
+    task->doom = STATUS_OK;
+    task->record_time = (struct record_time){NO_TIME, true};
+    task_reschedule(task);
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < task->instance_count && status == STATUS_OK; i++) {
+        ensure(task->instances[i].phase == INSTANCE_CLOSED);
+        status = instance_open(&task->instances[i], error);
+    }
+    status = status == STATUS_OK ? task_open_sorters(task, error) : status;
+    if (status != STATUS_OK) {
+        task_close_instances(task);
+    }
+    task_end_unit(task);
+    return status;
+}
+
+void instance_close(struct instance *instance)
+{
+    ensure(instance->phase == INSTANCE_IDLE);
+    instance->phase = INSTANCE_CLOSING;
+    if (instance->plugin->descriptor.close != NULL) {
+        instance->plugin->descriptor.close(instance->self);
+    }
+    instance->self = NULL;
+    instance->phase = INSTANCE_CLOSED;
+    free(instance->ticks);
+    instance->ticks = NULL;
+    loans_close(instance);
+}
+
+void task_close_instances(struct task *task)
+{
+    ensure(task->cursors == NULL);
+    crash_task = task;
+    for (size_t i = task->instance_count; i > 0; i--) {
+        task_close_answers(&task->instances[i - 1]);
+        if (task->instances[i - 1].phase != INSTANCE_CLOSED) {
+            instance_close(&task->instances[i - 1]);
+        }
+    }
+    task_close_sorters(task);
+    leat_picks_clear(&task->shared.picks);
+    crash_task = NULL; /* the task may end now */
+}
+
+void task_abort(struct task *task)
+{
+    ensure(task->cursors == NULL);
+    if (task->store != NULL) {
+        store_abort(task->store);
+    }
+    task->writing = false;
+    task->commit_requested = false;
+    task->doom = STATUS_OK;
+    changes_reset(&task->changes);
+    combiner_clear(task->combiner);
+    task_end_unit(task);
+    task_forget_timers(task);
+}

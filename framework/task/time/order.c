@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/time/order.h"
+
+#include "base/try.h"
+
+#include <string.h>
+
+enum { INPUT_SIZE = 2 };
+
+static const struct sort_key no_key = {.time_ms = -1};
+
+struct node_order {
+    uint32_t rank;
+    bool keeps_last, is_ordered;
+    bool changed; /* The store does not have `last` yet. */
+    struct sort_key last;
+    struct sort_key assigned; /* The result of order_assign. */
+};
+
+struct order {
+    const struct graph *graph;
+    const struct graph_sub_topology *sub;
+    int32_t partition;
+    struct bytes carried;
+    struct sort_key own; /* The key of the running record or timer. */
+    const struct sort_key *current;
+    struct node_order nodes[];
+};
+
+struct order *order_create(const struct graph *graph, uint32_t sub_topology, int32_t partition)
+{
+    struct order *order = memory_allocate(sizeof *order + graph->node_count * sizeof *order->nodes);
+    order->graph = graph;
+    order->sub = &graph->sub_topologies[sub_topology];
+    order->partition = partition;
+    order->current = &no_key;
+    for (uint32_t rank = 0; rank < graph->node_count; rank++) {
+        uint32_t index = graph->order[rank];
+        const struct graph_node *node = &graph->nodes[index];
+        order->nodes[index] = (struct node_order){
+            .rank = rank,
+            .keeps_last = node->sub_topology == sub_topology &&
+                          (node->has_timers || node->waiting.sorter) &&
+                          graph_leads_to_sorter(graph, index),
+            .is_ordered = node->waiting.sorter || node->has_ordered_input,
+            .last = no_key,
+        };
+    }
+    return order;
+}
+
+const struct sort_key *order_key(const struct order *order)
+{
+    return order->current;
+}
+
+static void raise_last(struct node_order *node, const struct sort_key *key)
+{
+    if (sort_key_is_before(&node->last, key)) {
+        node->last = *key;
+        node->changed = true;
+    }
+}
+
+/* ---- The record or timer that runs ---- */
+
+void order_take_carried(struct order *order, struct bytes carried)
+{
+    order->carried = carried;
+}
+
+void order_begin_record(struct order *order, uint32_t input, int64_t time_ms, int64_t offset)
+{
+    const struct sort_source source = {order->sub->inputs[input], order->partition};
+    if (order->graph->topics[source.topic].role == TOPIC_SOURCE) {
+        sort_key_of_record(&order->own, time_ms, source, offset, (uint16_t)input);
+    } else {
+        sort_key_decode(&order->own, order->carried, (uint16_t)input);
+    }
+    order->current = &order->own;
+}
+
+void order_begin_release(struct order *order, const struct sort_key *key, int64_t time_ms)
+{
+    sort_key_at(&order->own, key, time_ms);
+    order->current = &order->own;
+}
+
+/* Raises the last key only to the start of the node's timers of this time. A timer without a result
+   may set others for its own time with smaller ids, as a closing window does for its keys. These
+   keep their own keys, or their order would depend on which of them share a task. */
+void order_begin_timer(struct order *order, uint32_t node, struct sort_timer timer, bool is_past)
+{
+    struct node_order *own = &order->nodes[node];
+    if (!own->keeps_last) {
+        order->current = &no_key; /* No sorter gets the results. */
+        return;
+    }
+    timer.rank = own->rank;
+    if (!own->is_ordered && !is_past) {
+        own->last = no_key;
+    }
+    sort_key_of_timer(&order->own, &(struct sort_timer){.due_ms = timer.due_ms, .rank = own->rank});
+    raise_last(own, &order->own);
+    sort_key_of_timer(&order->own, &timer);
+    order->current = sort_key_is_before(&order->own, &own->last) ? &own->last : &order->own;
+}
+
+void order_note_timer_result(struct order *order, uint32_t node)
+{
+    raise_last(&order->nodes[node], order->current);
+}
+
+/* ---- The callbacks that it reaches ---- */
+
+const struct sort_key *order_enter(struct order *order, uint32_t node, bool in_turn)
+{
+    struct node_order *own = &order->nodes[node];
+    const struct sort_key *outer = order->current;
+    order->current = in_turn ? outer : &no_key;
+    if (own->keeps_last) {
+        if (!own->is_ordered) {
+            own->last = no_key;
+        }
+        raise_last(own, order->current);
+        order->current = &own->last;
+    }
+    return outer;
+}
+
+const struct sort_key *order_assign(struct order *order, uint32_t node, int64_t time_ms)
+{
+    const struct sort_key *outer = order->current;
+    sort_key_at(&order->nodes[node].assigned, outer, time_ms);
+    order->current = &order->nodes[node].assigned;
+    return outer;
+}
+
+void order_leave(struct order *order, const struct sort_key *outer)
+{
+    order->current = outer;
+}
+
+/* ---- The store ---- */
+
+/* Appends the name of a node's entry. A part has the name of its node, so it gets a suffix. */
+static struct bytes entry_name(const struct graph *graph, uint32_t node, struct buffer *name)
+{
+    buffer_append(name, "", 1);
+    buffer_format(name, "%s%s", graph->nodes[node].name, graph_is_part(graph, node) ? "/rows" : "");
+    return (struct bytes){name->data, name->size};
+}
+
+/* Ignores the entry of a node that the topology no longer has. It stays, as its timers do. */
+bool order_load(struct order *order, struct bytes name, struct bytes value)
+{
+    const uint8_t *data = value.data;
+    struct sort_key stored = no_key;
+    if (value.size >= INPUT_SIZE) {
+        sort_key_decode(&stored, (struct bytes){data + INPUT_SIZE, value.size - INPUT_SIZE},
+                        get_u16(data));
+    }
+    for (uint32_t node = 0; node < order->graph->node_count; node++) {
+        AUTO(buffer_finish) struct buffer own = {0};
+        if (order->nodes[node].keeps_last &&
+            bytes_equal(name, entry_name(order->graph, node, &own))) {
+            order->nodes[node].last = stored;
+        }
+    }
+    return stored.time_ms >= 0;
+}
+
+/* Counts the release as of the last input, since 0.3.0 did so for the results of late records. */
+void order_load_release(struct order *order, uint32_t node, const struct sort_key *key,
+                        int64_t time_ms)
+{
+    struct node_order *own = &order->nodes[node];
+    struct sort_key released;
+    sort_key_at(&released, key, time_ms);
+    if (own->keeps_last && sort_key_is_before(&own->last, &released)) {
+        sort_key_of_view(&own->last,
+                         (struct sort_key_view){time_ms, sort_key_view(key).origin, SORT_NO_INPUT});
+    }
+}
+
+enum status order_save(struct order *order, struct sort_writer writer, struct arena *arena,
+                       struct error *error)
+{
+    for (uint32_t i = 0; i < order->sub->node_count; i++) {
+        struct node_order *own = &order->nodes[order->sub->nodes[i]];
+        if (!own->changed || own->last.time_ms < 0) {
+            continue;
+        }
+        AUTO(buffer_finish) struct buffer name = {0};
+        const struct bytes key = sort_key_encode(&own->last, arena);
+        uint8_t *value = arena_take(arena, INPUT_SIZE + key.size);
+        put_u16(value, own->last.input);
+        memcpy(value + INPUT_SIZE, key.data, key.size);
+        own->changed = false;
+        TRY(writer.write(writer.opaque, entry_name(order->graph, order->sub->nodes[i], &name),
+                         (struct bytes){value, INPUT_SIZE + key.size}, error));
+    }
+    return STATUS_OK;
+}

@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/time/scheduler.h"
+
+#include "base/try.h"
+#include "task/time/closing.h"
+#include "task/time/order.h"
+#include "task/time/sorting.h"
+#include "task/time/ticks.h"
+#include "task/time/timer.h"
+
+/* ---- What is due ---- */
+
+enum due_kind { DUE_NOTHING, DUE_RELEASE, DUE_TIMER, DUE_TICK };
+
+/* The first work of one kind of time that is due. */
+struct due {
+    enum due_kind what;
+    struct instance *instance;
+    struct tick *tick;
+    int64_t time_ms;     /* When it became due, or INT64_MAX. */
+    int64_t earliest_ms; /* No timer or tick is set for an earlier time, due or not. */
+};
+
+/* The time by which the timers of an instance are due. A stream time may be NO_TIME. */
+static int64_t present_time(const struct instance *instance, leat_time_kind kind, int64_t wall_ms)
+{
+    return kind == LEAT_WALL_TIME
+               ? wall_ms
+               : instance_time(instance,
+                               node_times_watermark(instance->task->times, instance->node));
+}
+
+/* Takes a timer or tick as the first, if it is due and earlier than all before. */
+static inline void consider(struct due *first, leat_time_kind kind, int64_t now_ms, struct due one)
+{
+    one.earliest_ms = first->earliest_ms = smaller(first->earliest_ms, one.time_ms);
+    if (one.time_ms > now_ms) {
+        return;
+    }
+    if (kind == LEAT_STREAM_TIME) {
+        one.time_ms = timer_due_time(one.instance, one.time_ms);
+    }
+    if (one.time_ms < first->time_ms) {
+        *first = one;
+    }
+}
+
+/* Does the same for the first record of a sorter. While windows upstream are being closed, their
+   results still come although the inputs are idle. */
+static void consider_release(struct due *first, struct instance *instance)
+{
+    struct task *task = instance->task;
+    int64_t time_ms = task_next_release(instance);
+    if (time_ms < first->time_ms &&
+        task_release_is_due(instance,
+                            task->closing && !task_is_closed_upstream(task, instance->node))) {
+        *first = (struct due){DUE_RELEASE, instance, NULL, time_ms, first->earliest_ms};
+    }
+}
+
+static bool may_have_timers(const struct instance *instance, leat_time_kind kind)
+{
+    return timer_bound(instance, kind) != INT64_MAX || instance->ticks != NULL;
+}
+
+/* Visits all candidates in the order that breaks their ties. Instances are in graph order. */
+static enum status search_instances(struct task *task, leat_time_kind kind, int64_t wall_ms,
+                                    struct due *due, struct error *error)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        if (instance->sorter != NULL && kind == LEAT_STREAM_TIME) {
+            consider_release(due, instance);
+        }
+        int64_t now_ms =
+            may_have_timers(instance, kind) ? present_time(instance, kind, wall_ms) : NO_TIME;
+        if (now_ms == NO_TIME) {
+            continue;
+        }
+        TRY(timer_search(instance, kind, now_ms, error));
+        consider(due, kind, now_ms,
+                 (struct due){DUE_TIMER, instance, .time_ms = timer_bound(instance, kind)});
+        if (instance->ticks != NULL) {
+            struct due one = {.what = DUE_TICK, .instance = instance};
+            one.tick = ticks_next(instance->ticks, kind, now_ms, &one.time_ms);
+            consider(due, kind, now_ms, one);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* Finds the first due work of a kind. It has a short cut for wall time, since each released record
+   asks for that several times, and most tasks have no such timers. */
+static inline enum status find_due(struct task *task, leat_time_kind kind, int64_t wall_ms,
+                                   struct due *due, struct error *error)
+{
+    *due = (struct due){.time_ms = INT64_MAX, .earliest_ms = INT64_MAX};
+    bool may_find = kind == LEAT_STREAM_TIME;
+    for (size_t i = 0; i < task->instance_count && !may_find; i++) {
+        may_find = may_have_timers(&task->instances[i], kind);
+    }
+    return may_find ? search_instances(task, kind, wall_ms, due, error) : STATUS_OK;
+}
+
+/* Finds a timer for wall time 0, which means "at once". Its results take the last sort key of its
+   node, so in a task with an order it runs first, and no time passes meanwhile. */
+static bool find_immediate(struct task *task, struct due *due)
+{
+    struct error ignored; /* The store fails again where that is handled. */
+    return task->order != NULL && find_due(task, LEAT_WALL_TIME, 0, due, &ignored) == STATUS_OK &&
+           due->what == DUE_TIMER;
+}
+
+/* Searches both kinds. A failed store counts as due work, so that task_run_timer reports it. */
+static bool look_for_due(struct task *task, int64_t wall_ms)
+{
+    struct due due;
+    struct error error;
+    for (leat_time_kind kind = LEAT_STREAM_TIME; kind <= LEAT_WALL_TIME; kind++) {
+        if (find_due(task, kind, wall_ms, &due, &error) != STATUS_OK || due.what != DUE_NOTHING) {
+            task_reschedule(task);
+            return true;
+        }
+    }
+    task->quiet_until_ms = due.earliest_ms;
+    return false;
+}
+
+bool task_timer_due(struct task *task, int64_t wall_ms)
+{
+    return wall_ms >= task->quiet_until_ms &&
+           (task->stepping != NULL || look_for_due(task, wall_ms));
+}
+
+int64_t task_next_wall(struct task *task, int64_t wall_ms)
+{
+    struct due due;
+    struct error error;
+    bool known = find_due(task, LEAT_WALL_TIME, wall_ms, &due, &error) == STATUS_OK;
+    return known ? due.earliest_ms : INT64_MIN;
+}
+
+bool task_waits_for_time(const struct task *task)
+{
+    bool waits = false;
+    for (size_t i = 0; i < task->instance_count && !waits; i++) {
+        const struct instance *instance = &task->instances[i];
+        waits = timer_bound(instance, LEAT_STREAM_TIME) != INT64_MAX ||
+                task_next_release(instance) != INT64_MAX ||
+                ticks_have(instance->ticks, LEAT_STREAM_TIME);
+    }
+    return waits;
+}
+
+bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms)
+{
+    struct instance *own = task->by_node[node];
+    return !task_timer_due(task, wall_ms) && task_is_closed_upstream(task, node) &&
+           (own == NULL || task_next_result(own) == INT64_MAX);
+}
+
+void task_update_time(struct task *task)
+{
+    node_times_update(task->times);
+    task_reschedule(task);
+}
+
+void task_note_fired(struct task *task)
+{
+    struct due due;
+    struct error error;
+    if (!find_immediate(task, &due) &&
+        find_due(task, LEAT_STREAM_TIME, 0, &due, &error) == STATUS_OK) {
+        node_times_fire_until(task->times, due.time_ms);
+    }
+}
+
+/* ---- Running it ---- */
+
+/* Whether the timer whose unit begins is barred. Then the unit has failed. */
+static bool is_barred(struct task *task, const struct task_barred *barred)
+{
+    ensure(!task->failed);
+    while (barred != NULL && !bytes_equal(barred->timer, task->timer)) {
+        barred = barred->next;
+    }
+    if (barred == NULL) {
+        return false;
+    }
+    task->failure = *barred->why;
+    task->failure.status = STATUS_BAD_RECORD;
+    task->failed = true;
+    return true;
+}
+
+/* Sets the sort key and the times for the callback of a timer. Timers fire ahead of the record that
+   makes them due, so the time is just before the timer's own. */
+static void move_to_timer(const struct due *due, const leat_timer *timer)
+{
+    struct instance *instance = due->instance;
+    struct task *task = instance->task;
+    bool stream = timer->kind == LEAT_STREAM_TIME;
+    bool immediate = !stream && timer->time_ms <= 0 && task->order != NULL;
+    int64_t due_ms = stream ? timer_due_time(instance, timer->time_ms) : 0;
+    if (task->order != NULL) {
+        const struct sort_timer own = {.due_ms = due_ms,
+                                       .is_tick = due->what == DUE_TICK,
+                                       .id = timer->id,
+                                       .key = {timer->key.data, timer->key.size}};
+        int64_t fired = node_times_fired(task->times, instance->node);
+        order_begin_timer(task->order, instance->node, own,
+                          stream ? due_ms <= larger(fired, 0) : immediate);
+    }
+    if (!immediate) {
+        node_times_fire_until(task->times, stream ? due->time_ms : INT64_MAX);
+    }
+    task->record_time = (struct record_time){due_ms > 0 ? due_ms - 1 : NO_TIME, true};
+    task->firing = stream ? instance : NULL;
+}
+
+/* Calls the operator, and ends the unit. A timer for time 0 gives its results no timestamp, since
+   they are not from 1970. */
+static enum status call_timer(const struct due *due, const leat_timer *timer,
+                              const struct task_barred *barred, struct error *error)
+{
+    struct instance *instance = due->instance;
+    struct task *task = instance->task;
+    task->given = (leat_record){.key = timer->key,
+                                .timestamp_ms = timer->time_ms > 0 ? timer->time_ms : NO_TIME};
+    if (!is_barred(task, barred)) {
+        move_to_timer(due, timer);
+        task_enter(instance, task->given.timestamp_ms);
+        leat_status returned =
+            instance->plugin->descriptor.timer(instance->self, &instance->context, timer);
+        task->firing = NULL;
+        (void)task_leave(instance, returned);
+    }
+    return task_finish_unit(task, error);
+}
+
+static enum status run_tick(const struct due *due, leat_time_kind kind,
+                            const struct task_barred *barred, struct error *error)
+{
+    struct task *task = due->instance->task;
+    const leat_timer timer =
+        tick_begin(due->tick, present_time(due->instance, kind, task->wall_ms));
+    task->timer = timer_tick_identity(due->instance, &timer);
+    task->tick = due->tick;
+    TRY(call_timer(due, &timer, barred, error));
+    tick_pass(due->tick);
+    return STATUS_OK;
+}
+
+static enum status run_durable(const struct due *due, leat_time_kind kind,
+                               const struct task_barred *barred, struct error *error)
+{
+    leat_timer timer;
+    TRY(timer_take(due->instance, kind, &timer, error));
+    enum status status = call_timer(due, &timer, barred, error);
+    TRY(status == STATUS_BAD_RECORD ? timer_put_back(due->instance->task, error) : STATUS_OK);
+    return status;
+}
+
+static enum status run_release(struct instance *instance, const struct task_barred *barred,
+                               struct error *error)
+{
+    struct task *task = instance->task;
+    if (task_begin_release(instance, error) != STATUS_OK) {
+        return task_store_failed(task, error);
+    }
+    if (!is_barred(task, barred)) {
+        (void)task_release(task, 0);
+    }
+    return task_finish_unit(task, error);
+}
+
+enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task_barred *barred,
+                           struct error *error)
+{
+    ensure(task->doom == STATUS_OK);
+    task_begin_unit(task, wall_ms);
+    struct due due;
+    if (find_immediate(task, &due)) {
+        return run_durable(&due, LEAT_WALL_TIME, barred, error);
+    }
+    for (leat_time_kind kind = LEAT_STREAM_TIME; kind <= LEAT_WALL_TIME; kind++) {
+        if (find_due(task, kind, wall_ms, &due, error) != STATUS_OK) {
+            return task_store_failed(task, error);
+        }
+        if (due.what == DUE_TIMER) {
+            return run_durable(&due, kind, barred, error);
+        }
+        TRY(task_save_step(task, error));
+        if (due.what != DUE_NOTHING) {
+            return due.what == DUE_TICK ? run_tick(&due, kind, barred, error)
+                                        : run_release(due.instance, barred, error);
+        }
+    }
+    return STATUS_NOT_FOUND;
+}
+
+enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error)
+{
+    ensure(task->failed && task->doom == STATUS_OK);
+    ensure(task->timer.data != NULL);
+    if (task->tick != NULL) {
+        tick_pass(task->tick);
+        return STATUS_OK;
+    }
+    task_clear_failure(task);
+    if (task->releasing == NULL) {
+        timer_drop(task);
+    } else if (flags != 0) {
+        (void)task_release(task, flags);
+    }
+    return task_finish_unit(task, error);
+}

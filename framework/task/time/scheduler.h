@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Scheduler: finds what is due in a task, and runs it. That is a record that a sorter releases
+ * (sorting.h), a durable timer (timer.h) or a tick (ticks.h).
+ *
+ * Work of stream time runs in the order of sort keys (sort_key.h): by time, then by node from
+ * upstream to downstream, and within a node releases, timers and ticks in turn. So a node has all
+ * results of a time before its own timers of that time fire. Work of wall time follows.
+ */
+#ifndef LEAT_TASK_SCHEDULER_H
+#define LEAT_TASK_SCHEDULER_H
+
+#include "task/task.h"
+
+/** A timer that is not to be called any more, and why. */
+struct task_barred {
+    struct bytes timer; /* as task->timer */
+    const struct error *why;
+    const struct task_barred *next;
+};
+
+/** Moves the watermarks after the inputs were changed in `times`. Timers may be due then. */
+void task_update_time(struct task *task);
+/** Runs the earliest due timer or tick. STATUS_NOT_FOUND: none is due. Else as task_run_record, but
+ * a bad one stays due. One that is in the list `barred` (may be NULL) is bad for the reason given
+ * there, and is not called. */
+enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task_barred *barred,
+                           struct error *error);
+/** Removes a timer that was a bad record and is skipped, so that it does not fire again. A released
+ * record leaves its sorter; with `flags` (record/extensions/flags.h) it is processed once more. */
+enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error);
+/** Whether a timer or tick is due (cheap). */
+bool task_timer_due(struct task *task, int64_t wall_ms);
+/** No wall-clock timer or tick is due before this wall time; INT64_MAX = there is none. */
+int64_t task_next_wall(struct task *task, int64_t wall_ms);
+/** Whether a record, a timer or a tick of stream time may be waiting for a watermark. */
+bool task_waits_for_time(const struct task *task);
+/** Moves the fired times as far as the timers have run. */
+void task_note_fired(struct task *task);
+/** Whether no timer is due, and no node of the task at or above this one has results to release. */
+bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
+
+#endif

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Sorting: gives a node its records as if one task had read all partitions in order of time
+ * (docs/protocol.md, "Order").
+ *
+ *   sorter   stands in front of a node for which the plan has decided so, and keeps each record
+ *            until no earlier one can come. Its records are in a queue (sort_queue.h).
+ *   D        the disorder within a partition that the sorter also repairs; usually 0
+ *   release  a record leaves the sorter. That is a unit of its own, which scheduler.c runs like a
+ * timer
+ *            that is due at the record's sort time + D + 1.
+ *
+ * Invariants
+ *  - A sorter's records change only when a unit ends clean, so a failed unit has nothing to undo.
+ *  - Its changes reach the store before each commit. After an abort it is loaded again.
+ *  - It drops nothing. A record that comes too late for its place is processed at once.
+ */
+#ifndef LEAT_TASK_SORTING_H
+#define LEAT_TASK_SORTING_H
+
+#include "task/task.h"
+
+/** Loads what waits in the sorters, as task_open_instances does. A claim needs that earlier: it
+ *  publishes times, and these must stay behind the records that wait. */
+enum status task_open_sorters(struct task *task, struct error *error);
+
+enum { SORT_ITEM_OVERHEAD = 81 }; /* what a sorter stores beside key, value and headers */
+/** What waits in the sorter of an instance. */
+struct sorter_view {
+    int64_t count;
+    int64_t first_ms;  /* the smallest sort time; INT64_MAX: nothing waits */
+    int64_t newest_ms; /* the largest sort time so far, or NO_TIME */
+};
+struct sorter_view task_view_sorter(const struct instance *instance);
+/** Makes all records due that wait in the sorter, whatever the watermark is. */
+void task_drain_sorter(struct instance *instance);
+/** After task_run_timer: the record of a topic that a sorter has released, or NULL. */
+const leat_record *task_released_record(const struct task *task);
+/** If there is such a record: its number in its pack, or 0. */
+uint32_t task_released_number(const struct task *task);
+
+/* ---- For task/ only ---- */
+
+void task_close_sorters(struct task *task);
+enum status task_save_sorters(struct task *task, struct error *error);
+/** Whether the records of this edge usually wait in a sorter. */
+bool task_sorter_takes(const struct instance *instance, const struct graph_edge *edge);
+/** Whether the first record in the sorter is due or about to be, and its number. */
+bool task_first_due_release(const struct instance *instance, uint64_t *arrival);
+struct sort_peek;
+/** Reads such records into the running unit's arena. A failure is that of the store. */
+enum status task_peek_releases(struct instance *instance, struct sort_peek *peek,
+                               struct error *error);
+enum sort_outcome {
+    SORT_WAITS,      /* The sorter has taken the record. */
+    SORT_IN_TURN,    /* Records come in order anyway, so it is to be processed now. */
+    SORT_OUT_OF_TURN /* It is to be processed now, since it cannot wait or has missed its turn. */
+};
+/** Offers the sorter a record of an input that is sorted. */
+enum sort_outcome task_sort_record(struct instance *instance, const leat_record *record);
+/** Ends the running unit for the sorters. */
+void task_finish_sorting(struct task *task, bool clean);
+/** The due time of the first record in the sorter of an instance; INT64_MAX: there is none. */
+int64_t task_next_release(const struct instance *instance);
+/** Whether that record is due. It may raise the watermark of the node. */
+bool task_release_is_due(struct instance *instance, bool above_may_send);
+/** Makes that record the subject of the running unit. A failure is that of the store. */
+enum status task_begin_release(struct instance *instance, struct error *error);
+/** Processes it, with these further flags (record/extensions/flags.h). */
+enum status task_release(struct task *task, uint32_t flags);
+
+#endif
