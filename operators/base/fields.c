@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "fields.h"
 
+#include "base/try.h"
 #include "unchanged.h"
 
 #include <string.h>
@@ -40,10 +41,7 @@ void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes tex
 leat_status fields_require(leat_context *ctx, const leat_record *record, leat_bytes value,
                            leat_json_field *fields, struct field_watch *watches, size_t count)
 {
-    leat_status status = leat_json_read(ctx, value, fields, count);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(leat_json_read(ctx, value, fields, count));
     const char *missing = NULL;
     for (size_t i = 0; i < count; i++) {
         fields_observe(ctx, &watches[i], value, &fields[i]);

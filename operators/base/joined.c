@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "joined.h"
 
+#include "base/try.h"
 #include "record/utf8.h"
 
 #include <inttypes.h>
@@ -54,10 +55,7 @@ leat_status joined_partner(leat_context *ctx, const char *field, struct field_wa
         return joined_check_json(ctx, record->value);
     }
     leat_json_field found = {.name = field};
-    leat_status status = leat_json_read(ctx, record->value, &found, 1);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(leat_json_read(ctx, record->value, &found, 1));
     if (watch != NULL) {
         fields_observe(ctx, watch, record->value, &found);
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "matching.h"
 
+#include "base/try.h"
+
 static const char id[] = "no_match";
 
 struct sentence {
@@ -53,11 +55,8 @@ leat_status matching_restore(struct matching *matching, leat_store *right)
 {
     leat_cursor *cursor = NULL;
     leat_bytes key, row;
-    leat_status status = leat_scan(right, (leat_bytes){0}, (leat_bytes){0}, 0, &cursor);
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = leat_next(cursor, &key, &row);
+    TRY(leat_scan(right, (leat_bytes){0}, (leat_bytes){0}, 0, &cursor));
+    leat_status status = leat_next(cursor, &key, &row);
     if (status == LEAT_OK) {
         sample(matching, &matching->right, key);
     }

@@ -7,6 +7,7 @@
  */
 #include "base/fields.h"
 #include "base/stored.h"
+#include "base/try.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -58,9 +59,9 @@ static leat_status check_ttl(struct distinct *distinct, leat_context *ctx)
 /* Forwards a record that is the first of its id. */
 static leat_status pass(struct distinct *distinct, leat_context *ctx, const leat_record *record)
 {
-    leat_status status = leat_forward(ctx, 0, record);
-    if (status != LEAT_OK || !distinct->note_ttl) {
-        return status;
+    TRY(leat_forward(ctx, 0, record));
+    if (!distinct->note_ttl) {
+        return LEAT_OK;
     }
     unsigned char value[TIME_SIZE];
     stored_put(value, (uint64_t)distinct->ttl, TIME_SIZE);
@@ -107,11 +108,7 @@ static leat_status identity_of(struct distinct *distinct, leat_context *ctx,
     leat_json_field field = distinct->field;
     bool by_field = field.name[0] != 0;
     if (by_field) {
-        leat_status status =
-            fields_require(ctx, record, record->value, &field, &distinct->watch, 1);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(fields_require(ctx, record, record->value, &field, &distinct->watch, 1));
         *identity = leat_json_bytes(ctx, &field);
     }
     const char *what = by_field ? "the field" : "the key";
@@ -173,17 +170,15 @@ static leat_status pass_recent(struct distinct *distinct, leat_context *ctx,
     unsigned char *key = leat_scratch(ctx, size), value[TIME_SIZE];
     bool found = false;
     memcpy(key + TIME_SIZE, identity.data, identity.size);
-    leat_status status = find_recent(distinct, bucket, now, key, size, &found);
-    if (status != LEAT_OK || found) {
-        return status;
+    TRY(find_recent(distinct, bucket, now, key, size, &found));
+    if (found) {
+        return LEAT_OK;
     }
     stored_put(key, bucket, TIME_SIZE);
     stored_put(value, now, TIME_SIZE);
-    status = leat_put(distinct->recent, (leat_bytes){key, size}, (leat_bytes){value, sizeof value});
-    if (status == LEAT_OK) {
-        status = set_timer(distinct, ctx, bucket);
-    }
-    return status == LEAT_OK ? pass(distinct, ctx, record) : status;
+    TRY(leat_put(distinct->recent, (leat_bytes){key, size}, (leat_bytes){value, sizeof value}));
+    TRY(set_timer(distinct, ctx, bucket));
+    return pass(distinct, ctx, record);
 }
 
 /* Removes a bucket that is over, in steps, so that a large one is no long callback. */
@@ -215,15 +210,12 @@ static leat_status distinct_process(void *self, leat_context *ctx, const leat_re
     struct distinct *distinct = self;
     leat_bytes identity;
     leat_bytes before;
-    leat_status status = identity_of(distinct, ctx, record, &identity);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(identity_of(distinct, ctx, record, &identity));
     leat_report_key(ctx, identity, LEAT_KEY_STATE);
     if (distinct->ttl > 0) {
         return pass_recent(distinct, ctx, record, identity);
     }
-    status = leat_get(distinct->seen, identity, &before);
+    leat_status status = leat_get(distinct->seen, identity, &before);
     if (status != LEAT_NOT_FOUND) {
         return status;
     }

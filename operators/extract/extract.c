@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* extract: makes fields of a JSON value the key, the value, or both. See README.md. */
 #include "base/fields.h"
+#include "base/try.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -44,11 +45,7 @@ static leat_status extract_process(void *self, leat_context *ctx, const leat_rec
     leat_json_field fields[2] = {extract->fields[0], extract->fields[1]};
     leat_record out = *record;
     if (extract->count > 0) {
-        leat_status status =
-            fields_require(ctx, record, record->value, fields, extract->watches, extract->count);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(fields_require(ctx, record, record->value, fields, extract->watches, extract->count));
     }
     if (extract->key) {
         out.key = leat_json_bytes(ctx, &fields[0]);

@@ -2,6 +2,7 @@
 /* filter: passes the records whose key or value matches a pattern, or whose JSON value has a field
  * that holds a given value, unchanged. See README.md. */
 #include "base/fields.h"
+#include "base/try.h"
 #include "record/extensions/parts.h"
 #include "record/json.h"
 
@@ -127,10 +128,7 @@ static leat_status match_field(struct filter *filter, leat_context *ctx, const l
                                leat_bytes value, bool *matches)
 {
     leat_json_field field = {.name = filter->field};
-    leat_status status = fields_require(ctx, record, value, &field, &filter->watch, 1);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(fields_require(ctx, record, value, &field, &filter->watch, 1));
     leat_bytes wanted = {filter->pattern, filter->pattern_size};
     if (field.kind == LEAT_JSON_NUMBER) {
         int order = 0;
@@ -146,18 +144,14 @@ static leat_status filter_process(void *self, leat_context *ctx, const leat_reco
     struct filter *filter = self;
     leat_bytes text = filter->on_key ? record->key : record->value;
     bool matches = false;
-    leat_status status = LEAT_OK;
     if (filter->match == MATCH_FIELD) {
-        status = match_field(filter, ctx, record, text, &matches);
+        TRY(match_field(filter, ctx, record, text, &matches));
     } else if (text.data != NULL) { /* null matches no pattern */
         if (filter->match == MATCH_REGEX) {
-            status = match_regex(filter, ctx, text, &matches);
+            TRY(match_regex(filter, ctx, text, &matches));
         } else {
             matches = match_text(filter, text);
         }
-    }
-    if (status != LEAT_OK) {
-        return status;
     }
     return matches != filter->invert ? leat_forward(ctx, 0, record) : LEAT_OK;
 }

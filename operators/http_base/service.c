@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "http_base/service.h"
 
+#include "base/try.h"
 #include "http_base/secret.h"
 #include "record/base64.h"
 #include "record/loopback.h"
@@ -84,8 +85,7 @@ static leat_status read_headers(struct web_service *service, leat_context *ctx, 
     if (service->headers == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
-    leat_status status = LEAT_OK;
-    for (size_t i = 0; i < count && status == LEAT_OK; i++) {
+    for (size_t i = 0; i < count; i++) {
         const char *text = leat_param_item(ctx, "headers", i);
         int name = (int)strcspn(text, ": =\t\r\n"); /* What follows may be a token. */
         if (strpbrk(text, "\r\n") != NULL) {
@@ -102,10 +102,10 @@ static leat_status read_headers(struct web_service *service, leat_context *ctx, 
         struct web_header *header = &service->headers[service->header_count++];
         header->text = text;
         if (templates) {
-            status = template_read(ctx, &header_rules, text, &service->query, &header->template);
+            TRY(template_read(ctx, &header_rules, text, &service->query, &header->template));
         }
     }
-    return status;
+    return LEAT_OK;
 }
 
 bool web_service_has_header(const struct web_service *service, const char *header)
@@ -198,17 +198,16 @@ static leat_status guard_secrets(struct web_service *service, leat_context *ctx,
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "\"password\" would go over the network unencrypted: use https://");
     }
-    leat_status status = LEAT_OK;
     if (user.data != NULL) {
-        status = object(ctx, lenient && *service->user == 0, "url_password",
-                        "\"url\" holds a user or a password; give \"user\" and \"password\" beside "
-                        "it, the latter like {\"file\": \"secrets/shop\"}");
+        TRY(object(ctx, lenient && *service->user == 0, "url_password",
+                   "\"url\" holds a user or a password; give \"user\" and \"password\" beside "
+                   "it, the latter like {\"file\": \"secrets/shop\"}"));
     }
-    if (status == LEAT_OK && exposed && (authorized || user.data != NULL)) {
-        status = object(ctx, lenient, "unencrypted",
-                        "the header Authorization goes over the network unencrypted: use https://");
+    if (exposed && (authorized || user.data != NULL)) {
+        TRY(object(ctx, lenient, "unencrypted",
+                   "the header Authorization goes over the network unencrypted: use https://"));
     }
-    return status;
+    return LEAT_OK;
 }
 
 static leat_status read_files(struct web_service *service, leat_context *ctx,
@@ -247,14 +246,14 @@ leat_status web_service_init(struct web_service *service, leat_context *ctx,
 {
     *service = (struct web_service){.aws_token = ""};
     bool local = false;
-    leat_status status = read_url(service, ctx, options, &local);
-    status = status == LEAT_OK ? read_headers(service, ctx, options->templates) : status;
-    status = status == LEAT_OK ? read_credentials(service, ctx) : status;
-    if (status == LEAT_OK && options->aws_service != NULL) {
-        status = read_aws(service, ctx, options->aws_service);
+    TRY(read_url(service, ctx, options, &local));
+    TRY(read_headers(service, ctx, options->templates));
+    TRY(read_credentials(service, ctx));
+    if (options->aws_service != NULL) {
+        TRY(read_aws(service, ctx, options->aws_service));
     }
-    status = status == LEAT_OK ? guard_secrets(service, ctx, options->lenient, local) : status;
-    return status == LEAT_OK ? read_files(service, ctx, options) : status;
+    TRY(guard_secrets(service, ctx, options->lenient, local));
+    return read_files(service, ctx, options);
 }
 
 void web_service_finish(struct web_service *service)

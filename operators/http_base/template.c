@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "http_base/template.h"
 
+#include "base/try.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -120,11 +122,8 @@ leat_status template_read(leat_context *ctx, const struct template_rules *rules,
             continue;
         }
         struct slot slot = {.start = at, .value = query->count, .in_path = in_path};
-        leat_status status = code ? read_code(template, ctx, &slot)
-                                  : query_add(query, ctx, rules->label, text + at, &slot.size);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(code ? read_code(template, ctx, &slot)
+                 : query_add(query, ctx, rules->label, text + at, &slot.size));
         template->slots[template->count++] = slot;
         at += slot.size - 1;
     }
@@ -304,15 +303,12 @@ leat_status template_fill(const struct template *template, leat_context *ctx,
                          template->rules->label);
     }
     size_t size = 0;
-    leat_status status = measure(template, ctx, values, &size);
-    if (status != LEAT_OK || size == 0) {
-        return status;
+    TRY(measure(template, ctx, values, &size));
+    if (size == 0) {
+        return LEAT_OK;
     }
     char *text = leat_scratch(ctx, size);
-    status = expand(template, ctx, values, &date, text, &size);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(expand(template, ctx, values, &date, text, &size));
     if (template->rules->kind == TEMPLATE_HEADER && template->count > 0) {
         char *colon =
             strchr(text, ':'); /* curl drops "Name:", and sends "Name;" as an empty one. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* http_lookup: joins each record with what a service answers for it. See README.md. */
 #include "base/joined.h"
+#include "base/try.h"
 #include "requests.h"
 
 #include <inttypes.h>
@@ -32,16 +33,10 @@ static leat_status configure(struct lookup *lookup, leat_context *ctx)
         return leat_fail(ctx, LEAT_ERR_FATAL, "timeout: \"timeout\" must be at least 1ms");
     }
     const struct web_options options = {.for_operator = true, .templates = true};
-    leat_status status = web_service_init(&lookup->service, ctx, &options);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(web_service_init(&lookup->service, ctx, &options));
     verdicts_init(&lookup->verdicts, &lookup->service);
     lookup->verdicts.of[404] = VERDICT_ACCEPTED;
-    status = verdicts_read(&lookup->verdicts, ctx, "rejected", VERDICT_REJECTED);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(verdicts_read(&lookup->verdicts, ctx, "rejected", VERDICT_REJECTED));
     lookup->pools = pools_get(ctx);
     return lookup->pools == NULL
                ? LEAT_ERR_FATAL

@@ -9,6 +9,7 @@
 #include "requests.h"
 
 #include "base/joined.h"
+#include "base/try.h"
 
 enum {
     BODY_LIMIT = 1 << 20,
@@ -44,17 +45,13 @@ struct batch {
 leat_status requests_make(const struct lookup *lookup, leat_context *ctx, const leat_record *record,
                           struct web_request *request)
 {
-    leat_status status = joined_check_json(ctx, record->value);
-    if (status == LEAT_OK) {
-        status = web_request_init(request, &lookup->service, ctx, record);
-    }
-    if (status == LEAT_OK) {
-        web_request_add_header(request, &lookup->service, ctx, "Accept: application/json");
-        request->method = lookup->method;
-        request->body = record->value;
-        request->answer_limit = BODY_LIMIT;
-    }
-    return status;
+    TRY(joined_check_json(ctx, record->value));
+    TRY(web_request_init(request, &lookup->service, ctx, record));
+    web_request_add_header(request, &lookup->service, ctx, "Accept: application/json");
+    request->method = lookup->method;
+    request->body = record->value;
+    request->answer_limit = BODY_LIMIT;
+    return LEAT_OK;
 }
 
 /* ---- Answers ---- */

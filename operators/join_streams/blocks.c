@@ -2,6 +2,7 @@
 #include "blocks.h"
 
 #include "base/stored.h"
+#include "base/try.h"
 #include "record/extensions/store_format.h"
 
 #include <stdlib.h>
@@ -93,17 +94,16 @@ static leat_status load_block(struct blocks *blocks, leat_context *ctx, leat_byt
                               leat_bytes block)
 {
     uint64_t number = 0;
-    leat_status status = take_number(key, &number) ? LEAT_OK : fail_foreign(ctx);
-    for (leat_bytes rest = block; status == LEAT_OK && rest.size > 0;) {
+    if (!take_number(key, &number)) {
+        TRY(fail_foreign(ctx));
+    }
+    for (leat_bytes rest = block; rest.size > 0;) {
         struct index_place place = {number, (uint32_t)(block.size - rest.size)};
         struct block_item item = {0};
-        status =
-            place.offset < BLOCK_SIZE ? blocks_take_item(ctx, &rest, &item) : fail_foreign(ctx);
-        if (status == LEAT_OK) {
-            status = add_to_index(blocks, ctx, item.key, item.time, place);
-        }
+        TRY(place.offset < BLOCK_SIZE ? blocks_take_item(ctx, &rest, &item) : fail_foreign(ctx));
+        TRY(add_to_index(blocks, ctx, item.key, item.time, place));
     }
-    return status;
+    return LEAT_OK;
 }
 
 leat_status blocks_load(struct blocks *blocks, leat_context *ctx, struct blocks_options options)
@@ -345,10 +345,7 @@ static leat_status search_slice(const struct blocks *blocks, leat_context *ctx,
     struct index_place place;
     while (index_next(&blocks->index, hash, &cursor, &place)) {
         struct block_item item = {0};
-        leat_status status = read_place(blocks, ctx, search, place, &item);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(read_place(blocks, ctx, search, place, &item));
         if (item.time >= search->earliest && item.time <= search->latest &&
             item.time / blocks->options.width == slice && item.key.size == search->key.size &&
             (item.key.size == 0 || memcmp(item.key.data, search->key.data, item.key.size) == 0)) {
@@ -409,10 +406,10 @@ leat_status blocks_find(const struct blocks *blocks, leat_context *ctx, leat_byt
 leat_status blocks_get(struct blocks *blocks, leat_context *ctx, uint64_t number, leat_bytes *block)
 {
     struct block_key key;
-    leat_status status = is_open(blocks, number) ? blocks_flush(blocks, ctx) : LEAT_OK;
-    return status == LEAT_OK
-               ? leat_get(blocks->options.store, make_key(&key, prefix, number), block)
-               : status;
+    if (is_open(blocks, number)) {
+        TRY(blocks_flush(blocks, ctx));
+    }
+    return leat_get(blocks->options.store, make_key(&key, prefix, number), block);
 }
 
 leat_status blocks_remove(struct blocks *blocks, uint64_t number)

@@ -13,6 +13,7 @@
  *  - A record is reported without a partner only when it leaves, so never before or beside a match.
  */
 #include "base/joined.h"
+#include "base/try.h"
 #include "blocks.h"
 #include "record/extensions/store_format.h"
 #include "record/extensions/write_buffer.h"
@@ -97,9 +98,9 @@ static void streams_settle(void *self, bool succeeded)
 static leat_status streams_flush(void *self, leat_context *ctx)
 {
     struct join_streams *join = self;
-    leat_status status = begin_unpacking(join, ctx);
-    status = status == LEAT_OK ? blocks_flush(&join->sides[JOINED_LEFT].blocks, ctx) : status;
-    return status == LEAT_OK ? blocks_flush(&join->sides[JOINED_RIGHT].blocks, ctx) : status;
+    TRY(begin_unpacking(join, ctx));
+    TRY(blocks_flush(&join->sides[JOINED_LEFT].blocks, ctx));
+    return blocks_flush(&join->sides[JOINED_RIGHT].blocks, ctx);
 }
 
 static void streams_close(void *self)
@@ -122,19 +123,13 @@ static leat_status open_side(struct join_streams *join, leat_context *ctx,
 {
     static const struct leat_write_buffer buffer = {streams_settle, streams_flush};
     struct side *side = &join->sides[input];
-    leat_status status = leat_store_open(ctx, input == JOINED_LEFT ? "left" : "right", &side->held);
-    if (status == LEAT_OK) {
-        status =
-            blocks_load(&side->blocks, ctx,
-                        (struct blocks_options){.store = side->held,
-                                                .indexed = buffers->indexed(ctx),
-                                                .wait = side->ahead + join->grace + 1,
-                                                .width = side->back + side->ahead + 1,
-                                                .timer_head = (unsigned char)(BLOCK_FLAG + input)});
-    }
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(leat_store_open(ctx, input == JOINED_LEFT ? "left" : "right", &side->held));
+    TRY(blocks_load(&side->blocks, ctx,
+                    (struct blocks_options){.store = side->held,
+                                            .indexed = buffers->indexed(ctx),
+                                            .wait = side->ahead + join->grace + 1,
+                                            .width = side->back + side->ahead + 1,
+                                            .timer_head = (unsigned char)(BLOCK_FLAG + input)}));
     if (!side->reported || is_reported_with_blocks(side)) {
         buffers->declare(ctx, &buffer);
     }
@@ -251,13 +246,8 @@ static leat_status hold_single(struct join_streams *join, leat_context *ctx,
     leat_store *held = side->held;
     unsigned char input = (unsigned char)record->input;
     leat_bytes place;
-    leat_status status = find_place(ctx, held, record, &place);
-    if (status == LEAT_OK) {
-        status = hold(ctx, held, place, joined, stored);
-    }
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(find_place(ctx, held, record, &place));
+    TRY(hold(ctx, held, place, joined, stored));
     int64_t slice = side->reported ? 0 : (side->ahead + join->grace) / SLICES_PER_WAIT;
     if (slice >= SLICE_LEAST_MS) {
         return set_slice_timer(join, ctx, record, slice < SLICE_LIMIT_MS ? slice : SLICE_LIMIT_MS);
@@ -376,12 +366,10 @@ static leat_status join_single(const struct side *other, leat_context *ctx,
     leat_record partner;
     bool joined = false;
     partners->found = true;
-    leat_status status = take_held(ctx, place, &stored, &joined, &partner);
-    status = status == LEAT_OK ? join_items_until(ctx, partners, partner.timestamp_ms) : status;
-    status = status == LEAT_OK ? forward_pair(ctx, partners->record, &partner) : status;
-    return status == LEAT_OK && other->reported && !joined
-               ? hold(ctx, other->held, place, true, stored)
-               : status;
+    TRY(take_held(ctx, place, &stored, &joined, &partner));
+    TRY(join_items_until(ctx, partners, partner.timestamp_ms));
+    TRY(forward_pair(ctx, partners->record, &partner));
+    return other->reported && !joined ? hold(ctx, other->held, place, true, stored) : LEAT_OK;
 }
 
 static leat_status join_singles(const struct side *other, leat_context *ctx,
@@ -439,10 +427,7 @@ static leat_status forward_alone(leat_context *ctx, const leat_record *record, b
 static leat_status take_keyless(struct join_streams *join, leat_context *ctx,
                                 const leat_record *record)
 {
-    leat_status status = joined_check_json(ctx, record->value);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(joined_check_json(ctx, record->value));
     bool is_left = record->input == JOINED_LEFT;
     (is_left ? matching_missed : matching_right)(&join->matching, ctx, record->key);
     leat_count(ctx, "keyless", 1);
@@ -457,13 +442,8 @@ static leat_status take_keyed(struct join_streams *join, leat_context *ctx,
                               const leat_record *record)
 {
     bool joined = false;
-    leat_status status = joined_check_json(ctx, record->value);
-    if (status == LEAT_OK) {
-        status = join_all(join, ctx, record, &joined);
-    }
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(joined_check_json(ctx, record->value));
+    TRY(join_all(join, ctx, record, &joined));
     leat_report_key(ctx, record->key, LEAT_KEY_STATE);
     if (joined) {
         matching_found(&join->matching, ctx);
@@ -478,24 +458,18 @@ static leat_status take_keyed(struct join_streams *join, leat_context *ctx,
 static leat_status streams_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct join_streams *join = self;
-    leat_status status = joined_check_time(ctx, record);
-    status = status == LEAT_OK ? begin_unpacking(join, ctx) : status;
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(joined_check_time(ctx, record));
+    TRY(begin_unpacking(join, ctx));
     if (record->key.size == 0) {
         return take_keyless(join, ctx, record);
     }
-    status = stored_check_key(ctx, record->key, "a join needs one");
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(stored_check_key(ctx, record->key, "a join needs one"));
     int64_t now = leat_stream_time(ctx);
     if (deadline(join, record) <= now) {
         leat_count(ctx, "late", 1);
         leat_report_late(ctx, LATE, now - deadline(join, record) + join->grace + 1);
-        status = leat_forward(ctx, LATE, record);
-        return status == LEAT_OK ? leat_forward(ctx, LATE_LEFT + record->input, record) : status;
+        TRY(leat_forward(ctx, LATE, record));
+        return leat_forward(ctx, LATE_LEFT + record->input, record);
     }
     if (record->timestamp_ms + join->grace < now) {
         leat_report_late(ctx, LEAT_LATE_BUT_KEPT, now - record->timestamp_ms);
@@ -598,10 +572,7 @@ static leat_status streams_timer(void *self, leat_context *ctx, const leat_timer
     if (*head >= UNPACK_FLAG) {
         return unpack_next(join, ctx, *head - UNPACK_FLAG, timer->time_ms);
     }
-    leat_status status = begin_unpacking(join, ctx);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(begin_unpacking(join, ctx));
     if (*head >= BLOCK_FLAG) {
         return expire_block(join, ctx, *head - BLOCK_FLAG, timer);
     }
@@ -609,7 +580,7 @@ static leat_status streams_timer(void *self, leat_context *ctx, const leat_timer
         return expire_slice(join, ctx, *head - SLICE_FLAG, timer);
     }
     leat_bytes place = {head + 1, timer->key.size - 1}, stored;
-    status = leat_get(join->sides[*head].held, place, &stored);
+    leat_status status = leat_get(join->sides[*head].held, place, &stored);
     if (status != LEAT_OK) {
         return status == LEAT_NOT_FOUND ? LEAT_OK : status;
     }

@@ -7,6 +7,7 @@
  * set at once, and a timer MORE sets those that follow. All fire before the next record.
  */
 #include "base/joined.h"
+#include "base/try.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -110,12 +111,10 @@ static leat_status change_row(struct join_tables *join, leat_context *ctx,
                               const leat_record *record)
 {
     leat_bytes rows[2];
-    leat_status status = joined_row(join->tables[JOINED_LEFT], record->key, &rows[JOINED_LEFT]);
-    if (status == LEAT_OK) {
-        status = joined_row(join->tables[JOINED_RIGHT], record->key, &rows[JOINED_RIGHT]);
-    }
-    if (status != LEAT_OK || (rows[record->input].data == NULL && record->value.data == NULL)) {
-        return status;
+    TRY(joined_row(join->tables[JOINED_LEFT], record->key, &rows[JOINED_LEFT]));
+    TRY(joined_row(join->tables[JOINED_RIGHT], record->key, &rows[JOINED_RIGHT]));
+    if ((rows[record->input].data == NULL && record->value.data == NULL)) {
+        return LEAT_OK;
     }
     bool before = exists(join, rows[JOINED_LEFT], rows[JOINED_RIGHT]);
     rows[record->input] = record->value;
@@ -123,10 +122,8 @@ static leat_status change_row(struct join_tables *join, leat_context *ctx,
     if (record->value.data != NULL && rows[1 - record->input].data == NULL) {
         note_unmatched(join, ctx, record->input, record->key);
     }
-    status = leat_put(join->tables[record->input], record->key, record->value);
-    return status == LEAT_OK
-               ? report(join, ctx, record, before, rows[JOINED_LEFT], rows[JOINED_RIGHT])
-               : status;
+    TRY(leat_put(join->tables[record->input], record->key, record->value));
+    return report(join, ctx, record, before, rows[JOINED_LEFT], rows[JOINED_RIGHT]);
 }
 
 /* ---- By a foreign key ---- */
@@ -144,9 +141,9 @@ static leat_status find_link(const struct join_tables *join, leat_context *ctx,
     if (left->value.data == NULL) {
         return LEAT_OK;
     }
-    leat_status status = joined_partner(ctx, join->key, watch, left, &link->foreign);
-    if (status != LEAT_OK || link->foreign.data == NULL) {
-        return status;
+    TRY(joined_partner(ctx, join->key, watch, left, &link->foreign));
+    if (link->foreign.data == NULL) {
+        return LEAT_OK;
     }
     struct stored_key begin = stored_key_begin(ctx, link->foreign, 0);
     link->entry = joined_bytes(ctx, stored_key_bytes(&begin), left->key);
@@ -165,15 +162,13 @@ static bool same(leat_bytes a, leat_bytes b)
 
 static leat_status move_entry(const struct join_tables *join, leat_bytes from, leat_bytes to)
 {
-    leat_status status = LEAT_OK;
     if (same(from, to)) {
         return LEAT_OK;
     }
     if (from.data != NULL) {
-        status = leat_remove(join->by_key, from);
+        TRY(leat_remove(join->by_key, from));
     }
-    return status == LEAT_OK && to.data != NULL ? leat_put(join->by_key, to, (leat_bytes){"", 0})
-                                                : status;
+    return to.data != NULL ? leat_put(join->by_key, to, (leat_bytes){"", 0}) : LEAT_OK;
 }
 
 static leat_status change_left(struct join_tables *join, leat_context *ctx,
@@ -181,27 +176,17 @@ static leat_status change_left(struct join_tables *join, leat_context *ctx,
 {
     struct link link, old_link;
     leat_record old = {.key = record->key};
-    leat_status status = find_link(join, ctx, &join->watch, record, &link);
-    if (status == LEAT_OK) {
-        status = joined_row(join->tables[JOINED_LEFT], record->key, &old.value);
-    }
-    if (status == LEAT_OK) {
-        status = find_link(join, ctx, NULL, &old, &old_link);
-    }
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(find_link(join, ctx, &join->watch, record, &link));
+    TRY(joined_row(join->tables[JOINED_LEFT], record->key, &old.value));
+    TRY(find_link(join, ctx, NULL, &old, &old_link));
     if (record->value.data != NULL && link.right.data == NULL) {
         leat_report_key(ctx, link.foreign, LEAT_KEY_MISSED);
         note_unmatched(join, ctx, JOINED_LEFT, link.foreign);
     }
     bool before = exists(join, old.value, old_link.right);
-    status = move_entry(join, old_link.entry, link.entry);
-    if (status == LEAT_OK) {
-        status = leat_put(join->tables[JOINED_LEFT], record->key, record->value);
-    }
-    return status == LEAT_OK ? report(join, ctx, record, before, record->value, link.right)
-                             : status;
+    TRY(move_entry(join, old_link.entry, link.entry));
+    TRY(leat_put(join->tables[JOINED_LEFT], record->key, record->value));
+    return report(join, ctx, record, before, record->value, link.right);
 }
 
 /* Sets the timers of the next left rows that name `right_key`: of those whose entries in by_key lie
@@ -233,9 +218,9 @@ static leat_status change_right(struct join_tables *join, leat_context *ctx,
                                 const leat_record *record)
 {
     leat_bytes old;
-    leat_status status = joined_row(join->tables[JOINED_RIGHT], record->key, &old);
-    if (status != LEAT_OK || (old.data == NULL && record->value.data == NULL)) {
-        return status;
+    TRY(joined_row(join->tables[JOINED_RIGHT], record->key, &old));
+    if ((old.data == NULL && record->value.data == NULL)) {
+        return LEAT_OK;
     }
     bool removes = record->value.data == NULL;
     leat_report_key(ctx, record->key, removes ? LEAT_KEY_ROW_REMOVED : LEAT_KEY_ROW);
@@ -245,7 +230,7 @@ static leat_status change_right(struct join_tables *join, leat_context *ctx,
     struct stored_key head = {leat_scratch(ctx, HEAD_SIZE), 0};
     stored_key_add_time(&head, record->timestamp_ms);
     head.data[head.size++] = old.data != NULL;
-    status = leat_put(join->tables[JOINED_RIGHT], record->key, record->value);
+    leat_status status = leat_put(join->tables[JOINED_RIGHT], record->key, record->value);
     struct stored_key entries = stored_key_begin(ctx, record->key, 0);
     return status == LEAT_OK ? set_reports(join, ctx, stored_key_bytes(&head), record->key,
                                            stored_key_bytes(&entries))

@@ -12,6 +12,7 @@
  *    fires only if the first has failed and on_error has skipped it. It then clears the key's
  *    timer, which would otherwise be called before each further record of the key, and fail it.
  */
+#include "base/try.h"
 #include "python/call.h"
 
 #include "base/scratch.h"
@@ -130,14 +131,12 @@ static leat_status fire(const struct keyed *keyed, leat_context *ctx, struct kep
    itself for no later time is left to its alarm, or this loop would not end. */
 static leat_status fire_overdue(const struct keyed *keyed, leat_context *ctx, struct kept *kept)
 {
-    leat_status status = LEAT_OK;
     int64_t fired_ms = NO_TIMER;
-    while (status == LEAT_OK && kept->entry.timer_ms > fired_ms &&
-           kept->entry.timer_ms <= leat_stream_time(ctx)) {
+    while (kept->entry.timer_ms > fired_ms && kept->entry.timer_ms <= leat_stream_time(ctx)) {
         fired_ms = kept->entry.timer_ms;
-        status = fire(keyed, ctx, kept);
+        TRY(fire(keyed, ctx, kept));
     }
-    return status;
+    return LEAT_OK;
 }
 
 static leat_status keyed_process(void *self, leat_context *ctx, const leat_record *record)
@@ -155,29 +154,29 @@ static leat_status keyed_process(void *self, leat_context *ctx, const leat_recor
     struct kept kept;
     call.entry = &kept.entry;
     leat_report_key(ctx, record->key, LEAT_KEY_STATE);
-    leat_status status = load(keyed, ctx, record->key, &kept);
-    status = status == LEAT_OK ? fire_overdue(keyed, ctx, &kept) : status;
-    status = status == LEAT_OK ? call_process(&keyed->caller, &call) : status;
-    return status == LEAT_OK ? save(keyed, ctx, &kept) : status;
+    TRY(load(keyed, ctx, record->key, &kept));
+    TRY(fire_overdue(keyed, ctx, &kept));
+    TRY(call_process(&keyed->caller, &call));
+    return save(keyed, ctx, &kept);
 }
 
 static leat_status keyed_timer(void *self, leat_context *ctx, const leat_timer *timer)
 {
     const struct keyed *keyed = self;
     struct kept kept;
-    leat_status status = load(keyed, ctx, timer->key, &kept);
-    if (status != LEAT_OK || kept.alarm_ms != timer->time_ms) {
-        return status;
+    TRY(load(keyed, ctx, timer->key, &kept));
+    if (kept.alarm_ms != timer->time_ms) {
+        return LEAT_OK;
     }
-    status = move_alarm(ctx, &kept, NO_TIMER);
-    if (status == LEAT_OK && kept.entry.timer_ms == timer->time_ms) {
+    TRY(move_alarm(ctx, &kept, NO_TIMER));
+    if (kept.entry.timer_ms == timer->time_ms) {
         if (timer->id == ALARM_CALLS) {
-            status = fire(keyed, ctx, &kept);
+            TRY(fire(keyed, ctx, &kept));
         } else {
             kept.entry.timer_ms = NO_TIMER;
         }
     }
-    return status == LEAT_OK ? save(keyed, ctx, &kept) : status;
+    return save(keyed, ctx, &kept);
 }
 
 static leat_status keyed_read(void *self, leat_context *ctx, leat_bytes from, leat_bytes to)

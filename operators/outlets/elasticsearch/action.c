@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/elasticsearch/action.h"
 
+#include "base/try.h"
 #include "http_base/line.h"
 #include "http_base/record_id.h"
 #include "record/json_escape.h"
@@ -39,12 +40,11 @@ static leat_status read_index(struct action_rules *rules, leat_context *ctx)
                          "\"index\": with date math a repeated record could reach another index; "
                          "write the record's date, as in logs-%%Y.%%m.%%d");
     }
-    leat_status status = template_read(ctx, &index_rules, text, &rules->query, &rules->index);
-    if (status == LEAT_OK && rules->query.count == 0 &&
-        (*text == 0 || strlen(text) > ACTION_LONGEST_NAME)) {
+    TRY(template_read(ctx, &index_rules, text, &rules->query, &rules->index));
+    if (rules->query.count == 0 && (*text == 0 || strlen(text) > ACTION_LONGEST_NAME)) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "\"index\": expected a name of 1 to 255 bytes");
     }
-    return status;
+    return LEAT_OK;
 }
 
 static leat_status read_optional(struct action_rules *rules, leat_context *ctx,
@@ -60,26 +60,23 @@ static leat_status read_version(struct action_rules *rules, leat_context *ctx)
     size_t size = 0;
     rules->has_version = *text != 0;
     rules->version = rules->query.count;
-    leat_status status =
-        *text == ':' ? query_add(&rules->query, ctx, "version", text, &size) : LEAT_OK;
-    if (status == LEAT_OK && text[size] != 0) {
+    if (*text == ':') {
+        TRY(query_add(&rules->query, ctx, "version", text, &size));
+    }
+    if (text[size] != 0) {
         return leat_fail(
             ctx, LEAT_ERR_FATAL,
             "\"version\": expected one parameter, such as :value.version, found \"%s\"", text);
     }
-    return status;
+    return LEAT_OK;
 }
 
 leat_status action_rules_init(struct action_rules *rules, leat_context *ctx)
 {
-    leat_status status = read_index(rules, ctx);
-    status = status == LEAT_OK ? read_optional(rules, ctx, &id_rules, &rules->id) : status;
-    status =
-        status == LEAT_OK ? read_optional(rules, ctx, &routing_rules, &rules->routing) : status;
-    status = status == LEAT_OK ? read_version(rules, ctx) : status;
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(read_index(rules, ctx));
+    TRY(read_optional(rules, ctx, &id_rules, &rules->id));
+    TRY(read_optional(rules, ctx, &routing_rules, &rules->routing));
+    TRY(read_version(rules, ctx));
     if (rules->id != NULL && template_is_constant(rules->id)) {
         leat_warn_once(ctx, "constant_id",
                        "\"id\" has no parameter such as :key, so all records replace one document");
@@ -94,7 +91,7 @@ leat_status action_rules_init(struct action_rules *rules, leat_context *ctx)
     rules->binds_object = query_reads_object(&rules->query);
     /* As a parameter, the value gets the warning of columns that Debezium has left out. */
     size_t size = 0;
-    status = query_add(&rules->query, ctx, "index", ":value", &size);
+    leat_status status = query_add(&rules->query, ctx, "index", ":value", &size);
     rules->values = calloc(rules->query.count + 1, sizeof *rules->values);
     return rules->values == NULL ? leat_fail(ctx, LEAT_ERR_RETRY, "out of memory") : status;
 }
@@ -117,11 +114,7 @@ static leat_status fill_index(const struct action_rules *rules, leat_context *ct
         *name = (leat_bytes){rules->index_text, strlen(rules->index_text)};
         return LEAT_OK;
     }
-    leat_status status =
-        template_fill(rules->index, ctx, rules->values, record->timestamp_ms, name);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(template_fill(rules->index, ctx, rules->values, record->timestamp_ms, name));
     if (name->size == 0 || name->size > ACTION_LONGEST_NAME) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "\"index\" gives a name of %zu bytes, not 1 to 255",
                          name->size);
@@ -139,16 +132,16 @@ static leat_status fill_index(const struct action_rules *rules, leat_context *ct
 static leat_status fill_id(const struct action_rules *rules, leat_context *ctx,
                            const struct template *template, const char *label, leat_bytes *id)
 {
-    leat_status status = template_fill(template, ctx, rules->values, 0, id);
-    if (status == LEAT_OK && (id->size == 0 || id->size > LONGEST_ID)) {
+    TRY(template_fill(template, ctx, rules->values, 0, id));
+    if ((id->size == 0 || id->size > LONGEST_ID)) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "\"%s\" gives %zu bytes, not 1 to 512", label,
                          id->size);
     }
-    if (status == LEAT_OK && leat_utf8_prefix(id->data, id->size) != id->size) {
+    if (leat_utf8_prefix(id->data, id->size) != id->size) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "\"%s\" gives %s, which is not UTF-8", label,
                          leat_utf8_excerpt(id->data, id->size).text);
     }
-    return status;
+    return LEAT_OK;
 }
 
 static leat_status fill_version(const struct action_rules *rules, leat_context *ctx,
@@ -186,10 +179,9 @@ leat_status action_make(const struct action_rules *rules, leat_context *ctx,
             "\"index\", \"id\", \"routing\" or \"version\" has a field of the value or "
             "a %% code; use :key there, or set \"tombstones\" to \"skip\"");
     }
-    leat_status status =
-        tombstone || rules->binds_object ? LEAT_OK : leat_json_object(ctx, record->value, NULL, 0);
-    status = status == LEAT_OK ? query_bind(&rules->query, ctx, record, rules->values) : status;
-    status = status == LEAT_OK ? fill_index(rules, ctx, record, &action->index) : status;
+    TRY(tombstone || rules->binds_object ? LEAT_OK : leat_json_object(ctx, record->value, NULL, 0));
+    TRY(query_bind(&rules->query, ctx, record, rules->values));
+    leat_status status = fill_index(rules, ctx, record, &action->index);
     if (status == LEAT_OK && rules->id != NULL) {
         status = fill_id(rules, ctx, rules->id, "id", &action->id);
     } else if (status == LEAT_OK) {

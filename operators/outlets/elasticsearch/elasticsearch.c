@@ -6,6 +6,7 @@
  * The *queue* holds the actions that are made but not done, in the order of their records. A
  * request takes some from its front, and those that the server asks for again stay there.
  */
+#include "base/try.h"
 #include "http_base/verdict.h"
 #include "outlets/elasticsearch/action.h"
 #include "outlets/elasticsearch/answer.h"
@@ -110,14 +111,9 @@ static leat_status enqueue(struct attempt *attempt, const struct action *action)
     leat_context *ctx = attempt->ctx;
     const struct name *name = NULL;
     while ((name = names_find(&outlet->names, action->index.data)) == NULL) {
-        leat_status status = begin_request(attempt);
-        if (status == LEAT_OK) {
-            status = names_resolve(&outlet->names, ctx, &outlet->transfer, action->index.data,
-                                   attempt->deadline_ms);
-        }
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(begin_request(attempt));
+        TRY(names_resolve(&outlet->names, ctx, &outlet->transfer, action->index.data,
+                          attempt->deadline_ms));
     }
     if (name->is_stream && (action->source.data == NULL || outlet->rules.has_version)) {
         leat_warn_once(ctx, "data_stream",
@@ -235,11 +231,7 @@ static leat_status apply_results(struct attempt *attempt, size_t count)
     for (size_t i = 0; i < count; i++) {
         const struct item *item = &attempt->items[i];
         if (results[i].outcome == OUTCOME_REJECTED) {
-            leat_status status =
-                leat_outlet_reject(attempt->ctx, item->record, explain(attempt, &results[i]));
-            if (status != LEAT_OK) {
-                return status;
-            }
+            TRY(leat_outlet_reject(attempt->ctx, item->record, explain(attempt, &results[i])));
         } else if (results[i].outcome == OUTCOME_TEMPORARY && temporary == NULL) {
             temporary = &results[i];
         } else if (results[i].outcome == OUTCOME_CONFLICT && !item->again &&

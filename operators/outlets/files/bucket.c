@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/files/bucket.h"
 
+#include "base/try.h"
 #include "http_base/verdict.h"
 
 #include <stdlib.h>
@@ -35,9 +36,9 @@ leat_status bucket_init(struct bucket *bucket, leat_context *ctx, bool compresse
                                         .aws_service = "s3"};
     bucket->type =
         compressed ? "Content-Type: application/gzip" : "Content-Type: application/x-ndjson";
-    leat_status status = web_service_init(&bucket->service, ctx, &options);
-    status = status == LEAT_OK ? read_prefix(bucket, ctx) : status;
-    return status == LEAT_OK ? web_transfer_init(&bucket->transfer, &bucket->service, ctx) : status;
+    TRY(web_service_init(&bucket->service, ctx, &options));
+    TRY(read_prefix(bucket, ctx));
+    return web_transfer_init(&bucket->transfer, &bucket->service, ctx);
 }
 
 void bucket_finish(struct bucket *bucket)

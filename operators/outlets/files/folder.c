@@ -2,6 +2,7 @@
 #include "outlets/files/folder.h"
 
 #include "base/scratch.h"
+#include "base/try.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -52,17 +53,18 @@ static leat_status sync_directory(leat_context *ctx, const char *path)
 /* Makes each directory of a file's path. Those below the folder are synced with the file. */
 static leat_status make_parents(const char *folder, leat_context *ctx, const char *path)
 {
-    leat_status status = LEAT_OK;
-    for (const char *end = path; status == LEAT_OK && (end = strchr(end + 1, '/')) != NULL;) {
+    for (const char *end = path; (end = strchr(end + 1, '/')) != NULL;) {
         size_t size = (size_t)(end - path);
         const char *directory = scratch_copy(ctx, path, size).data;
         if (mkdir(directory, 0777) != 0) {
-            status = errno == EEXIST ? LEAT_OK : fail(ctx, "make a directory", directory);
+            if (errno != EEXIST) {
+                TRY(fail(ctx, "make a directory", directory));
+            }
         } else if (size <= strlen(folder)) {
-            status = sync_directory(ctx, parent_of(ctx, path, size));
+            TRY(sync_directory(ctx, parent_of(ctx, path, size)));
         }
     }
-    return status;
+    return LEAT_OK;
 }
 
 /* Syncs each directory from the file's up to the folder, also one that existed: the writer that
@@ -128,10 +130,7 @@ static leat_status create_temporary(const char *folder, leat_context *ctx, char 
     const int flags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC;
     *file = open(prefix, flags, 0666);
     if (*file < 0 && errno == ENOENT) {
-        leat_status status = make_parents(folder, ctx, prefix);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(make_parents(folder, ctx, prefix));
         *file = open(prefix, flags, 0666);
     }
     return *file < 0 ? fail(ctx, "create a file", prefix) : LEAT_OK;
@@ -177,11 +176,8 @@ leat_status folder_put(const char *folder, leat_context *ctx, const char *name, 
     const char *path = join(ctx, folder, name);
     char *temporary = temporary_prefix(ctx, path);
     int file = -1;
-    leat_status status = create_temporary(folder, ctx, temporary, &file);
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = fill(file, ctx, temporary, bytes);
+    TRY(create_temporary(folder, ctx, temporary, &file));
+    leat_status status = fill(file, ctx, temporary, bytes);
     status = status == LEAT_OK ? publish(ctx, temporary, path, existed) : status;
     if (unlink(temporary) != 0 && errno != ENOENT && status == LEAT_OK) {
         return fail(ctx, "remove a temporary file", temporary);

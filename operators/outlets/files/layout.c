@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/files/layout.h"
 
+#include "base/try.h"
 #include "http_base/line.h"
 #include "record/partitioner.h"
 
@@ -173,10 +174,7 @@ static leat_status find_group(struct division *division, leat_context *ctx,
     }
     if (*link == NULL) {
         const char *name = NULL;
-        leat_status status = make_name(division, ctx, record, &name);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(make_name(division, ctx, record, &name));
         *link = leat_scratch(ctx, sizeof **link + count * sizeof *division->values);
         **link = (struct group){.hour = hour, .name = name};
         memcpy((*link)->values, division->values, count * sizeof *division->values);
@@ -195,14 +193,13 @@ static leat_status place(struct division *division, leat_context *ctx, const lea
     if (layout->values && record->value.data == NULL) {
         return LEAT_OK;
     }
-    leat_status status = LEAT_OK;
     if (layout->values && !layout->binds_value) {
-        status = line_check(ctx, record->value);
+        TRY(line_check(ctx, record->value));
     }
-    if (status == LEAT_OK && layout->query.count > 0) {
-        status = query_bind(&layout->query, ctx, record, division->values);
+    if (layout->query.count > 0) {
+        TRY(query_bind(&layout->query, ctx, record, division->values));
     }
-    return status == LEAT_OK ? find_group(division, ctx, record, group) : status;
+    return find_group(division, ctx, record, group);
 }
 
 /* ---- Files ---- */

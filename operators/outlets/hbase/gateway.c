@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/hbase/gateway.h"
 
+#include "base/try.h"
 #include "http_base/body.h"
 #include "http_base/verdict.h"
 #include "record/base64.h"
@@ -35,9 +36,8 @@ leat_status gateway_init(struct gateway *gateway, leat_context *ctx, bool checks
         return LEAT_OK;
     }
     const struct web_options options = {.directory = leat_param_string(ctx, "directory")};
-    leat_status status = web_service_init(&gateway->service, ctx, &options);
-    return status == LEAT_OK ? web_transfer_init(&gateway->transfer, &gateway->service, ctx)
-                             : status;
+    TRY(web_service_init(&gateway->service, ctx, &options));
+    return web_transfer_init(&gateway->transfer, &gateway->service, ctx);
 }
 
 void gateway_finish(struct gateway *gateway)
@@ -127,11 +127,8 @@ static leat_status read_family(struct gateway *gateway, leat_context *ctx, leat_
 
 leat_status gateway_read_schema(struct gateway *gateway, leat_context *ctx, int64_t deadline_ms)
 {
-    leat_status status = ask(gateway, ctx, "GET", "schema", (leat_bytes){0}, deadline_ms);
-    status = status == LEAT_OK ? judge(gateway, ctx) : status;
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(ask(gateway, ctx, "GET", "schema", (leat_bytes){0}, deadline_ms));
+    TRY(judge(gateway, ctx));
     leat_json_field families = {.name = "ColumnSchema"};
     size_t at = 0;
     if (leat_json_scan(gateway->transfer.answer.body, &families, 1, &at) != NULL ||
@@ -148,8 +145,8 @@ leat_status gateway_read_schema(struct gateway *gateway, leat_context *ctx, int6
 leat_status gateway_put(struct gateway *gateway, leat_context *ctx, leat_bytes cells,
                         int64_t deadline_ms)
 {
-    leat_status status = ask(gateway, ctx, "PUT", "x", cells, deadline_ms);
-    return status == LEAT_OK ? judge(gateway, ctx) : status;
+    TRY(ask(gateway, ctx, "PUT", "x", cells, deadline_ms));
+    return judge(gateway, ctx);
 }
 
 /* Writes base64url without padding, and then a slash. A plain key could be "schema", whose deletion
@@ -187,6 +184,6 @@ leat_status gateway_delete(struct gateway *gateway, leat_context *ctx, leat_byte
     char *resource = leat_scratch(ctx, 3 * encoded + sizeof "//" + BODY_NUMBER_SIZE + sizeof query);
     char *to = put_segment(put_segment(resource, ctx, row), ctx, family);
     (void)stpcpy(body_put_number(to, (uint64_t)timestamp), query);
-    leat_status status = ask(gateway, ctx, "DELETE", resource, (leat_bytes){0}, deadline_ms);
-    return status == LEAT_OK ? judge(gateway, ctx) : status;
+    TRY(ask(gateway, ctx, "DELETE", resource, (leat_bytes){0}, deadline_ms));
+    return judge(gateway, ctx);
 }

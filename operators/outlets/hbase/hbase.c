@@ -3,6 +3,7 @@
  * hbase: writes rows into HBase through its REST gateway. Cells get the batch version V as their
  * timestamp, and deletions V - 1. So neither the order of requests nor their repetition matters.
  */
+#include "base/try.h"
 #include "http_base/body.h"
 #include "outlets/hbase/gateway.h"
 #include "outlets/hbase/rows.h"
@@ -133,9 +134,8 @@ static leat_status add_cell(struct attempt *attempt, leat_bytes key, struct cell
     const leat_bytes column = with_family(attempt, cell.column);
     size_t most = SYNTAX_SIZE + leat_base64_size(key.size) + leat_base64_size(column.size) +
                   leat_base64_size(cell.value.size);
-    leat_status status = body->size + most > REQUEST_LIMIT ? send_cells(attempt) : LEAT_OK;
-    if (status != LEAT_OK) {
-        return status;
+    if (body->size + most > REQUEST_LIMIT) {
+        TRY(send_cells(attempt));
     }
     char *to = body_reserve(body, most);
     if (to == NULL) {
@@ -163,19 +163,21 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
                                            "\",\"timestamp\":%" PRId64 ",\"$\":\"", batch->version);
     outlet->body.size = 0;
     struct rows rows;
-    leat_status status = rows_reduce(&rows, &outlet->rules, ctx, batch);
-    for (size_t r = 0; r < rows.count && status == LEAT_OK; r++) {
+    TRY(rows_reduce(&rows, &outlet->rules, ctx, batch));
+    for (size_t r = 0; r < rows.count; r++) {
         const struct cell *cells = NULL;
         size_t count = rows_cells(&rows, &outlet->rules, ctx, &rows.items[r], &cells);
-        for (size_t c = 0; c < count && status == LEAT_OK; c++) {
-            status = add_cell(&attempt, rows.items[r].key, cells[c], c == 0);
+        for (size_t c = 0; c < count; c++) {
+            TRY(add_cell(&attempt, rows.items[r].key, cells[c], c == 0));
         }
     }
-    status = status == LEAT_OK ? send_cells(&attempt) : status;
-    for (size_t r = 0; r < rows.count && status == LEAT_OK; r++) {
-        status = rows.items[r].deleted ? send_request(&attempt, &rows.items[r]) : LEAT_OK;
+    TRY(send_cells(&attempt));
+    for (size_t r = 0; r < rows.count; r++) {
+        if (rows.items[r].deleted) {
+            TRY(send_request(&attempt, &rows.items[r]));
+        }
     }
-    return status;
+    return LEAT_OK;
 }
 
 static const leat_param params[] = {

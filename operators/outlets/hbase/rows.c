@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/hbase/rows.h"
 
+#include "base/try.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -106,14 +108,15 @@ static leat_status check_value(const struct row_rules *rules, leat_context *ctx,
     if (rules->column.data != NULL) {
         return check_cell(rules, ctx, key, (struct cell){rules->column, value});
     }
-    leat_status status = rules->binds_object ? LEAT_OK : leat_json_object(ctx, value, NULL, 0);
+    if (!rules->binds_object) {
+        TRY(leat_json_object(ctx, value, NULL, 0));
+    }
     struct cell cell;
     size_t at = 0;
-    while (status == LEAT_OK && value.size > LARGEST_CELL / 2 &&
-           next_cell(ctx, value, &at, &cell)) {
-        status = check_cell(rules, ctx, key, cell);
+    while (value.size > LARGEST_CELL / 2 && next_cell(ctx, value, &at, &cell)) {
+        TRY(check_cell(rules, ctx, key, cell));
     }
-    return status;
+    return LEAT_OK;
 }
 
 static leat_status read_record(const struct row_rules *rules, leat_context *ctx,

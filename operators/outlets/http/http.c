@@ -3,6 +3,7 @@
  * http: sends each record to an address. The other side keeps no position, so a record may come
  * again after a failure; the header Idempotency-Key tells it by.
  */
+#include "base/try.h"
 #include "http_base/record_id.h"
 #include "http_base/verdict.h"
 
@@ -51,10 +52,7 @@ static leat_status configure(struct outlet *outlet, leat_context *ctx)
 {
     const struct web_options options = {
         .directory = leat_param_string(ctx, "directory"), .templates = true, .lenient = true};
-    leat_status status = web_service_init(&outlet->service, ctx, &options);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(web_service_init(&outlet->service, ctx, &options));
     const char *tombstones = leat_param_string(ctx, "tombstones");
     outlet->tombstones = strcmp(tombstones, "skip") == 0     ? TOMBSTONES_SKIP
                          : strcmp(tombstones, "delete") == 0 ? TOMBSTONES_DELETE
@@ -69,11 +67,9 @@ static leat_status configure(struct outlet *outlet, leat_context *ctx)
     outlet->timeout_ms = leat_param_int(ctx, "timeout");
     outlet->retries = leat_param_int(ctx, "retries");
     verdicts_init(&outlet->verdicts, &outlet->service);
-    status = verdicts_read(&outlet->verdicts, ctx, "accepted", VERDICT_ACCEPTED);
-    if (status == LEAT_OK) {
-        status = verdicts_read(&outlet->verdicts, ctx, "rejected", VERDICT_REJECTED);
-    }
-    return status == LEAT_OK ? web_transfer_init(&outlet->transfer, &outlet->service, ctx) : status;
+    TRY(verdicts_read(&outlet->verdicts, ctx, "accepted", VERDICT_ACCEPTED));
+    TRY(verdicts_read(&outlet->verdicts, ctx, "rejected", VERDICT_REJECTED));
+    return web_transfer_init(&outlet->transfer, &outlet->service, ctx);
 }
 
 /* Opening connects to nothing, so it is the check too. */

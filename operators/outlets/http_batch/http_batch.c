@@ -3,6 +3,7 @@
  * http_batch: sends each batch to an address as one request. The host fixes a batch by an intent,
  * so every repetition has the same id and the same records, and the other side can drop it.
  */
+#include "base/try.h"
 #include "http_base/line.h"
 #include "http_base/verdict.h"
 
@@ -113,26 +114,19 @@ static leat_status configure(struct outlet *outlet, leat_context *ctx)
 {
     struct web_service *service = &outlet->service;
     const struct web_options options = {.directory = leat_param_string(ctx, "directory")};
-    leat_status status = web_service_init(service, ctx, &options);
-    if (status == LEAT_OK) {
-        status = check_parameters(ctx, "url", service->url + template_origin_size(service->url));
-    }
-    for (size_t i = 0; i < service->header_count && status == LEAT_OK; i++) {
-        status = check_parameters(ctx, "headers", header_value(service->headers[i].text));
-    }
-    if (status != LEAT_OK) {
-        return status;
+    TRY(web_service_init(service, ctx, &options));
+    TRY(check_parameters(ctx, "url", service->url + template_origin_size(service->url)));
+    for (size_t i = 0; i < service->header_count; i++) {
+        TRY(check_parameters(ctx, "headers", header_value(service->headers[i].text)));
     }
     outlet->method = leat_param_string(ctx, "method");
     outlet->array = strcmp(leat_param_string(ctx, "body"), "array") == 0;
     outlet->timeout_ms = leat_param_int(ctx, "timeout");
     verdicts_init(&outlet->verdicts, service);
     outlet->verdicts.of[CONFLICT] = VERDICT_TEMPORARY; /* See judge. */
-    status = verdicts_read(&outlet->verdicts, ctx, "accepted", VERDICT_ACCEPTED);
-    if (status == LEAT_OK) {
-        status = verdicts_read(&outlet->verdicts, ctx, "rejected", VERDICT_REJECTED);
-    }
-    return status == LEAT_OK ? web_transfer_init(&outlet->transfer, service, ctx) : status;
+    TRY(verdicts_read(&outlet->verdicts, ctx, "accepted", VERDICT_ACCEPTED));
+    TRY(verdicts_read(&outlet->verdicts, ctx, "rejected", VERDICT_REJECTED));
+    return web_transfer_init(&outlet->transfer, service, ctx);
 }
 
 /* Opening connects to nothing, so it is the check too. */
@@ -178,10 +172,7 @@ static leat_status make_body(const struct outlet *outlet, leat_context *ctx,
             continue;
         }
         if (line_check(ctx, value) != LEAT_OK) {
-            leat_status status = leat_outlet_reject(ctx, i, NULL);
-            if (status != LEAT_OK) {
-                return status;
-            }
+            TRY(leat_outlet_reject(ctx, i, NULL));
             continue;
         }
         to = line_copy(to, value);
@@ -233,27 +224,21 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
 {
     struct outlet *outlet = self;
     struct body body = {0};
-    leat_status status = make_body(outlet, ctx, batch, &body);
-    if (status != LEAT_OK || body.count == 0) {
-        return status;
+    TRY(make_body(outlet, ctx, batch, &body));
+    if (body.count == 0) {
+        return LEAT_OK;
     }
     struct web_request request;
-    status = web_request_init(&request, &outlet->service, ctx, NULL);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(web_request_init(&request, &outlet->service, ctx, NULL));
     name_batch(&outlet->service, ctx, batch, &request);
     request.method = outlet->method;
     request.type = outlet->array ? NULL : "Content-Type: application/x-ndjson";
     request.body = body.bytes;
     request.deadline_ms = network_now_ms() + outlet->timeout_ms;
     request.once = true; /* A repetition by curl would count as the first try. */
-    status = web_send(&outlet->transfer, ctx, &request);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(web_send(&outlet->transfer, ctx, &request));
     batch->retry_after_ms = outlet->transfer.answer.retry_after_ms;
-    status = judge(outlet, ctx, batch->repeated);
+    leat_status status = judge(outlet, ctx, batch->repeated);
     if (status == LEAT_ERR_RECORD && body.count == 1) {
         batch->bad = body.last;
     }

@@ -3,6 +3,7 @@
  * mysql: writes records into MariaDB or MySQL. A batch is one transaction, which begins with the
  * position of its partition.
  */
+#include "base/try.h"
 #include "outlets/sql/position.h"
 #include "outlets/sql/statements.h"
 #include "records.h"
@@ -174,15 +175,12 @@ static leat_status fill_transaction(struct outlet *outlet, leat_context *ctx, le
                                     bool arrays)
 {
     struct session *session = &outlet->session;
-    leat_status status = session_run(session, ctx, "START TRANSACTION");
-    if (status == LEAT_OK && batch->from.offset != LEAT_NOT_KEPT) {
-        status = move_position(outlet, ctx, batch);
+    TRY(session_run(session, ctx, "START TRANSACTION"));
+    if (batch->from.offset != LEAT_NOT_KEPT) {
+        TRY(move_position(outlet, ctx, batch));
     }
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = records_write(outlet->records, session, ctx, batch, arrays);
-    return status != LEAT_OK ? status : session_run(session, ctx, "COMMIT");
+    TRY(records_write(outlet->records, session, ctx, batch, arrays));
+    return session_run(session, ctx, "COMMIT");
 }
 
 /* An error that stops the run must name its record, so an array that had one is run again as single

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "records.h"
 
+#include "base/try.h"
 #include "outlets/sql/upsert.h"
 #include "values.h"
 
@@ -31,10 +32,7 @@ leat_status records_read(leat_context *ctx, struct records **out)
     if (records == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
-    leat_status status = statements_read(&records->statements, SQL_MYSQL, ctx);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(statements_read(&records->statements, SQL_MYSQL, ctx));
     size_t most = records->statements.most + 1;
     records->table =
         (struct upsert_table){.name = records->statements.upsert,
@@ -64,11 +62,10 @@ void records_free(struct records *records)
 static leat_status describe_statements(struct records *records, struct session *session,
                                        leat_context *ctx)
 {
-    leat_status status = LEAT_OK;
-    for (int i = 0; i < STATEMENT_COUNT && status == LEAT_OK; i++) {
-        status = values_describe(session, ctx, &records->statements.of[i], records->places[i]);
+    for (int i = 0; i < STATEMENT_COUNT; i++) {
+        TRY(values_describe(session, ctx, &records->statements.of[i], records->places[i]));
     }
-    return status;
+    return LEAT_OK;
 }
 
 /* The description of a result does not tell which columns are generated, but the catalogue does. */
@@ -88,16 +85,13 @@ static leat_status mark_generated(struct upsert_table *table, struct session *se
                                 .buffer = memcpy(leat_scratch(ctx, size + 1), name, size + 1),
                                 .buffer_length = size};
     }
-    leat_status status = session_prepare(session, ctx, SESSION_QUESTION, question, NULL);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(session_prepare(session, ctx, SESSION_QUESTION, question, NULL));
     char *names = memset(leat_scratch(ctx, NAMES_SIZE + 2), 0, NAMES_SIZE + 2);
     MYSQL_BIND answer = {
         .buffer_type = MYSQL_TYPE_STRING, .buffer = names, .buffer_length = NAMES_SIZE};
     bool found = false;
     (void)mysql_stmt_bind_param(session->statements[SESSION_QUESTION], place);
-    status = session_ask(session, ctx, SESSION_QUESTION, &answer, &found);
+    leat_status status = session_ask(session, ctx, SESSION_QUESTION, &answer, &found);
     for (const char *name = names; *name != 0; name += strlen(name) + 1) {
         for (size_t i = 0; i < table->count; i++) {
             table->columns[i].generated |= strcmp(table->columns[i].name, name) == 0;
@@ -114,11 +108,7 @@ static leat_status describe_table(struct records *records, struct session *sessi
     if (table->name == NULL) {
         return LEAT_OK;
     }
-    leat_status status =
-        session_describe(session, ctx, table->name, "\"upsert\"", &columns, &table->count);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(session_describe(session, ctx, table->name, "\"upsert\"", &columns, &table->count));
     table->columns = leat_scratch(ctx, table->count * sizeof *table->columns);
     records->column_places = leat_scratch(ctx, table->count * sizeof(struct place));
     for (size_t i = 0; i < table->count; i++) {
@@ -133,8 +123,8 @@ static leat_status describe_table(struct records *records, struct session *sessi
             values_describe_key(ctx, &columns[i], &table->columns[i]);
         }
     }
-    status = upsert_check(table, ctx);
-    return status != LEAT_OK ? status : mark_generated(table, session, ctx, &columns[0]);
+    TRY(upsert_check(table, ctx));
+    return mark_generated(table, session, ctx, &columns[0]);
 }
 
 /* The server takes 0 in an AUTO_INCREMENT column as the request for a new number. That is kept for
@@ -159,30 +149,26 @@ static leat_status prepare_statement(struct records *records, struct session *se
     (void)snprintf(what, sizeof what, "\"%s\"", statement->name);
     records->arrays[kind] =
         session->is_mariadb && statement->usage.plain && statement->query.count > 0;
-    leat_status status =
-        session_prepare(session, ctx, SESSION_WRITE + kind, statement->query.text, what);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(session_prepare(session, ctx, SESSION_WRITE + kind, statement->query.text, what));
     return statement_check_count(statement, ctx,
                                  mysql_stmt_param_count(session->statements[SESSION_WRITE + kind]));
 }
 
 leat_status records_prepare(struct records *records, struct session *session, leat_context *ctx)
 {
-    leat_status status = describe_statements(records, session, ctx);
-    if (status == LEAT_OK && stores_counter(records)) {
-        status = session_run(session, ctx, "SET sql_mode = 'TRADITIONAL,NO_AUTO_VALUE_ON_ZERO'");
+    TRY(describe_statements(records, session, ctx));
+    if (stores_counter(records)) {
+        TRY(session_run(session, ctx, "SET sql_mode = 'TRADITIONAL,NO_AUTO_VALUE_ON_ZERO'"));
     }
-    if (status == LEAT_OK && records->table.name != NULL) {
-        status = session_run(session, ctx, "SET time_zone = '+00:00'");
+    if (records->table.name != NULL) {
+        TRY(session_run(session, ctx, "SET time_zone = '+00:00'"));
     }
-    for (int i = 0; i < STATEMENT_COUNT && status == LEAT_OK; i++) {
+    for (int i = 0; i < STATEMENT_COUNT; i++) {
         if (records->statements.of[i].query.text != NULL) {
-            status = prepare_statement(records, session, ctx, i);
+            TRY(prepare_statement(records, session, ctx, i));
         }
     }
-    return status != LEAT_OK ? status : describe_table(records, session, ctx);
+    return describe_table(records, session, ctx);
 }
 
 /* ---- Values ---- */
@@ -192,21 +178,20 @@ static leat_status bind_statement(struct records *records, const struct session 
 {
     enum statement_kind kind = statements_choose(&records->statements, record);
     const struct query *query = &records->statements.of[kind].query;
-    leat_status status =
-        statement_bind(&records->statements.of[kind], ctx, record, records->values);
-    for (size_t i = 0; i < query->count && status == LEAT_OK; i++) {
-        status = values_convert(ctx, records->places[kind][i], query->parameters[i].name,
-                                &records->values[i], &cells[i]);
+    TRY(statement_bind(&records->statements.of[kind], ctx, record, records->values));
+    for (size_t i = 0; i < query->count; i++) {
+        TRY(values_convert(ctx, records->places[kind][i], query->parameters[i].name,
+                           &records->values[i], &cells[i]));
     }
-    return status != LEAT_OK ? status : values_check_size(session, ctx, cells, query->count);
+    return values_check_size(session, ctx, cells, query->count);
 }
 
 static leat_status bind_row(struct records *records, const struct session *session,
                             leat_context *ctx, const leat_record *record, struct upsert_row *row,
                             struct cell *cells)
 {
-    leat_status status = upsert_bind(&records->table, ctx, record, row);
-    for (size_t i = 0; i < row->count && status == LEAT_OK; i++) {
+    TRY(upsert_bind(&records->table, ctx, record, row));
+    for (size_t i = 0; i < row->count; i++) {
         struct place place = records->column_places[row->columns[i]];
         const struct upsert_column *column = &records->table.columns[row->columns[i]];
         if (place.time != TIME_NONE) {
@@ -214,12 +199,12 @@ static leat_status bind_row(struct records *records, const struct session *sessi
                 times_settle_offset(ctx, (struct time_place){place.time, SQL_MYSQL, column->name},
                                     row->values[i].bytes);
         }
-        status = values_convert(ctx, place, column->name, &row->values[i], &cells[i]);
-        if (status == LEAT_OK && column->key) {
-            status = values_check_compared(ctx, place, column->name, &row->values[i]);
+        TRY(values_convert(ctx, place, column->name, &row->values[i], &cells[i]));
+        if (column->key) {
+            TRY(values_check_compared(ctx, place, column->name, &row->values[i]));
         }
     }
-    return status != LEAT_OK ? status : values_check_size(session, ctx, cells, row->count);
+    return values_check_size(session, ctx, cells, row->count);
 }
 
 static leat_status bind_all(struct records *records, const struct session *session,
@@ -243,9 +228,8 @@ static leat_status bind_all(struct records *records, const struct session *sessi
 leat_status records_bind(struct records *records, struct session *session, leat_context *ctx,
                          leat_batch *batch)
 {
-    leat_status status = batch->count == 0 ? LEAT_OK : describe_table(records, session, ctx);
-    if (status != LEAT_OK) {
-        return status;
+    if (batch->count != 0) {
+        TRY(describe_table(records, session, ctx));
     }
     size_t most = records->statements.most;
     size_t rows = records->table.name == NULL ? 0 : batch->count;
@@ -258,8 +242,8 @@ leat_status records_bind(struct records *records, struct session *session, leat_
     }
     /* A column may have got another type since the statement was prepared. */
     batch->bad = batch->count;
-    status = describe_statements(records, session, ctx);
-    return status != LEAT_OK ? status : bind_all(records, session, ctx, batch);
+    TRY(describe_statements(records, session, ctx));
+    return bind_all(records, session, ctx, batch);
 }
 
 /* ---- Executions ---- */
@@ -271,10 +255,7 @@ static leat_status run_form(struct records *records, struct session *session, le
     int slot = SESSION_UPSERT + (int)form;
     if (records->prepared[form] == NULL || !upsert_is_alike(row, records->prepared[form])) {
         const char *text = upsert_text(&records->table, ctx, row, form);
-        leat_status status = session_prepare(session, ctx, slot, text, "\"upsert\"");
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(session_prepare(session, ctx, slot, text, "\"upsert\""));
         records->prepared[form] = row;
     }
     values_bind(ctx, session->statements[slot], &records->cells[index * records->stride],
@@ -289,17 +270,16 @@ static leat_status write_row(struct records *records, struct session *session, l
     if (records->rows[index].deleted) {
         return run_form(records, session, ctx, index, UPSERT_DELETE);
     }
-    leat_status status = run_form(records, session, ctx, index, UPSERT_UPDATE);
-    if (status != LEAT_OK ||
-        mysql_stmt_affected_rows(session->statements[SESSION_UPSERT + UPSERT_UPDATE]) > 0) {
-        return status;
+    TRY(run_form(records, session, ctx, index, UPSERT_UPDATE));
+    if (mysql_stmt_affected_rows(session->statements[SESSION_UPSERT + UPSERT_UPDATE]) > 0) {
+        return LEAT_OK;
     }
     if (records->rows[index].lacking != NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "%s", records->rows[index].lacking);
     }
     /* With a statement of the user's this error meets every record; here only those without the
        field. */
-    status = run_form(records, session, ctx, index, UPSERT_INSERT);
+    leat_status status = run_form(records, session, ctx, index, UPSERT_INSERT);
     bool lacking = status == LEAT_ERR_FATAL &&
                    session_error(session, SESSION_UPSERT + UPSERT_INSERT) == NO_DEFAULT;
     return lacking ? LEAT_ERR_RECORD : status;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "session.h"
 
+#include "base/try.h"
 #include "outlets/network.h"
 
 #include <poll.h>
@@ -159,10 +160,7 @@ leat_status session_init(struct session *session, leat_context *ctx)
         }
         *value++ = 0;
         decided = decided || strcmp(word, "tls") == 0;
-        leat_status status = read_word(session, ctx, word, value);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(read_word(session, ctx, word, value));
     }
     return decided || network_is_local(session->host, strlen(session->host))
                ? LEAT_OK
@@ -226,10 +224,8 @@ static leat_status set_up(struct session *session, leat_context *ctx)
     (void)snprintf(text, sizeof text,
                    "SET SESSION sql_mode = 'TRADITIONAL', innodb_lock_wait_timeout = %d%s",
                    (int)(half_s > 0 ? half_s : 1), idle);
-    leat_status status = session_run(session, ctx, text);
-    return status == LEAT_OK
-               ? session_run(session, ctx, "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED")
-               : status;
+    TRY(session_run(session, ctx, text));
+    return session_run(session, ctx, "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
 }
 
 static leat_status read_packet_size(struct session *session, leat_context *ctx)
@@ -320,12 +316,10 @@ leat_status session_describe(struct session *session, leat_context *ctx, const c
     size_t size = strlen(table) + sizeof "SELECT * FROM ";
     char *text = leat_scratch(ctx, size);
     (void)snprintf(text, size, "SELECT * FROM %s", table);
-    leat_status status = session_prepare(session, ctx, SESSION_QUESTION, text, what);
-    if (status == LEAT_OK) {
-        *columns = mariadb_stmt_fetch_fields(session->statements[SESSION_QUESTION]);
-        *count = mysql_stmt_field_count(session->statements[SESSION_QUESTION]);
-    }
-    return status;
+    TRY(session_prepare(session, ctx, SESSION_QUESTION, text, what));
+    *columns = mariadb_stmt_fetch_fields(session->statements[SESSION_QUESTION]);
+    *count = mysql_stmt_field_count(session->statements[SESSION_QUESTION]);
+    return LEAT_OK;
 }
 
 static int execute(struct session *session, int statement)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "commands.h"
 
+#include "base/try.h"
 #include "inference.h"
 
 #include <stdlib.h>
@@ -24,10 +25,7 @@ leat_status commands_read(leat_context *ctx, struct commands **out)
     if (commands == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
-    leat_status status = statements_read(&commands->statements, SQL_POSTGRESQL, ctx);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(statements_read(&commands->statements, SQL_POSTGRESQL, ctx));
     commands->encoding.strips_nul = strcmp(leat_param_string(ctx, "nul"), "strip") == 0;
     commands->table =
         (struct upsert_table){.name = commands->statements.upsert,
@@ -66,10 +64,7 @@ leat_status commands_describe(struct commands *commands, struct session *session
             continue;
         }
         inference_free(commands->inferences[i]);
-        leat_status status = inference_describe(session, ctx, statement, &commands->inferences[i]);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(inference_describe(session, ctx, statement, &commands->inferences[i]));
     }
     return read_table(commands, session, ctx);
 }
@@ -109,13 +104,9 @@ static leat_status make_statement(struct commands *commands, struct session *ses
     const struct type *types = NULL;
     command->text = query->text;
     command->query = query;
-    leat_status status =
-        statement_bind(&commands->statements.of[kind], ctx, record, commands->values);
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = inference_choose(commands->inferences[kind], session, ctx, commands->values, &types,
-                              &command->values.types);
+    TRY(statement_bind(&commands->statements.of[kind], ctx, record, commands->values));
+    leat_status status = inference_choose(commands->inferences[kind], session, ctx,
+                                          commands->values, &types, &command->values.types);
     for (size_t i = 0; i < query->count && status == LEAT_OK; i++) {
         struct encoded encoded;
         status = type_encode(&types[i], commands->encoding, ctx, query->parameters[i].name,

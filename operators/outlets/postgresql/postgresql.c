@@ -3,6 +3,7 @@
  * postgresql: writes records into PostgreSQL. A batch is one transaction, which goes out as one
  * pipeline: BEGIN, the position, a command for each record, COMMIT.
  */
+#include "base/try.h"
 #include "commands.h"
 #include "outlets/sql/position.h"
 #include "outlets/sql/statements.h"
@@ -135,12 +136,12 @@ static leat_status ask_position(struct outlet *outlet, leat_context *ctx, leat_p
     struct session *session = &outlet->session;
     session_begin(session);
     send_position(outlet, ctx, POSITION_READ, position, NULL, NULL);
-    leat_status status = session_end(session, ctx, "");
-    if (status == LEAT_OK && PQntuples(session->last) == 1) {
+    TRY(session_end(session, ctx, ""));
+    if (PQntuples(session->last) == 1) {
         position->offset = strtoll(PQgetvalue(session->last, 0, 0), NULL, 10);
         position->hash = strtoll(PQgetvalue(session->last, 0, 1), NULL, 10);
     }
-    return status;
+    return LEAT_OK;
 }
 
 static leat_status read_position(void *self, leat_context *ctx, leat_position *position)
@@ -257,12 +258,10 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
 {
     struct outlet *outlet = self;
     struct session *session = &outlet->session;
-    leat_status status = connect_again(outlet, ctx);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(connect_again(outlet, ctx));
     struct sent sent = {0};
-    status = commands_make(outlet->commands, session, ctx, batch, &sent.commands, &sent.count);
+    leat_status status =
+        commands_make(outlet->commands, session, ctx, batch, &sent.commands, &sent.count);
     if (status != LEAT_OK) {
         return status;
     }

@@ -3,6 +3,7 @@
  * cast. */
 #include "types.h"
 
+#include "base/try.h"
 #include "outlets/sql/times.h"
 
 #include <inttypes.h>
@@ -35,8 +36,8 @@ leat_status types_resolve(struct session *session, leat_context *ctx, struct typ
         types[i] = (struct type){.oid = types[i].oid, .base = types[i].oid};
     }
     (void)stpcpy(end, "}");
-    leat_status status = session_ask(session, ctx, question, list, "");
-    for (int row = 0; status == LEAT_OK && row < PQntuples(session->last); row++) {
+    TRY(session_ask(session, ctx, question, list, ""));
+    for (int row = 0; row < PQntuples(session->last); row++) {
         struct type *type =
             &types[(strtoul(PQgetvalue(session->last, row, 0), NULL, 10) - 1) % count];
         type->base = (Oid)strtoul(PQgetvalue(session->last, row, 1), NULL, 10);
@@ -44,7 +45,7 @@ leat_status types_resolve(struct session *session, leat_context *ctx, struct typ
         type->delimiter = *PQgetvalue(session->last, row, 3);
         type->hstore = *PQgetvalue(session->last, row, 4) == 't';
     }
-    return status;
+    return LEAT_OK;
 }
 
 static bool is_json(Oid oid)
@@ -133,10 +134,7 @@ leat_status types_read_table(struct session *session, leat_context *ctx, struct 
         "= "
         "ANY(conkey) WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped ORDER BY "
         "attnum";
-    leat_status status = session_ask(session, ctx, question, table->name, "\"upsert\": ");
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(session_ask(session, ctx, question, table->name, "\"upsert\": "));
     const PGresult *answer = session->last;
     table->count = (size_t)PQntuples(answer);
     table->columns = leat_scratch(ctx, (table->count + 1) * sizeof *table->columns);
@@ -149,10 +147,7 @@ leat_status types_read_table(struct session *session, leat_context *ctx, struct 
                                                    .key = *PQgetvalue(answer, i, 3) == 't'};
         read_traits(ctx, answer, i, table);
     }
-    status = types_resolve(session, ctx, *types, table->count);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(types_resolve(session, ctx, *types, table->count));
     for (size_t i = 0; i < table->count; i++) {
         const struct type *type = &(*types)[i];
         settle_cast(type, &table->columns[i]);

@@ -15,6 +15,7 @@
 #include "script.h"
 #include "wire.h"
 
+#include "base/try.h"
 #include "outlets/network.h"
 
 #include <inttypes.h>
@@ -219,11 +220,10 @@ static leat_status log_in(struct outlet *outlet, leat_context *ctx)
     const struct wire_part login[] = {part("AUTH"), part(named ? address->user : outlet->password),
                                       part(outlet->password)};
     const struct wire_part choice[] = {part("SELECT"), part(address->database)};
-    leat_status status = LEAT_OK;
     if (named || *outlet->password != 0) {
-        status = tell(outlet, ctx, login, named ? 3 : 2);
+        TRY(tell(outlet, ctx, login, named ? 3 : 2));
     }
-    return status == LEAT_OK && *address->database != 0 ? tell(outlet, ctx, choice, 2) : status;
+    return *address->database != 0 ? tell(outlet, ctx, choice, 2) : LEAT_OK;
 }
 
 /* Connects to the current node, unless its connection is still open. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "script.h"
 
+#include "base/try.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -148,10 +150,7 @@ static leat_status translate(struct script *script, leat_context *ctx, const cha
             (void)fwrite(at, 1, size, to);
             continue;
         }
-        leat_status status = query_add(&script->query, ctx, "write", at, &size);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(query_add(&script->query, ctx, "write", at, &size));
         (void)fprintf(to, " leat_%zu ", script->query.count);
     }
     return LEAT_OK;

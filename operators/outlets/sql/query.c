@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/query.h"
 
+#include "base/try.h"
 #include "base/unchanged.h"
 #include "record/extensions/sink_pattern.h"
 #include "record/json.h"
@@ -231,19 +232,13 @@ static leat_status rewrite(struct query *query, enum sql_dialect dialect, leat_c
             continue;
         }
         size_t size = 0;
-        leat_status status = query_add(query, ctx, name, at, &size);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(query_add(query, ctx, name, at, &size));
         struct query_parameter *parameter = &query->parameters[query->count - 1];
         parameter->offset = (size_t)(out - query->text);
         out += dialect == SQL_POSTGRESQL ? snprintf(out, NUMBER_SIZE, "$%zu", query->count)
                                          : snprintf(out, NUMBER_SIZE, "?");
         at += size;
-        status = check_end(ctx, name, parameter, at);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(check_end(ctx, name, parameter, at));
     }
     return LEAT_OK;
 }
@@ -351,14 +346,14 @@ static leat_status bind_fields(const struct query *query, leat_context *ctx, enu
     if (count == 0 || json.data == NULL) {
         return LEAT_OK;
     }
-    leat_status status = leat_json_read(ctx, json, fields, count);
-    for (size_t i = 0, f = 0; i < query->count && status == LEAT_OK; i++) {
+    TRY(leat_json_read(ctx, json, fields, count));
+    for (size_t i = 0, f = 0; i < query->count; i++) {
         if (query->parameters[i].part == part && query->parameters[i].path != NULL) {
             fields_observe(ctx, &query->parameters[i].watch, json, &fields[f]);
             values[i] = query_field_value(ctx, &fields[f++]);
         }
     }
-    return status;
+    return LEAT_OK;
 }
 
 static struct query_value header_value(const leat_record *record, const char *name)
@@ -431,6 +426,6 @@ leat_status query_bind(const struct query *query, leat_context *ctx, const leat_
     if (note.data != NULL && check_unchanged(query, ctx, record, note) != LEAT_OK) {
         return LEAT_ERR_RECORD;
     }
-    leat_status status = bind_fields(query, ctx, QUERY_KEY, record->key, values);
-    return status == LEAT_OK ? bind_fields(query, ctx, QUERY_VALUE, record->value, values) : status;
+    TRY(bind_fields(query, ctx, QUERY_KEY, record->key, values));
+    return bind_fields(query, ctx, QUERY_VALUE, record->value, values);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/statements.h"
 
+#include "base/try.h"
 #include "outlets/sql/changes.h"
 #include "record/utf8.h"
 
@@ -60,10 +61,7 @@ leat_status statements_read(struct statements *statements, enum sql_dialect dial
     for (int i = 0; i < STATEMENT_COUNT; i++) {
         struct statement *statement = &statements->of[i];
         const struct query *query = &statement->query;
-        leat_status status = query_read(&statement->query, dialect, ctx, statement->name);
-        if (status != LEAT_OK) {
-            return status;
-        }
+        TRY(query_read(&statement->query, dialect, ctx, statement->name));
         if (query->text != NULL && !usage_read(&statement->usage, query, dialect)) {
             return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
         }
@@ -174,14 +172,13 @@ static leat_status align_kinds(const struct statement *statement, leat_context *
         values[number].kind = QUERY_TEXT;
         return LEAT_OK;
     }
-    leat_status status = LEAT_OK;
-    for (size_t i = 0; i < query->count && status == LEAT_OK; i++) {
+    for (size_t i = 0; i < query->count; i++) {
         if (uses[i].comparison == uses[subject].comparison && is_string(&values[i])) {
-            status = align_string(ctx, query->parameters[i].name, uses[i].reused,
-                                  query->parameters[number].name, &values[i]);
+            TRY(align_string(ctx, query->parameters[i].name, uses[i].reused,
+                             query->parameters[number].name, &values[i]));
         }
     }
-    return status;
+    return LEAT_OK;
 }
 
 /* Without a key, the fields of the deleted row are all that can find it. */

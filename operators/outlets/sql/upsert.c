@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/upsert.h"
 
+#include "base/try.h"
 #include "base/unchanged.h"
 #include "outlets/sql/changes.h"
 #include "record/base64.h"
@@ -403,9 +404,8 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
     *row = (struct upsert_row){.columns = leat_scratch(ctx, table->count * sizeof *row->columns),
                                .values = leat_scratch(ctx, table->count * sizeof *row->values),
                                .deleted = record->value.data == NULL};
-    leat_status status = row->deleted ? LEAT_OK : leat_json_object(ctx, record->value, NULL, 0);
-    if (status != LEAT_OK) {
-        return status;
+    if (!row->deleted) {
+        TRY(leat_json_object(ctx, record->value, NULL, 0));
     }
     match_fields(table, ctx, row->deleted ? (leat_bytes){"{}", 2} : record->value, true, fields);
     if (find_lacking(table, ctx, record, fields, row) != LEAT_OK) {
@@ -422,11 +422,11 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
     if (table->dialect == SQL_POSTGRESQL) {
         bind_identities(table, ctx, fields, row);
     }
-    status = bind_keys(table, ctx, record, fields, row);
-    for (size_t i = 0; i < row->count && status == LEAT_OK; i++) {
-        status = convert(&table->columns[row->columns[i]], ctx, record, &row->values[i]);
+    TRY(bind_keys(table, ctx, record, fields, row));
+    for (size_t i = 0; i < row->count; i++) {
+        TRY(convert(&table->columns[row->columns[i]], ctx, record, &row->values[i]));
     }
-    return status;
+    return LEAT_OK;
 }
 
 bool upsert_is_alike(const struct upsert_row *row, const struct upsert_row *other)

@@ -3,6 +3,7 @@
  * sqlite: writes records into an SQLite database. A batch is one transaction, which begins with the
  * position of its partition.
  */
+#include "base/try.h"
 #include "outlets/sql/position.h"
 #include "table.h"
 
@@ -167,14 +168,11 @@ static leat_status describe_table(struct outlet *outlet, leat_context *ctx)
 
 static leat_status prepare_queries(struct outlet *outlet, leat_context *ctx)
 {
-    leat_status status = statements_read(&outlet->statements, SQL_SQLITE, ctx);
-    for (int i = 0; i < STATEMENT_COUNT && status == LEAT_OK; i++) {
+    TRY(statements_read(&outlet->statements, SQL_SQLITE, ctx));
+    for (int i = 0; i < STATEMENT_COUNT; i++) {
         if (outlet->statements.of[i].query.text != NULL) {
-            status = prepare_statement(outlet, ctx, i);
+            TRY(prepare_statement(outlet, ctx, i));
         }
-    }
-    if (status != LEAT_OK) {
-        return status;
     }
     outlet->target.table =
         (struct upsert_table){.name = outlet->statements.upsert,
@@ -323,11 +321,8 @@ static leat_status prepare_positions(struct outlet *outlet, leat_context *ctx)
 static leat_status read_position(void *self, leat_context *ctx, leat_position *position)
 {
     struct outlet *outlet = self;
-    leat_status status = begin(outlet, ctx);
-    status = status == LEAT_OK ? prepare_positions(outlet, ctx) : status;
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(begin(outlet, ctx));
+    TRY(prepare_positions(outlet, ctx));
     sqlite3_stmt *statement = outlet->own[POSITION_READ];
     bind_place(outlet, statement, position);
     int code = sqlite3_step(statement);
@@ -360,10 +355,7 @@ static leat_status move_position(struct outlet *outlet, leat_context *ctx, const
 static leat_status write_row(struct outlet *outlet, leat_context *ctx, const leat_record *record)
 {
     struct upsert_row row;
-    leat_status status = upsert_bind(&outlet->target.table, ctx, record, &row);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(upsert_bind(&outlet->target.table, ctx, record, &row));
     int code = table_write(&outlet->target, outlet->connection, ctx, &row);
     if (code == SQLITE_NOTFOUND && row.lacking != NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "%s", row.lacking);
@@ -386,10 +378,7 @@ static leat_status write_record(struct outlet *outlet, leat_context *ctx, const 
                                         : LEAT_OK;
     }
     const struct query *query = &outlet->statements.of[kind].query;
-    leat_status status = statement_bind(&outlet->statements.of[kind], ctx, record, outlet->values);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(statement_bind(&outlet->statements.of[kind], ctx, record, outlet->values));
     for (size_t i = 0; i < query->count; i++) {
         values_bind(ctx, outlet->compiled[kind], (int)i + 1, query->parameters[i].name,
                     &outlet->values[i], outlet->forms[kind][i]);
