@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # Real databases for the tests that call leat_needs_databases (cmake/LeatTest.cmake). The four ports behind
 # theirs are for test_script.
+# Their directory is private, as it is in a clone below root's home.
+file(MAKE_DIRECTORY "${CMAKE_BINARY_DIR}/databases")
+file(CHMOD "${CMAKE_BINARY_DIR}/databases" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE)
 set(databases --port ${LEAT_DATABASES_PORT} --directory "${CMAKE_BINARY_DIR}/databases")
 
 leat_add_script_test(databases_up LABEL database
