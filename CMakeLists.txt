@@ -9,6 +9,7 @@ project(leat VERSION ${LEAT_VERSION} LANGUAGES C
 option(LEAT_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(LEAT_WERROR "Warnings are errors" OFF)
 set(LEAT_SANITIZE "" CACHE STRING "address, thread, fuzzer or empty")
+option(LEAT_SLIM_LTO "Faster release build: the man page and leat::testing are built at installation" OFF)
 option(LEAT_COVERAGE "Instrument for gcov" OFF)
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
@@ -38,6 +39,10 @@ target_include_directories(leat_operator INTERFACE
 if(LEAT_TESTS)
     enable_testing()
     find_package(Criterion 2.4.1 REQUIRED)
+endif()
+if(LEAT_SLIM_LTO) # This rule must come before those that install what it builds.
+    install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY
+        COMMAND \"${CMAKE_COMMAND}\" --build \"${CMAKE_BINARY_DIR}\" --target reference leat_testing_bundle)" ALL_COMPONENTS)
 endif()
 add_subdirectory(framework)
 add_subdirectory(operators)

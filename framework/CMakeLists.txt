@@ -2,10 +2,18 @@
 # One static library a room; includes go one way: docs/architecture.md.
 
 # The released program is optimised as a whole: a tenth less CPU for a record. The rooms keep ordinary
-# objects too, for those who link with them (leat::testing).
+# objects too, for those who link with them (leat::testing). That generates machine code twice, which LEAT_SLIM_LTO avoids.
 set(leat_whole_program "")
+set(leat_plain_link -fno-lto)
+set(leat_partial_link -fno-lto)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
-    set(leat_whole_program -flto=auto -ffat-lto-objects)
+    set(leat_whole_program -flto=auto)
+    if(LEAT_SLIM_LTO)
+        set(leat_plain_link -flto=auto -O0)
+        set(leat_partial_link -flto=auto -flinker-output=nolto-rel)
+    else()
+        list(APPEND leat_whole_program -ffat-lto-objects)
+    endif()
 endif()
 
 # leat_room(NAME SOURCES ... [LINK ...])
@@ -27,3 +35,7 @@ foreach(room record base codec topology registry plugin broker state metrics pol
         endif()
     endif()
 endforeach()
+if(LEAT_SLIM_LTO)
+    set_target_properties(leat_reference reference leat_testing_bundle PROPERTIES EXCLUDE_FROM_ALL TRUE)
+    file(MAKE_DIRECTORY "${CMAKE_BINARY_DIR}/reference") # An installation as root would own it otherwise.
+endif()

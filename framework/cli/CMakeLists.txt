@@ -24,7 +24,7 @@ target_link_options(topology PRIVATE ${leat_whole_program})
 add_executable(leat_reference reference/completion.c reference/main.c reference/man.c
     "$<FILTER:$<TARGET_OBJECTS:topology>,EXCLUDE,/main\\.c\\.o$>")
 target_link_libraries(leat_reference PRIVATE $<TARGET_PROPERTY:topology,LINK_LIBRARIES>)
-target_link_options(leat_reference PRIVATE -fno-lto)
+target_link_options(leat_reference PRIVATE ${leat_plain_link})
 set_target_properties(leat_reference PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}")
 set(reference "${CMAKE_BINARY_DIR}/reference")
 set(reference_files topology.1 topology.bash _topology topology.fish)

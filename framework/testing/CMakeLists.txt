@@ -17,7 +17,7 @@ if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE)
     # names alone. The objects of leat::json stay apart, since a test may link that library too.
     set(bundle "${CMAKE_CURRENT_BINARY_DIR}/bundle.o")
     add_custom_command(OUTPUT "${bundle}" DEPENDS leat_testing ${archives}
-        COMMAND ${CMAKE_C_COMPILER} -r -nostdlib -fno-lto -o "${bundle}" $<TARGET_OBJECTS:leat_testing>
+        COMMAND ${CMAKE_C_COMPILER} -r -nostdlib ${leat_partial_link} -o "${bundle}" $<TARGET_OBJECTS:leat_testing>
             -Wl,--start-group ${archives} -Wl,--end-group
         COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=leat_* --remove-section=.gnu.lto_*
             --remove-section=.gnu.debuglto_* "${bundle}"
