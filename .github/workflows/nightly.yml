@@ -25,8 +25,8 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0 # The test of a rolling upgrade builds the last release.
-      # Each night simulates other seeds.
-      - run: scripts/prove --minutes 60 --first-seed "${GITHUB_RUN_NUMBER}00000"
+      # Each night takes other seeds, and another third of the rare parts.
+      - run: scripts/prove --all --turn "$GITHUB_RUN_NUMBER" --minutes 60 --first-seed "${GITHUB_RUN_NUMBER}00000"
       - uses: actions/upload-artifact@v4
         if: always()
         with:

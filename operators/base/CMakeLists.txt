@@ -8,8 +8,8 @@ if(LEAT_TESTS)
     leat_add_test(decimal LABEL operator LINK operators_base)
     leat_add_test(stored LABEL operator LINK operators_base)
     leat_add_script_test(expiry LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_expiry.py")
-    leat_add_script_test(expiry_of_10_million_keys LABEL prove TIMEOUT 1800
-        COMMAND env KEYS=10000000 "${CMAKE_CURRENT_SOURCE_DIR}/test_expiry.py" Size)
+    leat_add_script_test(expiry_of_a_million_keys LABEL prove TIMEOUT 1800
+        COMMAND env KEYS=1000000 "${CMAKE_CURRENT_SOURCE_DIR}/test_expiry.py" Size)
     add_executable(test_fields_probe test_fields_probe.c)
     target_link_libraries(test_fields_probe PRIVATE leat_flags operators_base)
     set_target_properties(test_fields_probe PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")

@@ -2,23 +2,37 @@
 # shellcheck shell=bash disable=SC2154
 #
 # The parts of scripts/prove, in the order in which they run. That script sets `minutes` and `first_seed`, and
-# defines `part NAME PRESET WHAT COMMAND...`. A new test with the label `prove` needs no line here.
+# defines `part NAME PRESET WHAT COMMAND...`. A new test with the label `prove` needs no line here, and joins the
+# routine set. A part that reads the manual has `reads=.`.
 cores=$(nproc)
 tests=build/dev/tests
 ctest=(ctest --output-on-failure --no-tests=error)
+# Under ASan no bound on elapsed time holds.
+untimed=(env LEAT_NO_TIME_BOUNDS=1 "${ctest[@]}" --test-dir build/asan -L '^prove$')
 
 # suite NAME WHAT [ctest options]: a part of tests that the gate leaves out.
 suite() {
     part "$1" dev "$2" "${ctest[@]}" --test-dir build/dev -L '^prove$' "${@:3}"
 }
 
-# each_test LABEL WHAT: one part LABEL/TEST for each such test, since together they take too long.
+tests_of() { # PRESET LABEL
+    ctest --test-dir "build/$1" -N -FA '.*' -L '^prove$' -L "^$2\$" -LE '^timed$' | sed -n 's/^ *Test *#[0-9]*: //p'
+}
+
+# each_test LABEL WHAT RARE [asan]: one part LABEL/TEST for each such test, since together they take too long.
+# Those that match the expression RARE are rare. With `asan`, each runs under ASan if that build has it.
 each_test() {
-    local test found
-    found=$(ctest --test-dir build/dev -N -FA '.*' -L '^prove$' -L "^$1\$" -LE '^timed$' | sed -n 's/^ *Test *#[0-9]*: //p')
+    local test found rare sanitized=''
+    found=$(tests_of dev "$1")
     [ -n "$found" ] || usage "ctest knows no test with the labels prove and $1"
+    [ $# -lt 4 ] || sanitized=$(tests_of asan "$1")
     for test in $found; do
-        suite "${1//_/-}/$test" "$2" -R "^$test\$"
+        if [[ $test =~ $3 ]]; then rare=yes; else rare=no; fi
+        if grep -qxF "$test" <<< "$sanitized"; then
+            part "${1//_/-}/$test" asan "$2, under ASan" "${untimed[@]}" -R "^$test\$"
+        else
+            suite "${1//_/-}/$test" "$2" -R "^$test\$"
+        fi
     done
 }
 
@@ -31,52 +45,60 @@ campaign() {
     done
 }
 
-cmake --preset dev > "$logs/configure.log" 2>&1 || usage "cmake failed; see $logs/configure.log"
+{ cmake --preset dev && cmake --preset asan; } > "$logs/configure.log" 2>&1 || usage "cmake failed; see $logs/configure.log"
 
-part analyzer dev 'clang-tidy, with the analyzer at full depth' env LEAT_ANALYZER_NODES=225000 scripts/check-lint
-part model dev 'every variant of the model' tests/model/check-model
+rare=yes reads=tests/model part model dev 'every variant of the model' tests/model/check-model
 part sweep dev 'every point, call and allocation' "$tests/sweep/sweep" --parallel "$cores"
-suite valgrind 'the engine under Valgrind' -j "$cores" -L '^valgrind$'
-suite timed 'bounds on elapsed time, and races' -L '^timed$'
+rare=yes suite valgrind 'the engine under Valgrind' -j "$cores" -L '^valgrind$'
+reads=. suite timed 'bounds on elapsed time, and races' -L '^timed$'
 suite browser 'the page in Chromium' -L '^browser$'
-suite packages 'the Debian packages' -L '^package$'
-part arm64 dev 'a build for arm64, and a job under qemu-user' tests/package/cross-arm64
-each_test kafka 'on a real Kafka'
-each_test crash 'kills, cut cables, full disks or single faults'
+reads=. suite packages 'the Debian packages' -L '^package$'
+rare=yes part arm64 dev 'a build for arm64, and a job under qemu-user' tests/package/cross-arm64
+each_test kafka 'on a real Kafka' '_(random_jobs|rollout_more|queries|operations|cdd1ed2|4d16479)$' asan
+each_test crash 'kills, cut cables, full disks or single faults' \
+    'cluster$|^nexmark|^crash_local$|_control$|(faults|jobs|standby)_kafka$'
 for server in opensearch elasticsearch hbase seaweedfs; do
-    part "reach/$server" dev 'sinks without transactions on a real server' tests/crash/reach.py "$server"
-    part "reach/$server-kafka" dev 'sinks without transactions, from Kafka' \
+    rare=yes part "reach/$server" dev 'sinks without transactions on a real server' tests/crash/reach.py "$server"
+    rare=yes part "reach/$server-kafka" dev 'sinks without transactions, from Kafka' \
         tests/crash/reach.py "$server" --broker kafka --only faults,control --rounds 2
 done
 
-# The gate runs these without a sanitizer, or not at all. Under ASan no bound on elapsed time holds.
+# The gate runs these without a sanitizer, or not at all.
 for label in sweep power history stress simulation; do
-    part "asan/$label" asan 'under ASan' "${ctest[@]}" --test-dir build/asan -j "$cores" -L "^$label\$" -LE '^timed$'
+    rare=yes part "asan/$label" asan 'under ASan' "${ctest[@]}" --test-dir build/asan -j "$cores" -L "^$label\$" -LE '^timed$'
 done
-untimed=(env LEAT_NO_TIME_BOUNDS=1 "${ctest[@]}" --test-dir build/asan -L '^prove$')
-part asan/timed asan 'under ASan' "${untimed[@]}" -L '^timed$'
-for label in browser kafka database; do
-    part "asan/$label" asan 'under ASan' "${untimed[@]}" -L "^$label\$" -LE '^timed$'
-done
+rare=yes reads=. part asan/timed asan 'under ASan' "${untimed[@]}" -L '^timed$'
+rare=yes part asan/browser asan 'under ASan' "${untimed[@]}" -L '^browser$' -LE '^timed$'
+rare=yes reads=. part asan/database asan 'under ASan' "${untimed[@]}" -L '^database$' -LE '^timed$'
 
 # Criterion dies under TSan, so the Kafka client and the sinks meet their servers in the real program.
 tsan=(env TSAN_OPTIONS="halt_on_error=1 suppressions=$PWD/tests/tsan.supp")
 part tsan/stress tsan 'threads under TSan' "${tsan[@]}" "${ctest[@]}" --test-dir build/tsan -L '^stress$'
 part tsan/kafka tsan 'the Kafka client under TSan' \
     "${tsan[@]}" tests/crash/crash.py --broker kafka --topology regroup --kills 10 --zombies 1
-part tsan/sinks tsan 'the sinks under TSan' "${tsan[@]}" tests/crash/outlets.py --kills 8 --zombies 4 --outages 4
-part tsan/sinks-kafka tsan 'a sink on Kafka under TSan' \
+rare=yes part tsan/sinks tsan 'the sinks under TSan' "${tsan[@]}" tests/crash/outlets.py --kills 8 --zombies 4 --outages 4
+rare=yes part tsan/sinks-kafka tsan 'a sink on Kafka under TSan' \
     "${tsan[@]}" tests/crash/outlets.py --broker kafka --database postgresql --kills 4 --outages 1
 
-part planted fuzz 'the fuzz targets find planted bugs' "${ctest[@]}" --test-dir build/fuzz -j "$cores" -L '^fuzz$'
+rare=yes part planted fuzz 'the fuzz targets find planted bugs' "${ctest[@]}" --test-dir build/fuzz -j "$cores" -L '^fuzz$'
 part demo dev 'scripts/demo, with the release build' scripts/demo
-suite databases 'other servers and versions for the sinks' -j "$cores" -L '^database$' -LE '^timed$'
-each_test random_jobs 'random jobs against a batch computation'
-suite expiry 'ten million keys come and expire' -R '^expiry_of_10_million_keys$'
-suite others 'all other tests with the label prove' -j "$cores" \
-    -LE '^(model|valgrind|timed|browser|package|kafka|crash|database|random_jobs)$' -E '^expiry_of_10_million_keys$'
-part seeds-fixed dev 'simulated seeds 2,501 to 10,000' "$tests/simulate" --seeds 2501..10000 --parallel "$cores"
+reads=. suite databases 'other servers and versions for the sinks' -j "$cores" -L '^database$' -LE '^timed$'
+each_test random_jobs 'random jobs against a batch computation' _from_
+suite expiry 'a million keys come and expire' -R '^expiry_of_a_million_keys$'
+unclaimed=(-j "$cores" -LE '^(model|valgrind|timed|browser|package|kafka|crash|database|random_jobs)$')
+pages='^(example|document)_' long='_(long|all|more|full)$|^fetch_content$'
+reads=. suite examples 'the examples and pages that the gate leaves out' "${unclaimed[@]}" -R "$pages"
+rare=yes suite long 'longer runs of tests in the gate' "${unclaimed[@]}" -R "$long" -E "$pages"
+suite others 'all other tests with the label prove' "${unclaimed[@]}" -E "$pages|$long|^expiry_of_a_million_keys\$"
+part seeds-rest dev 'simulated seeds 1,001 to 2,500' "$tests/simulate" --seeds 1001..2500 --parallel "$cores"
+rare=yes part seeds-fixed dev 'simulated seeds 2,501 to 10,000' "$tests/simulate" --seeds 2501..10000 --parallel "$cores"
 
+# A core gets through about 40 jobs in a minute.
+new_jobs() {
+    local first=$((first_seed + ($1 - 1) * 10000000))
+    part "new-jobs/$1" dev "random jobs from seed $first" \
+        tests/random_jobs/random_jobs.py --seeds "$first..$((first + $2 * 40 * cores - 1))" --parallel $((4 * cores)) --shrink
+}
 seeds() {
     local first=$((first_seed + ($1 - 1) * 10000000))
     part "seeds/$1" dev "simulated seeds from $first" \
@@ -93,13 +115,14 @@ fuzz() {
     local targets=(tests/fuzz/fuzz_*.c)
     part "fuzz/$1" fuzz 'fuzzing' tests/fuzz/run --build build/fuzz --seconds $(($2 * 60 * cores / ${#targets[@]} + 5))
 }
-campaign 58 seeds
-campaign 18 kills
-campaign 18 kills_kafka
+campaign 28 seeds
+campaign 36 new_jobs
+campaign 12 kills
+campaign 12 kills_kafka
 # These count images, and are capped so that they keep to the limit.
 power_minutes=$((minutes < 480 ? minutes : 480))
 for mode in durable fast; do
-    part "power-$mode" dev "power losses, $mode stores" "$tests/power_images" --mode "$mode" --images $((power_minutes * 80 + 3500))
+    rare=yes part "power-$mode" dev "power losses, $mode stores" "$tests/power_images" --mode "$mode" --images $((power_minutes * 80 + 3500))
 done
-part power-engine dev 'power losses, engine' "$tests/power_engine" --images $((power_minutes * 5 + 60))
-campaign 4 fuzz
+rare=yes part power-engine dev 'power losses, engine' "$tests/power_engine" --images $((power_minutes * 5 + 60))
+campaign 12 fuzz

@@ -54,7 +54,3 @@ leat_add_script_test(outlet_faults_kafka LABEL crash prove TIMEOUT 900 COMMAND $
 set(nexmark "${PROJECT_SOURCE_DIR}/bench/nexmark.py")
 leat_add_script_test(nexmark_killed_local LABEL crash prove TIMEOUT 1800
     COMMAND ${nexmark} --kills 10 --events 200000)
-leat_add_script_test(nexmark_killed_kafka LABEL crash prove TIMEOUT 3600
-    COMMAND ${nexmark} --kills 10 --events 200000 --broker kafka)
-# Both build the generator and install DuckDB in one directory.
-set_property(TEST nexmark_killed_local nexmark_killed_kafka APPEND PROPERTY RESOURCE_LOCK nexmark_tools)

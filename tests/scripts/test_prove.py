@@ -9,8 +9,10 @@ from harness import HANG_SECONDS, wait_until
 from tree import Tree
 
 PARTS = """part one dev 'the first' note one
-part group/two asan 'the second' note two
+reads=. part group/two asan 'the second' note two
 part group/three dev 'the third' note three "$minutes"
+rare=yes reads=model part four dev 'the fourth' note four
+rare=yes part five dev 'the fifth' note five
 """
 
 
@@ -42,15 +44,46 @@ class Prove(Tree):
         self.assertEqual(self.prove(), [])
         self.assertIn("two used build/asan", self.printed)
 
-    def test_a_result_holds_for_one_commit_and_one_command(self):
+    def test_a_result_holds_for_the_same_files_and_command(self):
         self.prove()
         self.assertEqual(self.prove("--minutes", "7"), ["three"])
-        self.write("changed", "")
-        for _ in range(2):
-            self.assertEqual(self.prove("--only", "one"), ["one"])
+        changed = self.write("changed", "")
+        self.assertEqual(self.prove("--only", "one"), ["one"])
         self.commit()
+        self.assertEqual(self.prove(), ["two", "three"])
+        changed.write_text("again")
         self.assertEqual(self.prove("--only", "group"), ["two", "three"])
+        changed.unlink()
+        self.assertEqual(self.prove(), [])
         self.assertEqual(self.prove("--only", "group/t", code=2), [])
+
+    def test_a_change_opens_only_the_parts_that_read_the_file(self):
+        self.prove("--all")
+        for file, opened in (("docs/page.md", ["two"]), ("README.md", ["two"]),
+                             ("examples/README.md", ["one", "two", "three", "five"]),
+                             ("model/a", ["one", "two", "three", "four", "five"])):
+            self.write(file, "")
+            self.assertEqual(self.prove("--all"), opened, file)
+
+    def test_a_change_during_a_part_leaves_it_open(self):
+        self.stub("bin/cmake", "touch changed")
+        self.prove("--only", "one")
+        (self.root / "changed").unlink()
+        for _ in range(2):  # Neither the files from before the change nor those from after it have passed.
+            self.assertEqual(self.prove("--only", "one"), ["one"])
+
+    def test_three_turns_run_each_rare_part_once(self):
+        ran = [self.prove("--all", "--again", "--turn", turn) for turn in "789"]
+        self.assertEqual(ran, [["one", "two", "three", *rare] for rare in (["four"], ["five"], [])])
+        self.assertEqual(self.prove("--turn", "1", code=2), [])
+
+    def test_seeds_are_new_after_a_change_of_the_code(self):
+        self.write("scripts/prove.d/parts.sh", 'part seeds dev seeds note "$first_seed"')
+        [first] = self.prove()
+        self.write("changed", "")
+        [second] = self.prove()
+        self.assertNotEqual(first, second)
+        self.assertEqual(self.prove("--first-seed", "5"), ["5"])
 
     def test_a_failure_of_a_repeated_part_ends_its_pass(self):
         self.prove("--only", "one")

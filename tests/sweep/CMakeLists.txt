@@ -16,7 +16,7 @@ target_include_directories(sweep PRIVATE "${PROJECT_SOURCE_DIR}/framework"
 target_link_libraries(sweep PRIVATE leat_flags sweep_power leat_engine Threads::Threads ${CMAKE_DL_LIBS})
 set_target_properties(sweep PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}")
 
-# A third of it without a sanitizer (scripts/prove runs all); with one, two scripts show that no failure
+# A ninth of it without a sanitizer (scripts/prove runs all); with one, two scripts show that no failure
 # leaks or strays.
 function(add_sweep name)
     add_test(NAME ${name} COMMAND sweep ${ARGN})
@@ -31,9 +31,9 @@ if(LEAT_SANITIZE)
     add_sweep(sweep_recovery_failures --only failures --script recovery)
 else()
     list(APPEND labels slow)
-    add_sweep(sweep_deaths --only deaths --no-exits --every 3)
-    add_sweep(sweep_failures --only failures --every 3)
-    add_sweep(sweep_allocations --only allocations --every 3)
+    add_sweep(sweep_deaths --only deaths --no-exits --every 9)
+    add_sweep(sweep_failures --only failures --every 9)
+    add_sweep(sweep_allocations --only allocations --every 9)
     # The test of the test: right only if something wrong is found.
     add_sweep(sweep_canary_early --only deaths --script start --canary early)
     add_sweep(sweep_canary_keeping --only failures --script end --canary keeping)
