@@ -47,8 +47,8 @@ struct packer {
    packs, may rely on it to tell records apart. */
 static bool needs_own_offsets(const struct program *program, const struct graph_topic *topic)
 {
-    for (size_t i = 0; program->plan != NULL && i < program->plan->finding_count; i++) {
-        if (strcmp(program->plan->findings[i].text, NOTE_READS_POSITION) == 0) {
+    for (uint32_t i = 0; i < program->graph->node_count; i++) {
+        if ((program->graph->nodes[i].flags & NODE_READS_POSITION) != 0) {
             return true;
         }
     }

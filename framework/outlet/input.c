@@ -283,7 +283,7 @@ static enum status prove(const struct input *input, const struct broker_record *
                      " does not continue what \"%s\" holds. To write all of it again, "
                      "%s and say in the same transaction: %s",
                      first.topic, first.partition, input->sink->config->name,
-                     sink_is_redis(input->sink) ? "delete your keys" : "empty the tables", command);
+                     sink_clear_advice(input->sink), command);
 }
 
 enum status input_take(struct input *input, struct consumer_event *event, int64_t now_us,

@@ -25,6 +25,7 @@ struct leat_context {
     struct outlet_rejecter rejecter;
     size_t record_count;
     struct error refusal;
+    const struct leat_sink_advice *advice;
 };
 
 struct outlet {
@@ -155,8 +156,17 @@ static const char *host_node(leat_context *context)
 {
     return context->options->sink;
 }
+static void host_declare_advice(leat_context *context, const struct leat_sink_advice *advice)
+{
+    context->advice = advice;
+}
+
 static const void *host_extension(leat_context *context, const char *id)
 {
+    static const struct leat_sink_advice_extension advice = {host_declare_advice};
+    if (strcmp(id, LEAT_SINK_ADVICE) == 0) {
+        return &advice;
+    }
     static const struct leat_sink_pattern upstream = {false}, direct = {true};
     enum graph_pattern_feed feed = context->options->pattern_feed;
     if (feed == GRAPH_NO_PATTERN || strcmp(id, LEAT_SINK_PATTERN) != 0) {
@@ -280,6 +290,11 @@ enum status outlet_open(const struct outlet_options *options, struct outlet **ou
     }
     *out = outlet;
     return answered;
+}
+
+const struct leat_sink_advice *outlet_advice(const struct outlet *outlet)
+{
+    return outlet->context.advice;
 }
 
 void outlet_close(struct outlet *outlet)

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "base/warnings.h"
 #include "plugin/plugin.h"
+#include "record/extensions/sink_advice.h"
 #include "topology/graph.h"
 
 /** What an instance is made of; all of it outlives the instance. */
@@ -51,6 +52,8 @@ enum status outlet_open(const struct outlet_options *options, struct outlet **ou
                         struct error *error);
 /** Takes NULL. */
 void outlet_close(struct outlet *outlet);
+/** Returns the wording that the plugin has declared, or NULL. It outlives the outlet. */
+const struct leat_sink_advice *outlet_advice(const struct outlet *outlet);
 
 /** Fills offset (-1 = none is stored) and hash. */
 enum status outlet_position(struct outlet *outlet, leat_position *position, struct error *error);

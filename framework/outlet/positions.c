@@ -284,11 +284,11 @@ void positions_spell_move(const struct sink *sink, const leat_position *position
 {
     const char *application = sink->options.graph->config->application;
     const struct plugin *plugin = sink->options.plugin;
-    if (sink_is_redis(sink)) {
-        (void)snprintf(text, size,
-                       "HSET leat:%s:%s:%s:%" PRId32 " next_offset %" PRId64 " last_hash 0%s",
-                       application, sink->config->name, position->topic, position->partition,
-                       position->offset, all ? ", and the same for each other partition" : "");
+    if (sink->advice != NULL) {
+        sink->advice->spell_move(application, sink->config->name, position, text, size);
+        size_t used = strlen(text);
+        (void)snprintf(text + used, size - used, "%s",
+                       all ? ", and the same for each other partition" : "");
         return;
     }
     const char *table = outlet_declares(plugin, "upsert") && outlet_declares(plugin, "table")

@@ -42,6 +42,7 @@ struct sink {
     struct formats formats;             /* of the source */
     struct registry *registry;          /* This and the codec are NULL without formats. */
     struct codec *codec;
+    const struct leat_sink_advice *advice; /* NULL: messages give advice in SQL. */
 };
 
 static inline bool sink_has_intents(const struct sink *sink)
@@ -60,10 +61,10 @@ static inline void sink_count(const struct sink *sink, enum meter meter, int64_t
     recorder_count(sink->options.recorder, sink->options.outlet->node, meter, records);
 }
 
-/** Advice on positions is SQL for all other plugins. */
-static inline bool sink_is_redis(const struct sink *sink)
+/** Returns the words that tell users to remove what the sink has written. */
+static inline const char *sink_clear_advice(const struct sink *sink)
 {
-    return strcmp(sink->options.plugin->descriptor.name, "redis") == 0;
+    return sink->advice != NULL ? sink->advice->clear : "empty the tables";
 }
 
 #endif

@@ -200,8 +200,7 @@ static void note_recreated(struct writer *writer, const struct error *why)
     (void)error_set(&writer->recreated, STATUS_FATAL, ERROR_MISMATCH,
                     "sink \"%s\": %s, as when a topic is recreated, so records may have been "
                     "skipped. To write all again, %s and say in the same transaction: %s",
-                    sink->config->name, why->text,
-                    sink_is_redis(sink) ? "delete your keys" : "empty the tables", command);
+                    sink->config->name, why->text, sink_clear_advice(sink), command);
 }
 
 /* W8: commits the progress of all inputs to the group. */
@@ -391,6 +390,7 @@ static enum status start_reading(struct writer *writer, struct error *error)
     enum status status =
         sink->outlet == NULL ? outlet_open(&options, &sink->outlet, error) : STATUS_OK;
     if (status == STATUS_OK) {
+        sink->advice = outlet_advice(sink->outlet);
         status = resume_inputs(writer, error);
     }
     if (status == STATUS_OK && !writer->write_failed) {

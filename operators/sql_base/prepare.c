@@ -138,7 +138,7 @@ static leat_status compile(struct statement *statement, struct draft *draft)
     statement->applies_paths = escapes_concern(draft->tokens);
     statement->uses = draft->database->uses;
     if ((statement->uses & USES_POSITION) != 0) {
-        leat_declare_note(draft->ctx, NOTE_READS_POSITION);
+        leat_declare_reads_position(draft->ctx);
     }
     for (const struct token *token = draft->tokens + 1; token->kind != TOKEN_END; token++) {
         if (token_is_one_of(token, "'now' current_time current_timestamp")) {

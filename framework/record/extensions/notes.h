@@ -1,11 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The texts for leat_declare_note that the framework acts on when a shipped operator gives them. */
+/* Declarations of shipped operators that consist of a flag for the framework and a note for users.
+ * The flags are no part of the ABI. */
 #ifndef LEAT_RECORD_NOTES_H
 #define LEAT_RECORD_NOTES_H
 
-/* The records of a pack share an offset, so a job with this note gets none (engine/packer.c). */
-#define NOTE_READS_POSITION                                                                        \
-    "its SQL reads partition or offset, which depend on how the records are spread over "          \
-    "partitions"
+#include "leat/operator.h"
+
+/** A flag beside the LEAT_NODE_ flags. The records of a pack share an offset, so a job with such a
+ *  node gets no packs (engine/packer.c). */
+enum { NODE_READS_POSITION = 1 << 29 }; /* task/store_format.c uses the next bit. */
+
+/** In init: declares that the node's SQL reads the partition or offset of its records. */
+static inline void leat_declare_reads_position(leat_context *ctx)
+{
+    leat_declare_flags(ctx, NODE_READS_POSITION);
+    leat_declare_note(ctx, "its SQL reads partition or offset, which depend on how the records are "
+                           "spread over partitions");
+}
 
 #endif

@@ -17,6 +17,7 @@
 
 #include "base/try.h"
 #include "outlets/network.h"
+#include "record/extensions/sink_advice.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -328,8 +329,17 @@ static leat_status check_outlet(leat_context *ctx)
     return status;
 }
 
+static void spell_move(const char *application, const char *sink, const leat_position *position,
+                       char *text, size_t size)
+{
+    (void)snprintf(text, size, "HSET leat:%s:%s:%s:%" PRId32 " next_offset %" PRId64 " last_hash 0",
+                   application, sink, position->topic, position->partition, position->offset);
+}
+
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
+    static const struct leat_sink_advice advice = {"delete your keys", spell_move};
+    leat_declare_sink_advice(ctx, &advice);
     if (self == NULL) {
         return check_outlet(ctx);
     }
