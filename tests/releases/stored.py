@@ -13,6 +13,7 @@ import shutil
 import sqlite3
 
 import grouped
+import ordered
 from harness import objects, text_of, wait_until
 from recomputed import (ADVANCE, END, GAP, GRACE, KEYS, NEAR, SIZE, START, Record, columns, distinct, newest, pairs, sessions,
                         so_far, tables, windows)
@@ -57,6 +58,7 @@ def make_topology():
     topology = {"application": "upgrade", "instance": "a", "sources": {name: {"topic": name} for name in sources},
                 "operators": inner | nodes, "repartitions": repartitions, "sinks": sinks}
     grouped.add_nodes(topology)
+    ordered.add_nodes(topology)
     return topology
 
 
@@ -87,6 +89,7 @@ def make_input():
         for topic in ("events", "readings"):
             add(3, topic, key, END, {"id": f"{key}-end", "owner": key, "group": "g0", "n": 0})
     grouped.add_input(add)
+    ordered.add_input(add)
     return parts
 
 
@@ -100,7 +103,7 @@ def recompute(parts, abi):
     groups = [record._replace(key=record.value["group"]) for record in events]
     counts = [(key, len(records)) for key, records in so_far(events)]
     unchanged = [(record.key, record.value) for record in events]
-    return grouped.recompute(topics) | {
+    return grouped.recompute(topics) | ordered.recompute(topics) | {
         "any": unchanged, "direct": unchanged, "count": counts, "computed": counts, "probe": counts,
         "sum": [(key, {"outputs": len(records), "last": columns(records)["sum"]})
                 for key, records in dict(so_far(groups)).items()],
@@ -167,13 +170,14 @@ def read_output(job, name):
 def run_and_kill(job, part, count):
     """The sales come last, and get as far as their repartitions. Behind those the run sticks in a query without end."""
     def all_wait():
-        waiting = {lag["node"] for lag in objects(job.call("lag", "--json").stdout) if lag["lag"] > 1}
+        waiting = {lag["node"] for lag in objects(job.call("lag", "--json").stdout) if lag["lag"] > 0}
         return "sales" not in waiting and waiting >= {f"{node}_by" for node in grouped.WAITING}
 
     feed(job, {topic: records for topic, records in part.items() if topic != "sales"})
-    endless = "(WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x FROM c) SELECT count(*) FROM c)"
+    # Each step is slow, since a query fails after 100 million of them.
+    endless = "(WITH RECURSIVE c(x) AS (SELECT 99999 UNION ALL SELECT x FROM c) SELECT sum(length(hex(zeroblob(x)))) FROM c)"
     with job.start("run", "--log-level", "error", "--set", "state.flush_interval=1h",
-                   "--set", f"operators.shop_numbered.having={endless}") as run:
+                   "--set", f"operators.shop_running.having={endless}") as run:
         try:
             wait_until(lambda: len(job.consume("sum")) == count, lambda: "the release does not reach the end of its input")
             job.produce("sales", part["sales"], "--transactional")
@@ -188,6 +192,7 @@ def record(release):
     count = len(parts[0]["events"]) + len(parts[1]["events"])
     for ending in ("stopped", "killed"):
         with release.job() as job:
+            job.write_file("scripted.py", ordered.PYTHON)
             create(job, make_topology(), 2)
             job.write_file("input.json", json.dumps(parts))
             query(job, "CREATE TABLE written (sink text, key text, value text)")
@@ -200,6 +205,7 @@ def record(release):
                 run_and_kill(job, parts[1], count)
             feed(job, parts[2])
             release.pack(job, ending)
+            ordered.check_contents(job, ending)
 
 
 def check(release, ending, keep_state=True):
