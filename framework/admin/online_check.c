@@ -70,7 +70,7 @@ static enum status check_sinks(const struct program *program, struct error_list 
 }
 
 enum status online_check(const struct program *program, struct error_list *mistakes,
-                         struct advice_texts advice, struct judgement *judgement,
+                         struct advice_texts advice, struct compatibility *compatibility,
                          struct error *error)
 {
     TRY(check_sinks(program, mistakes, error));
@@ -86,8 +86,8 @@ enum status online_check(const struct program *program, struct error_list *mista
     struct prepared_topics topics = {0};
     TRY(settings_open_broker(program->config, SETTINGS_READ, &broker, error));
     enum status status = prepare_survey(program, broker, CONTINUE_NOTHING, &topics, error);
-    *judgement = topics.judgement;
-    topics.judgement = (struct judgement){0};
+    *compatibility = topics.compatibility;
+    topics.compatibility = (struct compatibility){0};
     prepare_finish(&topics);
     if (status == STATUS_OK) {
         status = advice_give(program, broker, advice, error);

@@ -4,16 +4,16 @@
 #define LEAT_ADMIN_ONLINE_CHECK_H
 
 #include "admin/advice.h"
-#include "engine/change/judgement.h"
+#include "engine/change/compatibility.h"
 
 /** The part that needs no connection: each sink's plugin checks its parameters. Mistakes go to
  * those of the configuration, if it collects them. */
 enum status online_check_parameters(const struct program *program, struct error *error);
 /** Finds what `run` would refuse when it starts or when its sinks connect. What the topology file
  * has wrong goes to `mistakes`, and the texts of advice.h to `advice`. STATUS_RETRY: a
- * database cannot be reached now. `judgement` begins as {0}, and is to be finished in any case. */
+ * database cannot be reached now. `compatibility` begins as {0}, and must always be finished. */
 enum status online_check(const struct program *program, struct error_list *mistakes,
-                         struct advice_texts advice, struct judgement *judgement,
+                         struct advice_texts advice, struct compatibility *compatibility,
                          struct error *error);
 
 #endif

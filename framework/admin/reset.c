@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/try.h"
-#include "engine/change/judgement.h"
+#include "engine/change/compatibility.h"
 #include "outlet/outlet.h"
 #include "outlet/progress.h"
 
@@ -131,7 +131,7 @@ static enum status commit_offsets(struct reset *reset, struct buffer *members, s
     TRY(find_offsets(reset, false, error));
     char mark[BROKER_METADATA_SIZE] = "";
     if (reset->to.sink == NULL) {
-        TRY(judgement_mark_reset(positions->program->graph, positions->broker, mark, error));
+        TRY(compatibility_mark_reset(positions->program->graph, positions->broker, mark, error));
     }
     AUTO_FREE struct broker_offset *offsets = memory_allocate(positions->count * sizeof *offsets);
     size_t count = 0;

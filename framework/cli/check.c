@@ -3,7 +3,7 @@
  * Check: everything that can be wrong before the first record: the file, the graph, the operators
  * with their parameters; with --online also what the broker says about the topics, with warnings
  * (advice.h), and what databases say about the statements of sinks, and what the file does to the
- * job's state (engine/change/judgement.h). Creates nothing.
+ * job's state (engine/change/compatibility.h). Creates nothing.
  * It tells all mistakes at once, in order of lines, but none that only follows from another.
  */
 #include "admin/online_check.h"
@@ -43,43 +43,43 @@ static void print_lines(const char *prefix, const json_t *lines)
     }
 }
 
-static void print_changes(const struct judgement *judgement, bool good)
+static void print_changes(const struct compatibility *compatibility, bool good)
 {
-    for (size_t i = 0; judgement->made && i < judgement->change_count; i++) {
-        const struct node_change *change = &judgement->changes[i];
+    for (size_t i = 0; compatibility->made && i < compatibility->change_count; i++) {
+        const struct node_change *change = &compatibility->changes[i];
         (void)printf("%s  %s%s%s\n", change->node == NULL ? "-" : change->node,
-                     judgement_verdict_name(change->verdict), *change->text == 0 ? "" : "  ",
+                     compatibility_verdict_name(change->verdict), *change->text == 0 ? "" : "  ",
                      change->text);
     }
-    if (judgement->made && good) {
+    if (compatibility->made && good) {
         (void)printf("restart: %s\n",
-                     judgement->same_shape
+                     compatibility->same_shape
                          ? "one at a time"
                          : "the new file waits until all old instances have stopped");
     }
 }
 
 /* Takes the object. */
-static void print_json(json_t *object, const struct judgement *judgement)
+static void print_json(json_t *object, const struct compatibility *compatibility)
 {
-    if (judgement->made) {
+    if (compatibility->made) {
         json_t *changes = json_array();
-        for (size_t i = 0; i < judgement->change_count; i++) {
-            const struct node_change *change = &judgement->changes[i];
-            (void)json_array_append_new(changes, json_pack("{s:s?, s:s, s:o}", "node", change->node,
-                                                           "verdict",
-                                                           judgement_verdict_name(change->verdict),
-                                                           "text", describe_text(change->text)));
+        for (size_t i = 0; i < compatibility->change_count; i++) {
+            const struct node_change *change = &compatibility->changes[i];
+            (void)json_array_append_new(
+                changes, json_pack("{s:s?, s:s, s:o}", "node", change->node, "verdict",
+                                   compatibility_verdict_name(change->verdict), "text",
+                                   describe_text(change->text)));
         }
         (void)json_object_set_new(object, "changes", changes);
-        (void)json_object_set_new(object, "same_shape", json_boolean(judgement->same_shape));
+        (void)json_object_set_new(object, "same_shape", json_boolean(compatibility->same_shape));
     }
     command_print_json(object);
 }
 
 /* `warnings` has those of --online, and gets the others. Returns whether the job is repeatable. */
 static bool print_good(const struct command_line *line, const struct program *program,
-                       json_t *warnings, const struct judgement *judgement)
+                       json_t *warnings, const struct compatibility *compatibility)
 {
     ensure(program != NULL);
     const struct config *config = program->config;
@@ -111,7 +111,7 @@ static bool print_good(const struct command_line *line, const struct program *pr
                      !online       ? ""
                      : outlets > 0 ? ", topics and databases as they must be"
                                    : ", topics as they must be");
-        print_changes(judgement, true);
+        print_changes(compatibility, true);
         return repeatable;
     }
     print_json(json_pack("{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:O, s:o, s:b}", "file",
@@ -119,7 +119,7 @@ static bool print_good(const struct command_line *line, const struct program *pr
                          "nodes", (json_int_t)nodes, "sub_topologies", (json_int_t)parts, "outlets",
                          (json_int_t)outlets, "online", (int)online, "warnings", warnings, "notes",
                          notes, "repeatable", (int)repeatable),
-               judgement);
+               compatibility);
     return repeatable;
 }
 
@@ -154,7 +154,7 @@ static struct mistake *sort_mistakes(const struct error_list *list, const char *
 }
 
 static int print_mistakes(const struct command_line *line, const struct error_list *list,
-                          const struct judgement *judgement)
+                          const struct compatibility *compatibility)
 {
     const char *file = command_argument(line, 0);
     struct mistake *sorted = sort_mistakes(list, file);
@@ -165,9 +165,9 @@ static int print_mistakes(const struct command_line *line, const struct error_li
         }
         print_json(
             json_pack("{s:o, s:b, s:o}", "file", describe_text(file), "good", 0, "mistakes", texts),
-            judgement);
+            compatibility);
     } else {
-        print_changes(judgement, false);
+        print_changes(compatibility, false);
         for (size_t i = 0; i < list->count && i < MISTAKES_SHOWN; i++) {
             (void)fprintf(stderr, "topology: %s\n", sorted[i].text);
         }
@@ -184,12 +184,12 @@ static int print_mistakes(const struct command_line *line, const struct error_li
 
 /* A refusal that is no mistake of the file keeps the exit code that `run` has for it. */
 static int print_failure(const struct command_line *line, struct error *error,
-                         const struct judgement *judgement)
+                         const struct compatibility *compatibility)
 {
-    if (judgement->made && command_json(line)) {
-        (void)print_mistakes(line, &(struct error_list){error, 1}, judgement);
+    if (compatibility->made && command_json(line)) {
+        (void)print_mistakes(line, &(struct error_list){error, 1}, compatibility);
     } else {
-        print_changes(judgement, false);
+        print_changes(compatibility, false);
     }
     return command_failed(error);
 }
@@ -230,7 +230,7 @@ static int run_check(const struct command_line *line)
     struct error error = {0};
     struct config *config = NULL;
     struct program *program = NULL;
-    struct judgement judgement = {0};
+    struct compatibility compatibility = {0};
     json_t *warnings = json_array();
     json_t *hints = json_array();
     enum status status = command_config_mistakes(line, 0, &mistakes, &config, &error);
@@ -260,23 +260,23 @@ static int run_check(const struct command_line *line)
     }
     if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
         status = online_check(program, &mistakes, (struct advice_texts){warnings, hints},
-                              &judgement, &error);
+                              &compatibility, &error);
     }
     if (status == STATUS_BAD_CONFIG) {
         status = error_collect(&mistakes, status, &error);
     }
     int code = EXIT_DONE;
     if (mistakes.count > 0) {
-        code = print_mistakes(line, &mistakes, &judgement);
+        code = print_mistakes(line, &mistakes, &compatibility);
     } else if (status != STATUS_OK) {
-        code = print_failure(line, &error, &judgement);
+        code = print_failure(line, &error, &compatibility);
     } else {
         (void)json_array_extend(warnings, hints);
-        bool clean = print_good(line, program, warnings, &judgement) &&
+        bool clean = print_good(line, program, warnings, &compatibility) &&
                      json_array_size(warnings) == json_array_size(hints);
         code = !clean && command_flag(line, "strict") ? EXIT_USAGE : EXIT_DONE;
     }
-    judgement_finish(&judgement);
+    compatibility_finish(&compatibility);
     json_decref(hints);
     json_decref(warnings);
     program_destroy(program);

@@ -5,5 +5,5 @@ leat_room(engine
         settings.c time/sort_limits.c state_page.c transaction.c time/until_end.c time/watermark.c worker.c
         recovery/fence.c recovery/follower.c recovery/local_store.c recovery/reconcile.c recovery/recovery.c
         recovery/replacement.c recovery/restore.c recovery/standby.c recovery/warm_up.c
-        change/former_members.c change/growth.c change/judgement.c packer.c peers.c change/shape.c change/shape_wait.c change/task_shape.c recovery/file_change.c
+        change/former_members.c change/growth.c change/compatibility.c packer.c peers.c change/shape.c change/shape_wait.c change/task_shape.c recovery/file_change.c
     LINK leat_registry leat_task leat_policy leat_metrics leat_topology leat_plugin leat_broker leat_state leat_base)

@@ -48,7 +48,7 @@ struct worker_options {
     const struct topic_facts *topics; /* by index of graph->topics */
     atomic_bool *ended;               /* a worker of this process has found the end; may be NULL */
     atomic_bool *leaves;   /* Once it is set, static members leave the group too; may be NULL. */
-    int64_t shape_version; /* Of the judgement (shape.h); 0 counts as 1. */
+    int64_t shape_version; /* See change/shape.h; 0 counts as 1. */
     bool begun;            /* the application had committed offsets or left state before this run */
     bool offsets_lost;     /* the group had no offset of Leat's, but had written to a repartition */
     /* For tests: records per store commit of a restore, and keys per transaction of a replacement.

@@ -309,7 +309,7 @@ static bool admit_restore(struct inputs *inputs)
         return false;
     }
     shortest->slot = take_slot(inputs, NULL);
-    shortest->progress_us = inputs->env->now_us;
+    shortest->active_us = inputs->env->now_us;
     return true;
 }
 
@@ -784,6 +784,6 @@ bool inputs_advance_changelog(struct inputs *inputs, struct assigned_task *assig
         return false;
     }
     reader->next = event->record.offset + 1;
-    reader->progress_us = inputs->env->now_us;
+    reader->active_us = inputs->env->now_us;
     return true;
 }

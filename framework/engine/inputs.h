@@ -83,8 +83,8 @@ struct buffered_record {
 struct changelog_reader {
     uint32_t slot; /* NO_SLOT while other restores go first */
     int64_t next, target;
-    int64_t progress_us; /* when it got its slot or its last record */
-    bool is_short;       /* so short that it never waits for other restores */
+    int64_t active_us; /* when it got its slot or its last record */
+    bool is_short;     /* so short that it never waits for other restores */
 };
 
 struct inputs;

@@ -23,7 +23,7 @@ void prepare_finish(struct prepared_topics *topics)
         free((void *)(uintptr_t)topics->items[i].ends);
     }
     free(topics->items);
-    judgement_finish(&topics->judgement);
+    compatibility_finish(&topics->compatibility);
     *topics = (struct prepared_topics){0};
 }
 
@@ -644,7 +644,7 @@ static enum status check_resets(const struct survey *survey, struct error *error
         for (uint32_t t = 0; unmarked && graph->topics[t].role == TOPIC_SOURCE; t++) {
             bool feeds = false;
             for (uint32_t i = 0; i < sub->input_count; i++) {
-                feeds = feeds || growth_regroups(graph, t, sub->inputs[i]);
+                feeds = feeds || growth_feeds_repartition(graph, t, sub->inputs[i]);
             }
             TRY(feeds ? check_reset(survey, sub, t, error) : STATUS_OK);
         }
@@ -700,19 +700,19 @@ enum status prepare_survey(const struct program *program, struct broker *broker,
     ensure(program->graph != NULL && broker != NULL);
     const struct graph_node *regrouped = NULL;
     const struct survey survey = {program, program->graph, broker, topics, &regrouped};
-    struct judgement *judgement = &topics->judgement;
+    struct compatibility *compatibility = &topics->compatibility;
     prepare_finish(topics);
     enum status status = check_all(&survey, from, error);
     if (status == STATUS_OK) {
-        TRY(judgement_make(judgement, survey.graph, broker, topics->items, from, error));
-        return judgement_enforce(judgement, error);
+        TRY(compatibility_check(compatibility, survey.graph, broker, topics->items, from, error));
+        return compatibility_enforce(compatibility, error);
     }
     struct error ignored;
     if (error->code == ERROR_MISMATCH &&
-        judgement_make(judgement, survey.graph, broker, topics->items, from, &ignored) ==
+        compatibility_check(compatibility, survey.graph, broker, topics->items, from, &ignored) ==
             STATUS_OK &&
         regrouped != NULL) {
-        judgement_refuse(judgement, regrouped, GROUPINGS_CHANGED);
+        compatibility_refuse(compatibility, regrouped, GROUPINGS_CHANGED);
     }
     return status;
 }

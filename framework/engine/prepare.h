@@ -7,7 +7,7 @@
 #ifndef LEAT_ENGINE_PREPARE_H
 #define LEAT_ENGINE_PREPARE_H
 
-#include "engine/change/judgement.h"
+#include "engine/change/compatibility.h"
 #include "engine/worker.h"
 
 /** segment.bytes of a changelog. Kafka never compacts the open segment, so a restore reads it. */
@@ -17,12 +17,12 @@ struct prepared_topics {
     struct topic_facts *items; /* by index of graph->topics */
     size_t count;
     bool begun, offsets_lost; /* see worker_options */
-    struct judgement judgement;
+    struct compatibility compatibility;
 };
 
 /** Checks the topics and judges the file. STATUS_FATAL with ERROR_NO_TOPIC (and the command that
- *  creates it) or ERROR_MISMATCH, or the refusal of judgement_enforce. `topics` begins as {0} or as
- *  an earlier call has left it, and is to be finished in any case. */
+ *  creates it) or ERROR_MISMATCH, or the refusal of compatibility_enforce. `topics` begins as {0}
+ *  or as an earlier call has left it, and is to be finished in any case. */
 enum status prepare_survey(const struct program *program, struct broker *broker,
                            enum continue_from from, struct prepared_topics *topics,
                            struct error *error);

@@ -300,7 +300,7 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
         .stop = &stop,
         .ended = &ended,
         .leaves = &leaves,
-        .shape_version = topics->judgement.version,
+        .shape_version = topics->compatibility.version,
         .topics = topics->items,
         .begun = topics->begun,
         .offsets_lost = topics->offsets_lost,

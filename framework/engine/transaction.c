@@ -114,7 +114,7 @@ struct transaction {
     uint64_t work_limit; /* set to 1 after a transaction timeout, then doubled with each commit */
     int64_t growth;      /* the factor on the limits of `commit` */
     int64_t committed_us, gap_until_us;
-    uint64_t commits, progress;
+    uint64_t commits, work_commits;
 };
 
 /* The producer would wait for a topic that does not exist, in case it has just been created. */
@@ -333,7 +333,7 @@ static void lengthen(struct transaction *transaction)
     const struct config *config = transaction->env->config;
     uint64_t most = (uint64_t)config->commit.records;
     if (transaction->work > 0) {
-        transaction->progress += 1;
+        transaction->work_commits += 1;
         transaction->work_limit =
             transaction->work_limit >= most / 2 ? most : transaction->work_limit * 2;
         transaction->growth += transaction->growth < config->commit.growth;
@@ -352,9 +352,9 @@ bool transaction_has_work(const struct transaction *transaction)
     return transaction->work > 0;
 }
 
-uint64_t transaction_progress(const struct transaction *transaction)
+uint64_t transaction_work_commits(const struct transaction *transaction)
 {
-    return transaction->progress;
+    return transaction->work_commits;
 }
 
 enum status transaction_join(struct transaction *transaction, struct assigned_task *assigned,
@@ -671,7 +671,7 @@ static enum status describe_offset(const struct input *input, struct broker_offs
                            ? assigned->override.sequence
                            : (int64_t)checkpoint_sequence(assigned->checkpoint) + 1;
     TRY(watermark_publish(input, sequence, offset->metadata, error));
-    TRY(task_shape_note(input->assigned, offset->metadata, error));
+    TRY(task_shape_write(input->assigned, offset->metadata, error));
     partitioners_note(&assigned->task->program->graph->topics[input->index], offset->metadata);
     return STATUS_OK;
 }

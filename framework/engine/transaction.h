@@ -53,7 +53,7 @@ bool transaction_is_open(const struct transaction *transaction);
 /** Whether the open transaction holds a record or timer. */
 bool transaction_has_work(const struct transaction *transaction);
 /** How many transactions with work were committed so far. */
-uint64_t transaction_progress(const struct transaction *transaction);
+uint64_t transaction_work_commits(const struct transaction *transaction);
 
 /* ---- When it ends ---- */
 

@@ -54,7 +54,7 @@ struct worker {
     int64_t advanced_us, purged_us, end_checked_us, warned_us;
     size_t purge_next; /* see inputs_purge */
 
-    uint64_t progress; /* transaction_progress at the last failure */
+    uint64_t work_commits; /* transaction_work_commits at the last failure */
     int64_t backoff_ms;
     struct fencings fenced;          /* since the last commit */
     struct fencings fenced_instance; /* FENCED_INSTANCE_ID only; a commit does not reset these */
@@ -363,8 +363,8 @@ static enum status recover(struct worker *worker, struct error *error)
 {
     struct environment *env = worker->env;
     enum error_code code = error->code;
-    if (worker->progress != transaction_progress(worker->transaction)) {
-        worker->progress = transaction_progress(worker->transaction);
+    if (worker->work_commits != transaction_work_commits(worker->transaction)) {
+        worker->work_commits = transaction_work_commits(worker->transaction);
         worker->backoff_ms = worker->fenced.count = 0;
     }
     env_tick(env);

@@ -8,7 +8,7 @@
  */
 #include "judge.h"
 
-#include "engine/change/judgement.h"
+#include "engine/change/compatibility.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -129,7 +129,7 @@ static void reset(struct scenario *scenario)
     struct error error;
     size_t count = 0;
     char mark[BROKER_METADATA_SIZE] = "";
-    if (judgement_mark_reset(scenario->graph, broker, mark, &error) != STATUS_OK) {
+    if (compatibility_mark_reset(scenario->graph, broker, mark, &error) != STATUS_OK) {
         scenario_fail(scenario, "the reset fails: %s", error.text);
     }
     struct broker_offset *offsets = choose_offsets(scenario, mark, &count);

@@ -148,7 +148,7 @@ static enum status run_workers(struct instance *instance, const struct program *
                                     .stop = &host_of(instance)->stop,
                                     .topics = prepared->items,
                                     .leaves = &leaves,
-                                    .shape_version = prepared->judgement.version,
+                                    .shape_version = prepared->compatibility.version,
                                     .begun = prepared->begun,
                                     .store_open = sim_store_open};
         if (i > 0) {

@@ -65,7 +65,7 @@ static enum status run_worker(struct life *life, const struct program *program,
             .until_end = life->until_end,
             .stop = &life->stop,
             .topics = topics.items,
-            .shape_version = topics.judgement.version,
+            .shape_version = topics.compatibility.version,
             .begun = topics.begun,
             .restore_batch = 2, /* a store is restored in several commits */
             .store_open = seam_store_open,

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Removes the static members that an earlier process of this instance has left in a group, which
+ * forces a rebalance. Throughout, an `outlet` of NULL stands for the group of the workers. */
 #include "engine/change/former_members.h"
 
 #include "base/log.h"
@@ -7,7 +9,6 @@
 
 enum { JOIN_MS = 5000, POLL_MS = 10 };
 
-/* In the following, the outlet NULL stands for the workers. */
 static const char *group_of(const struct graph *graph, const struct graph_outlet *outlet)
 {
     return outlet == NULL ? graph->config->application
@@ -28,9 +29,10 @@ static bool is_assigned(struct consumer *consumer)
            event.kind == CONSUMER_ASSIGNED;
 }
 
-/* All join before the first one leaves, or the rebalance would wait for the others. */
-static void dismiss(const struct former_members *former, const struct graph_outlet *outlet,
-                    const struct broker_member *members, size_t count)
+/* Joins the group as each former member of this instance, and then leaves it. All join before the
+   first one leaves, or the rebalance would wait for the others. */
+static void join_and_leave(const struct former_members *former, const struct graph_outlet *outlet,
+                           const struct broker_member *members, size_t count)
 {
     const struct graph *graph = former->graph;
     AUTO_FREE const char **names =
@@ -65,15 +67,16 @@ static void dismiss(const struct former_members *former, const struct graph_outl
     }
 }
 
-void former_members_dismiss(const struct former_members *former,
-                            const struct broker_member *members, size_t count)
+void former_members_remove(const struct former_members *former, const struct broker_member *members,
+                           size_t count)
 {
-    dismiss(former, NULL, members, count);
+    join_and_leave(former, NULL, members, count);
 }
 
-/* Whether a member holds a partition that the topic has lost, since it was recreated with fewer. */
-static bool holds_beyond(const struct broker_member *members, size_t count, const char *topic,
-                         int32_t partition_count)
+/* Returns whether a member holds a partition that the topic has lost, since it was recreated with
+   fewer. */
+static bool holds_lost_partition(const struct broker_member *members, size_t count,
+                                 const char *topic, int32_t partition_count)
 {
     for (size_t i = 0; i < count; i++) {
         for (size_t p = 0; p < members[i].partition_count; p++) {
@@ -86,9 +89,11 @@ static bool holds_beyond(const struct broker_member *members, size_t count, cons
     return false;
 }
 
-/* A group in a rebalance shows no assignment, and will assign all partitions anyway. */
-static bool is_outgrown(const struct former_members *former, const struct graph_outlet *outlet,
-                        const struct broker_member *members, size_t count)
+/* Returns whether the assigned partitions differ from those that the topics have. A group in a
+   rebalance shows no assignment, and will assign all partitions anyway. */
+static bool has_stale_assignment(const struct former_members *former,
+                                 const struct graph_outlet *outlet,
+                                 const struct broker_member *members, size_t count)
 {
     const struct graph *graph = former->graph;
     for (uint32_t t = 0; t < graph->topic_count; t++) {
@@ -96,15 +101,14 @@ static bool is_outgrown(const struct former_members *former, const struct graph_
         int32_t partitions = former->topics->items[t].partition_count;
         if (reads(graph, outlet, t) &&
             (broker_members_lack(members, count, topic, partitions - 1) ||
-             holds_beyond(members, count, topic, partitions))) {
+             holds_lost_partition(members, count, topic, partitions))) {
             return true;
         }
     }
     return false;
 }
 
-static void dismiss_if_outgrown(const struct former_members *former,
-                                const struct graph_outlet *outlet)
+static void remove_if_stale(const struct former_members *former, const struct graph_outlet *outlet)
 {
     const char *group = group_of(former->graph, outlet);
     AUTO(arena_finish) struct arena arena;
@@ -114,24 +118,24 @@ static void dismiss_if_outgrown(const struct former_members *former,
     struct error error;
     if (broker_group(former->broker, group, &arena, &members, &count, &error) != STATUS_OK) {
         log_debug("group", "%s", error.text);
-    } else if (is_outgrown(former, outlet, members, count)) {
+    } else if (has_stale_assignment(former, outlet, members, count)) {
         log_info("group",
                  "a topic has other partitions: this instance's former members leave group=%s",
                  group);
-        dismiss(former, outlet, members, count);
+        join_and_leave(former, outlet, members, count);
     }
 }
 
-void former_members_dismiss_outgrown(const struct former_members *former)
+void former_members_remove_stale(const struct former_members *former)
 {
     const struct graph *graph = former->graph;
     if (!graph->config->broker.static_membership) {
         return;
     }
     if (graph->sub_topology_count > 0) {
-        dismiss_if_outgrown(former, NULL);
+        remove_if_stale(former, NULL);
     }
     for (uint32_t i = 0; i < graph->outlet_count; i++) {
-        dismiss_if_outgrown(former, &graph->outlets[i]);
+        remove_if_stale(former, &graph->outlets[i]);
     }
 }

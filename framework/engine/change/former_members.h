@@ -25,12 +25,13 @@ static inline bool former_member_is_own(const struct config *config,
     return bytes_equal(broker_member_instance(member), bytes_of(config->instance));
 }
 
-/** Those of these members of the application's group that are this instance's leave it. A member
- *  with which that fails expires after its session timeout. */
-void former_members_dismiss(const struct former_members *former,
-                            const struct broker_member *members, size_t count);
+/** Removes those of `members` that belong to this instance from the application's group. If that
+ *  fails, a member expires after its session timeout. */
+void former_members_remove(const struct former_members *former, const struct broker_member *members,
+                           size_t count);
 
-/** They leave each group, of the workers or of a sink, whose assignment is out of date. */
-void former_members_dismiss_outgrown(const struct former_members *former);
+/** Removes the former members from each group, of the workers or of a sink, whose assignment is out
+ *  of date. */
+void former_members_remove_stale(const struct former_members *former);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Refuses a change of `by` or `table` for a node that has state. A node's grouping is a number that
+ * stands for these keys, and is committed with the offsets of its sources. */
 #include "engine/change/groupings.h"
 
 #include "base/log.h"
@@ -12,18 +14,18 @@
 
 enum { ANSWER_MS = 5000 };
 
-static bool is_source_above(const struct graph *graph, const struct graph_topic *topic,
-                            uint32_t node)
+static bool is_upstream_source(const struct graph *graph, const struct graph_topic *topic,
+                               uint32_t node)
 {
     return topic->role == TOPIC_SOURCE && graph_reaches(graph, topic->node, node, GRAPH_ANYWHERE);
 }
 
-bool groupings_note(const struct graph *graph, const struct graph_topic *topic,
-                    char metadata[BROKER_METADATA_SIZE])
+bool groupings_write(const struct graph *graph, const struct graph_topic *topic,
+                     char metadata[BROKER_METADATA_SIZE])
 {
     for (uint32_t n = 0; n < graph->node_count; n++) {
         const struct graph_node *node = &graph->nodes[n];
-        if (node->grouping != 0 && is_source_above(graph, topic, n) &&
+        if (node->grouping != 0 && is_upstream_source(graph, topic, n) &&
             !metadata_add(metadata, METADATA_GROUPING, node->name_hash, node->grouping)) {
             return false;
         }
@@ -36,7 +38,8 @@ static bool is_checked(const struct graph *graph, uint32_t node)
     return graph->nodes[node].has_store && !graph_is_part(graph, node);
 }
 
-/* A node without a store leaves the state of its name as it is. */
+/* Returns whether the file has a node of this name with a store. A node without a store leaves the
+   state of its name as it is. */
 static bool has_node(const struct graph *graph, uint32_t name_hash)
 {
     for (uint32_t n = 0; n < graph->node_count; n++) {
@@ -66,8 +69,8 @@ void groupings_read_removed(struct removed_groupings *removed, const struct grap
     }
 }
 
-void groupings_note_removed(const struct removed_groupings *removed,
-                            char metadata[BROKER_METADATA_SIZE])
+void groupings_write_removed(const struct removed_groupings *removed,
+                             char metadata[BROKER_METADATA_SIZE])
 {
     for (size_t i = 0; i < removed->count; i++) {
         (void)metadata_add(metadata, METADATA_REMOVED, removed->items[i].name_hash,
@@ -75,7 +78,8 @@ void groupings_note_removed(const struct removed_groupings *removed,
     }
 }
 
-/* Whether a run with this node may have followed one of that shape. Older releases do not tell. */
+/* Returns whether a run with this node may have followed one of `shape`. The offsets of older
+   releases do not tell, so it is true for them. */
 static bool may_have_run_since(const struct graph *graph, const struct graph_node *node,
                                struct job_shape shape, const struct broker_offset *offsets,
                                size_t count)
@@ -91,9 +95,9 @@ static bool may_have_run_since(const struct graph *graph, const struct graph_nod
     return found;
 }
 
-/* One offset that agrees is enough: the run that wrote it has passed this check, and may have ended
-   before it had written the others. But a node without grouping has no entry, and neither has a
-   source that never fed it. */
+/* Returns whether the node's grouping differs from the committed one. One offset that agrees is
+   enough: the run that wrote it has passed this check, and may have ended before it had written the
+   others. But a node without grouping has no entry, and neither has a source that never fed it. */
 static bool has_changed(const struct graph *graph, uint32_t index,
                         const struct broker_offset *offsets, size_t count)
 {
@@ -105,8 +109,8 @@ static bool has_changed(const struct graph *graph, uint32_t index,
         struct offset_metadata metadata;
         metadata_read(&metadata, offsets[i].metadata, graph->config->application);
         if (!metadata.known ||
-            !is_source_above(graph, &graph->topics[graph_find_input(graph, offsets[i].topic)],
-                             index)) {
+            !is_upstream_source(graph, &graph->topics[graph_find_input(graph, offsets[i].topic)],
+                                index)) {
             continue;
         }
         const char *text = offsets[i].metadata;
@@ -126,8 +130,9 @@ static bool has_changed(const struct graph *graph, uint32_t index,
 
 /* ---- The search for state ---- */
 
-/* The old changelog may be named after a node that the file no longer has. Names of nodes have no
-   hyphen, which tells the topics of "shop" from those of "shop-eu". */
+/* Returns whether the topic is any changelog of the application. The old changelog may be named
+   after a node that the file no longer has. Names of nodes have no hyphen, which tells the topics
+   of "shop" from those of "shop-eu". */
 static bool is_changelog(const char *topic, const char *application)
 {
     size_t size = strlen(application);
@@ -147,6 +152,7 @@ static bool is_state_of(const struct broker_record *record, const char *node)
            strncmp(table, node, size) == 0 && table[size] == '/';
 }
 
+/* Reads a partition of a changelog until it finds state of the node. */
 static enum status search_partition(struct consumer *reader,
                                     const struct consumer_assignment *partition, const char *node,
                                     bool *found, struct error *error)
@@ -186,6 +192,7 @@ static enum status search_changelog(struct broker *broker, struct consumer *read
     return STATUS_OK;
 }
 
+/* Fails if the topic is a changelog with state of the node. */
 static enum status refuse_state(const struct graph *graph, const struct graph_node *node,
                                 struct broker *broker, struct consumer *reader, const char *topic,
                                 struct error *error)
@@ -209,6 +216,7 @@ static enum status refuse_state(const struct graph *graph, const struct graph_no
         node->name, topic);
 }
 
+/* Fails if any changelog of the application has state of the node. */
 static enum status check_node(const struct graph *graph, const struct graph_node *node,
                               struct broker *broker, struct error *error)
 {

@@ -3,7 +3,7 @@
  * Groupings: the check that `by` or `table` was not added, removed or changed in front of a node
  * that has state. The node would then begin empty in other tasks, or mix old and new groups.
  *
- * The offsets of each source note the `grouping` (topology/graph.h) of the nodes below it. They
+ * The offsets of each source hold the `grouping` (topology/graph.h) of its downstream nodes. They
  * cannot tell a node that had neither key from a node that is new, so the changelogs decide: they
  * are searched at the one start that finds a difference. The offsets also keep the groupings of the
  * nodes that were removed last, so that a rollback finds their state.
@@ -15,12 +15,12 @@
 #include "topology/graph.h"
 
 /** Appends the entries of an input to the metadata of its offset. False: they do not fit. */
-bool groupings_note(const struct graph *graph, const struct graph_topic *topic,
-                    char metadata[BROKER_METADATA_SIZE]);
+bool groupings_write(const struct graph *graph, const struct graph_topic *topic,
+                     char metadata[BROKER_METADATA_SIZE]);
 
 enum { REMOVED_GROUPINGS = 8 };
 
-/** Of nodes that the file no longer has, the latest first. */
+/** The groupings of nodes that the file no longer has, the latest first. */
 struct removed_groupings {
     struct {
         uint32_t name_hash;
@@ -29,16 +29,16 @@ struct removed_groupings {
     size_t count;
 };
 
-/** Reads them from the metadata of a committed offset. */
+/** Reads the groupings of removed nodes from the metadata of a committed offset. */
 void groupings_read_removed(struct removed_groupings *removed, const struct graph *graph,
                             const char *metadata);
 /** Appends those that fit to the metadata of that input's next offset. */
-void groupings_note_removed(const struct removed_groupings *removed,
-                            char metadata[BROKER_METADATA_SIZE]);
+void groupings_write_removed(const struct removed_groupings *removed,
+                             char metadata[BROKER_METADATA_SIZE]);
 
-/** Takes the group's offsets of all inputs. STATUS_FATAL/ERROR_MISMATCH: a node's grouping has
- *  changed, and a changelog of the application has state of that node. It is in
- *  `*refused` then. */
+/** Compares the file's groupings with the group's offsets of all inputs. Fails with
+ *  STATUS_FATAL/ERROR_MISMATCH, and sets `*refused`, if a node's grouping has changed and a
+ *  changelog has state of that node. */
 enum status groupings_check(const struct graph *graph, const struct broker_offset *offsets,
                             size_t count, struct broker *broker, const struct graph_node **refused,
                             struct error *error);

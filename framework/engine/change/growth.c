@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stops a commit if a source of a stateful task has gained partitions, since keys would then move
+ * away from their state. */
 #include "engine/change/growth.h"
 
 #include <inttypes.h>
@@ -12,7 +14,7 @@ struct growth {
     uint32_t *topics;
     const char **names;
     int32_t *counts;
-    bool pending; /* The producer has the question. */
+    bool pending; /* The producer has sent the request. */
 };
 
 enum status growth_refuse(const struct graph *graph, const struct graph_topic *topic, int32_t from,
@@ -52,7 +54,7 @@ enum status growth_find(const struct environment *env, const struct graph_sub_to
     return STATUS_OK;
 }
 
-bool growth_regroups(const struct graph *graph, uint32_t topic, uint32_t repartition)
+bool growth_feeds_repartition(const struct graph *graph, uint32_t topic, uint32_t repartition)
 {
     return topic != GRAPH_NONE && topic != repartition &&
            graph->topics[repartition].role == TOPIC_REPARTITION &&
@@ -79,7 +81,7 @@ void growth_destroy(struct growth *growth)
     free(growth);
 }
 
-static bool takes_part(const struct assignment *assignment, uint32_t sub_topology)
+static bool is_in_transaction(const struct assignment *assignment, uint32_t sub_topology)
 {
     FOR_EACH_TASK (assigned, assignment) {
         if (assigned->in_transaction && assigned->task->sub_index == sub_topology) {
@@ -96,7 +98,7 @@ void growth_ask(struct growth *growth, const struct assignment *assignment,
     growth->count = 0;
     for (uint32_t t = 0; t < graph->topic_count && graph->topics[t].role == TOPIC_SOURCE; t++) {
         uint32_t sub = graph->topics[t].sub_topology;
-        if (graph->sub_topologies[sub].stateful && takes_part(assignment, sub)) {
+        if (graph->sub_topologies[sub].stateful && is_in_transaction(assignment, sub)) {
             growth->topics[growth->count] = t;
             growth->names[growth->count++] = graph->topics[t].name;
         }
@@ -105,6 +107,7 @@ void growth_ask(struct growth *growth, const struct assignment *assignment,
         growth->count > 0 && producer_ask_counts(producer, growth->names, growth->count);
 }
 
+/* Waits for the partition counts that the producer has requested, up to the transaction timeout. */
 static enum status await_counts(struct growth *growth, struct producer *producer,
                                 struct error *error)
 {
@@ -120,6 +123,7 @@ static enum status await_counts(struct growth *growth, struct producer *producer
     return error->status = STATUS_ABORT;
 }
 
+/* Fetches the partition counts from the broker, for a producer that has not requested them. */
 static enum status get_counts(struct growth *growth, struct error *error)
 {
     for (size_t i = 0; i < growth->count; i++) {

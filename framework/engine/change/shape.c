@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Computes the hash that tells versions of a topology file apart, and reads and writes the entries
+ * of stateful nodes in offset metadata. shape.h defines the terms. */
 #include "engine/change/shape.h"
 
 #include "base/hash.h"
@@ -17,9 +19,10 @@ static uint32_t add_number(uint32_t hash, uint32_t number)
     return hash_crc32c(hash, bytes, sizeof bytes);
 }
 
-/* Topics and nodes are added up, so the order of the file does not matter. The multiplication keeps
-   changes of two of them from cancelling out, as they easily do in a sum of CRCs. */
-static uint32_t scatter(uint32_t hash)
+/* Mixes the bits of a hash before it is added to a sum. Topics and nodes are added up, so the order
+   of the file does not matter. The multiplication keeps changes of two of them from cancelling out,
+   as they easily do in a sum of CRCs. */
+static uint32_t mix_bits(uint32_t hash)
 {
     return (hash ^ hash >> 15) * UINT32_C(0x9e3779b1);
 }
@@ -32,12 +35,12 @@ uint32_t shape_hash(const struct graph *graph)
         uint32_t topics = 0;
         uint32_t nodes = 0;
         for (uint32_t i = 0; i < sub->input_count; i++) {
-            topics += scatter(shape_name_hash(graph->topics[sub->inputs[i]].name));
+            topics += mix_bits(shape_name_hash(graph->topics[sub->inputs[i]].name));
         }
         for (uint32_t i = 0; i < sub->node_count; i++) {
             const struct graph_node *node = &graph->nodes[sub->nodes[i]];
             if (shape_is_stateful(node)) {
-                nodes += scatter(add_number(node->name_hash, shape_signature(graph, node)->value));
+                nodes += mix_bits(add_number(node->name_hash, shape_signature(graph, node)->value));
             }
         }
         hash = add_number(add_number(add_number(hash, shape_name_hash(sub->name)), topics), nodes);
@@ -57,18 +60,18 @@ const struct graph_node *shape_find_node(const struct graph *graph,
     return NULL;
 }
 
-bool shape_add_note(char metadata[BROKER_METADATA_SIZE], struct node_note note)
+bool shape_add_entry(char metadata[BROKER_METADATA_SIZE], struct node_entry entry)
 {
-    return metadata_add(metadata, METADATA_STATE, note.name_hash,
-                        2 * (int64_t)note.signature + note.has_state);
+    return metadata_add(metadata, METADATA_STATE, entry.name_hash,
+                        2 * (int64_t)entry.signature + entry.has_state);
 }
 
-bool shape_next_note(const char **metadata, struct node_note *note)
+bool shape_next_entry(const char **metadata, struct node_entry *entry)
 {
     int64_t number = 0;
-    bool found = metadata_next(metadata, METADATA_STATE, &note->name_hash, &number);
-    note->signature = (uint32_t)(number / 2);
-    note->has_state = number % 2 == 1;
+    bool found = metadata_next(metadata, METADATA_STATE, &entry->name_hash, &number);
+    entry->signature = (uint32_t)(number / 2);
+    entry->has_state = number % 2 == 1;
     return found;
 }
 

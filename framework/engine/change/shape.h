@@ -6,10 +6,10 @@
  *   shape      a hash of each sub-topology's name, input topics, and stateful nodes with their
  *              signatures. Files of one shape can run side by side.
  *   version    counts the changes of shape in a group. The *current* shape is the latest one that
- * an offset names.
+ *              an offset names.
  *
  * Tasks commit these with their offsets (task_shape.h). A process reads them before it joins the
- * group (judgement.h), and waits while other instances run another shape (shape_wait.h).
+ * group (compatibility.h), and waits while other instances run another shape (shape_wait.h).
  */
 #ifndef LEAT_ENGINE_SHAPE_H
 #define LEAT_ENGINE_SHAPE_H
@@ -17,11 +17,12 @@
 #include "engine/offset_metadata.h"
 #include "topology/graph.h"
 
-/** These hashes are stored. A change of either makes a release look like another file. */
+/** Hashes the file's shape. This hash and that of names are stored, so a change of either function
+ *  makes a release look like another file. */
 uint32_t shape_hash(const struct graph *graph);
 uint32_t shape_name_hash(const char *name);
 
-/** The larger version is the later one, and of equal versions the larger hash. */
+/** Compares by version, and equal versions by hash. */
 static inline bool shape_is_later(struct job_shape shape, struct job_shape other)
 {
     return shape.version != other.version ? shape.version > other.version : shape.hash > other.hash;
@@ -33,29 +34,31 @@ static inline bool shape_is_stateful(const struct graph_node *node)
     return node->kind == GRAPH_OPERATOR && (node->has_store || node->has_timers);
 }
 
-/** A part has the signature of its node. */
+/** Returns the signature of a node. A part has that of its node. */
 static inline const struct graph_signature *shape_signature(const struct graph *graph,
                                                             const struct graph_node *node)
 {
     return &graph->nodes[node->owner].signature;
 }
 
-/** The stateful node or part of a sub-topology that has this `name_hash`, or NULL. */
+/** Returns the stateful node or part of a sub-topology that has this `name_hash`, or NULL. */
 const struct graph_node *shape_find_node(const struct graph *graph,
                                          const struct graph_sub_topology *sub, uint32_t name_hash);
 
-/** An entry 'h'. */
-struct node_note {
+/** What the metadata of an offset say about one stateful node (METADATA_STATE). */
+struct node_entry {
     uint32_t name_hash, signature;
     bool has_state;
 };
 
-bool shape_add_note(char metadata[BROKER_METADATA_SIZE], struct node_note note);
-/** As metadata_next. */
-bool shape_next_note(const char **metadata, struct node_note *note);
+/** Appends the entry. Returns false if it does not fit. */
+bool shape_add_entry(char metadata[BROKER_METADATA_SIZE], struct node_entry entry);
+/** Reads the next entry and moves `*metadata` past it. Returns false at the end. */
+bool shape_next_entry(const char **metadata, struct node_entry *entry);
 
 enum signature_match { SIGNATURE_SAME, SIGNATURE_OLDER, SIGNATURE_OTHER };
-/** State that was written without a signature counts as having the same one. */
+/** Compares a node's signature with that of its stored state. State that was written without a
+ *  signature counts as having the same one. */
 enum signature_match shape_match(const struct graph_signature *signature, uint32_t stored);
 
 #define SHAPE_PARAMETERS_CHANGED                                                                   \

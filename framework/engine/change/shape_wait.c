@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps a process out of the group while other instances run another version of the topology
+ * file. */
 #include "engine/change/shape_wait.h"
 
 #include "base/log.h"
@@ -9,23 +11,23 @@
 #include <string.h>
 
 enum {
-    ASK_MS = 1000,
-    AGAIN_MS = 100,
+    POLL_MS = 1000,
+    RETRY_MS = 100,
     WARN_MS = 60000,
     GRACE_MS = 5000 /* With until_end, the wait lasts so much longer than a session. */
 };
 
 /* The members of the group at one moment. */
-struct roll {
+struct group_members {
     struct arena arena;
     const struct broker_member *members;
     size_t count;
     size_t own; /* So many are former members of this instance. */
 };
 
-static void roll_finish(struct roll *roll)
+static void group_members_finish(struct group_members *group)
 {
-    arena_finish(&roll->arena);
+    arena_finish(&group->arena);
 }
 
 static bool is_own(const struct shape_wait *wait, const struct broker_member *member)
@@ -33,29 +35,31 @@ static bool is_own(const struct shape_wait *wait, const struct broker_member *me
     return former_member_is_own(wait->program->config, member);
 }
 
-static enum status call_roll(const struct shape_wait *wait, struct roll *roll, struct error *error)
+static enum status list_members(const struct shape_wait *wait, struct group_members *group,
+                                struct error *error)
 {
-    arena_reset(&roll->arena);
-    roll->count = roll->own = 0;
-    TRY(broker_group(wait->broker, wait->program->config->application, &roll->arena, &roll->members,
-                     &roll->count, error));
-    for (size_t i = 0; i < roll->count; i++) {
-        roll->own += is_own(wait, &roll->members[i]);
+    arena_reset(&group->arena);
+    group->count = group->own = 0;
+    TRY(broker_group(wait->broker, wait->program->config->application, &group->arena,
+                     &group->members, &group->count, error));
+    for (size_t i = 0; i < group->count; i++) {
+        group->own += is_own(wait, &group->members[i]);
     }
     return STATUS_OK;
 }
 
-/* Dynamic members have no names, so their instances are taken to have as many workers as this. */
-static int32_t name_instances(const struct shape_wait *wait, const struct roll *roll,
+/* Lists the instances that are waited for in `names`, and returns their count. Dynamic members have
+   no names, so their instances are taken to have as many workers as this. */
+static int32_t name_instances(const struct shape_wait *wait, const struct group_members *group,
                               struct buffer *names)
 {
     uint32_t instances = 0;
     uint32_t dynamic = 0;
-    for (size_t i = 0; i < roll->count; i++) {
-        struct bytes name = broker_member_instance(&roll->members[i]);
-        bool counted = roll->own < roll->count && is_own(wait, &roll->members[i]);
+    for (size_t i = 0; i < group->count; i++) {
+        struct bytes name = broker_member_instance(&group->members[i]);
+        bool counted = group->own < group->count && is_own(wait, &group->members[i]);
         for (size_t k = 0; k < i; k++) {
-            counted = counted || bytes_equal(name, broker_member_instance(&roll->members[k]));
+            counted = counted || bytes_equal(name, broker_member_instance(&group->members[k]));
         }
         dynamic += name.size == 0;
         if (name.size > 0 && !counted) {
@@ -73,13 +77,14 @@ static int32_t name_instances(const struct shape_wait *wait, const struct roll *
 
 /* ---- Former members of this instance ---- */
 
-/* The offsets do not show a shape that has joined and never committed. */
-static bool lacks_input(const struct shape_wait *wait, const struct roll *roll)
+/* Returns whether the group's assignment lacks an input of the file. The offsets do not show a
+   shape that has joined and never committed. */
+static bool lacks_input(const struct shape_wait *wait, const struct group_members *group)
 {
     const struct graph *graph = wait->program->graph;
     for (uint32_t t = 0; t < graph->topic_count; t++) {
         if (graph_is_input(&graph->topics[t]) &&
-            broker_members_lack(roll->members, roll->count, graph->topics[t].name, -1)) {
+            broker_members_lack(group->members, group->count, graph->topics[t].name, -1)) {
             return true;
         }
     }
@@ -98,8 +103,8 @@ struct waiting {
     const struct shape_wait *wait;
     struct prepared_topics *topics;
     int64_t began_ms, warn_ms;
-    bool dismissed; /* This instance's former members were asked to leave. */
-    bool waited;    /* Time has passed since the last judgement. */
+    bool removed_own; /* This instance's former members were asked to leave. */
+    bool waited;      /* Time has passed since the last compatibility check. */
 };
 
 static enum status pause_for(const struct shape_wait *wait, int64_t ms, struct error *error)
@@ -109,11 +114,14 @@ static enum status pause_for(const struct shape_wait *wait, int64_t ms, struct e
                : error_set(error, STATUS_RETRY, ERROR_STOPPED, "stopped before joining the group");
 }
 
-static enum status show_wait(struct waiting *waiting, const struct roll *roll, struct error *error)
+/* Shows the wait in the metrics and the log. With `until_end` it fails once the wait has lasted too
+   long. */
+static enum status report_wait(struct waiting *waiting, const struct group_members *group,
+                               struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
     AUTO(buffer_finish) struct buffer names = {0};
-    int32_t instances = name_instances(wait, roll, &names);
+    int32_t instances = name_instances(wait, group, &names);
     int64_t now_ms = clock_monotonic_ms(wait->clock);
     if (wait->metrics != NULL) {
         metrics_set_waiting(wait->metrics, instances);
@@ -133,65 +141,69 @@ static enum status show_wait(struct waiting *waiting, const struct roll *roll, s
     return STATUS_OK;
 }
 
-/* Sets `may_join`, or lets a second pass. */
-static enum status look(struct waiting *waiting, bool *may_join, struct error *error)
+/* Sets `may_join` if the group is empty or runs this shape. Otherwise it waits a second and
+   compares the shapes again. */
+static enum status poll_group(struct waiting *waiting, bool *may_join, struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
-    struct judgement *judgement = &waiting->topics->judgement;
-    AUTO(roll_finish) struct roll roll = {0};
-    arena_init(&roll.arena, 0);
-    TRY(call_roll(wait, &roll, error));
-    if (!waiting->dismissed && roll.count > 0 && roll.own == roll.count &&
-        (!judgement->same_shape || lacks_input(wait, &roll))) {
+    struct compatibility *compatibility = &waiting->topics->compatibility;
+    AUTO(group_members_finish) struct group_members group = {0};
+    arena_init(&group.arena, 0);
+    TRY(list_members(wait, &group, error));
+    if (!waiting->removed_own && group.count > 0 && group.own == group.count &&
+        (!compatibility->same_shape || lacks_input(wait, &group))) {
         const struct former_members former = former_of(wait, waiting->topics);
         log_info("group", "the file has changed: this instance's former members leave members=%zu",
-                 roll.count);
-        former_members_dismiss(&former, roll.members, roll.count);
-        waiting->dismissed = waiting->waited = true;
-        TRY(call_roll(wait, &roll, error));
+                 group.count);
+        former_members_remove(&former, group.members, group.count);
+        waiting->removed_own = waiting->waited = true;
+        TRY(list_members(wait, &group, error));
     }
-    *may_join = roll.count == 0 || judgement->same_shape;
+    *may_join = group.count == 0 || compatibility->same_shape;
     if (*may_join) {
         return STATUS_OK;
     }
     waiting->waited = true;
-    TRY(show_wait(waiting, &roll, error));
-    TRY(pause_for(wait, ASK_MS, error));
-    return judgement_compare_shape(judgement, wait->program->graph, wait->broker, error);
+    TRY(report_wait(waiting, &group, error));
+    TRY(pause_for(wait, POLL_MS, error));
+    return compatibility_compare_shape(compatibility, wait->program->graph, wait->broker, error);
 }
 
-/* An outage of the broker does not end a wait that may last for hours. */
-static enum status await_turn(struct waiting *waiting, struct error *error)
+/* Polls the group until the process may join. An outage of the broker does not end a wait that may
+   last for hours. */
+static enum status wait_to_join(struct waiting *waiting, struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
     for (bool may_join = wait->program->graph->sub_topology_count == 0; !may_join;) {
-        enum status status = look(waiting, &may_join, error);
+        enum status status = poll_group(waiting, &may_join, error);
         if (status == STATUS_RETRY && error->code != ERROR_STOPPED && waiting->waited &&
             !wait->until_end) {
             log_warn("group", "%s", error->text);
-            status = pause_for(wait, ASK_MS, error);
+            status = pause_for(wait, POLL_MS, error);
         }
         TRY(status);
     }
     return STATUS_OK;
 }
 
-/* The last instance may commit and leave between the judgement and the look at the group. So a
-   changed file is always judged again once the group is known to be empty. */
+/* Checks the file, waits until the process may join, and creates the topics. The last instance may
+   commit and leave between the check and the poll, so a changed file is always checked again
+   afterwards. */
 static enum status try_start(struct waiting *waiting, struct error *error)
 {
     const struct shape_wait *wait = waiting->wait;
     struct prepared_topics *topics = waiting->topics;
     TRY(prepare_survey(wait->program, wait->broker, wait->continue_from, topics, error));
-    bool changed = !topics->judgement.same_shape;
-    TRY(await_turn(waiting, error));
+    bool changed = !topics->compatibility.same_shape;
+    TRY(wait_to_join(waiting, error));
     if (changed || waiting->waited) {
         TRY(prepare_survey(wait->program, wait->broker, wait->continue_from, topics, error));
     }
     return prepare_create(wait->program, wait->broker, wait->until_end, topics, error);
 }
 
-/* A broker that has just come up does not know all of its topics at once. */
+/* Repeats try_start after temporary errors, up to the connect timeout. A broker that has just come
+   up does not know all of its topics at once. */
 enum status shape_wait_and_prepare(const struct shape_wait *wait, struct prepared_topics *topics,
                                    struct error *error)
 {
@@ -207,16 +219,16 @@ enum status shape_wait_and_prepare(const struct shape_wait *wait, struct prepare
         if (clock_monotonic_ms(wait->clock) >= until_ms) {
             break;
         }
-        status = pause_for(wait, AGAIN_MS, error);
+        status = pause_for(wait, RETRY_MS, error);
         status = status == STATUS_OK ? try_start(&waiting, error) : status;
     }
     if (wait->metrics != NULL) {
         metrics_set_waiting(wait->metrics, 0);
     }
     if (status == STATUS_OK) {
-        judgement_warn(&topics->judgement);
+        compatibility_warn(&topics->compatibility);
         const struct former_members former = former_of(wait, topics);
-        former_members_dismiss_outgrown(&former);
+        former_members_remove_stale(&former);
     }
     return status;
 }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads and writes the entries of a task's offset metadata that tell which version of the topology
+ * file ran it, and stops a task that meets another version. shape.h defines the terms. */
 #include "engine/change/task_shape.h"
 
 #include "engine/change/growth.h"
@@ -14,9 +16,9 @@
 struct task_shape {
     const struct environment *env;
     struct job_shape shape;
-    bool had_state;          /* The offsets had an entry 't' of this sub-topology. */
-    struct node_note *notes; /* The entries 'h' that came with it. */
-    size_t note_count;
+    bool had_state;             /* The offsets had a task entry of this sub-topology. */
+    struct node_entry *entries; /* The node entries that came with it. */
+    size_t entry_count;
 };
 
 struct task_shape *task_shape_create(const struct environment *env)
@@ -30,14 +32,14 @@ struct task_shape *task_shape_create(const struct environment *env)
 
 void task_shape_destroy(struct task_shape *shape)
 {
-    free(shape->notes);
+    free(shape->entries);
     free(shape);
 }
 
-/* ---- R4 ---- */
+/* ---- Reading the committed offsets ---- */
 
-/* With equal subscriptions and partition counts, the range assignor gives a task all of its inputs.
- */
+/* Fails if a stateful task was not assigned all of its inputs. With equal subscriptions and
+   partition counts, the range assignor gives a task all of its inputs. */
 static enum status check_inputs(const struct assigned_task *assigned, struct error *error)
 {
     const struct task *task = assigned->task;
@@ -57,8 +59,9 @@ static enum status check_inputs(const struct assigned_task *assigned, struct err
     return STATUS_OK;
 }
 
-/* The own shape may have become current again while this process was paused. Its version must not
-   fall then, or an offset of a topic that is no longer read would name the current shape. */
+/* Fails if an offset names a later shape than the task's. The task's shape may have become current
+   again while this process was paused, so the task first adopts that higher version. Otherwise an
+   offset of a topic that is no longer read would name the current shape. */
 static enum status check_shape(const struct assigned_task *assigned, struct error *error)
 {
     struct job_shape *own = &assigned->shape->shape;
@@ -77,8 +80,9 @@ static enum status check_shape(const struct assigned_task *assigned, struct erro
     return STATUS_OK;
 }
 
-/* An input that comes back has the entries of its time, so those of the latest shape count. */
-static void take_notes(const struct assigned_task *assigned, const struct broker_offset *offsets)
+/* Keeps the node entries of the offset with the latest shape. An input that was removed and added
+   again has older ones. */
+static void read_entries(const struct assigned_task *assigned, const struct broker_offset *offsets)
 {
     struct task_shape *own = assigned->shape;
     const struct input *latest = NULL;
@@ -89,25 +93,26 @@ static void take_notes(const struct assigned_task *assigned, const struct broker
         }
     }
     own->had_state = latest != NULL && !inputs_were_reset(assigned);
-    own->note_count = 0;
+    own->entry_count = 0;
     const char *text = own->had_state ? offsets[latest - assigned->inputs].metadata : "";
-    for (struct node_note note; shape_next_note(&text, &note);) {
-        own->notes = memory_resize(own->notes, (own->note_count + 1) * sizeof note);
-        own->notes[own->note_count++] = note;
+    for (struct node_entry entry; shape_next_entry(&text, &entry);) {
+        own->entries = memory_resize(own->entries, (own->entry_count + 1) * sizeof entry);
+        own->entries[own->entry_count++] = entry;
     }
 }
 
-/* Another shape may have given a node its first state since the judgement. */
+/* Fails if a node has state with a signature that it cannot read. Another instance may have given
+   the node its first state since the compatibility check. */
 static enum status check_signatures(const struct assigned_task *assigned, struct error *error)
 {
     const struct task_shape *own = assigned->shape;
     const struct graph *graph = own->env->graph;
-    for (size_t i = 0; i < own->note_count; i++) {
-        const struct node_note *note = &own->notes[i];
+    for (size_t i = 0; i < own->entry_count; i++) {
+        const struct node_entry *entry = &own->entries[i];
         const struct graph_node *node =
-            shape_find_node(graph, assigned->task->sub, note->name_hash);
-        if (node != NULL && note->has_state &&
-            shape_match(shape_signature(graph, node), note->signature) == SIGNATURE_OTHER) {
+            shape_find_node(graph, assigned->task->sub, entry->name_hash);
+        if (node != NULL && entry->has_state &&
+            shape_match(shape_signature(graph, node), entry->signature) == SIGNATURE_OTHER) {
             return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                              "task %s: " OTHER_VERSION ", and has written state of node \"%s\" "
                              "with other parameters. Nothing was processed",
@@ -117,10 +122,10 @@ static enum status check_signatures(const struct assigned_task *assigned, struct
     return STATUS_OK;
 }
 
-enum status task_shape_take(struct assigned_task *assigned, const struct broker_offset *offsets,
+enum status task_shape_read(struct assigned_task *assigned, const struct broker_offset *offsets,
                             struct error *error)
 {
-    take_notes(assigned, offsets);
+    read_entries(assigned, offsets);
     if (check_inputs(assigned, error) == STATUS_OK && check_shape(assigned, error) == STATUS_OK &&
         check_signatures(assigned, error) == STATUS_OK) {
         return STATUS_OK;
@@ -133,61 +138,65 @@ enum status task_shape_take(struct assigned_task *assigned, const struct broker_
 
 /* ---- Commits ---- */
 
-/* A node and its part share a name, and so one entry. */
+/* Makes the entry of a node. A node and its part share a name, and so one entry. */
 static enum status describe_node(struct task *task, const struct graph_node *node,
-                                 struct node_note *note, struct error *error)
+                                 struct node_entry *entry, struct error *error)
 {
-    *note = (struct node_note){node->name_hash, shape_signature(task->program->graph, node)->value};
-    for (size_t i = 0; i < task->instance_count && !note->has_state; i++) {
+    *entry =
+        (struct node_entry){node->name_hash, shape_signature(task->program->graph, node)->value};
+    for (size_t i = 0; i < task->instance_count && !entry->has_state; i++) {
         if (task->instances[i].graph_node->owner == node->owner) {
-            TRY(task_has_state(&task->instances[i], &note->has_state, error));
+            TRY(task_has_state(&task->instances[i], &entry->has_state, error));
         }
     }
     return STATUS_OK;
 }
 
+/* Returns whether the node is the first stateful one of its name in the task. */
 static bool has_entry(const struct task *task, const struct graph_node *node)
 {
     return shape_is_stateful(node) &&
            shape_find_node(task->program->graph, task->sub, node->name_hash) == node;
 }
 
-enum status task_shape_relabels(struct assigned_task *assigned, bool *relabels, struct error *error)
+enum status task_shape_changes_signature(struct assigned_task *assigned, bool *changes,
+                                         struct error *error)
 {
     struct task *task = assigned->task;
     const struct task_shape *own = assigned->shape;
-    *relabels = false;
-    for (size_t i = 0; i < task->instance_count && !*relabels; i++) {
+    *changes = false;
+    for (size_t i = 0; i < task->instance_count && !*changes; i++) {
         const struct graph_node *node = task->instances[i].graph_node;
-        struct node_note note = {.signature = 0};
-        for (size_t n = 0; n < own->note_count; n++) {
-            note = own->notes[n].name_hash == node->name_hash ? own->notes[n] : note;
+        struct node_entry entry = {.signature = 0};
+        for (size_t n = 0; n < own->entry_count; n++) {
+            entry = own->entries[n].name_hash == node->name_hash ? own->entries[n] : entry;
         }
         if (has_entry(task, node) &&
-            note.signature != shape_signature(own->env->graph, node)->value) {
-            TRY(describe_node(task, node, &note, error));
-            *relabels = note.has_state;
+            entry.signature != shape_signature(own->env->graph, node)->value) {
+            TRY(describe_node(task, node, &entry, error));
+            *changes = entry.has_state;
         }
     }
     return STATUS_OK;
 }
 
-static enum status add_notes(struct assigned_task *assigned, char *metadata, bool *fits,
-                             struct error *error)
+/* Appends the entries of the task's nodes, and of removed nodes that left state. */
+static enum status write_entries(struct assigned_task *assigned, char *metadata, bool *fits,
+                                 struct error *error)
 {
     struct task *task = assigned->task;
     const struct task_shape *own = assigned->shape;
     for (size_t i = 0; i < task->instance_count && *fits; i++) {
-        struct node_note note;
+        struct node_entry entry;
         if (has_entry(task, task->instances[i].graph_node)) {
-            TRY(describe_node(task, task->instances[i].graph_node, &note, error));
-            *fits = shape_add_note(metadata, note);
+            TRY(describe_node(task, task->instances[i].graph_node, &entry, error));
+            *fits = shape_add_entry(metadata, entry);
         }
     }
-    for (size_t i = 0; i < own->note_count && *fits; i++) {
-        if (own->notes[i].has_state &&
-            shape_find_node(own->env->graph, task->sub, own->notes[i].name_hash) == NULL) {
-            *fits = shape_add_note(metadata, own->notes[i]);
+    for (size_t i = 0; i < own->entry_count && *fits; i++) {
+        if (own->entries[i].has_state &&
+            shape_find_node(own->env->graph, task->sub, own->entries[i].name_hash) == NULL) {
+            *fits = shape_add_entry(metadata, own->entries[i]);
         }
     }
     return STATUS_OK;
@@ -198,13 +207,13 @@ struct job_shape task_shape_get(const struct assigned_task *assigned)
     return assigned->shape->shape;
 }
 
-enum status task_shape_note(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE],
-                            struct error *error)
+enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE],
+                             struct error *error)
 {
     struct task_shape *own = assigned->shape;
     const struct task *task = assigned->task;
     if (task->stateful && checkpoint_sequence(assigned->checkpoint) == 0) {
-        own->note_count = 0; /* The changelog is new, so removed nodes have nothing in it. */
+        own->entry_count = 0; /* The changelog is new, so removed nodes have nothing in it. */
     }
     bool fits = metadata_add(metadata, METADATA_SHAPE, own->shape.hash, own->shape.version) &&
                 (task->stateful || own->had_state) &&
@@ -212,8 +221,8 @@ enum status task_shape_note(struct assigned_task *assigned, char metadata[BROKER
     if (!fits) {
         return STATUS_OK;
     }
-    char *whole = metadata + strlen(metadata) - 1; /* This is the number of the entry 't'. */
-    TRY(add_notes(assigned, metadata, &fits, error));
+    char *whole = metadata + strlen(metadata) - 1; /* This is the number of the task entry. */
+    TRY(write_entries(assigned, metadata, &fits, error));
     *whole = fits ? '1' : '0';
     return STATUS_OK;
 }

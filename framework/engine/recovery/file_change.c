@@ -12,7 +12,7 @@ enum { ANSWER_MS = 1000 };
 /* What has become of a topic that the marker names. */
 enum fate { FATE_AGREES, FATE_REMOVED, FATE_REGROUPED, FATE_READ_ON, FATE_UNEXPLAINED, FATES };
 
-/* Only with all of its entries has the judgement seen that no state is left behind unnoticed. */
+/* The compatibility check needs all of its entries to see that no state is left behind. */
 static bool names_other_task(const struct input *input)
 {
     return input->metadata.has_all_nodes && !input_names_task(input);
@@ -74,7 +74,7 @@ static enum status find_fate(const struct assigned_task *assigned,
             return STATUS_OK;
         }
         regrouped = regrouped || (input->committed == BROKER_NO_OFFSET &&
-                                  growth_regroups(graph, topic, input->index));
+                                  growth_feeds_repartition(graph, topic, input->index));
     }
     *fate = FATE_REMOVED;
     return regrouped ? fate_of_regrouped(assigned, at, consumer, fate, error) : STATUS_OK;

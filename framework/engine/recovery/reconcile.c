@@ -435,9 +435,9 @@ static enum status check_format(struct reconciler *reconciler, const struct task
 static enum status try_operators(struct reconciler *reconciler, struct error *error)
 {
     struct task *task = reconciler->assigned->task;
-    bool relabels = false;
-    TRY(task_shape_relabels(reconciler->assigned, &relabels, error));
-    if (relabels) {
+    bool changes_signature = false;
+    TRY(task_shape_changes_signature(reconciler->assigned, &changes_signature, error));
+    if (changes_signature) {
         TRY(task_open_instances(task, env_wall_ms(reconciler->env), error));
         task_close_instances(task);
         task_begin_unit(task, env_wall_ms(reconciler->env));

@@ -139,7 +139,7 @@ static void end_restore(struct assigned_task *assigned)
 }
 
 /* Drops all that the task has read or done since its last commit. */
-static void drop_progress(struct recovery *recovery, struct assigned_task *assigned)
+static void drop_uncommitted(struct recovery *recovery, struct assigned_task *assigned)
 {
     inputs_release(recovery->inputs, assigned);
     end_restore(assigned);
@@ -149,7 +149,7 @@ static void drop_progress(struct recovery *recovery, struct assigned_task *assig
 
 static void close_task(struct recovery *recovery, struct assigned_task *assigned)
 {
-    drop_progress(recovery, assigned);
+    drop_uncommitted(recovery, assigned);
     if (assigned->state == TASK_RUNNING || assigned->state == TASK_SUSPENDED) {
         key_watch_save(assigned->keys, checkpoint_sequence(assigned->checkpoint));
     }
@@ -277,7 +277,7 @@ void recovery_restart(struct recovery *recovery)
         if (assigned->state == TASK_SUSPENDED) {
             continue;
         }
-        drop_progress(recovery, assigned);
+        drop_uncommitted(recovery, assigned);
         task_close_instances(task);
         assigned->recovery->resuming = false;
         bool reopen = task->corrupt || task->grow || (task->stateful && task->store == NULL);
@@ -462,7 +462,7 @@ static enum status take_offsets(struct recovery *recovery, struct assigned_task 
     own->resuming = false;
     own->fetched_us = recovery->fetch_since_us;
     inputs_rewind(recovery->inputs, assigned, offsets);
-    TRY(task_shape_take(assigned, offsets, error));
+    TRY(task_shape_read(assigned, offsets, error));
     watermark_restore(assigned, offsets);
     if (resumes) {
         log_info("task", "resumed ms=%" PRId64 " task=%s",
@@ -645,7 +645,7 @@ static bool others_are_nearly_ready(const struct recovery *recovery)
     FOR_EACH_TASK (assigned, recovery->assignment) {
         const struct changelog_reader *reader = assigned->changelog;
         if (reader != NULL && reader->is_short && reader->slot != NO_SLOT &&
-            now_us - reader->progress_us < BLOCKED_US) {
+            now_us - reader->active_us < BLOCKED_US) {
             return true;
         }
     }

@@ -106,7 +106,7 @@ void restore_report(const struct restore *restore)
 }
 
 /* Writing the sorted entries takes about a quarter of a build's time. */
-static void report_progress(struct restore *restore)
+static void report_restore(struct restore *restore)
 {
     const struct assigned_task *assigned = restore->assigned;
     const struct changelog_reader *reader = assigned->changelog;
@@ -240,7 +240,7 @@ enum status restore_begin(struct restore *restore, int64_t start, int64_t end,
     }
     restore->first = larger(offset - 1, start);
     inputs_open_changelog(assigned, restore->first, end);
-    report_progress(restore);
+    report_restore(restore);
     if (start == end) {
         restore->unverified = false;
         restore->outcome = restore->follows ? RESTORE_REPLAYING : RESTORE_DONE;
@@ -302,7 +302,7 @@ static enum status finish(struct restore *restore, struct error *error)
     restore->batch_limit = smaller(restore->batch_limit, BATCH_RECORDS);
     restore->committed_us = restore->env->now_us;
     restore->saved_head_ms = checkpoint_head_ms(restore->assigned->checkpoint);
-    report_progress(restore);
+    report_restore(restore);
     list_copy(restore);
     return STATUS_OK;
 }
@@ -573,7 +573,7 @@ static enum status at_end(struct restore *restore, struct error *error)
         return follow_at_end(restore, error);
     }
     if (restore->end < reader->target) {
-        if (env->now_us - larger(reader->progress_us, restore->takeover_us) <= BLOCKED_US) {
+        if (env->now_us - larger(reader->active_us, restore->takeover_us) <= BLOCKED_US) {
             return STATUS_OK;
         }
         restore->takeover_us = env->now_us;
@@ -648,7 +648,7 @@ enum status restore_step(struct restore *restore, struct consumer *consumer, int
          restore->outcome == RESTORE_REPLAYING && slot != NO_SLOT && env->now_us < until_us; i++) {
         struct consumer_event event = {.kind = CONSUMER_END};
         if (i % TICK_RECORDS == 0) {
-            report_progress(restore);
+            report_restore(restore);
         }
         if (!restore->building) {
             int64_t wait_ms = smaller((until_us - env->now_us) / 1000, most_wait_ms);

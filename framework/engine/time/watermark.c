@@ -521,7 +521,7 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
     if (input->done > 0) {
         ensure(metadata_add(metadata, METADATA_DONE, 0, input->done));
     }
-    if (!groupings_note(env->graph, &env->graph->topics[input->index], metadata) ||
+    if (!groupings_write(env->graph, &env->graph->topics[input->index], metadata) ||
         !publish_waiting(task, metadata)) {
         return error_set(
             error, STATUS_BAD_CONFIG, ERROR_CONFIG,
@@ -541,7 +541,7 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
         publish_summary(input, least, metadata);
     }
     if (strlen(metadata) < OWN_ENTRIES_SIZE) {
-        groupings_note_removed(&watch_of(input)->removed, metadata);
+        groupings_write_removed(&watch_of(input)->removed, metadata);
     }
     return STATUS_OK;
 }

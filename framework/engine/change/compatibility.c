@@ -1,0 +1,544 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Checks a topology file against the state that the group's committed offsets describe. */
+#include "engine/change/compatibility.h"
+
+#include "base/log.h"
+#include "engine/change/growth.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct committed_offset {
+    const struct broker_group_offset *offset;
+    struct offset_metadata metadata;
+    uint32_t topic; /* Its index in the graph; GRAPH_NONE: the file does not read it. */
+    bool valid;     /* Its entries describe the state of its task as it is now. */
+    bool unread;    /* It is of a repartition that has unread records. */
+};
+
+/* The working state of one compatibility check. */
+struct check {
+    struct compatibility *compatibility;
+    const struct graph *graph;
+    struct broker *broker;
+    enum continue_from from;
+    struct arena arena;
+    struct committed_offset *offsets;
+    size_t count;
+    struct job_shape current;
+    bool incomplete; /* Some offset of an input does not tell what state its task has. */
+    bool listed;
+    char **topics; /* All of the broker, once they are `listed`. */
+    size_t topic_count;
+};
+
+static void check_finish(struct check *check)
+{
+    for (size_t i = 0; i < check->topic_count; i++) {
+        free(check->topics[i]);
+    }
+    free((void *)check->topics);
+    arena_finish(&check->arena);
+}
+
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared here */
+#define FOR_EACH_COMMITTED(name, check)                                                            \
+    for (struct committed_offset *name = (check)->offsets;                                         \
+         name < (check)->offsets + (check)->count; name++)
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+/* ---- The shape ---- */
+
+/* Returns whether some inputs have committed offsets and others have none. The offsets of an older
+   release name no shape. A new input is the one change that they show. */
+static bool has_new_input(const struct check *check)
+{
+    const struct graph *graph = check->graph;
+    AUTO_FREE bool *has_offset = memory_allocate(graph->topic_count * sizeof *has_offset);
+    bool some = false;
+    bool all = true;
+    FOR_EACH_COMMITTED (committed, check) {
+        if (committed->topic != GRAPH_NONE) {
+            some = has_offset[committed->topic] = true;
+        }
+    }
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        all = all && (has_offset[t] || !graph_is_input(&graph->topics[t]));
+    }
+    return some && !all;
+}
+
+/* Fetches the group's offsets, finds the current shape among them, and compares the file's shape
+   with it. */
+static enum status read_offsets(struct check *check, struct error *error)
+{
+    const char *application = check->graph->config->application;
+    const struct broker_group_offset *offsets = NULL;
+    size_t count = 0;
+    arena_init(&check->arena, 0);
+    if (check->graph->sub_topology_count > 0) { /* Otherwise no worker joins the group. */
+        TRY(broker_group_offsets(check->broker, application, &check->arena, &offsets, &count,
+                                 error));
+    }
+    check->offsets = arena_take(&check->arena, count * sizeof *check->offsets);
+    check->count = count;
+    for (size_t i = 0; i < count; i++) {
+        struct committed_offset *committed = &check->offsets[i];
+        *committed = (struct committed_offset){
+            .offset = &offsets[i], .topic = graph_find_input(check->graph, offsets[i].topic)};
+        metadata_read(&committed->metadata, offsets[i].metadata, application);
+        if (shape_is_later(committed->metadata.shape, check->current)) {
+            check->current = committed->metadata.shape;
+        }
+    }
+    struct job_shape current = check->current;
+    bool is_current = current.version > 0 && current.hash == shape_hash(check->graph);
+    check->compatibility->version = current.version + !is_current;
+    check->compatibility->same_shape = current.version > 0 ? is_current : !has_new_input(check);
+    return STATUS_OK;
+}
+
+enum status compatibility_compare_shape(struct compatibility *compatibility,
+                                        const struct graph *graph, struct broker *broker,
+                                        struct error *error)
+{
+    AUTO(check_finish) struct check check = {compatibility, graph, broker};
+    return read_offsets(&check, error);
+}
+
+enum status compatibility_mark_reset(const struct graph *graph, struct broker *broker,
+                                     char mark[BROKER_METADATA_SIZE], struct error *error)
+{
+    struct compatibility unused = {0};
+    AUTO(check_finish) struct check check = {&unused, graph, broker};
+    TRY(read_offsets(&check, error));
+    metadata_write_reset(mark, (struct job_shape){shape_hash(graph), check.current.version + 1});
+    return STATUS_OK;
+}
+
+/* ---- Which offsets are valid ---- */
+
+/* Returns the sub-topology that reads the offset's topic, or GRAPH_NONE. */
+static uint32_t reader_of(const struct check *check, const struct committed_offset *committed)
+{
+    return committed->topic == GRAPH_NONE ? GRAPH_NONE
+                                          : check->graph->topics[committed->topic].sub_topology;
+}
+
+static bool is_same_task(const struct committed_offset *committed,
+                         const struct committed_offset *other)
+{
+    return other->metadata.has_task && other->metadata.task_hash == committed->metadata.task_hash &&
+           other->offset->partition == committed->offset->partition;
+}
+
+/* Returns whether the offset no longer describes its task. An input that was removed and added
+   again still has its old entries. Its task may have committed later ones on other inputs, or be
+   about to empty its state after a reset. */
+static bool is_outdated(const struct check *check, const struct committed_offset *committed)
+{
+    if (!shape_is_later(check->current, committed->metadata.shape)) {
+        return false;
+    }
+    if (committed->topic == GRAPH_NONE) {
+        return true;
+    }
+    FOR_EACH_COMMITTED (other, check) {
+        bool sibling = other->offset->partition == committed->offset->partition &&
+                       reader_of(check, other) == reader_of(check, committed);
+        if (((sibling && other->metadata.reset) || is_same_task(committed, other)) &&
+            shape_is_later(other->metadata.shape, committed->metadata.shape)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Sets `valid` of each offset, and `incomplete` of the check. */
+static void mark_valid_offsets(struct check *check)
+{
+    FOR_EACH_COMMITTED (committed, check) {
+        const struct offset_metadata *metadata = &committed->metadata;
+        bool describes_state =
+            metadata->has_all_nodes ||
+            (metadata->stateless && metadata->shape.version > 0 && !metadata->has_task);
+        bool matters = committed->topic != GRAPH_NONE || check->current.version == 0;
+        check->incomplete = check->incomplete || (matters && metadata->known && !describes_state);
+        committed->valid = metadata->has_task && !is_outdated(check, committed);
+    }
+}
+
+/* Returns the NAME of a topic "<application>-NAME<suffix>", or null. Names of nodes have no
+   hyphen. */
+static struct bytes internal_name(const struct check *check, const char *topic, const char *suffix)
+{
+    const char *application = check->graph->config->application;
+    size_t size = strlen(application);
+    if (strncmp(topic, application, size) != 0 || topic[size] != '-') {
+        return (struct bytes){0};
+    }
+    const char *name = topic + size + 1;
+    size = strcspn(name, "-");
+    return strcmp(name + size, suffix) == 0 ? (struct bytes){name, size} : (struct bytes){0};
+}
+
+static bool has_empty_node(const struct committed_offset *committed)
+{
+    const char *text = committed->offset->metadata;
+    for (struct node_entry entry; shape_next_entry(&text, &entry);) {
+        if (!entry.has_state) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Marks the offsets of repartitions whose records wait for a node that has no state yet. Such
+   records count as state, since they may have the layout of the node's signature, as partials do.
+   None is marked while an older release has committed too, because it may have written them. */
+static enum status find_unread(struct check *check, struct error *error)
+{
+    struct arena *arena = &check->arena;
+    struct broker_partition *asked = arena_take(arena, check->count * sizeof *asked);
+    int64_t *ends = arena_take(arena, check->count * sizeof *ends);
+    size_t count = 0;
+    FOR_EACH_COMMITTED (committed, check) {
+        const struct broker_group_offset *offset = committed->offset;
+        committed->unread = committed->valid && !check->incomplete && has_empty_node(committed) &&
+                            internal_name(check, offset->topic, "-repartition").data != NULL;
+        if (committed->unread) {
+            asked[count++] = (struct broker_partition){offset->topic, offset->partition};
+        }
+    }
+    enum status status =
+        count == 0 ? STATUS_OK : broker_log_ends(check->broker, asked, count, ends, error);
+    bool deleted =
+        status == STATUS_NOT_FOUND || (status != STATUS_OK && error->code == ERROR_NO_TOPIC);
+    TRY(deleted ? STATUS_OK : status);
+    FOR_EACH_COMMITTED (committed, check) {
+        committed->unread = committed->unread && !deleted && *ends++ > committed->offset->offset;
+    }
+    return STATUS_OK;
+}
+
+/* ---- Verdicts ---- */
+
+/* Returns the change of a node, and adds one if there is none. */
+static struct node_change *find_change(struct compatibility *compatibility, uint32_t name_hash)
+{
+    for (size_t i = 0; i < compatibility->change_count; i++) {
+        if (compatibility->changes[i].name_hash == name_hash) {
+            return &compatibility->changes[i];
+        }
+    }
+    compatibility->changes = memory_resize(
+        compatibility->changes, (compatibility->change_count + 1) * sizeof *compatibility->changes);
+    struct node_change *change = &compatibility->changes[compatibility->change_count++];
+    *change = (struct node_change){.name_hash = name_hash};
+    return change;
+}
+
+/* Sets the verdict and its text, unless the node has one that is at least as severe. */
+__attribute__((format(printf, 3, 4))) static void
+raise_verdict(struct node_change *change, enum change_verdict verdict, const char *format, ...)
+{
+    if (verdict > change->verdict) {
+        va_list arguments;
+        va_start(arguments, format);
+        (void)vsnprintf(change->text, sizeof change->text, format, arguments);
+        va_end(arguments);
+        change->verdict = verdict;
+    }
+}
+
+static const struct graph_sub_topology *find_sub_topology(const struct graph *graph, uint32_t hash)
+{
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        if (shape_name_hash(graph->sub_topologies[s].name) == hash) {
+            return &graph->sub_topologies[s];
+        }
+    }
+    return NULL;
+}
+
+/* Finds the name of the sub-topology that a changelog belongs to. Offsets hold only a hash of the
+   sub-topology's name, so the topics tell the name. `*name` is NULL if the changelog was
+   deleted. */
+static enum status find_changelog(struct check *check, uint32_t hash, const char **name,
+                                  struct error *error)
+{
+    const struct graph_sub_topology *sub = find_sub_topology(check->graph, hash);
+    *name = sub != NULL && sub->stateful ? sub->name : NULL;
+    if (*name == NULL && !check->listed) {
+        TRY(broker_topic_list(check->broker, &check->topics, &check->topic_count, error));
+        check->listed = true;
+    }
+    for (size_t i = 0; i < check->topic_count && *name == NULL; i++) {
+        struct bytes found = internal_name(check, check->topics[i], "-changelog");
+        char text[BROKER_TOPIC_SIZE];
+        (void)snprintf(text, sizeof text, "%.*s", (int)found.size,
+                       found.data == NULL ? "" : (const char *)found.data);
+        if (found.data != NULL && shape_name_hash(text) == hash) {
+            *name = arena_copy(&check->arena, text, found.size + 1);
+        }
+    }
+    return STATUS_OK;
+}
+
+/* Refuses a node whose state is in the changelog of `old`, which is no longer its sub-topology.
+   With --continue-from the user has chosen to go on without that state. */
+static void check_move(const struct check *check, const struct committed_offset *committed,
+                       const char *old, struct node_change *change)
+{
+    const struct graph *graph = check->graph;
+    uint32_t reader = reader_of(check, committed);
+    const struct graph_sub_topology *sub =
+        reader == GRAPH_NONE ? NULL : &graph->sub_topologies[reader];
+    uint32_t old_input = graph_find(graph, old);
+    bool stays = sub != NULL && shape_find_node(graph, sub, change->name_hash) != NULL;
+    bool added = stays && old_input != GRAPH_NONE && graph->nodes[old_input].topic != GRAPH_NONE &&
+                 graph->topics[graph->nodes[old_input].topic].sub_topology == reader;
+    const char *kind = stays && graph->nodes[graph_find(graph, sub->name)].kind == GRAPH_SOURCE
+                           ? "source"
+                           : "repartition";
+    if (check->from == CONTINUE_OFFSETS || check->from == CONTINUE_EMPTY) {
+        raise_verdict(change, VERDICT_UNUSED, "it goes on without its state in %s-%s-changelog",
+                      graph->config->application, old);
+    } else if (added) {
+        raise_verdict(change, VERDICT_REFUSED,
+                      "its state is named after \"%s\"; give %s \"%s\" a name that sorts after it",
+                      old, kind, sub->name);
+    } else if (stays && old_input == GRAPH_NONE) {
+        raise_verdict(change, VERDICT_REFUSED,
+                      "its state is named after \"%s\"; give %s \"%s\" that name again, "
+                      "and any other a name "
+                      "that sorts after it",
+                      old, kind, sub->name);
+    } else {
+        raise_verdict(change, VERDICT_REFUSED,
+                      "its state is in %s-%s-changelog; undo the change, or give the node "
+                      "a new name",
+                      graph->config->application, old);
+    }
+}
+
+/* Gives the verdict that follows from the signature of a node's stored state. */
+static void check_signature(const struct graph_signature *signature, uint32_t stored,
+                            struct node_change *change)
+{
+    switch (shape_match(signature, stored)) {
+    case SIGNATURE_SAME:
+        raise_verdict(change, VERDICT_KEPT, "%s", "");
+        break;
+    case SIGNATURE_OLDER:
+        raise_verdict(
+            change, VERDICT_EXTENDED,
+            "new columns count from now on; the old file cannot read this state afterwards");
+        break;
+    case SIGNATURE_OTHER:
+        raise_verdict(change, VERDICT_REFUSED, SHAPE_PARAMETERS_CHANGED);
+        break;
+    }
+}
+
+/* Gives a verdict on the state that `entry` describes. Its node has stayed in its sub-topology, has
+   moved, or is gone. */
+static enum status check_state(struct check *check, const struct committed_offset *committed,
+                               struct node_entry entry, struct error *error)
+{
+    const struct graph *graph = check->graph;
+    const struct graph_sub_topology *sub = find_sub_topology(graph, committed->metadata.task_hash);
+    const struct graph_node *node =
+        sub == NULL ? NULL : shape_find_node(graph, sub, entry.name_hash);
+    const char *old = NULL;
+    if (node != NULL) {
+        check_signature(shape_signature(graph, node), entry.signature,
+                        find_change(check->compatibility, entry.name_hash));
+        return STATUS_OK;
+    }
+    TRY(find_changelog(check, committed->metadata.task_hash, &old, error));
+    struct node_change *change =
+        old == NULL ? NULL : find_change(check->compatibility, entry.name_hash);
+    if (change != NULL && change->node != NULL) {
+        check_move(check, committed, old, change);
+    } else if (change != NULL) {
+        raise_verdict(
+            change, VERDICT_UNUSED,
+            "a node that the file no longer has left state in %s-%s-changelog, which stays unused",
+            graph->config->application, old);
+    }
+    return STATUS_OK;
+}
+
+/* ---- A state that has lost all of its inputs ---- */
+
+/* Returns whether the sub-topology reads `topic`, directly or through a repartition. */
+static bool reaches_task(const struct graph *graph, const struct graph_sub_topology *sub,
+                         uint32_t topic)
+{
+    for (uint32_t i = 0; i < sub->input_count; i++) {
+        if (sub->inputs[i] == topic || growth_feeds_repartition(graph, topic, sub->inputs[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Sets `lost_input` if the offset's task no longer reads any topic that its state was made from.
+   The self-check of recovery (R8) would find the same, but only after other tasks have run. */
+static void check_inputs(const struct check *check, const struct committed_offset *committed,
+                         const struct topic_facts *topics)
+{
+    const struct graph *graph = check->graph;
+    const struct graph_sub_topology *sub = find_sub_topology(graph, committed->metadata.task_hash);
+    if (sub == NULL || !sub->stateful || topics[sub->changelog_topic].missing ||
+        check->from != CONTINUE_NOTHING || reaches_task(graph, sub, committed->topic)) {
+        return;
+    }
+    FOR_EACH_COMMITTED (other, check) {
+        if (other->valid && is_same_task(committed, other) &&
+            reaches_task(graph, sub, other->topic)) {
+            return;
+        }
+    }
+    (void)error_set(&check->compatibility->lost_input, STATUS_FATAL, ERROR_MISMATCH,
+                    "the state in %s holds topic %s, which sub-topology \"%s\" no longer reads. To "
+                    "go on: undo the change; or run --continue-from offsets (keep the state) or "
+                    "empty (drop it). Nothing was processed.",
+                    sub->changelog, committed->offset->topic, sub->name);
+}
+
+/* ---- A new node whose lookup table the job has read before ---- */
+
+/* Returns whether a valid offset has an entry of the node. */
+static bool has_run(const struct check *check, const struct graph_node *node)
+{
+    FOR_EACH_COMMITTED (committed, check) {
+        if (committed->valid &&
+            metadata_find(committed->offset->metadata, METADATA_STATE, node->name_hash, -1) >= 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds a warning to a new node if the job has already read a source of its lookup table. The node
+   would find no row for most keys, and could not say why. */
+static void check_table(const struct check *check, uint32_t table, const struct graph_node *node)
+{
+    const struct graph *graph = check->graph;
+    struct node_change *change = find_change(check->compatibility, node->name_hash);
+    if (change->verdict != VERDICT_NEW || has_run(check, node)) {
+        return;
+    }
+    FOR_EACH_COMMITTED (committed, check) {
+        const struct graph_topic *topic =
+            committed->topic == GRAPH_NONE ? NULL : &graph->topics[committed->topic];
+        if (topic != NULL && topic->role == TOPIC_SOURCE && committed->metadata.known &&
+            committed->offset->offset > 0 &&
+            (topic->node == table || graph_reaches(graph, topic->node, table, GRAPH_ANYWHERE))) {
+            (void)snprintf(change->text, sizeof change->text,
+                           "its table lacks the rows of topic %s that the job has read before; "
+                           "write them again, or use topology reset",
+                           topic->name);
+            return;
+        }
+    }
+}
+
+static void check_tables(const struct check *check)
+{
+    const struct graph *graph = check->graph;
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        for (uint32_t o = 0; o < graph->nodes[n].output_count; o++) {
+            const struct graph_output *output = &graph->nodes[n].outputs[o];
+            for (uint32_t e = 0; e < output->edge_count; e++) {
+                const struct graph_node *node = &graph->nodes[output->edges[e].node];
+                if (output->edges[e].lookup && shape_is_stateful(node)) {
+                    check_table(check, n, node);
+                }
+            }
+        }
+    }
+}
+
+enum status compatibility_check(struct compatibility *compatibility, const struct graph *graph,
+                                struct broker *broker, const struct topic_facts *topics,
+                                enum continue_from from, struct error *error)
+{
+    AUTO(check_finish) struct check check = {compatibility, graph, broker, from};
+    compatibility_finish(compatibility);
+    TRY(read_offsets(&check, error));
+    mark_valid_offsets(&check);
+    TRY(find_unread(&check, error));
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (shape_is_stateful(&graph->nodes[n])) {
+            struct node_change *change = find_change(compatibility, graph->nodes[n].name_hash);
+            change->node = graph->nodes[n].name;
+            change->verdict = check.incomplete ? VERDICT_UNKNOWN : VERDICT_NEW;
+        }
+    }
+    FOR_EACH_COMMITTED (committed, &check) {
+        const char *text = committed->valid ? committed->offset->metadata : "";
+        for (struct node_entry entry; shape_next_entry(&text, &entry);) {
+            TRY(entry.has_state || committed->unread ? check_state(&check, committed, entry, error)
+                                                     : STATUS_OK);
+        }
+        if (committed->valid) {
+            check_inputs(&check, committed, topics);
+        }
+    }
+    check_tables(&check);
+    compatibility->made = true;
+    return STATUS_OK;
+}
+
+void compatibility_finish(struct compatibility *compatibility)
+{
+    free(compatibility->changes);
+    *compatibility = (struct compatibility){0};
+}
+
+/* ---- Acting on the verdicts ---- */
+
+void compatibility_refuse(struct compatibility *compatibility, const struct graph_node *node,
+                          const char *text)
+{
+    struct node_change *change = find_change(compatibility, node->name_hash);
+    change->verdict = VERDICT_NEW;
+    raise_verdict(change, VERDICT_REFUSED, "%s", text);
+}
+
+enum status compatibility_enforce(const struct compatibility *compatibility, struct error *error)
+{
+    for (size_t i = 0; i < compatibility->change_count; i++) {
+        const struct node_change *change = &compatibility->changes[i];
+        if (change->verdict == VERDICT_REFUSED) {
+            return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                             "node \"%s\": %s. Nothing was processed.", change->node, change->text);
+        }
+    }
+    if (compatibility->lost_input.status != STATUS_OK) {
+        *error = compatibility->lost_input;
+    }
+    return compatibility->lost_input.status;
+}
+
+void compatibility_warn(const struct compatibility *compatibility)
+{
+    for (size_t i = 0; i < compatibility->change_count; i++) {
+        const struct node_change *change = &compatibility->changes[i];
+        if (change->node == NULL) {
+            log_warn("runtime", "%s", change->text);
+        } else if (*change->text != 0) {
+            log_warn("runtime", "node \"%s\": %s", change->node, change->text);
+        }
+    }
+}
+
+const char *compatibility_verdict_name(enum change_verdict verdict)
+{
+    static const char *const names[] = {"new", "unknown", "kept", "extended", "unused", "refused"};
+    return names[verdict];
+}
