@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2034,SC2154
 #
 # The parts of scripts/prove, in the order in which they run. That script sets `minutes` and `first_seed`, and
 # defines `part NAME PRESET WHAT COMMAND...`. A new test with the label `prove` needs no line here, and joins the
