@@ -53,7 +53,7 @@ static bool reads_column(const char *path)
 
 static bool compiles(leat_context *ctx, const char *text)
 {
-    const struct expression expression = {"columns", text, EXPRESSION_JSON, .trial = true};
+    const struct expression expression = {"columns", text, EXPRESSION_JSON, .dry_run = true};
     struct expressions *made = NULL;
     bool valid = expressions_compile(ctx, &expression, 1, &made) == LEAT_OK;
     expressions_free(made);

@@ -127,7 +127,7 @@ static leat_status open_select(struct clause *clause, leat_context *ctx)
                          "table, and its tombstones would keep their old key; write key AS NAME "
                          "for a member, or set the key in a node after this one");
     }
-    if (statement_assigns_time(&clause->select)) {
+    if (clause->select.assigns_time) {
         leat_declare_time(ctx, LEAT_TIME_ASSIGNS, 0);
     }
     return LEAT_OK;

@@ -42,7 +42,7 @@ static void declare_ports(const struct sql *sql, leat_context *ctx)
     leat_declare_input(ctx, 0, table, INT64_MAX);
     leat_declare_output(ctx, OUT, table | (sql->select.names_key ? 0 : LEAT_PORT_KEEPS_KEY), 0);
     leat_declare_output(ctx, REST, LEAT_PORT_KEEPS_KEY, 0);
-    if (statement_assigns_time(&sql->select)) {
+    if (sql->select.assigns_time) {
         leat_declare_time(ctx, LEAT_TIME_ASSIGNS, OUT);
     }
     if (!leat_param_given(ctx, "table")) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* expressions.h and result columns on their own, as other operators use them. */
+#include "sql_base/expressions.h"
 #include "sql_base/statement.h"
 #include "test_expect.h"
 
@@ -208,11 +209,11 @@ static const char *write_record(uint64_t *dice, char value[VALUE_SIZE])
     return PICK(dice, keys);
 }
 
-/* An operator that computes its text as it is, and inside a function, which has no shortcut. */
+/* An operator that computes its text as it is, and inside a subquery, which SQLite runs. */
 static leat_status both_init(leat_context *ctx, void **self)
 {
     const char *text = leat_param_string(ctx, "text");
-    char *wrapped = sqlite3_mprintf("coalesce(%s, NULL)", text);
+    char *wrapped = sqlite3_mprintf("(SELECT %s FROM record, (SELECT 1))", text);
     const struct expression list[] = {
         {"label", text, EXPRESSION_KEY},   {"label", wrapped, EXPRESSION_KEY},
         {"label", text, EXPRESSION_TRUTH}, {"label", wrapped, EXPRESSION_TRUTH},
@@ -245,7 +246,7 @@ static leat_status both_process(void *self, leat_context *ctx, const leat_record
     return LEAT_OK;
 }
 
-Test(sql_expressions, give_with_a_shortcut_what_sqlite_gives)
+Test(sql_expressions, give_the_same_inside_a_subquery)
 {
     static const leat_operator both = {
         LEAT_OPERATOR_SIZES, .name = "both",    .version = "1",          .summary = "both",

@@ -127,9 +127,9 @@ Test(sql_fields, mistakes_are_refused_in_the_users_words)
         {"SELECT i.sku FROM record, json_each(items) i", "write i.value->>'sku'"},
         {"SELECT 1 AS a FROM record JOIN json_each(b) i ON i.sku", "write i.value->>'sku'"},
         {"SELECT i.a[0].b FROM record, json_each(items) i", "write i.value->>'$.a[0].b'"},
-        {"SELECT r.value.a FROM record r", "write r.value->>'$.a'"},
+        {"SELECT i.value.a FROM record, json_each(b) i", "write i.value->>'$.a'"},
         {"SELECT value, a FROM record", "a member stands beside the column value"},
-        {"SELECT *, a FROM record", "a member stands beside the column value"},
+        {"SELECT a.*, value FROM record", "a member stands beside the column value"},
         {"SELECT a.id, b.id FROM record", "two columns are called \"id\", at line 1, column 14"},
         {"SELECT a * 2 FROM record", "the column a * 2 needs AS"},
         {"SELECT a b FROM record", "the column a b needs AS"},
@@ -147,11 +147,12 @@ Test(sql_fields, mistakes_are_refused_in_the_users_words)
         {"SELECT a, order FROM record", "if order is a field, write value.order"},
         {"SELECT a FROM record WHERE unit price > 1", "write value.\"unit price\""},
         {"SELECT @timestamp FROM record", "value.\"@timestamp\""},
-        {"SELECT a FROM record WHERE b IN c.d", "no such table: c.d; the record is"},
+        {"SELECT a FROM record WHERE b IN c.d",
+         "no such table: c.d, at line 1, column 33; the record is"},
         {"SELECT a AS header.b FROM record", "header.b is no name, at line 1, column 13"},
         {"SELECT a.b(1) AS c FROM record", "no such function: a.b"},
         {"SELECT key, a FROM record, json_each(b)", "or value.key for a field"},
-        {"SELECT a FROM orders", "no such table: orders; the record is the table record"},
+        {"SELECT a FROM orders", "orders, at line 1, column 15; the record is the table record"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         expect_wrong(cases[i][0], cases[i][1]);

@@ -81,7 +81,6 @@ Test(sql_pitfalls, a_division_with_a_chosen_type_is_silent)
 
 Test(sql_pitfalls, a_divided_field_of_two_types_warns)
 {
-    /* The shortcut computes the first for integers, and SQLite computes the others. */
     static const char *const cases[][3] = {
         {"a / 100 > b", "a", "a / 100"},
         {"abs(1 + a) / abs(-100) > b", "a", "abs(1 + a) / abs(-100)"},
@@ -100,65 +99,58 @@ Test(sql_pitfalls, a_divided_field_of_two_types_warns)
     }
 }
 
-/* Which of the strings of a number, a date and a word warn: N, D or nothing. */
-static void expect_strings(const char *condition, const char *name, const char *expected)
+/* `expected` has N, D and W if the string of a number, of a date or of a word is a mismatch. */
+static void expect_strings(const char *condition, const char *expected)
 {
-    static const char *const records[][3] = {
-        {"N", "{\"x\":\"5.10\",\"y\":\"a\"}", "is the string \"5.10\""},
-        {"D", "{\"x\":\"2024-05-01T08:00:00Z\",\"y\":\"a\"}", "write unixepoch("},
-        {"W", "{\"x\":\"5 or 6\",\"y\":\"a\"}", ""}};
-    char id[64];
-    (void)snprintf(id, sizeof id, "string:%s", name);
+    static const char *const records[][2] = {{"N", "{\"x\":\"5.10\",\"y\":\"a\"}"},
+                                             {"D", "{\"x\":\"2024-05-01T08:00:00Z\",\"y\":\"a\"}"},
+                                             {"W", "{\"x\":\"5 or 6\",\"y\":\"a\"}"}};
     for (size_t i = 0; i < COUNT(records); i++) {
         leat_driver *driver = open_where(condition);
-        send_text(driver, "k", "{\"x\":5,\"y\":5}");
         send_text(driver, "k", records[i][1]);
-        const char *text = leat_driver_warning(driver, "test", id);
-        cr_expect_eq(text != NULL, strstr(expected, records[i][0]) != NULL, "%s with %s", condition,
+        cr_expect_eq(leat_driver_counted(driver, "test", "sql_mismatches") > 0,
+                     strstr(expected, records[i][0]) != NULL, "%s with %s", condition,
                      records[i][1]);
-        cr_expect(text == NULL || strstr(text, records[i][2]) != NULL, "%s", text);
         leat_driver_destroy(driver);
     }
 }
 
-Test(sql_pitfalls, a_string_that_holds_a_number_or_a_date_warns)
+Test(sql_pitfalls, a_string_that_does_not_convert_is_a_mismatch)
 {
     static const char *const cases[][2] = {
-        {"x > 100", "ND"},
-        {"-1.5 <= (x)", "ND"},
-        {"x = 500", "ND"},
-        {"x IS NOT -1", "ND"},
-        {"500 <> x", "ND"},
-        {"x NOT IN (1, -2)", "ND"},
-        {"x NOT BETWEEN 1 AND 2", "ND"},
-        {"CASE x WHEN 1 THEN 1 END", "ND"},
-        {"x < timestamp", "ND"},
-        {"x < y", "N"}, /* The shortcut computes this and the next. */
-        {"x >= '2024-01-01'", "N"},
-        {"y BETWEEN (0 AND y) AND x", "N"},
-        {"x - y > 0", "D"},
-        {"5 < 1 * x", "D"},
+        {"x > 100", "DW"},
+        {"-1.5 <= (x)", "W"},
+        {"x = 500", "DW"},
+        {"x IS NOT -1", "W"},
+        {"500 <> x", "DW"},
+        {"x NOT IN (1, -2)", "DW"},
+        {"x NOT BETWEEN 1 AND 2", "DW"},
+        {"CASE x WHEN 1 THEN 1 END", "DW"},
+        {"x < timestamp", "W"},
+        {"x > 1714521600", "DW"},
+        {"x < y", ""},
+        {"x >= '2024-01-01'", ""},
+        {"x - y > 0", "NDW"},
+        {"5 < 1 * x", "DW"},
         {"x = '500'", ""},
         {"x = y", ""},
-        {"x IN (500, '500')", ""},
-        {"y BETWEEN 'a' AND 'b' AND x", ""},
-        {"CAST(x AS REAL) > 100", ""},
-        {"unixepoch(x) - 1 > 100", ""},
+        {"y BETWEEN 'a' AND 'b' AND x", "DW"},
+        {"CAST(x AS REAL) > 100", "DW"},
         {"length(x) > 3", ""},
         {"x || 'a' > 'b'", ""},
+        {"value->>'x' > 1", "DW"},
+        {"json_extract(value, '$.x') + 1", "DW"},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
-        expect_strings(cases[i][0], "x", cases[i][1]);
+        expect_strings(cases[i][0], cases[i][1]);
     }
-    expect_strings("value->>'x' > 1", "value->>'x'", "ND");
-    expect_strings("json_extract(value, '$.x') + 1", "json_extract(value, '$.x')", "D");
 }
 
-Test(sql_pitfalls, a_field_after_an_arrow_is_still_watched_after_many_records)
+Test(sql_pitfalls, the_order_of_two_numeric_strings_warns_also_after_many_records)
 {
-    leat_driver *driver = open_where("value->>'x' = 1");
+    leat_driver *driver = open_where("value->>'x' > '1'");
     for (int i = 0; i < 250; i++) {
-        send_text(driver, "k", i < 140 ? "{\"x\":2}" : "{\"x\":\"007\"}");
+        send_text(driver, "k", i != 140 ? "{\"x\":2}" : "{\"x\":\"007\"}");
     }
     expect_warning(driver, "string:value->>'x'", "write CAST(value->>'x' AS REAL)");
     leat_driver_destroy(driver);

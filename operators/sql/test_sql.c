@@ -234,8 +234,9 @@ Test(sql, names_what_is_wrong_and_where)
 {
     expect_wrong("SELECT *, 1 AS value FROM record", "two columns are called \"value\"");
     expect_wrong("SELECT 1 AS \"header.\"", "column \"header.\" names no header");
-    expect_wrong("SELECT key,\n  r.valu FROM record r",
-                 "no such column: r.valu, at line 2, column 3; the most similar name is value");
+    expect_wrong(
+        "SELECT key,\n  record.valu FROM record",
+        "no such column: record.valu, at line 2, column 3; the most similar name is value");
     expect_wrong("SELECT \"kay\" AS key FROM record", ", at line 1, column 8");
     expect_wrong("SELECT record.state AS key FROM record", "no such column: record.state");
     expect_bad("SELECT value->>'a' AS key FROM record", "{\"a\":", "select: malformed JSON");

@@ -55,9 +55,13 @@ class Warnings(harness.TestCase):
         self.expect_once_each(self.run_on_two_partitions(nodes, 41, 40.5), nodes, "INTEGER in one record", "the field a ")
 
     def test_a_run_warns_of_a_number_in_a_string(self):
-        nodes = places("a > 100")
+        nodes = places("a > '100'")
         log = self.run_on_two_partitions(nodes, "5.10", "5.10")
         self.expect_once_each(log, nodes, "is the string", "5.10", "CAST(a AS REAL)")
+
+    def test_a_run_warns_of_a_mismatch_with_its_sql_value_and_fix(self):
+        nodes = places("a * 2")
+        self.expect_once_each(self.run_on_two_partitions(nodes, "NA", "NA"), nodes, "is not a number", "in a * 2", '"NA"', "TRY_CAST")
 
     def test_check_warns_of_an_aggregate_function_as_state(self):
         self.job.write(job_of(total={"use": "sql_keyed", "params": {"state": "sum(a)"}}))

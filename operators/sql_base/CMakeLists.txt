@@ -1,7 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # What the operators with SQL share.
-add_library(operators_sql STATIC columns.c database.c draft.c escapes.c expressions.c functions.c
-    gaps.c json_text.c mistakes.c names.c pitfalls.c plain_row.c prepare.c record_fields.c
-    record_table.c shortcut.c statement.c tokens.c type_watch.c watches.c)
+add_library(operators_sql STATIC
+    checks.c database.c escapes.c evaluate.c expressions.c gaps.c group.c json_text.c leat_eval.c record_fields.c
+    record_table.c rows.c spread.c statement.c
+    compile/columns.c compile/constants.c compile/kinds.c compile/names.c compile/plan.c compile/prepare.c
+    compile/print.c compile/reads.c compile/resolve.c compile/scopes.c compile/warnings.c
+    functions/aggregates.c functions/arguments.c functions/arithmetic.c functions/cache.c functions/call.c
+    functions/casts.c functions/compare.c functions/conditional.c functions/json.c functions/numbers.c
+    functions/operators.c functions/others.c functions/patterns.c functions/regexp.c functions/sqlite_dates.c
+    functions/table.c functions/texts.c functions/time_formats.c functions/time_pattern.c functions/times.c
+    functions/zones.c
+    syntax/parse_call.c syntax/parse_expression.c syntax/parse_query.c syntax/parser.c syntax/tokens.c syntax/tree.c
+    values/arena.c values/context.c values/convert.c values/decimals.c values/intervals.c values/sqlite_values.c
+    values/times.c)
 set_target_properties(operators_sql PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
-target_link_libraries(operators_sql PUBLIC operators_base SQLite::SQLite3 PRIVATE leat_flags)
+target_link_libraries(operators_sql PUBLIC operators_base SQLite::SQLite3
+    PRIVATE leat_flags PCRE2::PCRE2 Utf8proc::Utf8proc OpenSSL::Crypto m)

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "database.h"
 
-#include "record/similar.h"
 #include "record/sql_lexer.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-enum { LENGTH_LIMIT = 32 * 1024 * 1024, STEP_LIMIT = 100 * 1000 * 1000 };
+enum { STEP_LIMIT = 100 * 1000 * 1000 };
 
 /* The library at run time may be newer than the header. One before 3.52 refuses this option. */
 #ifndef SQLITE_DBCONFIG_FP_DIGITS
@@ -31,7 +28,7 @@ static int clock_now(sqlite3_vfs *clock, sqlite3_int64 *now)
 {
     struct database *database = (struct database *)clock;
     int64_t timestamp_ms = database->row.record->timestamp_ms;
-    database->clock_read = true;
+    database->context.clock_read = true;
     *now = UNIX_EPOCH + (timestamp_ms > 0 ? timestamp_ms : 0);
     return SQLITE_OK;
 }
@@ -50,7 +47,7 @@ static int open_with_clock(struct database *database)
     database->clock.xCurrentTimeInt64 = clock_now;
     int code = sqlite3_vfs_register(&database->clock, false);
     if (code == SQLITE_OK) {
-        code = sqlite3_open_v2(":memory:", &database->connection,
+        code = sqlite3_open_v2(":memory:", &database->context.connection,
                                SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, name);
         (void)sqlite3_vfs_unregister(&database->clock);
     }
@@ -69,47 +66,18 @@ static bool is_one_of(const char *name, const char *names)
 }
 
 /* The same record must give the same rows, and nothing of the machine may be reached. */
-static bool function_allowed(const struct database *database, const char *name)
+static bool function_allowed(const char *name)
 {
-    if (is_one_of(name, "random randomblob changes total_changes last_insert_rowid load_extension "
-                        "fts3_tokenizer")) {
-        return false;
-    }
-    return !database->state_alone || strcasecmp(name, "header") != 0;
-}
-
-/* The column of `record` that holds a field, or else the column itself. */
-static const char *source_of(const struct database *database, const char *column)
-{
-    static const char *const sources[] = {"value", "key", "state", "before", "value"};
-    size_t size = strlen(FIELD_COLUMN);
-    if (strncmp(column, FIELD_COLUMN, size) != 0 && strncmp(column, BYTES_COLUMN, size) != 0) {
-        return column;
-    }
-    return sources[record_fields_source(database->fields, (int)strtol(column + size, NULL, 10))];
+    return !is_one_of(name,
+                      "random randomblob changes total_changes last_insert_rowid load_extension "
+                      "fts3_tokenizer");
 }
 
 /* Newer versions of SQLite have tables that tell of its statements, and PRAGMAs as tables. The
  * column is "" where none of a table or WITH is read. */
-static bool column_allowed(const struct database *database, const char *table, const char *column)
+static bool column_allowed(const char *table, const char *column)
 {
-    if (strcmp(table, "record") == 0) {
-        column = source_of(database, column);
-        return !database->state_alone || column[0] == 0 || is_one_of(column, "key state");
-    }
-    return column[0] == 0 || is_one_of(table, "json_each json_tree");
-}
-
-static void note_read(struct database *database, const char *table, const char *column)
-{
-    bool of_record = strcmp(table, "record") == 0;
-    if (database->counted != NULL && strcasecmp(column, database->counted) == 0) {
-        ++*(of_record ? &database->record_reads : &database->other_reads);
-    }
-    if (of_record && column[0] != 0 && strcmp(source_of(database, column), "key") != 0) {
-        database->uses |= USES_MORE_THAN_KEY | (is_one_of(column, "topic") ? USES_TOPIC : 0) |
-                          (is_one_of(column, "partition offset") ? USES_POSITION : 0);
-    }
+    return column[0] == 0 || is_one_of(table, "record json_each json_tree");
 }
 
 static int authorize(void *self, int action, const char *first, const char *second,
@@ -121,15 +89,9 @@ static int authorize(void *self, int action, const char *first, const char *seco
     if (database->unguarded) {
         return SQLITE_OK;
     }
-    if (action == SQLITE_READ) {
-        note_read(database, first, second);
-    } else if (action == SQLITE_FUNCTION) {
-        bool dates = is_one_of(second, "date time datetime julianday unixepoch strftime");
-        database->uses |= dates ? USES_DATES : is_one_of(second, "header") ? USES_MORE_THAN_KEY : 0;
-    }
     bool allowed = action == SQLITE_SELECT || action == SQLITE_RECURSIVE ||
-                   (action == SQLITE_FUNCTION && function_allowed(database, second)) ||
-                   (action == SQLITE_READ && column_allowed(database, first, second));
+                   (action == SQLITE_FUNCTION && function_allowed(second)) ||
+                   (action == SQLITE_READ && column_allowed(first, second));
     return allowed ? SQLITE_OK : SQLITE_DENY;
 }
 
@@ -138,10 +100,10 @@ static int authorize(void *self, int action, const char *first, const char *seco
  * its time. */
 static int close_in(struct database *database)
 {
-    sqlite3 *connection = database->connection;
+    sqlite3 *connection = database->context.connection;
     int code = record_table_add(database);
     if (code == SQLITE_OK) {
-        code = functions_add(database);
+        code = leat_eval_add(database);
     }
     if (code == SQLITE_OK) {
         code = escapes_add(database);
@@ -154,13 +116,13 @@ static int close_in(struct database *database)
                             NULL, NULL, NULL);
     }
     if (code == SQLITE_OK) {
-        code = sqlite3_prepare_v2(connection, "SELECT ?", -1, &database->real, NULL);
+        code = sqlite3_prepare_v2(connection, "SELECT ?", -1, &database->context.echo, NULL);
     }
     /* Else a misspelt "column" would be a text. */
     (void)sqlite3_db_config(connection, SQLITE_DBCONFIG_DQS_DML, 0, NULL);
     /* Newer versions write a REAL with 17 digits, which would change keys and results. */
     (void)sqlite3_db_config(connection, SQLITE_DBCONFIG_FP_DIGITS, 15, NULL);
-    (void)sqlite3_limit(connection, SQLITE_LIMIT_LENGTH, LENGTH_LIMIT);
+    (void)sqlite3_limit(connection, SQLITE_LIMIT_LENGTH, SQL_SIZE_LIMIT);
     sqlite3_progress_handler(connection, STEP_LIMIT, end_statement, NULL);
     return code == SQLITE_OK ? sqlite3_set_authorizer(connection, authorize, database) : code;
 }
@@ -169,6 +131,7 @@ leat_status database_open(struct database *database, leat_context *ctx, bool key
 {
     void *shared = (void *)(uintptr_t)leat_extension(ctx, LEAT_SHARED_PICKS);
     *database = (struct database){.keyed = keyed, .fields = record_fields_create(shared)};
+    database->context.row = &database->row;
     int code = database->fields == NULL ? SQLITE_NOMEM : open_with_clock(database);
     if (code == SQLITE_OK) {
         code = close_in(database);
@@ -196,7 +159,7 @@ static bool declare_again(struct database *database)
     database->unguarded = true;
     int code = record_table_add(database);
     if (code == SQLITE_OK) {
-        code = sqlite3_exec(database->connection, "SELECT 1 FROM record", NULL, NULL, NULL);
+        code = sqlite3_exec(database->context.connection, "SELECT 1 FROM record", NULL, NULL, NULL);
     }
     database->unguarded = false;
     return code == SQLITE_OK;
@@ -219,46 +182,12 @@ bool database_declare_numeric(struct database *database)
     return declare_again(database);
 }
 
-char *database_nearest(struct database *database, const char *name, bool function)
-{
-    const char *sql = function ? "SELECT name FROM pragma_function_list ORDER BY name"
-                               : "SELECT name FROM pragma_table_xinfo('record')";
-    size_t least = (strlen(name) > 4 ? 2 : 1) * LEAT_SIMILAR_EDIT + 1;
-    char *nearest = NULL, *lower = sqlite3_mprintf("%s", name);
-    sqlite3_stmt *names = NULL;
-    for (char *at = lower; at != NULL && *at != 0; at++) {
-        *at = (char)tolower((unsigned char)*at);
-    }
-    database->unguarded = true;
-    (void)sqlite3_prepare_v2(database->connection, sql, -1, &names, NULL);
-    while (lower != NULL && names != NULL && sqlite3_step(names) == SQLITE_ROW) {
-        const char *known = (const char *)sqlite3_column_text(names, 0);
-        size_t distance = known == NULL ? least : leat_similar_distance(lower, known);
-        if (distance < least && (!function || function_allowed(database, known))) {
-            least = distance;
-            sqlite3_free(nearest);
-            nearest = sqlite3_mprintf("%s", known);
-        }
-    }
-    (void)sqlite3_finalize(names);
-    database->unguarded = false;
-    sqlite3_free(lower);
-    return nearest;
-}
-
 void database_close(struct database *database)
 {
-    (void)sqlite3_finalize(database->real);
-    (void)sqlite3_close(database->connection);
+    (void)sqlite3_finalize(database->context.echo);
+    (void)sqlite3_close(database->context.connection);
     record_fields_destroy(database->fields);
-    gaps_free_paths(database->gaps.drafted);
-    for (size_t i = 0; i < FIELD_LIMIT; i++) {
-        free(database->type_watches[i]);
-    }
-    for (size_t i = 0; i < sizeof database->patterns / sizeof database->patterns[0]; i++) {
-        if (database->patterns[i].text != NULL) {
-            regfree(&database->patterns[i].regex);
-            free(database->patterns[i].text);
-        }
-    }
+    sql_arena_finish(&database->context.arena);
+    free(database->context.builder.data);
+    free(database->expressions);
 }

@@ -7,12 +7,9 @@
  */
 #include "database.h"
 #include "record/json.h"
-#include "tokens.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* ---- The function ---- */
 
 static bool is_wanted(const char *literals, const char *name, size_t size)
 {
@@ -65,8 +62,8 @@ static void call_names(sqlite3_context *context, int count, sqlite3_value **argu
 
 int escapes_add(struct database *database)
 {
-    return sqlite3_create_function(database->connection, "leat_names", 1, SQLITE_UTF8, database,
-                                   call_names, NULL, NULL);
+    return sqlite3_create_function(database->context.connection, "leat_names", 1, SQLITE_UTF8,
+                                   database, call_names, NULL, NULL);
 }
 
 static bool has_backslash(leat_bytes bytes)
@@ -84,115 +81,4 @@ bool escapes_in_row(const struct database_row *row)
     }
     return has_backslash(record->value) || has_backslash(record->key) ||
            has_backslash(row->state) || has_backslash(row->before);
-}
-
-/* ---- The variant of a statement ---- */
-
-static int depth_of(const struct token *token)
-{
-    return token_is(token, "(") - token_is(token, ")");
-}
-
-/* The first token of the call, bracket, name or literal that ends with `last`, or NULL. */
-static const struct token *primary_start(const struct token *last)
-{
-    if (!token_is(last, ")")) {
-        bool simple = last->kind >= TOKEN_NAME && last->kind <= TOKEN_NUMBER;
-        return simple && !token_is(last, "end") ? last : NULL;
-    }
-    for (int depth = -1; depth < 0; depth += depth_of(last)) {
-        if ((--last)->kind == TOKEN_END) {
-            return NULL;
-        }
-    }
-    const struct token *name = last - 1;
-    bool call = name->kind == TOKEN_NAME && (token_is(name, "cast") || token_is(name, "replace") ||
-                                             sqlite3_keyword_check(name->at, name->size) == 0);
-    return call ? name : last;
-}
-
-static const struct token *operand_start(const struct token *arrow)
-{
-    const struct token *start = primary_start(arrow - 1);
-    while (start != NULL && start[-1].kind == TOKEN_ARROW) {
-        start = primary_start(start - 2);
-    }
-    return start;
-}
-
-static bool takes_paths(const struct token *token)
-{
-    return token_is_one_of(token, "json_extract json_type json_array_length json_set json_insert "
-                                  "json_replace json_remove json_patch json_each json_tree") &&
-           token_is(token + 1, "(") && !token_is(token + 2, ")");
-}
-
-bool escapes_concern(const struct token *tokens)
-{
-    const struct token *token = tokens + 1;
-    while (token->kind != TOKEN_END && token->kind != TOKEN_ARROW && !takes_paths(token)) {
-        token++;
-    }
-    return token->kind != TOKEN_END;
-}
-
-static const struct token *argument_end(const struct token *token)
-{
-    for (int depth = 0; token->kind != TOKEN_END; depth += depth_of(token++)) {
-        if (depth == 0 && (token_is(token, ",") || token_is(token, ")"))) {
-            break;
-        }
-    }
-    return token;
-}
-
-/* How many calls of leat_names() begin and end before a token. */
-struct wraps {
-    int begin, end;
-};
-
-static void find_wraps(const struct token *tokens, struct wraps *wraps, bool *computed)
-{
-    for (const struct token *token = tokens + 1; token->kind != TOKEN_END; token++) {
-        bool arrow = token->kind == TOKEN_ARROW;
-        const struct token *start = arrow ? operand_start(token) : NULL, *end = token;
-        if (takes_paths(token)) {
-            start = token + 2;
-            end = argument_end(start);
-        }
-        if (start != NULL) {
-            wraps[start - tokens].begin++;
-            wraps[end - tokens].end++;
-            bool has_path = end->kind != TOKEN_END && !token_is(end, ")");
-            *computed =
-                *computed ||
-                (has_path && (end[1].kind != TOKEN_STRING || (!arrow && token_is(end + 2, "||"))));
-        }
-    }
-}
-
-char *escapes_variant(const char *sql, char **literals)
-{
-    bool computed = false;
-    struct token *tokens = tokens_read(sql);
-    struct wraps *wraps = calloc(strlen(sql) + 2, sizeof *wraps);
-    sqlite3_str *text = sqlite3_str_new(NULL), *strings = sqlite3_str_new(NULL);
-    if (tokens != NULL && wraps != NULL) {
-        find_wraps(tokens, wraps, &computed);
-        for (size_t i = 1; tokens[i].kind != TOKEN_END; i++) {
-            sqlite3_str_appendchar(text, wraps[i].end, ')');
-            for (int n = 0; n < wraps[i].begin; n++) {
-                sqlite3_str_appendall(text, " leat_names(");
-            }
-            sqlite3_str_append(text, tokens[i].at, (int)(tokens[i + 1].at - tokens[i].at));
-            if (tokens[i].kind == TOKEN_STRING) {
-                sqlite3_str_append(strings, tokens[i].at, tokens[i].size);
-            }
-        }
-    }
-    *literals = computed ? NULL : sqlite3_mprintf("%s", sqlite3_str_value(strings));
-    sqlite3_free(sqlite3_str_finish(strings));
-    free(wraps);
-    free(tokens);
-    return sqlite3_str_finish(text);
 }

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "shortcut.h"
+#include "expressions.h"
+
+#include "base/decimal.h"
+#include "base/try.h"
 #include "statement.h"
-#include "tokens.h"
+#include "syntax/parser.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 struct compiled {
-    struct statement statement; /* Of a field or member only `field` is set. */
+    struct statement statement; /* It is not prepared for a field or member. */
+    int field;                  /* This is the field that it is alone, or -1. */
     enum expression_form form;
     char *label;
 };
@@ -25,16 +29,19 @@ static leat_status compile(struct expressions *expressions, leat_context *ctx,
     record_fields_begin_group(database->fields, expressions->count);
     struct compiled *item = &expressions->items[expressions->count++];
     item->form = expression.form;
-    expression.label = item->label = strdup(expression.label);
+    item->label = strdup(expression.label);
     if (item->label == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     if (item->form != EXPRESSION_FIELD && item->form != EXPRESSION_MEMBER) {
-        return statement_prepare_scalar(&item->statement, database, ctx, &expression);
+        TRY(statement_prepare_scalar(&item->statement, database, ctx, item->label, expression.text,
+                                     item->form == EXPRESSION_TRUTH));
+        item->field = item->statement.columns->field;
+        return LEAT_OK;
     }
     int field = record_fields_add(database->fields, FIELD_OF_VALUE, expression.text,
                                   item->form == EXPRESSION_MEMBER);
-    item->statement.field = field;
+    item->field = field;
     if (field == FIELD_TOO_MANY) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "%s: a node names at most %d fields", item->label,
                          FIELD_LIMIT);
@@ -52,7 +59,8 @@ leat_status expressions_compile(leat_context *ctx, const struct expression *list
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     leat_status status = database_open(&expressions->database, ctx, false);
-    expressions->database.trial = count > 0 && list->trial;
+    expressions->database.dry_run = count > 0 && list->dry_run;
+    expressions->database.group = count > 0 ? list->group : NULL;
     if (status == LEAT_OK && count > 0 && list->numeric_value &&
         !database_declare_numeric(&expressions->database)) {
         status = leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
@@ -86,13 +94,25 @@ void expressions_bind(struct expressions *expressions, leat_context *ctx, const 
     database_show(&expressions->database, ctx, record);
 }
 
-/* A field alone needs no SQLite. */
-static leat_status get_field(struct database *database, const struct compiled *item,
-                             leat_bytes *result)
+/* Once a key was an INTEGER, only a number that ends in ".0" can be news. */
+static inline void check_form_of_key(struct compiled *item, const leat_json_field *number)
+{
+    struct database *database = item->statement.database;
+    const char *end = (const char *)number->text.data + number->text.size;
+    unsigned seen = item->statement.columns->key_forms;
+    if (((seen & KINDS_INTEGER) == 0 || (end[-2] == '.' && end[-1] == '0')) &&
+        sql_value_of_json(&database->context, number, false, &database->result)) {
+        /* A field alone keeps all its digits, so it cannot fail. */
+        (void)statement_check_key(&item->statement, 0, &database->result);
+    }
+}
+
+/* A field alone keeps its text. */
+static leat_status get_field(struct database *database, struct compiled *item, leat_bytes *result)
 {
     leat_context *ctx = database->row.ctx;
     const struct leat_json_pick *pick = NULL;
-    const char *wrong = record_table_field(database, item->statement.field, &pick);
+    const char *wrong = record_table_field(database, item->field, &pick);
     if (wrong != NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "%s: %s", item->label, wrong);
     }
@@ -100,6 +120,9 @@ static leat_status get_field(struct database *database, const struct compiled *i
         return LEAT_OK;
     }
     leat_bytes text = pick->value.text;
+    if (pick->value.kind == LEAT_JSON_NUMBER && item->form != EXPRESSION_JSON) {
+        check_form_of_key(item, &pick->value);
+    }
     if (item->form == EXPRESSION_KEY) {
         *result = leat_json_bytes(ctx, &pick->value);
     } else if (pick->value.kind == LEAT_JSON_STRING) {
@@ -113,64 +136,41 @@ static leat_status get_field(struct database *database, const struct compiled *i
     return LEAT_OK;
 }
 
-static leat_status read_row(struct compiled *item, leat_context *ctx, leat_bytes *result)
+/* Reads the value of the present row. Returns false after an error. */
+static bool read_result(struct database *database, struct compiled *item, leat_bytes *result)
 {
     struct statement *statement = &item->statement;
-    if (item->form == EXPRESSION_TRUTH) {
-        *result = (leat_bytes){"1", 1};
-        return LEAT_OK;
+    struct sql_context *context = &database->context;
+    struct sql_value *value = &database->result;
+    if (!statement_column(statement, 0, value)) {
+        return false;
     }
-    sqlite3_value *value = sqlite3_column_value(statement->compiled, 0);
-    if (sqlite3_value_type(value) == SQLITE_NULL) {
-        return LEAT_OK;
+    if (value->kind == KIND_NULL) {
+        return true;
+    }
+    if (item->form != EXPRESSION_JSON && sql_is(value, KINDS_NUMBER) &&
+        !statement_check_key(statement, 0, value)) {
+        return false;
+    }
+    if (sql_is(value, KINDS_INTEGER | KINDS_BOOLEAN)) {
+        char *digits = leat_scratch(database->row.ctx, DECIMAL_SIZE);
+        *result = (leat_bytes){digits, decimal_write(value->integer, 0, digits)};
+        return true;
     }
     if (item->form == EXPRESSION_KEY) {
-        leat_bytes key;
-        leat_status status = statement_read_key(statement, ctx, 0, &key);
-        *result = scratch_copy(ctx, key.data, key.size);
-        return status;
-    }
-    if (item->form == EXPRESSION_ITEM && sqlite3_value_type(value) == SQLITE_FLOAT) {
-        leat_bytes digits;
-        leat_status status = statement_read_key(statement, ctx, 0, &digits);
-        if (status != LEAT_OK) {
-            return status;
+        if (!sql_make_text(context, value)) {
+            return false;
         }
+        *result = scratch_copy(database->row.ctx, value->text.data, value->text.size);
+        return true;
     }
     statement->json.size = 0;
-    const char *wrong = json_text_add_result(&statement->json, value);
+    const char *wrong = sql_add_json(context, &statement->json, value);
+    *result = scratch_copy(database->row.ctx, statement->json.data, statement->json.size);
     if (wrong != NULL) {
-        *result = (leat_bytes){"", 0};
-        return leat_fail(ctx, LEAT_ERR_RECORD, "%s: the result is %s, which JSON cannot hold",
-                         item->label, wrong);
+        return sql_fail(context, "the result is %s, which JSON cannot hold", wrong);
     }
-    if (statement->json.failed) {
-        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
-    }
-    *result = scratch_copy(ctx, statement->json.data, statement->json.size);
-    return LEAT_OK;
-}
-
-/* Returns whether the shortcut has the answer. */
-static bool take_shortcut(struct database *database, struct compiled *item, leat_bytes *result)
-{
-    const struct shortcut *shortcut = item->statement.shortcut;
-    if (item->form == EXPRESSION_TRUTH) {
-        int64_t truth;
-        bool known = shortcut_compute(shortcut, database, &truth) >= SHORTCUT_NULL;
-        *result = known && truth != 0 ? (leat_bytes){"1", 1} : (leat_bytes){0};
-        return known;
-    }
-    if (item->form == EXPRESSION_KEY) {
-        return shortcut_compute_bytes(shortcut, database, result);
-    }
-    struct json_text *json = &item->statement.json;
-    json->size = 0;
-    bool known = shortcut_compute_json(shortcut, database, json) && !json->failed;
-    if (known && json->size > 0) {
-        *result = scratch_copy(database->row.ctx, json->data, json->size);
-    }
-    return known;
+    return !statement->json.failed || sql_fail_for_memory(context);
 }
 
 leat_status expressions_get(struct expressions *expressions, size_t index, leat_bytes *result)
@@ -180,15 +180,14 @@ leat_status expressions_get(struct expressions *expressions, size_t index, leat_
     leat_context *ctx = database->row.ctx;
     *result = (leat_bytes){0};
     record_fields_observe(database->fields, ctx, database->row.record, index);
-    if (item->statement.field >= 0) {
+    if (item->field >= 0) {
         return get_field(database, item, result);
     }
-    if (take_shortcut(database, item, result)) {
-        return LEAT_OK;
-    }
-    leat_status status = statement_next(&item->statement, ctx);
-    if (status == LEAT_OK) {
-        status = read_row(item, ctx, result);
+    leat_status status = statement_first(&item->statement);
+    if (status == LEAT_OK && item->form == EXPRESSION_TRUTH) {
+        *result = (leat_bytes){"1", 1};
+    } else if (status == LEAT_OK && !read_result(database, item, result)) {
+        status = statement_fail(&item->statement);
     }
     statement_reset(&item->statement);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
@@ -200,9 +199,8 @@ leat_status expressions_field(struct expressions *expressions, size_t index,
     static const leat_json_field absent = {.kind = LEAT_JSON_ABSENT};
     struct database *database = &expressions->database;
     const struct leat_json_pick *pick = NULL;
-    const char *wrong =
-        record_fields_read(database->fields, expressions->items[index].statement.field,
-                           database->row.record->value, &pick);
+    const char *wrong = record_fields_read(database->fields, expressions->items[index].field,
+                                           database->row.record->value, &pick);
     *field = pick == NULL ? &absent : &pick->value;
     return wrong == NULL ? LEAT_OK : leat_fail(database->row.ctx, LEAT_ERR_RECORD, "%s", wrong);
 }
@@ -233,64 +231,33 @@ unsigned expressions_uses(const struct expressions *expressions, size_t index)
 bool expressions_read_key_only(const struct expressions *expressions, size_t index)
 {
     const struct statement *statement = &expressions->items[index].statement;
-    return statement->plain != NULL && (statement->uses & USES_MORE_THAN_KEY) == 0;
+    return statement->tree != NULL && (statement->uses & USES_MORE_THAN_KEY) == 0;
 }
 
-/* The text as a SELECT with a name for each path, or NULL if it is not one item without parameters.
- * Free it with sqlite3_free. */
-static char *syntax_probe(const char *text)
+static void parse(struct tree *tree, void *unused)
 {
-    struct token *tokens = tokens_read(text);
-    sqlite3_str *probe = sqlite3_str_new(NULL);
-    bool valid = tokens != NULL && expressions_item_size(text) == strlen(text);
-    int depth = 0;
-    sqlite3_str_appendall(probe, "SELECT CASE WHEN ");
-    for (size_t i = 1; valid && tokens[i].kind != TOKEN_END; i++) {
-        const struct token *token = &tokens[i];
-        depth += token_is(token, "(") - token_is(token, ")");
-        valid = depth >= 0 && token->kind != TOKEN_PARAMETER && !token_is(token, ";");
-        if (token->kind == TOKEN_PATH) {
-            sqlite3_str_appendall(probe, " path ");
-        } else {
-            sqlite3_str_append(probe, token->at, (int)(token[1].at - token->at));
-        }
-    }
-    sqlite3_str_appendall(probe, "\nTHEN 1 END");
-    free(tokens);
-    if (!valid) {
-        sqlite3_str_reset(probe);
-    }
-    return sqlite3_str_finish(probe);
+    (void)unused;
+    parse_statement(tree, true);
 }
 
 bool expressions_is_sql(const char *text)
 {
-    char *probe = syntax_probe(text);
-    sqlite3 *connection = NULL;
-    sqlite3_stmt *compiled = NULL;
-    bool is_sql = probe != NULL && sqlite3_open(":memory:", &connection) == SQLITE_OK;
-    if (is_sql && sqlite3_prepare_v2(connection, probe, -1, &compiled, NULL) != SQLITE_OK) {
-        const char *what = sqlite3_errmsg(connection);
-        is_sql = strncmp(what, "near ", strlen("near ")) != 0 &&
-                 strncmp(what, "unrecognized token", strlen("unrecognized token")) != 0 &&
-                 strcmp(what, "incomplete input") != 0;
-    }
-    (void)sqlite3_finalize(compiled);
-    (void)sqlite3_close(connection);
-    sqlite3_free(probe);
+    struct tree *tree = tree_create("", text, TREE_EXPRESSION, true);
+    bool is_sql =
+        tree != NULL && expressions_item_size(text) == strlen(text) && tree_try(tree, parse, NULL);
+    tree_destroy(tree);
     return is_sql;
 }
 
+/* The item need not be SQL, since an argument of `aggregate` may be any name. */
 size_t expressions_item_size(const char *text)
 {
-    struct token *tokens = tokens_read(text);
-    size_t size = strlen(text);
-    for (size_t i = 1; tokens != NULL && tokens[i].kind != TOKEN_END; i++) {
-        if (tokens[i].bracket == NULL && token_is(&tokens[i], ",")) {
-            size = (size_t)(tokens[i].at - text);
-            break;
-        }
+    struct token token = token_read(text, true), before = {.at = text};
+    for (int depth = 0; token.kind != TOKEN_END && (depth > 0 || !token_is(token, ","));) {
+        bool opens_array = *token.at == '[' && token_is(before, "array");
+        depth += (opens_array || token_is(token, "(")) - (depth > 0 && token_is(token, ") ]"));
+        before = token;
+        token = token_read(token.at + (opens_array ? 1 : token.size), true);
     }
-    free(tokens);
-    return size;
+    return (size_t)(token.at - text);
 }

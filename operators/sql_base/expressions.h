@@ -6,6 +6,7 @@
 #ifndef LEAT_OPERATORS_EXPRESSIONS_H
 #define LEAT_OPERATORS_EXPRESSIONS_H
 
+#include "group.h"
 #include "leat/json.h"
 #include "uses.h"
 
@@ -27,7 +28,8 @@ struct expression {
     const char *text;
     enum expression_form form;
     bool numeric_value; /* The values are plain numbers. The first of a list says so for all. */
-    bool trial;         /* It is compiled only to see if it is valid. The same. */
+    bool dry_run;       /* It is compiled only to see if it is valid. The same. */
+    const struct group *group; /* The records are results of this group, or NULL. The same. */
 };
 
 struct expressions;

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "json_text.h"
 
-#include "database.h"
 #include "record/json_escape.h"
-#include "record/utf8.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -116,52 +114,4 @@ bool json_text_add_short_real(struct json_text *text, double real)
     }
     add_decimal(text, real < 0, whole, places);
     return true;
-}
-
-leat_bytes json_text_bytes(sqlite3_value *result)
-{
-    const void *data = sqlite3_value_blob(result); /* first: it turns a number into text */
-    return (leat_bytes){data == NULL ? "" : data, (size_t)sqlite3_value_bytes(result)};
-}
-
-static const char *add_text(struct json_text *text, sqlite3_value *result)
-{
-    bool is_json = sqlite3_value_subtype(result) == JSON_SUBTYPE;
-    leat_bytes bytes = json_text_bytes(result);
-    if (leat_utf8_prefix(bytes.data, bytes.size) < bytes.size) {
-        return "a text that is not UTF-8";
-    }
-    if (is_json) {
-        json_text_add(text, bytes.data, bytes.size);
-    } else {
-        json_text_add_string(text, bytes);
-    }
-    return NULL;
-}
-
-const char *json_text_add_result(struct json_text *text, sqlite3_value *result)
-{
-    switch (sqlite3_value_type(result)) {
-    case SQLITE_INTEGER:
-        json_text_add_integer(text, sqlite3_value_int64(result));
-        return NULL;
-    case SQLITE_FLOAT: {
-        double real = sqlite3_value_double(result);
-        if (isinf(real)) {
-            return "an infinite number";
-        }
-        if (!json_text_add_short_real(text, real)) {
-            leat_bytes digits = json_text_bytes(result);
-            json_text_add(text, digits.data, digits.size);
-        }
-        return NULL;
-    }
-    case SQLITE_TEXT:
-        return add_text(text, result);
-    case SQLITE_BLOB:
-        return "a BLOB";
-    default:
-        json_text_add(text, "null", 4);
-        return NULL;
-    }
 }

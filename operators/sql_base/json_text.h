@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes fields and SQLite's results as compact JSON. */
+/* Writes fields, strings and numbers as compact JSON. */
 #ifndef LEAT_OPERATORS_JSON_TEXT_H
 #define LEAT_OPERATORS_JSON_TEXT_H
 
@@ -22,9 +22,5 @@ void json_text_add_integer(struct json_text *text, int64_t integer);
 bool json_text_add_short_real(struct json_text *text, double real);
 /** Adds the field with the digits and escapes that it has in the record. */
 void json_text_add_field(struct json_text *text, const struct leat_json_pick *field);
-/** A text or blob as it is, and a number as SQLite writes it. */
-leat_bytes json_text_bytes(sqlite3_value *result);
-/** Adds a result. Returns NULL, or what it is if JSON cannot hold it, such as "a BLOB". */
-const char *json_text_add_result(struct json_text *text, sqlite3_value *result);
 
 #endif

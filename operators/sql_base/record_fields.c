@@ -3,7 +3,6 @@
 
 #include "base/fields.h"
 #include "base/scratch.h"
-#include "record/json_runs.h"
 #include "record/picks.h"
 #include "record/utf8.h"
 
@@ -12,33 +11,24 @@
 
 enum { STEP_LIMIT = 200 }; /* of a path. The scanner refuses JSON that is nested so deeply. */
 
-/* A field that SQLite reads by itself needs a scan for its type alone. So only the first records
- * are looked at, and then a sample. The stride is a prime, so that it meets every kind of
- * record. */
-enum { SAMPLE_FIRST = 100, SAMPLE_STRIDE = 101 };
-
 /* As in other operators, a member whose name is the whole text of the path comes first. */
 struct field {
     enum field_source source;
     const struct leat_json_pick *path, *member;
 };
 
+enum watch_kind { WATCH_MISSING, WATCH_HIDDEN, WATCH_INDEX };
+
 /* A warning that is not settled yet. */
 struct watch {
+    enum watch_kind kind;
     struct watch *next;
     struct field field;
     struct field_watch missing;
     uint64_t groups;   /* Each has the bit of its number modulo 64. */
     uint64_t record;   /* the last one that was looked at */
-    const char *table; /* NULL if the field is expected. Else it has the name of a column. */
+    const char *table; /* A hidden field has the name of a column of this table. */
     char name[];       /* The name of a column is in double quotes, as JSON writes it. */
-};
-
-/* A field that SQLite reads by itself, and whose type is watched. */
-struct sample {
-    struct sample *next;
-    struct field field;
-    struct type_watch *type;
 };
 
 struct source {
@@ -52,8 +42,6 @@ struct record_fields {
     struct leat_shared_picks *shared; /* may be NULL */
     bool has_twins;
     struct watch *watches;
-    struct sample *samples;
-    uint64_t next_sample;   /* the count of records at which they are looked at again */
     uint64_t group, record; /* the bit of the present group, and a count of records */
     char message[320];
     int count;
@@ -65,7 +53,6 @@ struct record_fields *record_fields_create(struct leat_shared_picks *shared)
     struct record_fields *fields = calloc(1, sizeof *fields);
     if (fields != NULL) {
         fields->shared = shared;
-        fields->next_sample = UINT64_MAX;
         record_fields_begin_group(fields, 0);
     }
     return fields;
@@ -80,12 +67,6 @@ void record_fields_destroy(struct record_fields *fields)
         struct watch *watch = fields->watches;
         fields->watches = watch->next;
         free(watch);
-    }
-    while (fields != NULL && fields->samples != NULL) {
-        struct sample *sample = fields->samples;
-        fields->samples = sample->next;
-        free(sample->type);
-        free(sample);
     }
     free(fields);
 }
@@ -116,12 +97,12 @@ static bool is_same(const struct field *a, const struct field *b)
     return a->path == b->path && a->member == b->member;
 }
 
-static bool add_watch(struct record_fields *fields, struct field field, const char *table,
-                      const char *name)
+static bool add_watch(struct record_fields *fields, struct field field, enum watch_kind kind,
+                      const char *table, const char *name)
 {
     struct watch **last = &fields->watches;
     for (; *last != NULL; last = &(*last)->next) {
-        if (is_same(&(*last)->field, &field) && ((*last)->table == NULL) == (table == NULL)) {
+        if (is_same(&(*last)->field, &field) && (*last)->kind == kind) {
             (*last)->groups |= fields->group;
             return true;
         }
@@ -130,6 +111,7 @@ static bool add_watch(struct record_fields *fields, struct field field, const ch
     if (*last == NULL) {
         return false;
     }
+    (*last)->kind = kind;
     (*last)->field = field;
     (*last)->missing.of_key = field.source == FIELD_OF_KEY;
     (*last)->table = table;
@@ -177,7 +159,8 @@ void record_fields_begin_group(struct record_fields *fields, size_t group)
 bool record_fields_expect(struct record_fields *fields, enum field_source source, const char *name)
 {
     struct field field = {.source = source};
-    return add_path(fields, name, false, &field) && add_watch(fields, field, NULL, name);
+    return add_path(fields, name, false, &field) &&
+           add_watch(fields, field, WATCH_MISSING, NULL, name);
 }
 
 bool record_fields_suspect(struct record_fields *fields, const char *table, const char *column)
@@ -185,26 +168,15 @@ bool record_fields_suspect(struct record_fields *fields, const char *table, cons
     struct field field = {.source = FIELD_OF_VALUE};
     char quoted[32];
     (void)snprintf(quoted, sizeof quoted, "\"%s\"", column);
-    return add_path(fields, column, true, &field) && add_watch(fields, field, table, quoted);
+    return add_path(fields, column, true, &field) &&
+           add_watch(fields, field, WATCH_HIDDEN, table, quoted);
 }
 
-bool record_fields_watch_type(struct record_fields *fields, const char *name, leat_bytes shown,
-                              unsigned wanted)
+bool record_fields_watch_index(struct record_fields *fields, const char *name)
 {
     struct field field = {.source = FIELD_OF_VALUE};
-    if (!add_path(fields, name, false, &field)) {
-        return false;
-    }
-    struct sample **last = &fields->samples;
-    while (*last != NULL && !is_same(&(*last)->field, &field)) {
-        last = &(*last)->next;
-    }
-    if (*last == NULL && (*last = calloc(1, sizeof **last)) == NULL) {
-        return false;
-    }
-    (*last)->field = field;
-    fields->next_sample = 0;
-    return type_watch_want(&(*last)->type, shown, wanted);
+    return strchr(name, '[') == NULL || (add_path(fields, name, false, &field) &&
+                                         add_watch(fields, field, WATCH_INDEX, NULL, name));
 }
 
 /* ---- Reading ---- */
@@ -252,7 +224,8 @@ static const struct leat_json_pick *find(const struct source *source, const stru
 __attribute__((cold, noinline)) static const char *
 describe_error(struct record_fields *fields, enum field_source of, leat_bytes text)
 {
-    static const char *const names[] = {"the value", "the key", "state", "before"};
+    static const char *const names[] = {"the value", "the key", "state", "before",
+                                        "the key of the group"};
     const struct leat_picks *source = fields->sources[of].last;
     (void)snprintf(fields->message, sizeof fields->message,
                    "%s is not JSON: %s at byte %zu; it %s%s", names[of], source->wrong,
@@ -312,6 +285,36 @@ static bool observe_suspected(struct record_fields *fields, struct source *sourc
     return true;
 }
 
+static bool names_first_item(const struct record_fields *fields, const char *array, size_t size)
+{
+    for (int i = 0; i < fields->count; i++) {
+        leat_bytes name = fields->fields[i].member->name;
+        if (name.size >= size + strlen("[0]") && memcmp(name.data, array, size) == 0 &&
+            memcmp((const char *)name.data + size, "[0]", strlen("[0]")) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool observe_index(const struct record_fields *fields, leat_context *ctx, const char *name)
+{
+    struct leat_path_step step;
+    for (const char *at = name, *end; *at != 0 && (end = leat_path_step(name, at, &step)) != NULL;
+         at = end) {
+        int size = (int)(at - name);
+        if (step.name.data == NULL && size > 0 && !names_first_item(fields, name, (size_t)size)) {
+            char id[256];
+            (void)snprintf(id, sizeof id, "index:%.*s", size, name);
+            leat_warn_once(ctx, id,
+                           "in %s, the index counts from 0; write %.*s[0] for the first item, or "
+                           "%.*s->>%zu to keep this one",
+                           name, size, name, size, name, step.index);
+        }
+    }
+    return true;
+}
+
 static bool observe(struct record_fields *fields, leat_context *ctx, struct watch *watch,
                     const leat_record *record)
 {
@@ -321,42 +324,16 @@ static bool observe(struct record_fields *fields, leat_context *ctx, struct watc
         return false;
     }
     watch->record = fields->record;
-    return watch->table == NULL ? observe_expected(fields, source, ctx, watch, text)
-                                : observe_suspected(fields, source, ctx, watch, text);
-}
-
-static bool is_whole(leat_bytes number)
-{
-    const char *at = number.data, *end = at + number.size;
-    return json_digits_end(at + (*at == '-'), end) == end;
-}
-
-__attribute__((noinline)) static void take_samples(struct record_fields *fields, leat_context *ctx,
-                                                   leat_bytes value)
-{
-    struct source *source = &fields->sources[FIELD_OF_VALUE];
-    fields->next_sample = fields->record + (fields->record < SAMPLE_FIRST ? 1 : SAMPLE_STRIDE);
-    if (value.size == 0 || !scan(fields, source, value)) {
-        return;
+    if (watch->kind == WATCH_INDEX) {
+        return observe_index(fields, ctx, watch->name);
     }
-    for (const struct sample *sample = fields->samples; sample != NULL; sample = sample->next) {
-        const struct leat_json_pick *pick = find(source, &sample->field);
-        leat_json_field found = pick == NULL ? (leat_json_field){0} : pick->value;
-        if (found.kind == LEAT_JSON_STRING) {
-            type_watch_report(sample->type, ctx, HOLDS_STRING, found.text);
-        } else if (found.kind == LEAT_JSON_NUMBER) {
-            enum holds holds = is_whole(found.text) ? HOLDS_INTEGER : HOLDS_REAL;
-            type_watch_report(sample->type, ctx, holds, found.text);
-        }
-    }
+    return watch->kind == WATCH_MISSING ? observe_expected(fields, source, ctx, watch, text)
+                                        : observe_suspected(fields, source, ctx, watch, text);
 }
 
 void record_fields_observe(struct record_fields *fields, leat_context *ctx,
                            const leat_record *record, size_t group)
 {
-    if (fields->record >= fields->next_sample) {
-        take_samples(fields, ctx, record->value);
-    }
     for (struct watch **link = &fields->watches; *link != NULL;) {
         struct watch *watch = *link;
         if ((watch->groups >> group % 64 & 1) != 0 && observe(fields, ctx, watch, record)) {

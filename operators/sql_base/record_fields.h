@@ -7,11 +7,17 @@
 #define LEAT_OPERATORS_RECORD_FIELDS_H
 
 #include "record/picks.h"
-#include "type_watch.h"
 
 enum { FIELD_LIMIT = 500, FIELD_NO_MEMORY = -1, FIELD_TOO_MANY = -2 };
 
-enum field_source { FIELD_OF_VALUE, FIELD_OF_KEY, FIELD_OF_STATE, FIELD_OF_BEFORE, FIELD_SOURCES };
+enum field_source {
+    FIELD_OF_VALUE,
+    FIELD_OF_KEY,
+    FIELD_OF_STATE,
+    FIELD_OF_BEFORE,
+    FIELD_OF_GROUP,
+    FIELD_SOURCES
+};
 
 struct record_fields;
 
@@ -35,10 +41,9 @@ bool record_fields_expect(struct record_fields *fields, enum field_source source
 /** Asks for a warning if a value has a member of the name of this column, which belongs to `table`.
  *  The name of the table is static. False if memory is short. */
 bool record_fields_suspect(struct record_fields *fields, const char *table, const char *column);
-/** Watches the type of a field of the value that SQLite reads by itself, as with `->>`. `shown` and
- *  `wanted` are as for type_watch_want. False if memory is short. */
-bool record_fields_watch_type(struct record_fields *fields, const char *name, leat_bytes shown,
-                              unsigned wanted);
+/** Asks for a warning if this field of the value has an index above 0, and no field has 0 in its
+ *  place, since other engines count from 1. False if memory is short. */
+bool record_fields_watch_index(struct record_fields *fields, const char *name);
 
 /** Forgets the record before. */
 void record_fields_forget(struct record_fields *fields);

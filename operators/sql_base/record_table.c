@@ -3,13 +3,11 @@
 #include "database.h"
 #include "leat/json.h"
 #include "record/utf8.h"
+#include "values/convert.h"
+#include "values/sqlite_values.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* Behind these each field has two columns: one gives what ->> gives, and the next its bytes. */
-enum column { KEY, VALUE, TIMESTAMP, TOPIC, PARTITION, OFFSET, STATE, BEFORE };
 
 struct cursor {
     sqlite3_vtab_cursor base; /* first, as SQLite wants it */
@@ -23,31 +21,60 @@ struct table {
     bool usual_taken;
 };
 
-void record_table_result(sqlite3_context *context, leat_bytes bytes)
+static void read_bytes(leat_bytes bytes, bool as_bytes, struct sql_value *value)
 {
+    value->text = bytes;
     if (bytes.data == NULL) {
-        sqlite3_result_null(context);
-    } else if (leat_utf8_is_text(bytes.data, bytes.size)) {
-        sqlite3_result_text64(context, bytes.data, bytes.size, SQLITE_STATIC, SQLITE_UTF8);
+        value->kind = KIND_NULL;
     } else {
-        sqlite3_result_blob64(context, bytes.data, bytes.size, SQLITE_STATIC);
+        value->kind =
+            !as_bytes && leat_utf8_is_text(bytes.data, bytes.size) ? KIND_TEXT : KIND_BYTES;
     }
 }
 
 /* A state is kept as text, and a number again if it is a JSON number. */
-static void result_state(sqlite3_context *context, leat_bytes state)
+static void read_state(leat_bytes state, struct sql_value *value)
 {
-    const char *text = state.data;
-    if (text == NULL || !leat_json_is_number(state)) {
-        record_table_result(context, state);
-        return;
-    }
-    errno = 0;
-    long long integer = strtoll(text, NULL, 10);
-    if (errno == 0 && text[strcspn(text, ".eE")] == 0) {
-        sqlite3_result_int64(context, integer);
+    if (state.data == NULL || !leat_json_is_number(state)) {
+        read_bytes(state, false, value);
+    } else if (sql_read_integer(state, &value->integer)) {
+        value->kind = KIND_INTEGER;
     } else {
-        sqlite3_result_double(context, strtod(text, NULL));
+        *value = sql_real(strtod(state.data, NULL));
+    }
+}
+
+void record_table_part(const struct database_row *row, enum record_part part, bool as_bytes,
+                       struct sql_value *value)
+{
+    const leat_record *record = row->record;
+    bool made_by_timer = record->topic == NULL;
+    if (part == PART_KEY || part == PART_VALUE) {
+        read_bytes(part == PART_KEY ? record->key : record->value, as_bytes, value);
+    } else if (part == PART_STATE || part == PART_BEFORE) {
+        read_state(part == PART_STATE ? row->state : row->before, value);
+    } else if (part == PART_TIMESTAMP) {
+        *value = (struct sql_value){record->timestamp_ms < 0 ? KIND_NULL : KIND_INTEGER,
+                                    .integer = record->timestamp_ms};
+    } else if (made_by_timer) {
+        value->kind = KIND_NULL;
+    } else if (part == PART_TOPIC) {
+        *value = sql_text(record->topic, strlen(record->topic));
+    } else {
+        *value = sql_integer(part == PART_PARTITION ? record->partition : record->offset);
+    }
+}
+
+/* The texts of the row stay where they are, so SQLite need not copy them. */
+static void result_part(sqlite3_context *context, struct database *database, enum record_part part)
+{
+    struct sql_value *value = &database->result;
+    record_table_part(&database->row, part, false, value);
+    if (value->kind == KIND_TEXT) {
+        sqlite3_result_text64(context, value->text.data, value->text.size, SQLITE_STATIC,
+                              SQLITE_UTF8);
+    } else {
+        (void)sql_value_to_sqlite(&database->context, value, context);
     }
 }
 
@@ -69,11 +96,20 @@ static void result_value(sqlite3_context *context, struct database *database)
     if (row->value.data != NULL) {
         sqlite3_result_text(context, row->value.data, -1, SQLITE_STATIC);
     } else {
-        record_table_result(context, value);
+        result_part(context, database, PART_VALUE);
     }
 }
 
 /* ---- Fields ---- */
+
+static leat_bytes group_of(struct database *database)
+{
+    struct database_row *row = &database->row;
+    if (row->group.data == NULL) {
+        row->group = group_read_key(database->group, row->ctx, row->record->key);
+    }
+    return row->group;
+}
 
 const char *record_table_field(struct database *database, int field,
                                const struct leat_json_pick **found)
@@ -84,10 +120,11 @@ const char *record_table_field(struct database *database, int field,
     if (source == FIELD_SOURCES) {
         return NULL;
     }
-    leat_bytes text = source == FIELD_OF_VALUE   ? row->record->value
-                      : source == FIELD_OF_KEY   ? row->record->key
-                      : source == FIELD_OF_STATE ? row->state
-                                                 : row->before;
+    leat_bytes text = source == FIELD_OF_VALUE    ? row->record->value
+                      : source == FIELD_OF_KEY    ? row->record->key
+                      : source == FIELD_OF_STATE  ? row->state
+                      : source == FIELD_OF_BEFORE ? row->before
+                                                  : group_of(database);
     const char *wrong = record_fields_read(database->fields, field, text, found);
     if (*found == NULL) {
         bool may_be_gap = wrong == NULL && row->record->header_count > 0;
@@ -99,49 +136,14 @@ const char *record_table_field(struct database *database, int field,
     return NULL;
 }
 
-bool record_table_integer(leat_bytes text, int64_t *integer)
-{
-    const char *at = text.data, *end = at + text.size;
-    bool negative = *at == '-';
-    uint64_t magnitude = 0;
-    if (text.size - negative > 19) {
-        return false;
-    }
-    for (at += negative; at < end; at++) {
-        unsigned digit = (unsigned)(*at - '0');
-        if (digit > 9) {
-            return false;
-        }
-        magnitude = magnitude * 10 + digit;
-    }
-    *integer = (int64_t)(negative ? -magnitude : magnitude);
-    return magnitude <= (uint64_t)INT64_MAX + negative;
-}
-
-/* strtod differs from SQLite in the last bit at times, and then `price = 0.1` would be false. */
-bool record_table_real(struct database *database, leat_bytes text, double *real)
-{
-    (void)sqlite3_bind_text64(database->real, 1, text.data, text.size, SQLITE_STATIC, SQLITE_UTF8);
-    bool read = sqlite3_step(database->real) == SQLITE_ROW;
-    *real = read ? sqlite3_column_double(database->real, 0) : 0;
-    (void)sqlite3_reset(database->real);
-    (void)sqlite3_stmt_status(database->real, SQLITE_STMTSTATUS_VM_STEP, true);
-    return read;
-}
-
-static void result_number(sqlite3_context *context, struct database *database, int field,
-                          leat_bytes text)
+/* SQLite may compare the number with one that it has read itself, so it gets the same bits. */
+static void result_number(sqlite3_context *context, struct database *database, leat_bytes text)
 {
     int64_t integer = 0;
-    double real = 0;
-    bool whole = record_table_integer(text, &integer);
-    database_report(database, field, whole ? HOLDS_INTEGER : HOLDS_REAL, text);
-    if (whole) {
+    if (sql_read_integer(text, &integer)) {
         sqlite3_result_int64(context, integer);
-    } else if (record_table_real(database, text, &real)) {
-        sqlite3_result_double(context, real);
     } else {
-        sqlite3_result_error(context, sqlite3_errmsg(database->connection), -1);
+        sqlite3_result_double(context, sql_read_real_as_sqlite(&database->context, text));
     }
 }
 
@@ -171,9 +173,10 @@ static void result_field(sqlite3_context *context, struct database *database, in
     const leat_json_field *value = &pick->value;
     leat_json_kind kind = as_bytes ? LEAT_JSON_STRING : value->kind;
     if (kind == LEAT_JSON_NUMBER) {
-        result_number(context, database, field, value->text);
+        result_number(context, database, value->text);
     } else if (kind == LEAT_JSON_TRUE || kind == LEAT_JSON_FALSE) {
         sqlite3_result_int(context, kind == LEAT_JSON_TRUE);
+        sqlite3_result_subtype(context, BOOLEAN_SUBTYPE);
     } else if (value->escaped || (pick->spaced && !as_bytes)) {
         result_rewritten(context, value->text,
                          value->escaped ? leat_json_unescape : leat_json_compact);
@@ -187,8 +190,6 @@ static void result_field(sqlite3_context *context, struct database *database, in
         if (wrong != NULL) {
             sqlite3_result_error(context, wrong, -1);
         }
-    } else if (kind == LEAT_JSON_STRING && !as_bytes) {
-        database_report(database, field, HOLDS_STRING, value->text);
     }
 }
 
@@ -301,45 +302,14 @@ static int cursor_row_id(sqlite3_vtab_cursor *cursor, sqlite3_int64 *id)
 static int cursor_column(sqlite3_vtab_cursor *cursor, sqlite3_context *context, int column)
 {
     struct database *database = ((struct table *)cursor->pVtab)->database;
-    int behind = column - (database->keyed ? BEFORE : OFFSET) - 1;
-    if (behind >= 0) {
-        result_field(context, database, behind >> 1, (behind & 1) != 0);
-        return SQLITE_OK;
-    }
-    struct database_row *row = &database->row;
-    const leat_record *record = row->record;
-    bool made_by_timer = record->topic == NULL;
-    switch ((enum column)column) {
-    case KEY:
-        record_table_result(context, record->key);
-        break;
-    case VALUE:
+    /* After the parts each field has two columns: one gives its value, and the next its bytes. */
+    int after = column - (database->keyed ? PART_BEFORE : PART_OFFSET) - 1;
+    if (after >= 0) {
+        result_field(context, database, after >> 1, (after & 1) != 0);
+    } else if (column == PART_VALUE) {
         result_value(context, database);
-        break;
-    case TIMESTAMP: /* without a result it is NULL */
-        if (record->timestamp_ms >= 0) {
-            sqlite3_result_int64(context, record->timestamp_ms);
-        }
-        break;
-    case TOPIC:
-        sqlite3_result_text(context, record->topic, -1, SQLITE_STATIC);
-        break;
-    case PARTITION:
-        if (!made_by_timer) {
-            sqlite3_result_int(context, record->partition);
-        }
-        break;
-    case OFFSET:
-        if (!made_by_timer) {
-            sqlite3_result_int64(context, record->offset);
-        }
-        break;
-    case STATE:
-        result_state(context, row->state);
-        break;
-    case BEFORE:
-        result_state(context, row->before);
-        break;
+    } else {
+        result_part(context, database, (enum record_part)column);
     }
     return SQLITE_OK;
 }
@@ -358,5 +328,5 @@ int record_table_add(struct database *database)
         .xColumn = cursor_column,
         .xRowid = cursor_row_id,
     };
-    return sqlite3_create_module(database->connection, "record", &module, database);
+    return sqlite3_create_module(database->context.connection, "record", &module, database);
 }

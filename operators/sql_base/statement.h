@@ -1,34 +1,57 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Statement: one SELECT, prepared once, whose rows are records. `record` must be set in the row of
- * its database while it runs.
+ * Statement: one SELECT or expression, prepared once. `record` must be set in the row of its
+ * database while it runs. compile/ prepares it, statement.c runs it, and rows.c makes records of
+ * its rows.
  */
-#ifndef LEAT_OPERATORS_STATEMENT_H
-#define LEAT_OPERATORS_STATEMENT_H
+#ifndef LEAT_SQL_STATEMENT_H
+#define LEAT_SQL_STATEMENT_H
 
-#include "database.h"
-#include "expressions.h"
-#include "json_text.h"
+#include "evaluate.h"
+#include "uses.h"
+
+#define AGGREGATE_FIX                                                                              \
+    "SQL sees one record at a time; make it a column of the operator aggregate, and use the name " \
+    "of that column"
+
+enum column_role {
+    COLUMN_KEY,
+    COLUMN_VALUE,
+    COLUMN_TIMESTAMP,
+    COLUMN_HEADER,
+    COLUMN_MEMBER,  /* It is one field of the new value. */
+    COLUMN_SPREAD,  /* All fields of this object become fields of the new value. */
+    COLUMN_REPLACED /* It belongs to a star, and another column has taken its place. */
+};
+
+struct result_column {
+    enum column_role role;
+    const char *name;     /* This is the name of the field or header. */
+    leat_bytes before;    /* This stands before a field's value: `,"name":`. */
+    int field;            /* This is the field that the column is alone, or -1. */
+    bool writes_booleans; /* A boolean is written as true or false, and not as 1 or 0. */
+    unsigned key_forms;   /* See checks_form_of_key. */
+    struct node *node;
+    struct sql_site site;
+};
 
 struct statement {
-    sqlite3_stmt *compiled;           /* NULL = none. Each run sets it to one of the next two. */
-    sqlite3_stmt *plain, *unescaping; /* The second is made when a row first needs it. */
-    char *literals;                   /* They are made with it: see escapes_variant. */
-    bool applies_paths, running;
-    unsigned uses; /* the flags of `enum uses` */
+    struct tree *tree; /* It is NULL if the statement was never prepared, and owns all arrays. */
     struct database *database;
-    const char *name; /* Messages begin with it. */
     struct result_column *columns;
     int column_count, header_count, member_count;
-    int key, value, timestamp; /* Where a row has them, -1 = not at all. */
-    bool names_key;            /* The column key is not just that of `record.*`. */
-    int field;                 /* the field that an expression is alone, or -1 */
-    struct shortcut *shortcut; /* an expression, or the WHERE of a SELECT, if it is plain */
-    bool has_plain_row;        /* plain_row.c can make its row. */
-    bool one_row;              /* Its owner sets this to make a second row a bad record. */
-    int *inputs; /* The fields that alone decide its result, ended by -1. NULL if more does. */
-    struct gap_path *paths; /* the fields that SQLite reads by itself */
-    struct json_text json;  /* the value of the present row */
+    bool spreads;
+    bool names_key, assigns_time; /* These columns are not just those of `record.*`. */
+    bool one_row;                 /* Its owner sets this to make a second row fail the record. */
+    unsigned uses;                /* These are flags of `enum uses`. */
+    bool *reads_field;            /* The index is the number of a field. */
+    struct gap_path *paths;       /* SQLite reads these fields by itself. */
+    struct node *filter;          /* Leat tests this WHERE before SQLite is started. */
+    sqlite3_stmt *plain;          /* It is NULL if the statement needs no SQLite. */
+    sqlite3_stmt *unescaping;     /* This variant (escapes.c) is prepared when a row needs it. */
+    const char *unescaping_sql, *literals;
+    sqlite3_stmt *running; /* This is one of the two during a run, and else NULL. */
+    struct json_text json; /* This is the value of the present row. */
 };
 
 /** Prepares the SELECT that the parameter `name` holds, or refuses it with LEAT_ERR_FATAL. */
@@ -43,39 +66,74 @@ leat_status statement_prepare_text(struct statement *statement, struct database 
 /** Prepares result columns over the record, without aggregate functions. They make one row. */
 leat_status statement_prepare_columns(struct statement *statement, struct database *database,
                                       leat_context *ctx, const char *label, const char *columns);
-/** Prepares an expression without aggregate functions. It makes one row with one column; one of the
- *  form EXPRESSION_TRUTH makes none if it is not true. */
+/** Prepares an expression without aggregate functions. A condition makes no row unless it holds. */
 leat_status statement_prepare_scalar(struct statement *statement, struct database *database,
-                                     leat_context *ctx, const struct expression *expression);
+                                     leat_context *ctx, const char *label, const char *text,
+                                     bool is_condition);
 /** Before the database is closed. Takes one that was never prepared. */
 void statement_finish(struct statement *statement);
-/** Whether it computes the column timestamp, and does not just pass on the record's. */
-bool statement_assigns_time(const struct statement *statement);
 
-/** The next row, to be read with sqlite3_column_...; LEAT_NOT_FOUND behind the last one. Whatever
- *  it returns, statement_reset ends the run. */
-leat_status statement_next(struct statement *statement, leat_context *ctx);
-void statement_reset(struct statement *statement);
-/** A column of the present row as a key. It lives until the next row. */
-leat_status statement_read_key(const struct statement *statement, leat_context *ctx, int column,
-                               leat_bytes *key);
+/** Fails the record or the run with the error of the database's context. */
+leat_status statement_fail(const struct statement *statement);
+/** Moves to the next row; LEAT_NOT_FOUND after the last. */
+leat_status statement_next(struct statement *statement);
+
+/** Moves to the first row; LEAT_NOT_FOUND if there is none. statement_reset ends the run. */
+static inline leat_status statement_first(struct statement *statement)
+{
+    struct database *database = statement->database;
+    database_free_values(database);
+    if (statement->filter != NULL) {
+        if (!evaluate(statement->filter, database, &database->result)) {
+            return statement_fail(statement);
+        }
+        if (database->result.kind == KIND_NULL || database->result.integer == 0) {
+            return LEAT_NOT_FOUND;
+        }
+    }
+    return statement->plain == NULL ? LEAT_OK : statement_next(statement);
+}
+
+static inline void statement_reset(struct statement *statement)
+{
+    if (statement->running != NULL) {
+        (void)sqlite3_reset(statement->running);
+        /* The limit of steps is for each run. */
+        (void)sqlite3_stmt_status(statement->running, SQLITE_STMTSTATUS_VM_STEP, true);
+        statement->running = NULL;
+    }
+}
+
+/** Reads a column of the present row. Its text lives until the next row or the reset. Returns false
+ *  after an error, as do the next two. */
+static inline bool statement_column(struct statement *statement, int column,
+                                    struct sql_value *value)
+{
+    struct node *node = statement->columns[column].node;
+    if (statement->running == NULL) {
+        return evaluate(node, statement->database, value);
+    }
+    return evaluate_from_sqlite(node, statement->database,
+                                sqlite3_column_value(statement->running, column), value);
+}
+
+/** Checks a number that becomes a key or a part of one. */
+bool statement_check_key(struct statement *statement, int column, const struct sql_value *number);
+/** Makes epoch ms of a time or its ISO 8601 text. Any other value but NULL and an INTEGER is an
+ *  error, which calls it by that name. */
+bool statement_make_ms(struct statement *statement, const char *name, struct sql_value *value);
+/** Computes an expression. statement_reset is due when its value has been used. */
+leat_status statement_compute(struct statement *statement, struct sql_value *value);
 
 /** Runs it and forwards each row through output 0; what a row does not say is as in `own`. `*count`
  *  is the number of rows. */
 leat_status statement_forward(struct statement *statement, leat_context *ctx,
                               const leat_record *own, uint64_t *count);
 
-struct draft;
-/** Gives the columns their shortcuts, once the statement has its own. False if it is not plain. */
-bool plain_row_compile(struct statement *statement, const struct draft *draft);
-/** Changes what the row says of the record, whose condition is true and which has no gaps. The
- *  value lives until the next row. False if SQLite must make the row. */
-bool plain_row_make(struct statement *statement, leat_record *out);
-
-/** For gaps.c, once the columns have been read. False if memory is short. */
-bool gaps_add_statement(struct statement *statement, const struct draft *draft);
 /** Whether this member of the present result is a gap. */
 bool gaps_omit(const struct statement *statement, int column);
+/** Whether the object that this column spreads has a gap. */
+bool gaps_are_spread(const struct statement *statement, int column);
 /** The note of the present result, in scratch memory, or null. */
 leat_bytes gaps_note(const struct statement *statement);
 /** How many unchanged columns the statement reads, or -1 if it reads more than those and keys. */

@@ -9,7 +9,6 @@
  */
 #include "base/decimal.h"
 #include "base/stored.h"
-#include "sql_base/shortcut.h"
 #include "sql_base/statement.h"
 
 #include <math.h>
@@ -98,50 +97,49 @@ static leat_status keyed_init(leat_context *ctx, void **self)
     return LEAT_OK;
 }
 
-/* A number as text. That of a REAL has a point or an exponent, so that it comes back as a REAL. */
-static leat_bytes keep_number(leat_context *ctx, sqlite3_stmt *row)
+/* The text of a REAL has a point or an exponent, so that it comes back as a REAL. */
+static leat_bytes keep_real(leat_context *ctx, double real)
 {
     char text[40];
-    int size;
-    if (sqlite3_column_type(row, 0) == SQLITE_INTEGER) {
-        size = snprintf(text, sizeof text, "%lld", sqlite3_column_int64(row, 0));
-    } else {
-        size = snprintf(text, sizeof text, "%.17g", sqlite3_column_double(row, 0));
-        if (strpbrk(text, ".e") == NULL) {
-            size += snprintf(text + size, sizeof text - (size_t)size, ".0");
-        }
+    int size = snprintf(text, sizeof text, "%.17g", real);
+    if (strpbrk(text, ".e") == NULL) {
+        size += snprintf(text + size, sizeof text - (size_t)size, ".0");
     }
     return scratch_copy(ctx, text, (size_t)size);
+}
+
+/* Makes the text of a state of a value that is not NULL. */
+static leat_status keep_value(struct keyed *keyed, leat_context *ctx, struct sql_value *value,
+                              leat_bytes *state)
+{
+    leat_bytes old = keyed->database.row.state;
+    char digits[DECIMAL_SIZE];
+    if (value->kind == KIND_BYTES || (value->kind == KIND_REAL && isinf(value->real))) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "state is %s; expected a text or a number",
+                         value->kind == KIND_BYTES ? "a BLOB" : "infinite");
+    }
+    if (value->kind == KIND_INTEGER) {
+        *state = scratch_copy(ctx, digits, decimal_write(value->integer, 0, digits));
+    } else if (value->kind == KIND_REAL) {
+        *state = keep_real(ctx, value->real);
+    } else if (!sql_make_text(&keyed->database.context, value)) {
+        return statement_fail(&keyed->state);
+    } else if (value->text.data == old.data && value->text.size == old.size) {
+        *state = old;
+    } else {
+        *state = scratch_copy(ctx, value->text.data, value->text.size);
+    }
+    return LEAT_OK;
 }
 
 /* What the parameter `state` makes of the record and of the state before; null = none. */
 static leat_status find_state(struct keyed *keyed, leat_context *ctx, leat_bytes *state)
 {
-    int64_t integer;
-    char digits[DECIMAL_SIZE];
-    switch (shortcut_compute(keyed->state.shortcut, &keyed->database, &integer)) {
-    case SHORTCUT_STATE:
-        *state = keyed->database.row.state;
-        return LEAT_OK;
-    case SHORTCUT_INTEGER:
-        *state = scratch_copy(ctx, digits, decimal_write(integer, 0, digits));
-        return LEAT_OK;
-    default:
-        break;
-    }
-    leat_status status = statement_next(&keyed->state, ctx);
-    sqlite3_stmt *row = keyed->state.compiled;
-    int type = status == LEAT_OK ? sqlite3_column_type(row, 0) : SQLITE_NULL;
+    struct sql_value value;
+    leat_status status = statement_compute(&keyed->state, &value);
     *state = (leat_bytes){0};
-    if (type == SQLITE_TEXT) {
-        *state =
-            scratch_copy(ctx, sqlite3_column_blob(row, 0), (size_t)sqlite3_column_bytes(row, 0));
-    } else if (type == SQLITE_BLOB ||
-               (type == SQLITE_FLOAT && isinf(sqlite3_column_double(row, 0)))) {
-        status = leat_fail(ctx, LEAT_ERR_RECORD, "state is %s; expected a text or a number",
-                           type == SQLITE_BLOB ? "a BLOB" : "infinite");
-    } else if (type != SQLITE_NULL) {
-        *state = keep_number(ctx, row);
+    if (status == LEAT_OK && value.kind != KIND_NULL) {
+        status = keep_value(keyed, ctx, &value, state);
     }
     statement_reset(&keyed->state);
     return status;
@@ -153,30 +151,22 @@ static leat_status find_end(struct keyed *keyed, leat_context *ctx, leat_bytes s
 {
     struct database *database = &keyed->database;
     *end_ms = NEVER;
-    if (keyed->until.compiled == NULL || state.data == NULL) {
+    if (keyed->until.tree == NULL || state.data == NULL) {
         return LEAT_OK;
     }
     database->row.state = state;
-    int64_t integer;
-    if (shortcut_compute(keyed->until.shortcut, database, &integer) == SHORTCUT_INTEGER) {
-        *end_ms = integer;
-        return LEAT_OK;
-    }
-    database->clock_read = false;
-    leat_status status = statement_next(&keyed->until, ctx);
-    sqlite3_stmt *row = keyed->until.compiled;
-    int type = status == LEAT_OK ? sqlite3_column_type(row, 0) : SQLITE_NULL;
-    if (database->clock_read) {
+    database->context.clock_read = false;
+    struct sql_value value;
+    leat_status status = statement_compute(&keyed->until, &value);
+    if (database->context.clock_read) {
         status =
             leat_fail(ctx, LEAT_ERR_RECORD,
                       "until asks for the present time, which is another one when it is looked "
                       "at again; keep the time in the state");
-    } else if (type == SQLITE_INTEGER) {
-        *end_ms = sqlite3_column_int64(row, 0);
-    } else if (type != SQLITE_NULL) {
-        status = leat_fail(ctx, LEAT_ERR_RECORD,
-                           "until is \"%s\"; expected an INTEGER of ms since 1970, or NULL",
-                           (const char *)sqlite3_column_text(row, 0));
+    } else if (status == LEAT_OK && !statement_make_ms(&keyed->until, "until", &value)) {
+        status = leat_fail(ctx, LEAT_ERR_RECORD, "%s", database->context.error);
+    } else if (status == LEAT_OK && value.kind != KIND_NULL) {
+        *end_ms = value.integer;
     }
     statement_reset(&keyed->until);
     return status;
@@ -189,7 +179,7 @@ static leat_status end_state(struct keyed *keyed, leat_context *ctx, leat_bytes 
     const leat_record last = {.key = key, .timestamp_ms = end_ms > 0 ? end_ms : -1};
     leat_status status = LEAT_OK;
     uint64_t count;
-    if (keyed->end.compiled != NULL) {
+    if (keyed->end.tree != NULL) {
         keyed->database.row = (struct database_row){.ctx = ctx, .record = &last, .state = state};
         status = statement_forward(&keyed->end, ctx, &last, &count);
     }
@@ -250,7 +240,7 @@ static leat_status keyed_process(void *self, leat_context *ctx, const leat_recor
     if (record->key.data == NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the key is null; sql_keyed" STORED_WORKS_PER_KEY);
     }
-    if (keyed->until.compiled != NULL && record->timestamp_ms < 0) {
+    if (keyed->until.tree != NULL && record->timestamp_ms < 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; \"until\" needs one");
     }
     database_bind(&keyed->database, ctx, record);
@@ -264,7 +254,7 @@ static leat_status keyed_process(void *self, leat_context *ctx, const leat_recor
     if (status == LEAT_OK && !is_same(state, before)) {
         status = put_state(keyed, ctx, record->key, state, end_ms);
     }
-    if (status == LEAT_OK && keyed->select.compiled != NULL) {
+    if (status == LEAT_OK && keyed->select.tree != NULL) {
         row->state = state;
         status = statement_forward(&keyed->select, ctx, record, &count);
     }
@@ -301,7 +291,7 @@ static leat_status keyed_read(void *self, leat_context *ctx, leat_bytes from, le
     while (status == LEAT_OK && (status = leat_next(cursor, &row.key, &row.value)) == LEAT_OK) {
         int64_t end_ms = NEVER;
         const leat_record record = {.key = row.key, .timestamp_ms = -1};
-        if (keyed->until.compiled != NULL) {
+        if (keyed->until.tree != NULL) {
             database_show(&keyed->database, ctx, &record);
             status =
                 find_end(keyed, ctx, scratch_copy(ctx, row.value.data, row.value.size), &end_ms);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The lexer of the operator sql, what builds on it, and leat_names(). The first line of an input is
+ * The parser of SQL, the passes, the evaluator and leat_names(). The first line of an input is
  * a statement, result columns or an expression. The rest is the value of a record.
  */
 #include "record/utf8.h"
+#include "sql_base/expressions.h"
 #include "sql_base/statement.h"
-#include "sql_base/tokens.h"
 
 #include "fuzz_input.h"
 
@@ -75,7 +75,21 @@ static void host_note(leat_context *ctx, const char *text)
     ensure(text[0] != 0);
 }
 
-static const leat_host host = {.fail = host_fail,
+static void host_count(leat_context *ctx, const char *name, int64_t delta)
+{
+    (void)ctx;
+    ensure(name[0] != 0 && delta == 1);
+}
+
+static void host_flags(leat_context *ctx, uint32_t flags)
+{
+    (void)ctx;
+    ensure(flags != 0);
+}
+
+static const leat_host host = {.declare_flags = host_flags,
+                               .count = host_count,
+                               .fail = host_fail,
                                .extension = host_extension,
                                .scratch = host_scratch,
                                .forward = host_forward,
@@ -90,26 +104,19 @@ static leat_context *const context = (leat_context *)(void *)&object;
 /* The tokens follow each other within the text, and the steps of a path fill it. */
 static void check_tokens(const char *sql)
 {
-    struct token *tokens = tokens_read(sql);
-    const struct token *token = tokens + 1;
-    for (; token->kind != TOKEN_END; token++) {
-        ensure(token->size > 0 && token->at + token->size <= token[1].at);
-        ensure(token->bracket == NULL || (token->bracket < token && token_is(token->bracket, "(")));
-        ensure(!token->starts_column || token_column_end(token) > token);
+    struct token token = token_read(sql, true);
+    for (; token.kind != TOKEN_END; token = token_read(token.at + token.size, true)) {
+        ensure(token.size > 0);
         const char *at = NULL, *last = NULL;
         struct step step;
-        while (token->kind == TOKEN_PATH && token_step(token, &at, &step)) {
+        while (token.kind == TOKEN_PATH && token_step(token, &at, &step)) {
             last = at;
         }
-        ensure(token->kind != TOKEN_PATH || last == token->at + token->size);
+        ensure(token.kind != TOKEN_PATH || last == token.at + token.size);
     }
-    ensure(token->at == sql + strlen(sql));
+    ensure(token.at == sql + strlen(sql));
     ensure(expressions_item_size(sql) <= strlen(sql));
     (void)expressions_is_sql(sql);
-    char *literals = NULL;
-    sqlite3_free(escapes_variant(sql, &literals));
-    sqlite3_free(literals);
-    free(tokens);
 }
 
 /* JSON stays JSON, and never grows. */
@@ -118,8 +125,8 @@ static void check_names(struct database *database, leat_bytes value)
     sqlite3_stmt *names = NULL;
     size_t at = 0;
     database->mentions = NULL;
-    ensure(sqlite3_prepare_v2(database->connection, "SELECT leat_names(value) FROM record", -1,
-                              &names, NULL) == SQLITE_OK);
+    ensure(sqlite3_prepare_v2(database->context.connection, "SELECT leat_names(value) FROM record",
+                              -1, &names, NULL) == SQLITE_OK);
     if (sqlite3_step(names) == SQLITE_ROW && sqlite3_column_type(names, 0) == SQLITE_TEXT) {
         leat_bytes made = {sqlite3_column_text(names, 0), (size_t)sqlite3_column_bytes(names, 0)};
         ensure(made.size <= value.size);
@@ -139,11 +146,10 @@ static void check_statement(struct database *database, const char *text, int for
                             const leat_record *record)
 {
     struct statement statement;
-    const struct expression expression = {"label", text, EXPRESSION_JSON};
     leat_status status =
         form == 0   ? statement_prepare_text(&statement, database, context, "label", text)
         : form == 1 ? statement_prepare_columns(&statement, database, context, "label", text)
-                    : statement_prepare_scalar(&statement, database, context, &expression);
+                    : statement_prepare_scalar(&statement, database, context, "label", text, false);
     if (status != LEAT_OK) { /* A refusal is one line, in the user's own words. */
         ensure(strncmp(failure, "label: ", strlen("label: ")) == 0 &&
                strchr(failure, '\n') == NULL);
@@ -163,10 +169,10 @@ static void check_statement(struct database *database, const char *text, int for
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct database database;
-    if (database.connection == NULL) {
+    if (database.context.connection == NULL) {
         ensure(database_open(&database, context, true) == LEAT_OK);
-        (void)sqlite3_limit(database.connection, SQLITE_LIMIT_LENGTH, 100000);
-        sqlite3_progress_handler(database.connection, 10000, end_statement, NULL);
+        (void)sqlite3_limit(database.context.connection, SQLITE_LIMIT_LENGTH, 100000);
+        sqlite3_progress_handler(database.context.connection, 10000, end_statement, NULL);
     }
     struct fuzz_input input = {data, size > 1000 ? 1000 : size};
     char *text = fuzz_line(&input);
@@ -176,6 +182,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (int form = 0; form < 3; form++) {
         record_fields_destroy(database.fields);
         database.fields = record_fields_create(NULL);
+        database.expression_count = 0;
         check_statement(&database, text, form, &record);
     }
     database_bind(&database, context, &record);

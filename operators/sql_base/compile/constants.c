@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "constants.h"
+
+#include "sql_base/evaluate.h"
+#include "sql_base/functions/arguments.h"
+#include "sql_base/functions/arithmetic.h"
+#include "sql_base/functions/compare.h"
+
+#include <string.h>
+
+_Noreturn static void refuse(struct tree *tree, const struct sql_context *context,
+                             const struct node *node)
+{
+    char *what = tree_format(tree, "%s", context->error), *fix = strrchr(what, ';');
+    if (fix != NULL && fix[1] == ' ') {
+        *fix = 0;
+        tree_refuse(tree, node->text.data, what, fix + strlen("; "));
+    }
+    tree_refuse(tree, node->text.data, what, NULL);
+}
+
+static void check_call(struct tree *tree, struct sql_context *context, struct node *node)
+{
+    struct sql_value result = {KIND_NULL}, *given = node->arguments + node->count;
+    struct sql_call call = {context, &node->site, node->count, node->arguments, given, &result};
+    for (int i = 0; i < node->count; i++) {
+        const struct node *child = node->children[i];
+        struct sql_value *value = &call.arguments[i];
+        *value = given[i] = node_is_constant(child) ? child->value : result;
+        const char *problem = sql_argument_problem(child->letter, value);
+        if (value->kind != KIND_NULL && !sql_argument_convert(&call, child->letter, value)) {
+            if (!sql_call_mismatch(&call, value, problem)) {
+                refuse(tree, context, child);
+            }
+            return;
+        }
+        if (!node->site.lenient && child->kinds != 0 &&
+            (child->kinds & sql_argument_possible_kinds(child->letter)) == 0) {
+            (void)sql_call_fail(&call, "%s %s", sql_quote(child->text).text, problem);
+            refuse(tree, context, child);
+        }
+    }
+    if (node->site.function->check != NULL && !node->site.function->check(&call)) {
+        refuse(tree, context, node);
+    }
+}
+
+/* Gives a value of that kind which the node may have. The kinds without a text need only one. */
+static bool find_sample(const struct node *node, enum value_kind kind, struct sql_value *sample)
+{
+    *sample = node_is_constant(node) ? node->value : (struct sql_value){kind, .interval = {0}};
+    return (node->kinds >> kind & 1) != 0;
+}
+
+static bool has_samples(const struct node *node)
+{
+    return node->kinds != 0 &&
+           (node_is_constant(node) || (node->kinds & (KINDS_TEXT | KINDS_JSON | KINDS_BYTES)) == 0);
+}
+
+static bool takes_samples(struct sql_call *call, const struct node *node)
+{
+    int order;
+    if (node->type == NODE_CAST) {
+        return sql_cast(call, node->cast);
+    }
+    return node->type == NODE_ARITHMETIC
+               ? sql_arithmetic(call, node->operation)
+               : sql_compare(call, &call->given[0], &call->given[1], 0, &order);
+}
+
+static void check_operands(struct tree *tree, struct sql_context *context, struct node *node,
+                           const struct node *second)
+{
+    struct sql_value samples[2], result;
+    struct sql_call call = {context, &node->site, 2, samples, samples, &result};
+    if (!has_samples(node->children[0]) || !has_samples(second)) {
+        return;
+    }
+    for (enum value_kind a = KIND_INTEGER; a <= KIND_INTERVAL; a++) {
+        for (enum value_kind b = KIND_INTEGER; b <= KIND_INTERVAL; b++) {
+            if (find_sample(node->children[0], a, &samples[0]) &&
+                find_sample(second, b, &samples[1]) && takes_samples(&call, node)) {
+                return;
+            }
+        }
+    }
+    refuse(tree, context, node);
+}
+
+static void fold(struct tree *tree, struct database *database, struct node *node)
+{
+    enum { SIZE_LIMIT = 4096 }; /* Each task keeps its own constants. */
+    struct sql_value value;
+    database->context.withheld_warning = false;
+    if (!evaluate(node, database, &value)) {
+        if (!node->site.lenient) {
+            refuse(tree, &database->context, node);
+        }
+        return;
+    }
+    bool has_text = sql_is(&value, KINDS_TEXT | KINDS_JSON | KINDS_BYTES);
+    if (database->context.withheld_warning || (has_text && value.text.size > SIZE_LIMIT)) {
+        return;
+    }
+    if (has_text) {
+        value.text.data =
+            memcpy(tree_allocate(tree, value.text.size + 1), value.text.data, value.text.size);
+    }
+    node->type = NODE_CONSTANT;
+    node->count = 0;
+    node->value = value;
+    node->kinds = 1U << value.kind & KINDS_ANY;
+    evaluate_prepare(tree, node);
+}
+
+void constants_fold(struct tree *tree, struct database *database, struct node *node)
+{
+    bool is_constant = node->type >= NODE_CALL && node->type != NODE_CHECK &&
+                       node->type != NODE_MATCH &&
+                       !node_has_trait(node, FUNCTION_READS_RECORD | FUNCTION_SQLITE_DATE);
+    bool is_operator = node->type >= NODE_CAST && node->type <= NODE_MATCH;
+    for (int i = 0; i < node->count; i++) {
+        is_constant = is_constant && node_is_constant(node->children[i]);
+        if (is_operator && !node->site.lenient && (i > 0 || node->type == NODE_CAST)) {
+            check_operands(tree, &database->context, node, node->children[i]);
+        }
+    }
+    if (node->type == NODE_CALL) {
+        check_call(tree, &database->context, node);
+    }
+    if (is_constant) {
+        fold(tree, database, node);
+    }
+    sql_arena_reset(&database->context.arena);
+}

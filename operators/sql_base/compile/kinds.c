@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "kinds.h"
+
+#include "sql_base/functions/arithmetic.h"
+#include "sql_base/functions/table.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { KINDS_TEMPORAL = KINDS_TIME | KINDS_INTERVAL };
+
+static bool gives_only(const struct node *node, unsigned kinds)
+{
+    return node->kinds != 0 && (node->kinds & ~kinds) == 0;
+}
+
+/* ---- Literals ---- */
+
+static struct sql_value read_blob(struct tree *tree, struct token token)
+{
+    size_t size = ((size_t)token.size - strlen("x''")) / 2;
+    char *bytes = tree_allocate(tree, size + 1);
+    for (size_t i = 0; i < size; i++) {
+        const char digits[] = {token.at[2 + 2 * i], token.at[3 + 2 * i], 0};
+        bytes[i] = (char)strtol(digits, NULL, 16);
+    }
+    return (struct sql_value){KIND_BYTES, .text = {bytes, size}};
+}
+
+static struct sql_value read_number(struct tree *tree, const struct database *database,
+                                    const struct node *node)
+{
+    struct token token = node->token;
+    if (token.size > 2 && (token.at[1] | 0x20) == 'x') {
+        uint64_t bits = strtoull(token.at, NULL, 16);
+        return sql_integer((int64_t)(node->negated ? -bits : bits));
+    }
+    char *text = tree_allocate(tree, (size_t)token.size + 2),
+         *to = stpcpy(text, node->negated ? "-" : "");
+    for (int i = 0; i < token.size; i++) {
+        if (token.at[i] != '_') {
+            *to++ = token.at[i];
+        }
+    }
+    struct sql_context context = {.echo = database->context.echo};
+    struct sql_value value = sql_text(text, strlen(text));
+    (void)sql_parse_text(&context, &value, KINDS_NUMBER);
+    return value;
+}
+
+static void read_literal(struct tree *tree, const struct database *database, struct node *node)
+{
+    if (node->token.kind == TOKEN_NUMBER) {
+        node->value = read_number(tree, database, node);
+    } else if (node->token.kind == TOKEN_BLOB) {
+        node->value = read_blob(tree, node->token);
+    } else if (node->token.kind == TOKEN_STRING) {
+        const char *text = tree_name(tree, token_first_step(node->token));
+        node->value = sql_text(text, strlen(text));
+    }
+}
+
+/* ---- Columns ---- */
+
+static void infer_part(const struct database *database, struct node *node)
+{
+    int part = node->operation;
+    bool is_bytes = part == PART_KEY || part == PART_VALUE;
+    if (is_bytes || part >= PART_STATE) {
+        node->kinds = KINDS_TEXT | KINDS_BYTES | (is_bytes ? 0 : KINDS_NUMBER);
+    } else {
+        node->kinds = part == PART_TOPIC ? KINDS_TEXT : KINDS_INTEGER;
+    }
+    node->affinity = !is_bytes || (part == PART_VALUE && database->numeric_value) ? AFFINITY_NUMBER
+                                                                                  : AFFINITY_NONE;
+}
+
+static void infer_from_definition(struct node *node)
+{
+    const struct node *definition = node->definition;
+    if (definition == NULL) {
+        bool of_json = node->table != NULL && node->table->operation != TABLE_QUERY;
+        node->kinds = of_json ? KINDS_NUMBER | KINDS_TEXT | KINDS_JSON : KINDS_ANY;
+        return;
+    }
+    node->kinds = definition->kinds;
+    /* A subquery in FROM drops the subtype, and then the 1 or 0 of this cast is a boolean. */
+    if (node->type == NODE_COLUMN && definition->cast != NULL &&
+        definition->cast->target == CAST_BOOLEAN) {
+        node->kinds &= ~(unsigned)KINDS_INTEGER;
+    }
+    node->affinity = definition->affinity;
+    node->keeps_fraction = definition->keeps_fraction;
+    node->is_strict = definition->is_strict;
+}
+
+/* ---- Operations ---- */
+
+static unsigned kinds_of_results(const struct node *node)
+{
+    unsigned kinds = 0;
+    for (int i = 0; i < node->count; i++) {
+        bool only_decides = (node->type == NODE_CASE && i % 2 == 0 && i + 1 < node->count) ||
+                            (node->type == NODE_CASE_OF && i == 0) ||
+                            (i == 1 && node_calls(node, "nullif"));
+        kinds |= only_decides ? 0 : node->children[i]->kinds;
+    }
+    return kinds;
+}
+
+static void infer_call(struct tree *tree, struct node *node)
+{
+    int count = node->count - node_count(node, NODE_CLAUSE);
+    const struct sql_function *function = sql_function_find(node->name, count);
+    bool is_internal = node_calls(node, "leat_eval leat_names");
+    if (is_internal) {
+        tree_refuse(tree, node->token.at, tree_format(tree, "no such function: %s", node->name),
+                    NULL);
+    }
+    bool aggregates = node->is_window || count < node->count;
+    if (function == NULL || (aggregates && (function->traits & FUNCTION_AGGREGATE) == 0)) {
+        node->kinds = KINDS_ANY; /* SQLite refuses the call, unless it knows the function. */
+        return;
+    }
+    node->site.function = function;
+    node->site.lenient = (function->traits & FUNCTION_LENIENT) != 0;
+    node->keeps_fraction |= (function->traits & FUNCTION_KEEPS_FRACTION) != 0;
+    if (node_calls(node, "coalesce ifnull nvl")) {
+        node->type = NODE_COALESCE;
+    } else if (node_calls(node, "if iif")) {
+        node->type = NODE_CASE;
+    }
+    node->kinds = function->result != 0 ? function->result : kinds_of_results(node);
+    node->keeps_fraction &= (node->kinds & KINDS_REAL) != 0;
+}
+
+static void infer_cast(struct node *node)
+{
+    enum cast_target target = node->cast->target;
+    node->kinds = sql_cast_kinds(node->cast, node->site.lenient);
+    node->keeps_fraction = target == CAST_DECIMAL;
+    if (target == CAST_TEXT || target == CAST_STRING) {
+        node->affinity = AFFINITY_TEXT;
+    } else if (gives_only(node, KINDS_NUMBER)) {
+        node->affinity = AFFINITY_NUMBER;
+    }
+}
+
+/* No job could apply an operator to a time before kinds were checked, so none has to go on. */
+static void infer_strictness(struct node *node)
+{
+    for (int i = 0; i < node->count; i++) {
+        if (node->children[i]->is_strict && gives_only(node->children[i], KINDS_TEMPORAL)) {
+            node->site.lenient = false;
+        }
+    }
+}
+
+static void infer_arithmetic(struct node *node)
+{
+    const struct node *a = node->children[0], *b = node->children[1];
+    bool adds = node->operation == '+' || node->operation == '-';
+    unsigned given = a->kinds | b->kinds;
+    infer_strictness(node);
+    if (!node->site.lenient && (a->kinds == KINDS_INTERVAL || b->kinds == KINDS_INTERVAL)) {
+        node->kinds = adds && given != KINDS_INTERVAL ? KINDS_TEMPORAL : KINDS_INTERVAL;
+    } else if (adds && (given & (KINDS_TEXT | KINDS_TEMPORAL)) != 0) {
+        node->kinds = KINDS_NUMBER | KINDS_TEMPORAL;
+    } else {
+        node->kinds = a->kinds == KINDS_REAL || b->kinds == KINDS_REAL ? KINDS_REAL : KINDS_NUMBER;
+        node->kinds |= node->operation == '*' ? given & KINDS_INTERVAL : 0;
+    }
+    if (node->operation == '/' && node->keeps_fraction) {
+        node->operation = ARITHMETIC_EXACT_DIVISION;
+    }
+}
+
+/* IS before NULL, TRUE or FALSE is a test and no comparison. */
+static void recognise_test(struct node *node)
+{
+    const struct node *right = node->children[1];
+    if ((node->operation & OUTCOME_NULL_IS_VALUE) == 0 || !node_is_constant(right) ||
+        (right->value.kind != KIND_NULL && right->value.kind != KIND_BOOLEAN)) {
+        return;
+    }
+    node->type = right->value.kind == KIND_NULL ? NODE_IS_NULL : NODE_IS_TRUTH;
+    node->operation = (int)right->value.integer;
+    node->count = 1;
+}
+
+static void infer_operation(struct tree *tree, struct node *node)
+{
+    node->site.name = node->name;
+    switch (node->type) {
+    case NODE_CALL:
+        infer_call(tree, node);
+        break;
+    case NODE_CAST:
+        infer_cast(node);
+        break;
+    case NODE_ARITHMETIC:
+        infer_arithmetic(node);
+        break;
+    case NODE_CASE:
+    case NODE_CASE_OF:
+    case NODE_ROW:
+        node->kinds = kinds_of_results(node);
+        break;
+    case NODE_COLLATE:
+        node->kinds = node->children[0]->kinds;
+        node->collated = true;
+        break;
+    default:
+        node->kinds = node->type == NODE_MATCH ? KINDS_INTEGER : KINDS_BOOLEAN;
+        node->keeps_fraction = false;
+        infer_strictness(node);
+        if (node->type == NODE_COMPARE) {
+            recognise_test(node);
+        }
+    }
+    node->is_strict |= !node->site.lenient;
+}
+
+void kinds_infer(struct tree *tree, const struct database *database, struct node *node)
+{
+    if (node->type == NODE_LITERAL) {
+        read_literal(tree, database, node);
+    }
+    if (node->type == NODE_SUBQUERY && node_count(node->children[0], NODE_SELECT) == 1) {
+        node->definition = node_child(node->children[0], NODE_SELECT)->columns.items->expression;
+    }
+    if (node_is_constant(node)) {
+        node->kinds = 1U << node->value.kind & KINDS_ANY;
+    } else if (node->type == NODE_FIELD) {
+        node->kinds = KINDS_FIELD;
+    } else if (node->type == NODE_PART) {
+        infer_part(database, node);
+    } else if (node->type == NODE_COLUMN || node->type == NODE_SUBQUERY) {
+        infer_from_definition(node);
+    } else if (node->type < NODE_QUERY) {
+        for (int i = 0; i < node->count; i++) {
+            node->collated |= node->children[i]->collated;
+            node->keeps_fraction |= node->children[i]->keeps_fraction;
+            node->is_strict |= node->children[i]->is_strict;
+        }
+        infer_operation(tree, node);
+    }
+}

@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "plan.h"
+
+#include "constants.h"
+#include "sql_base/evaluate.h"
+#include "sql_base/functions/table.h"
+
+/* A function of SQLite takes 127 arguments, and the first of leat_eval is a number. */
+enum { PARAMETER_LIMIT = 126 };
+
+/* What the parent of a condition needs to know of it. */
+enum question { ASKS_VALUE, ASKS_IF_TRUE, ASKS_IF_FALSE };
+
+struct position {
+    enum question question;
+    /* The query may have rows without the record, or must know when a term can be tested. So Leat
+       gets the fields and columns of `record` from SQLite. */
+    bool reads_table;
+};
+
+static bool is_condition_of(const struct node *node, int index)
+{
+    switch (node->type) {
+    case NODE_IS_TRUTH:
+    case NODE_NOT:
+    case NODE_AND:
+    case NODE_OR:
+        return true;
+    case NODE_CASE:
+        return index % 2 == 0 && index + 1 < node->count;
+    default:
+        return node->type == NODE_CLAUSE && node->operation <= CLAUSE_HAVING;
+    }
+}
+
+static enum question question_for(const struct node *node, int index, enum question own)
+{
+    if (node->type == NODE_AND || node->type == NODE_OR) {
+        return own;
+    }
+    if (node->type == NODE_NOT) {
+        return own == ASKS_VALUE ? own : own == ASKS_IF_TRUE ? ASKS_IF_FALSE : ASKS_IF_TRUE;
+    }
+    return node->type != NODE_IS_TRUTH && is_condition_of(node, index) ? ASKS_IF_TRUE : ASKS_VALUE;
+}
+
+/* An unknown function may be an aggregate. */
+static bool has_aggregate(const struct node *node)
+{
+    bool found = node->type == NODE_CALL &&
+                 (node->site.function == NULL || node_has_trait(node, FUNCTION_AGGREGATE));
+    for (int i = 0; !found && i < node->count; i++) {
+        found = has_aggregate(node->children[i]);
+    }
+    return found;
+}
+
+/* SQLite passes `json = x` to json_each as its argument. */
+static bool is_table_argument(const struct node *node)
+{
+    return node->type == NODE_COLUMN && node->table != NULL &&
+           node->table->operation == TABLE_EACH &&
+           step_is(token_last_step(node->token), "json root");
+}
+
+static bool compares_in_sqlite(const struct node *node)
+{
+    bool found = node->collated || node->parameter_count > PARAMETER_LIMIT;
+    for (int i = 0; !found && i < node->count; i++) {
+        found = node_is_row(node->children[i]) || is_table_argument(node->children[i]);
+    }
+    return found;
+}
+
+static bool belongs_to_sqlite(const struct node *node, struct position position)
+{
+    switch (node->type) {
+    case NODE_FIELD:
+    case NODE_PART:
+        return position.reads_table;
+    case NODE_CALL:
+        return node->site.function == NULL || node->site.function->compute == NULL ||
+               (node_has_trait(node, FUNCTION_COMPARES) && compares_in_sqlite(node));
+    case NODE_COMPARE:
+    case NODE_BETWEEN:
+    case NODE_IN:
+    case NODE_MATCH:
+        return compares_in_sqlite(node);
+    case NODE_IS_NULL:
+    case NODE_NOT:
+        return node->children[0]->in_sqlite;
+    case NODE_AND:
+    case NODE_OR:
+    case NODE_CASE:
+    case NODE_CASE_OF:
+    case NODE_COALESCE:
+        return node->parameter_count > 0;
+    default:
+        return node->type == NODE_COLUMN || node->type >= NODE_COLLATE;
+    }
+}
+
+static void place(struct statement *statement, struct node *node, struct position position)
+{
+    for (int i = 0; i < node->count; i++) {
+        node->parameter_count += node->children[i]->parameter_count;
+    }
+    /* A row of one value is that value in brackets, so the child gets a call of its own. */
+    for (int i = 0;
+         node->type < NODE_COLLATE && node->parameter_count > PARAMETER_LIMIT && i < node->count;
+         i++) {
+        if (node->children[i]->parameter_count > 1) {
+            node->parameter_count -= node->children[i]->parameter_count - 1;
+            place(statement, tree_wrap(statement->tree, node->children[i], NODE_ROW), position);
+        }
+    }
+    node->in_sqlite = belongs_to_sqlite(node, position);
+    node->parameter_count = node->in_sqlite ? 1 : node->parameter_count;
+    node->is_condition = position.question != ASKS_VALUE;
+    node->stops_at_null =
+        position.question == (node->type == NODE_AND ? ASKS_IF_TRUE : ASKS_IF_FALSE);
+    evaluate_prepare(statement->tree, node);
+    if (!node->in_sqlite) {
+        constants_fold(statement->tree, statement->database, node);
+    }
+}
+
+/* Returns whether the node makes the same of a time as of its epoch ms. */
+static bool takes_time(const struct statement *statement, const struct node *node, int index)
+{
+    switch (node->type) {
+    case NODE_CALL:
+        return node->site.function != NULL &&
+               (!node->site.lenient || node_has_trait(node, FUNCTION_SQLITE_DATE));
+    case NODE_CAST:
+        return (node->kinds & KINDS_TIME) != 0 &&
+               (node->cast->target == CAST_DATE || !node->site.lenient);
+    case NODE_ARITHMETIC:
+        return node->children[1 - index]->kinds == KINDS_INTERVAL;
+    case NODE_RESULT:
+        return node->parent == statement->tree->select &&
+               (statement->database->state_alone || token_is(node->alias, "timestamp"));
+    default:
+        return node->type >= NODE_COMPARE && node->type <= NODE_IS_NULL;
+    }
+}
+
+/* A condition needs a NODE_TRUTH unless it is a boolean, or a number that SQLite tests. A boolean
+ * of SQLite needs one among results of other kinds, since only its subtype tells it from a number.
+ * */
+static bool needs_truth(const struct node *node, int index)
+{
+    const struct node *child = node->children[index];
+    if (!is_condition_of(node, index)) {
+        return node->type >= NODE_CASE && node->type <= NODE_COALESCE && child->in_sqlite &&
+               child->kinds == KINDS_BOOLEAN && node->kinds != KINDS_BOOLEAN;
+    }
+    bool is_number = (child->kinds & ~(unsigned)KINDS_NUMBER) == 0;
+    return child->kinds != KINDS_BOOLEAN && !(child->in_sqlite && child->is_condition && is_number);
+}
+
+static void plan(struct statement *statement, struct node *node, struct position position)
+{
+    if (node->type == NODE_SELECT || node->type == NODE_QUERY) {
+        const struct node *select =
+            node->type == NODE_SELECT ? node : node_child(node, NODE_SELECT);
+        position.reads_table =
+            position.reads_table || node_count(select, NODE_TABLE) > 1 || has_aggregate(node);
+    }
+    for (int i = 0; i < node->count; i++) {
+        struct node *child = node->children[i];
+        const struct position inner = {question_for(node, i, position.question),
+                                       position.reads_table};
+        if (child->type == NODE_CAST) {
+            child->cast->used_as_time = takes_time(statement, node, i);
+        }
+        plan(statement, child, inner);
+        if (needs_truth(node, i)) {
+            struct node *truth = tree_wrap(statement->tree, child, NODE_TRUTH);
+            truth->kinds = KINDS_BOOLEAN;
+            place(statement, truth, inner);
+        }
+    }
+    place(statement, node, position);
+}
+
+bool plan_statement(struct statement *statement)
+{
+    struct tree *tree = statement->tree;
+    const struct node *select = tree->select, *table = node_child(select, NODE_TABLE);
+    plan(statement, tree->query, (struct position){0});
+    const struct node *where = node_clause(select, CLAUSE_WHERE);
+    bool is_plain = tree->query->count == 1 && node_count(select, NODE_CLAUSE) == (where != NULL) &&
+                    node_count(select, NODE_TABLE) <= 1 && !has_aggregate(select) &&
+                    (table == NULL || (table->operation == TABLE_RECORD && table->count == 0));
+    if (!is_plain || (where != NULL && where->children[0]->parameter_count > 0)) {
+        return true;
+    }
+    statement->filter = where == NULL ? NULL : where->children[0];
+    for (int i = 0; i < select->count; i++) {
+        if (select->children[i]->count > 0 &&
+            select->children[i]->children[0]->parameter_count > 0) {
+            return true;
+        }
+    }
+    return false;
+}

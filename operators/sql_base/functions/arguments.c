@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "arguments.h"
+
+#include "sql_base/values/times.h"
+
+#include <math.h>
+#include <string.h>
+
+enum {
+    KINDS_WRITTEN = KINDS_NUMBER | KINDS_TIME | KINDS_INTERVAL | KINDS_JSON,
+    KINDS_PARSED = KINDS_TEXT | KINDS_JSON
+};
+
+static const struct declaration {
+    char letter;
+    unsigned taken, always_converted, maybe_converted;
+    const char *problem;
+} declarations[] = {
+    {'n', KINDS_NUMBER, KINDS_BOOLEAN, KINDS_PARSED,
+     "is not a number; write TRY_CAST(x AS DOUBLE) to get NULL for it"},
+    {'i', KINDS_INTEGER, KINDS_BOOLEAN, KINDS_REAL | KINDS_PARSED,
+     "is not a whole number; write TRY_CAST(x AS BIGINT), which rounds or gives NULL"},
+    {'b', KINDS_BOOLEAN, KINDS_NUMBER, KINDS_PARSED,
+     "is neither true nor false; compare it, test it with IS NULL, or write TRY_CAST(x AS "
+     "BOOLEAN)"},
+    {'t', KINDS_TEXT, KINDS_WRITTEN, KINDS_BOOLEAN,
+     "is not a text; write CAST(x AS TEXT) or hex(x)"},
+    {'s', KINDS_TEXT | KINDS_BYTES, KINDS_WRITTEN, KINDS_BOOLEAN, "is not a text"},
+    {'d', KINDS_TIME, 0, KINDS_NUMBER | KINDS_TEXT,
+     "is not an ISO 8601 time; read other formats with strptime or parse_timestamp, or write "
+     "TRY_CAST(x AS TIMESTAMP) to get NULL for it"},
+    {'v', KINDS_INTERVAL, 0, KINDS_TEXT, "is not an interval, such as INTERVAL '1 day'"},
+    {'j', KINDS_JSON, KINDS_INTEGER | KINDS_BOOLEAN, KINDS_REAL | KINDS_TEXT,
+     "is not JSON; write TRY_CAST(x AS JSON) to get NULL for it"},
+    {'a', 0, 0, KINDS_PARSED, "is not an array; split(x, ',') makes one of a text"},
+    {0, KINDS_ANY, 0, 0, ""},
+};
+
+static const struct declaration *declaration_of(char letter)
+{
+    const struct declaration *declaration = declarations;
+    while (declaration->letter != letter && declaration->letter != 0) {
+        declaration++;
+    }
+    return declaration;
+}
+
+unsigned sql_argument_kinds(char letter)
+{
+    return declaration_of(letter)->taken;
+}
+
+unsigned sql_argument_safe_kinds(char letter)
+{
+    return sql_argument_kinds(letter) | declaration_of(letter)->always_converted;
+}
+
+unsigned sql_argument_possible_kinds(char letter)
+{
+    return sql_argument_safe_kinds(letter) | declaration_of(letter)->maybe_converted;
+}
+
+const char *sql_argument_problem(char letter, const struct sql_value *value)
+{
+    if (letter == 'd' && sql_is(value, KINDS_NUMBER)) {
+        return "does not look like milliseconds since 1970; write to_timestamp(x) for seconds, or "
+               "epoch_ms(x) for milliseconds";
+    }
+    if ((letter == 't' || letter == 's') && value->kind == KIND_BOOLEAN) {
+        return "becomes the text 1 or 0; write x::text for true and false, or x::int";
+    }
+    if ((letter == 'n' || letter == 'i') && sql_is(value, KINDS_TIME | KINDS_INTERVAL)) {
+        return "is not a number; write EXTRACT(EPOCH FROM x) for its seconds";
+    }
+    return declaration_of(letter)->problem;
+}
+
+static bool make_number(struct sql_context *context, struct sql_value *value, unsigned parsed)
+{
+    if (sql_is(value, KINDS_PARSED) && !sql_parse_text(context, value, parsed)) {
+        return false;
+    }
+    value->kind = value->kind == KIND_BOOLEAN ? KIND_INTEGER : value->kind;
+    return true;
+}
+
+static bool make_whole(struct sql_value *number)
+{
+    if (number->kind == KIND_REAL && fabs(number->real) < 0x1p63 &&
+        number->real == trunc(number->real)) {
+        *number = sql_integer((int64_t)number->real);
+    }
+    return number->kind == KIND_INTEGER;
+}
+
+static bool make_json(struct sql_context *context, struct sql_value *value)
+{
+    leat_json_field root;
+    size_t wrong_at;
+    if (value->kind == KIND_JSON) {
+        return true;
+    }
+    *value = value->kind == KIND_BOOLEAN ? sql_word_of(value) : *value;
+    if (!sql_make_text(context, value) || leat_json_check(value->text, &root, &wrong_at) != NULL) {
+        return false;
+    }
+    char *compact = sql_allocate(context, value->text.size);
+    if (compact != NULL) {
+        *value = (struct sql_value){KIND_JSON,
+                                    .text = {compact, leat_json_compact(value->text, compact)}};
+    }
+    return compact != NULL;
+}
+
+/* The value has one of the possible kinds. */
+static bool convert(struct sql_call *call, char letter, struct sql_value *value)
+{
+    struct sql_context *context = call->context;
+    switch (letter) {
+    case 'n':
+        return make_number(context, value, KINDS_NUMBER);
+    case 'i':
+        return make_number(context, value, KINDS_NUMBER) && make_whole(value);
+    case 'b':
+        if (!make_number(context, value, KINDS_NUMBER | KINDS_BOOLEAN)) {
+            return false;
+        }
+        *value = sql_boolean(sql_double(value) != 0);
+        return true;
+    case 'd':
+        if (value->kind == KIND_TEXT && !sql_parse_text(context, value, KINDS_TIME)) {
+            /* Fewer digits are more likely a date such as 20240501 than milliseconds. */
+            return sql_parse_text(context, value, KINDS_NUMBER) && sql_double(value) >= 1e12 &&
+                   sql_double(value) < 1e13 && sql_time_of_ms(value, value);
+        }
+        return sql_is(value, KINDS_TIME) || sql_time_of_ms(value, value);
+    case 'v':
+        return sql_parse_text(context, value, KINDS_INTERVAL);
+    case 'j':
+        return make_json(context, value);
+    case 'a':
+        return make_json(context, value) && leat_json_root(value->text).kind == LEAT_JSON_ARRAY;
+    default:
+        if (value->kind == KIND_BOOLEAN) {
+            *value = sql_word_of(value);
+            return !call->site->lenient;
+        }
+        return sql_make_text(context, value);
+    }
+}
+
+bool sql_argument_convert(struct sql_call *call, char letter, struct sql_value *value)
+{
+    const struct declaration *declaration = declaration_of(letter);
+    struct sql_value converted = *value;
+    if (sql_is(value, declaration->taken)) {
+        return true;
+    }
+    if (!sql_is(value, declaration->always_converted | declaration->maybe_converted) ||
+        !convert(call, letter, &converted)) {
+        return false;
+    }
+    *value = converted;
+    return true;
+}

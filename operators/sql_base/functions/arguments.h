@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Converts arguments to the kinds that their function declares. call.h explains the letters. */
+#ifndef LEAT_SQL_ARGUMENTS_H
+#define LEAT_SQL_ARGUMENTS_H
+
+#include "call.h"
+
+/** Returns the kinds that need no conversion. */
+unsigned sql_argument_kinds(char letter);
+/** Returns the kinds that cannot be a mismatch. */
+unsigned sql_argument_safe_kinds(char letter);
+/** Returns the kinds of which some values convert. */
+unsigned sql_argument_possible_kinds(char letter);
+/** Converts a value that is not NULL. Returns false, and leaves it alone, for a mismatch or if
+ *  memory is short. */
+bool sql_argument_convert(struct sql_call *call, char letter, struct sql_value *value);
+/** Words the mismatch for sql_call_mismatch. */
+const char *sql_argument_problem(char letter, const struct sql_value *value);
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The operators + - * / and % on all kinds of values. */
+#ifndef LEAT_SQL_ARITHMETIC_H
+#define LEAT_SQL_ARITHMETIC_H
+
+#include "call.h"
+
+/** This stands for a `/` that keeps the fraction of whole numbers. */
+enum { ARITHMETIC_EXACT_DIVISION = ':' };
+
+/** Computes the usual case. Returns false at an overflow, and for a divisor below 1. */
+static inline bool sql_arithmetic_of_integers(int symbol, int64_t a, int64_t b, int64_t *result)
+{
+    switch (symbol) {
+    case '+':
+        return !__builtin_add_overflow(a, b, result);
+    case '-':
+        return !__builtin_sub_overflow(a, b, result);
+    case '*':
+        return !__builtin_mul_overflow(a, b, result);
+    default:
+        if (b <= 0) {
+            return false;
+        }
+        *result = symbol == '%' ? a % b : a / b;
+        return symbol != ARITHMETIC_EXACT_DIVISION || a % b == 0;
+    }
+}
+
+/** Computes any case for the two values of `call->given`, which are not NULL. */
+bool sql_arithmetic(struct sql_call *call, int symbol);
+/** Drops the fraction of a number, as SQLite does: beyond 64 bits it gives the nearest INTEGER. */
+int64_t sql_truncate(const struct sql_value *number);
+
+#endif

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * A row of the table of functions, and what its implementation works with. Operators and casts are
+ * rows too.
+ *
+ * A *mismatch* is a value of a kind that an operation does not take, and that does not convert. It
+ * is never silent. A *lenient* operation is one that jobs could use before kinds were checked: it
+ * warns and gives SQLite's result, so that those jobs go on. Any other fails the record.
+ */
+#ifndef LEAT_SQL_CALL_H
+#define LEAT_SQL_CALL_H
+
+#include "sql_base/values/convert.h"
+
+struct sql_call;
+
+enum function_trait {
+    FUNCTION_LENIENT = 1,
+    FUNCTION_TAKES_NULL = 2,    /* Without this trait, a NULL argument gives NULL without a call. */
+    FUNCTION_READS_RECORD = 4,  /* It reads a header or the present time. */
+    FUNCTION_SQLITE_DATE = 8,   /* It is one of SQLite's date functions, which may read 'now'. */
+    FUNCTION_AGGREGATE = 16,    /* It is an aggregate or window function of SQLite. */
+    FUNCTION_APPLIES_PATH = 32, /* SQLite looks for names in the JSON of its first argument. */
+    FUNCTION_KEEPS_FRACTION =
+        64,                    /* A division of its result keeps the fraction, as of a DECIMAL. */
+    FUNCTION_UNIT_FIRST = 128, /* Its first argument may be a unit without quotes. */
+    FUNCTION_COMPARES = 256    /* A collation of an argument applies. */
+};
+
+/**
+ * `arguments` has a letter for each argument. Those after "?" are optional, and those after "*"
+ * repeat any number of times, in their order.
+ *
+ *   n  a number. A boolean and a numeric text convert.
+ *   i  an INTEGER. Any other whole number, a boolean and the text of a whole number convert.
+ *   b  a boolean. A number and a text that is a number, true or false convert.
+ *   t  a text. A number, a time, an interval and JSON convert. A boolean becomes true or false,
+ *      but is a mismatch in a lenient function.
+ *   s  the same, or bytes.
+ *   d  a time. An ISO 8601 text and a number of epoch ms convert.
+ *   v  an interval. Its text converts.
+ *   j  JSON. A text that is JSON converts, and so do a number and a boolean.
+ *   a  a JSON array. Its text converts.
+ *   e  any value, which SQLite writes into JSON.
+ *   x  any value.
+ */
+struct sql_function {
+    const char *names; /* They are separated by blanks. Rows of one name differ in their counts. */
+    const char *arguments;
+    unsigned result; /* This is a set of kinds. 0 stands for the kinds of the arguments. */
+    unsigned traits;
+    /* Sets the result, which is NULL before. Returns false after an error. Without this function,
+       SQLite computes the result within the statement, and Leat only checks the arguments. */
+    bool (*compute)(struct sql_call *call);
+    /* These make the reference page, which leaves out a row without `usage`. `gives` is the result
+       of the example as JSON. */
+    const char *usage, *summary, *example, *gives;
+    /* In init, finds errors in the constant arguments; all others are NULL. It is optional. */
+    bool (*check)(struct sql_call *call);
+};
+
+/** One place in a statement at which an operation stands. */
+struct sql_site {
+    const char *label;
+    leat_bytes text; /* This is the SQL as the user wrote it. */
+    const struct sql_function *function;
+    const char *name; /* The function was called by this name, in lower case. */
+    bool lenient, warned;
+    unsigned compare_options; /* These are for sql_compare on the first two arguments. */
+    sqlite3_stmt *in_sqlite;
+    void *cache; /* A function may keep a compiled pattern or a time zone here. */
+    void (*free_cache)(void *cache);
+};
+
+struct sql_call {
+    struct sql_context *context;
+    struct sql_site *site;
+    int count;
+    struct sql_value *arguments;   /* They have been converted, and the function may change them. */
+    const struct sql_value *given; /* These are the same before their conversion. */
+    struct sql_value *result;
+};
+
+struct sql_quotation {
+    char text[132];
+};
+
+/** Returns the beginning of some SQL on one line, for a message. */
+struct sql_quotation sql_quote(leat_bytes sql);
+/** Fails the record with the site's SQL and this message. Returns false. */
+LEAT_FORMAT(2, 3) bool sql_call_fail(struct sql_call *call, const char *format, ...);
+/** Counts a doubtful result, and warns once for the site: "in SQL, VALUE PROBLEM". `problem` names
+ *  the fix too, as in "is an array; write cardinality(x)". */
+void sql_call_warn(struct sql_call *call, const struct sql_value *value, const char *problem);
+/** Reports a mismatch in the same words. A lenient site warns and returns true, and the caller
+ *  then gives SQLite's result. Any other site fails the record and returns false. */
+bool sql_call_mismatch(struct sql_call *call, const struct sql_value *value, const char *problem);
+/** Has SQLite compute the result of these `call->count` values, in about 1,200 instructions. `form`
+ *  is an expression such as "?1 LIKE ?2", or NULL for the function of the site's name. A site
+ *  passes the same form each time. */
+bool sql_call_sqlite(struct sql_call *call, const char *form, const struct sql_value *values);
+void sql_site_finish(struct sql_site *site);
+
+#endif

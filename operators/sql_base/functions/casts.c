@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Each conversion changes `call->result` in place. It returns NULL, or the words of a mismatch. */
+#include "casts.h"
+
+#include "arguments.h"
+#include "arithmetic.h"
+#include "record/sql_lexer.h"
+#include "record/time_calendar.h"
+#include "record/utf8.h"
+#include "sql_base/values/decimals.h"
+#include "sql_base/values/times.h"
+
+#include <ctype.h>
+#include <math.h>
+#include <string.h>
+
+static const char *convert(struct sql_call *call, char letter)
+{
+    return sql_argument_convert(call, letter, call->result)
+               ? NULL
+               : sql_argument_problem(letter, call->result);
+}
+
+/* ---- Numbers ---- */
+
+/* CAST drops a fraction, as in SQLite and Flink. The other two round, as in PostgreSQL. */
+static const char *to_integer(struct sql_call *call, const struct sql_cast *cast)
+{
+    struct sql_value *value = call->result;
+    const char *problem = convert(call, 'n');
+    if (problem != NULL || value->kind == KIND_INTEGER) {
+        return problem;
+    }
+    if (fabs(value->real) >= 0x1p63) {
+        return "does not fit 64 bits; write TRY_CAST to get NULL for it, or keep it as a text";
+    }
+    struct sql_decimal exact;
+    const struct sql_value *given = &call->given[0];
+    if (given->kind != KIND_REAL && call->site->lenient && !sql_decimal_of(value->real, &exact) &&
+        memchr(given->text.data, 'e', given->text.size) == NULL &&
+        memchr(given->text.data, 'E', given->text.size) == NULL) {
+        /* SQLite reads the digits before the point, which a double would round. */
+        return sql_call_sqlite(call, cast->form, given) ? NULL : "cannot be read";
+    }
+    value->real = call->site->lenient ? value->real : round(value->real);
+    *value = sql_integer(sql_truncate(value));
+    return NULL;
+}
+
+static const char *to_real(struct sql_call *call, const struct sql_cast *cast)
+{
+    const char *problem = convert(call, 'n');
+    (void)cast;
+    if (problem == NULL) {
+        *call->result = sql_real(sql_double(call->result));
+    }
+    return problem;
+}
+
+static const char *to_decimal(struct sql_call *call, const struct sql_cast *cast)
+{
+    struct sql_value *value = call->result;
+    bool from_text = sql_is(value, KINDS_TEXT | KINDS_JSON), has_scale = cast->precision >= 0;
+    const char *problem = convert(call, 'n');
+    if (problem != NULL) {
+        return problem;
+    }
+    if (value->kind == KIND_REAL) {
+        struct sql_decimal exact;
+        value->real = has_scale ? sql_decimal_round(value->real, cast->scale, false) : value->real;
+        if ((has_scale || from_text) && !sql_decimal_of(value->real, &exact)) {
+            return "needs more than the 15 digits that are exact; choose a smaller scale, or "
+                   "DOUBLE";
+        }
+        /* SQLite makes an INTEGER of the text 250.00, and stored keys have that form. */
+        if (from_text && value->real == trunc(value->real)) {
+            *value = sql_integer(sql_truncate(value));
+        }
+    }
+    long double number = value->kind == KIND_REAL ? value->real : (long double)value->integer;
+    if (has_scale && fabsl(number) >= pow(10, cast->precision - cast->scale)) {
+        return "has too many digits before the point; choose a larger precision, or write TRY_CAST";
+    }
+    return NULL;
+}
+
+static const char *to_boolean(struct sql_call *call, const struct sql_cast *cast)
+{
+    struct sql_value *value = call->result;
+    (void)cast;
+    if (value->kind == KIND_TEXT &&
+        leat_sql_is_one_of(value->text.data, value->text.size, "t y yes f n no")) {
+        *value = sql_boolean(leat_sql_is_one_of(value->text.data, 1, "t y"));
+    }
+    return convert(call, 'b');
+}
+
+/* ---- Texts ---- */
+
+static const char *to_text(struct sql_call *call, const struct sql_cast *cast)
+{
+    struct sql_value *value = call->result;
+    bool as_sqlite = call->site->lenient && cast->target == CAST_TEXT;
+    if (value->kind == KIND_BOOLEAN && !as_sqlite) {
+        *value = sql_word_of(value);
+    } else if (value->kind == KIND_BYTES) {
+        value->kind = KIND_TEXT;
+        if (!as_sqlite && leat_utf8_prefix(value->text.data, value->text.size) < value->text.size) {
+            return "is not UTF-8; write hex(x)";
+        }
+    }
+    /* In SQLite, JSON stays JSON. */
+    return value->kind == KIND_JSON && as_sqlite ? NULL : convert(call, 't');
+}
+
+static const char *to_blob(struct sql_call *call, const struct sql_cast *cast)
+{
+    const char *problem = convert(call, 's');
+    (void)cast;
+    if (problem == NULL) {
+        call->result->kind = KIND_BYTES;
+    }
+    return problem;
+}
+
+static const char *to_uuid(struct sql_call *call, const struct sql_cast *cast)
+{
+    static const char problem[] = "is not a UUID; write TRY_CAST to get NULL for it";
+    char uuid[] = "00000000-0000-0000-0000-000000000000";
+    struct sql_value *value = call->result;
+    (void)cast;
+    if (value->kind != KIND_TEXT) {
+        return problem;
+    }
+    const char *at = value->text.data, *end = at + value->text.size;
+    for (char *to = uuid; *to != 0; to++) {
+        if (*to == '-') {
+            at += at < end && *at == '-';
+        } else if (at < end && isxdigit((unsigned char)*at)) {
+            *to = (char)tolower((unsigned char)*at++);
+        } else {
+            return problem;
+        }
+    }
+    return at == end &&
+                   sql_copy(call->context, KIND_TEXT, (leat_bytes){uuid, sizeof uuid - 1}, value)
+               ? NULL
+               : problem;
+}
+
+static const char *to_json(struct sql_call *call, const struct sql_cast *cast)
+{
+    (void)cast;
+    return sql_is(call->result, KINDS_NUMBER) ? NULL : convert(call, 'j');
+}
+
+/* ---- Times ---- */
+
+static const char *to_time(struct sql_call *call, const struct sql_cast *cast)
+{
+    struct sql_value *value = call->result;
+    int offset_s = 0;
+    if (value->kind != KIND_TEXT || !sql_time_read(value->text, value, &offset_s)) {
+        const char *problem = convert(call, 'd');
+        if (problem != NULL) {
+            return problem;
+        }
+        /* In SQLite this cast keeps the number, and jobs may compute with that. */
+        if (call->site->lenient && cast->target != CAST_DATE && !cast->used_as_time) {
+            return "stays a number; write epoch_ms(x) to make a time of milliseconds";
+        }
+    }
+    if (cast->target == CAST_DATE) {
+        value->kind = KIND_DATE;
+        value->time_us = calendar_divide(value->time_us, SQL_DAY_US) * SQL_DAY_US;
+        return NULL;
+    }
+    value->kind = cast->target == CAST_INSTANT ? KIND_INSTANT : KIND_TIMESTAMP;
+    if (cast->precision >= 0 && cast->precision < 6) {
+        int64_t unit_us = (int64_t)pow(10, 6 - cast->precision);
+        int64_t rounded_us = calendar_divide(value->time_us + unit_us / 2, unit_us) * unit_us;
+        (void)sql_time_add(value, (struct sql_interval){.us = rounded_us - value->time_us});
+    }
+    return NULL;
+}
+
+static const char *to_interval(struct sql_call *call, const struct sql_cast *cast)
+{
+    (void)cast;
+    return convert(call, 'v');
+}
+
+/* ---- All types ---- */
+
+static const char *to_unknown(struct sql_call *call, const struct sql_cast *cast)
+{
+    (void)call;
+    (void)cast;
+    return "is cast to an unknown type; the types are " CAST_TYPES;
+}
+
+static const struct {
+    const char *names; /* They are the first word of a type. */
+    unsigned kinds;
+    const char *(*convert)(struct sql_call *, const struct sql_cast *);
+} targets[] = {
+    [CAST_UNKNOWN] = {"", KINDS_ANY, to_unknown},
+    [CAST_INTEGER] = {"int integer bigint smallint tinyint mediumint hugeint ubigint uinteger int2 "
+                      "int4 int8 int32 int64",
+                      KINDS_INTEGER, to_integer},
+    [CAST_REAL] = {"real double float float4 float8 float64", KINDS_REAL, to_real},
+    [CAST_DECIMAL] = {"decimal numeric dec", KINDS_NUMBER, to_decimal},
+    [CAST_TEXT] = {"text varchar char character nchar nvarchar clob", KINDS_TEXT, to_text},
+    [CAST_STRING] = {"string", KINDS_TEXT, to_text},
+    [CAST_BLOB] = {"blob bytea bytes", KINDS_BYTES, to_blob},
+    [CAST_UUID] = {"uuid", KINDS_TEXT, to_uuid},
+    [CAST_BOOLEAN] = {"boolean bool", KINDS_BOOLEAN, to_boolean},
+    [CAST_DATE] = {"date", KINDS_DATE, to_time},
+    [CAST_TIMESTAMP] = {"timestamp datetime", KINDS_TIMESTAMP, to_time},
+    [CAST_INSTANT] = {"timestamptz timestamp_ltz", KINDS_INSTANT, to_time},
+    [CAST_INTERVAL] = {"interval", KINDS_INTERVAL, to_interval},
+    [CAST_JSON] = {"json jsonb", KINDS_JSON | KINDS_NUMBER, to_json},
+};
+
+enum cast_target sql_cast_target(const char *type)
+{
+    size_t size = strcspn(type, " ");
+    if (strcmp(type, "timestamp with time zone") == 0 ||
+        strcmp(type, "timestamp with local time zone") == 0) {
+        return CAST_INSTANT;
+    }
+    bool has_known_end = type[size] == 0 || strcmp(type, "double precision") == 0 ||
+                         strcmp(type, "character varying") == 0 ||
+                         strcmp(type, "timestamp without time zone") == 0;
+    for (size_t i = 0; has_known_end && i < sizeof targets / sizeof *targets; i++) {
+        if (leat_sql_is_one_of(type, size, targets[i].names)) {
+            return (enum cast_target)i;
+        }
+    }
+    return CAST_UNKNOWN;
+}
+
+/* After a mismatch, SQLite makes a number for each type that it lacks. */
+unsigned sql_cast_kinds(const struct sql_cast *cast, bool lenient)
+{
+    bool may_be_number = lenient && cast->target > CAST_TEXT;
+    return targets[cast->target].kinds | (may_be_number ? KINDS_NUMBER : 0);
+}
+
+bool sql_cast(struct sql_call *call, const struct sql_cast *cast)
+{
+    *call->result = call->given[0];
+    const char *problem = targets[cast->target].convert(call, cast);
+    if (problem == NULL || call->context->out_of_memory) {
+        return problem == NULL;
+    }
+    if (cast->tries) {
+        call->result->kind = KIND_NULL;
+        return true;
+    }
+    return sql_call_mismatch(call, call->given, problem) &&
+           sql_call_sqlite(call, cast->form, call->given);
+}

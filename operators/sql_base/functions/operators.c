@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rows of the operators. evaluate.c computes logic, comparisons and arithmetic by itself. */
+#include "arguments.h"
+#include "groups.h"
+#include "sql_base/values/times.h"
+
+#include <string.h>
+
+static bool first_argument(struct sql_call *call)
+{
+    *call->result = call->arguments[0];
+    return true;
+}
+
+static bool negate(struct sql_call *call)
+{
+    struct sql_value *value = call->result;
+    *value = call->given[0];
+    if (value->kind == KIND_INTERVAL && sql_interval_multiply(&value->interval, -1)) {
+        return true;
+    }
+    if (!sql_argument_convert(call, 'n', value)) {
+        return sql_call_mismatch(call, value, sql_argument_problem('n', value)) &&
+               sql_call_sqlite(call, NULL, call->given);
+    }
+    bool stays_whole = value->kind == KIND_INTEGER && value->integer != INT64_MIN;
+    *value = stays_whole ? sql_integer(-value->integer) : sql_real(0 - sql_double(value));
+    return true;
+}
+
+static bool is_container(const struct sql_value *value)
+{
+    return value->kind == KIND_JSON && leat_json_root(value->text).kind != LEAT_JSON_ABSENT;
+}
+
+static bool concatenate(struct sql_call *call)
+{
+    leat_bytes a = call->arguments[0].text, b = call->arguments[1].text;
+    if (is_container(&call->given[0]) && is_container(&call->given[1])) {
+        sql_call_warn(call, &call->given[0],
+                      "is joined as a text; write json_patch for objects, json_insert for arrays, "
+                      "or concat for texts");
+    }
+    char *text = sql_allocate(call->context, a.size + b.size);
+    if (text == NULL) {
+        return false;
+    }
+    memcpy(mempcpy(text, a.data, a.size), b.data, b.size);
+    *call->result = sql_text(text, a.size + b.size);
+    return true;
+}
+
+static bool combine_bits(struct sql_call *call)
+{
+    int64_t a = call->arguments[0].integer, b = call->arguments[call->count - 1].integer;
+    char symbol = call->site->name[0];
+    *call->result = sql_integer(symbol == '&' ? a & b : symbol == '|' ? a | b : ~a);
+    return true;
+}
+
+static bool shift_bits(struct sql_call *call)
+{
+    int64_t bits = call->arguments[0].integer, distance = call->arguments[1].integer;
+    if (distance < 0 || distance > 63) {
+        return sql_call_sqlite(call, NULL, call->arguments);
+    }
+    bool left = call->site->name[0] == '<';
+    *call->result = sql_integer(left ? (int64_t)((uint64_t)bits << distance) : bits >> distance);
+    return true;
+}
+
+const struct sql_function sql_operator_functions[] = {
+    {"+", "x", 0, FUNCTION_LENIENT, first_argument},
+    {"-", "x", KINDS_NUMBER | KINDS_INTERVAL, FUNCTION_LENIENT, negate},
+    {"#unnest", "a", KINDS_JSON, 0, first_argument},
+    {"||", "ss", KINDS_TEXT, FUNCTION_LENIENT, concatenate, "a || b",
+     "Joins two texts. It binds more tightly than arithmetic.", "'n=' || (1 + 2)", "\"n=3\""},
+    {"& |", "ii", KINDS_INTEGER, FUNCTION_LENIENT, combine_bits, "a & b, a | b",
+     "The bits that both have, or that either has.", "6 & 3", "2"},
+    {"~", "i", KINDS_INTEGER, FUNCTION_LENIENT, combine_bits, "~a", "Inverts all bits.", "~5",
+     "-6"},
+    {"<< >>", "ii", KINDS_INTEGER, FUNCTION_LENIENT, shift_bits, "a << n, a >> n",
+     "Shifts the bits.", "1 << 4", "16"},
+    {"->", "xx", KINDS_JSON, FUNCTION_LENIENT | FUNCTION_APPLIES_PATH, NULL, "json -> path",
+     "The JSON at a name, an index or a path, with all its digits.", "'{\"a\":[1,2]}' -> 'a'",
+     "[1,2]"},
+    {"->>", "xx", KINDS_NUMBER | KINDS_TEXT, FUNCTION_LENIENT | FUNCTION_APPLIES_PATH, NULL,
+     "json ->> path", "The same as a text or a number.", "'{\"a\":[1,2]}' ->> '$.a[1]'", "2"},
+    {0},
+};

@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The functions for headers, hashes, encodings and distances, and the rest of SQLite's. */
+#include "cache.h"
+#include "groups.h"
+#include "record/base64.h"
+#include "record/partitioner.h"
+#include "record/sql_lexer.h"
+#include "record/utf8.h"
+#include "results.h"
+#include "texts.h"
+
+#include <math.h>
+#include <openssl/evp.h>
+#include <string.h>
+
+static bool return_text_or_bytes(struct sql_call *call, leat_bytes bytes)
+{
+    bool is_text = leat_utf8_is_text(bytes.data, bytes.size);
+    return sql_return(call, (struct sql_value){is_text ? KIND_TEXT : KIND_BYTES, .text = bytes});
+}
+
+static bool call_header(struct sql_call *call)
+{
+    const leat_record *record = call->context->row->record;
+    if (!sql_convert_leniently(call)) {
+        return false;
+    }
+    leat_bytes name = call->arguments[0].text;
+    for (uint32_t i = record == NULL ? 0 : record->header_count; i-- > 0;) {
+        if (strlen(record->headers[i].name) == name.size &&
+            memcmp(record->headers[i].name, name.data, name.size) == 0) {
+            return record->headers[i].value.data == NULL ||
+                   return_text_or_bytes(call, record->headers[i].value);
+        }
+    }
+    return true;
+}
+
+/* ---- Hashes and encodings ---- */
+
+static bool call_hash(struct sql_call *call)
+{
+    struct sql_value *x = call->arguments;
+    return sql_make_text(call->context, x) &&
+           sql_return(call, sql_integer(leat_murmur2(x->text.data, x->text.size) & 0x7fffffff));
+}
+
+static bool init_digest(struct sql_call *call, leat_bytes name, unsigned variant, void *object)
+{
+    EVP_MD **digest = object;
+    (void)variant;
+    *digest = EVP_MD_fetch(NULL, name.data, NULL);
+    return *digest != NULL ||
+           sql_call_fail(call, "this machine's libcrypto lacks that hash; check its providers");
+}
+
+static void finish_digest(void *object)
+{
+    EVP_MD_free(*(EVP_MD **)object);
+}
+
+static EVP_MD **digest_of(struct sql_call *call)
+{
+    static const struct sql_cache_type type = {sizeof(EVP_MD *), init_digest, finish_digest};
+    return sql_cache_get(call, &type, (leat_bytes){call->site->name, strlen(call->site->name)}, 0);
+}
+
+static bool check_digest(struct sql_call *call)
+{
+    return digest_of(call) != NULL;
+}
+
+static bool call_digest(struct sql_call *call)
+{
+    EVP_MD **digest = digest_of(call);
+    leat_bytes text = call->arguments[0].text;
+    unsigned char hash[EVP_MAX_MD_SIZE];
+    unsigned size = 0;
+    if (digest == NULL || EVP_Digest(text.data, text.size, hash, &size, *digest, NULL) != 1) {
+        return digest != NULL && sql_fail_for_memory(call->context);
+    }
+    char digits[2 * EVP_MAX_MD_SIZE];
+    for (unsigned i = 0; i < 2 * size; i++) {
+        digits[i] = "0123456789abcdef"[i % 2 == 0 ? hash[i / 2] >> 4 : hash[i / 2] & 15];
+    }
+    return sql_copy(call->context, KIND_TEXT, (leat_bytes){digits, 2 * size}, call->result);
+}
+
+static bool call_to_base64(struct sql_call *call)
+{
+    size_t size = leat_base64_size(call->arguments[0].text.size);
+    char *text = sql_allocate(call->context, size + 1);
+    if (text == NULL) {
+        return false;
+    }
+    leat_base64_encode(call->arguments[0].text, text);
+    return sql_return(call, sql_text(text, size));
+}
+
+static bool call_from_base64(struct sql_call *call)
+{
+    char *memory = sql_allocate(call->context, call->arguments[0].text.size + 1);
+    if (memory == NULL) {
+        return false;
+    }
+    leat_bytes bytes =
+        leat_base64_decode(call->arguments[0].text, LEAT_BASE64_PADDED, (uint8_t *)memory);
+    return bytes.data == NULL ? sql_call_mismatch(call, call->given, "is not base64 with padding")
+                              : return_text_or_bytes(call, bytes);
+}
+
+static bool call_hex(struct sql_call *call)
+{
+    if (call->given[0].kind == KIND_INTEGER) {
+        sql_call_warn(call, call->given,
+                      "is encoded as a text; write printf('%X', x) for the number");
+    }
+    return sql_return_from_sqlite(call);
+}
+
+/* ---- printf ---- */
+
+/* Returns NULL, or why a conversion of printf misreads a value. */
+static const char *find_misreading(struct sql_call *call, char letter, struct sql_value value)
+{
+    if (strchr("szqQwc", letter) != NULL) {
+        return value.kind == KIND_BOOLEAN ? "is written as 1 or 0; write x::text" : NULL;
+    }
+    if (sql_is(&value, KINDS_TEXT | KINDS_JSON)) {
+        value.kind = KIND_TEXT;
+        (void)sql_parse_text(call->context, &value, KINDS_NUMBER);
+    }
+    if (!sql_is(&value, KINDS_NUMBER | KINDS_BOOLEAN)) {
+        return "is written as a number, but is none; use %s, or test for it with CASE";
+    }
+    return strchr("feEgG", letter) == NULL && fmod(sql_double(&value), 1) != 0
+               ? "loses its fraction; use %f, or round it"
+               : NULL;
+}
+
+/* Warns of values that their conversions misread. Returns whether the two match in number. */
+static bool check_conversions(struct sql_call *call, const char *format)
+{
+    int next = 1;
+    for (const char *at = format; (at = strchr(at, '%')) != NULL && at[1] != 0; at++) {
+        for (at++; *at != 0 && strchr("-+ #!,.*l0123456789", *at) != NULL; at++) {
+            next += *at == '*';
+        }
+        if (*at == '%') {
+            continue;
+        }
+        if (*at == 0 || strchr("diuxXoprfeEgGszqQwc", *at) == NULL || next >= call->count) {
+            return false;
+        }
+        const char *problem = find_misreading(call, *at, call->given[next]);
+        if (problem != NULL) {
+            sql_call_warn(call, &call->given[next], problem);
+        }
+        next++;
+    }
+    return next == call->count;
+}
+
+static bool call_printf(struct sql_call *call)
+{
+    struct sql_value format;
+    if (call->count == 0 || call->arguments[0].kind == KIND_NULL) {
+        return true;
+    }
+    if (!sql_copy(call->context, KIND_TEXT, call->arguments[0].text, &format)) {
+        return false;
+    }
+    if (!check_conversions(call, format.text.data)) {
+        sql_call_warn(
+            call, call->given,
+            "does not have one conversion for each value; write them like %s, %d or %.2f");
+    }
+    return sql_return_from_sqlite(call);
+}
+
+/* ---- Distances ---- */
+
+/* This is the haversine formula, with ksqlDB's radii of the earth. */
+static bool call_geo_distance(struct sql_call *call)
+{
+    leat_bytes unit = call->count > 4 ? call->arguments[4].text : (leat_bytes){"km", 2};
+    bool in_miles = leat_sql_is_one_of(unit.data, unit.size, "mi mile miles");
+    if (!in_miles &&
+        !leat_sql_is_one_of(unit.data, unit.size, "km kilometer kilometers kilometre kilometres")) {
+        return sql_call_mismatch(call, &call->given[4], "is not a unit; write 'km' or 'miles'");
+    }
+    double angles[4];
+    for (int i = 0; i < 4; i++) {
+        double degrees = sql_double(&call->arguments[i]);
+        if (fabs(degrees) > (i % 2 == 0 ? 90 : 180)) {
+            return sql_call_mismatch(call, &call->given[i],
+                                     i % 2 == 0 ? "is not a latitude from -90 to 90"
+                                                : "is not a longitude from -180 to 180");
+        }
+        angles[i] = degrees * (M_PI / 180);
+    }
+    double north = sin((angles[2] - angles[0]) / 2), east = sin((angles[3] - angles[1]) / 2);
+    double haversine = north * north + east * east * cos(angles[0]) * cos(angles[2]);
+    return sql_return(call,
+                      sql_real(2 * asin(sqrt(fmin(haversine, 1))) * (in_miles ? 3959 : 6371)));
+}
+
+const struct sql_function sql_other_functions[] = {
+    {"header", "x", KINDS_TEXT | KINDS_BYTES, FUNCTION_LENIENT | FUNCTION_READS_RECORD, call_header,
+     "header(name)", "Gives the record's last header of that name, or NULL.", "header('absent')",
+     "null"},
+    {"hash", "x", KINDS_INTEGER, FUNCTION_LENIENT, call_hash, "hash(x)",
+     "Gives murmur2 without its sign, by which Kafka finds the partition of a key.",
+     "hash('21') % 4", "0"},
+    {"md5 sha1 sha256 sha512", "s", KINDS_TEXT, 0, call_digest, "md5(text)",
+     "Each gives its hash in hexadecimal digits.", "left(sha256('abc'), 8)", "\"ba7816bf\"",
+     check_digest},
+    {"to_base64", "s", KINDS_TEXT, 0, call_to_base64, "to_base64(bytes)", "Encodes in base64.",
+     "to_base64('hi')", "\"aGk=\""},
+    {"from_base64", "t", KINDS_TEXT | KINDS_BYTES, 0, call_from_base64, "from_base64(text)",
+     "Decodes base64. The result is a text if it is UTF-8.", "from_base64('aGk=')", "\"hi\""},
+    {"hex", "s", KINDS_TEXT, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, call_hex, "hex(bytes)",
+     "Encodes in hexadecimal digits.", "hex('hi')", "\"6869\""},
+    {"printf format", "?t*x", KINDS_TEXT, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, call_printf,
+     "printf(format, x, ...)", "Formats values as C does.", "printf('%.2f %s', 4.5, 'EUR')",
+     "\"4.50 EUR\""},
+    {"geo_distance", "nnnn?t", KINDS_REAL, 0, call_geo_distance,
+     "geo_distance(lat1, lon1, lat2, lon2[, unit])",
+     "Gives the great-circle distance, in `'km'` (the default) or `'miles'`.",
+     "round(geo_distance(0, 0, 0, 1))", "111.0"},
+    {"typeof", "x", KINDS_TEXT, FUNCTION_LENIENT, NULL, "typeof(x)",
+     "Gives the type in SQLite: `integer`, `real`, `text`, `blob` or `null`.", "typeof(1.5)",
+     "\"real\""},
+    {"quote", "x", KINDS_TEXT, FUNCTION_LENIENT, NULL, "quote(x)",
+     "Writes a value as an SQL literal.", "quote('a')", "\"'a'\""},
+    {"zeroblob", "i", KINDS_BYTES, FUNCTION_LENIENT, NULL, "zeroblob(n)", "Gives n zero bytes.",
+     "hex(zeroblob(2))", "\"0000\""},
+    /* The rest concern SQLite itself, or depend on its version or build. */
+    {"likely unlikely", "x", 0, FUNCTION_LENIENT},
+    {"likelihood", "xx", 0, FUNCTION_LENIENT},
+    {"soundex unistr", "t", KINDS_TEXT, FUNCTION_LENIENT},
+    {"unistr_quote", "x", KINDS_TEXT, FUNCTION_LENIENT},
+    {"unhex", "t?t", KINDS_BYTES, FUNCTION_LENIENT},
+    {"subtype", "x", KINDS_INTEGER, FUNCTION_LENIENT},
+    {"sqlite_version sqlite_source_id", "", KINDS_TEXT, FUNCTION_LENIENT},
+    {"sqlite_compileoption_get", "i", KINDS_TEXT, FUNCTION_LENIENT},
+    {"sqlite_compileoption_used", "t", KINDS_INTEGER, FUNCTION_LENIENT},
+    {"sqlite_log", "it", KINDS_TEXT, FUNCTION_LENIENT},
+    {0},
+};

@@ -1,0 +1,406 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The functions that match patterns: LIKE, GLOB and regular expressions. */
+#include "groups.h"
+#include "regexp.h"
+#include "results.h"
+#include "texts.h"
+
+#include <string.h>
+
+/* ---- LIKE and GLOB ---- */
+
+enum { NO_ESCAPE = -1, SQLITE_PATTERN_LIMIT = 50000 };
+
+static inline bool same_byte(unsigned a, unsigned b, bool ignores_case)
+{
+    return a == b || (ignores_case && (a ^ b) == 0x20 && (a | 0x20) - 'a' < 26);
+}
+
+/* After a difference, only the last % needs to take one more character. */
+static bool is_like(leat_bytes text, leat_bytes pattern, int escape, bool ignores_case)
+{
+    const unsigned char *bytes = text.data, *next = pattern.data, *end = next + pattern.size;
+    const unsigned char *after_percent = NULL;
+    for (size_t at = 0, retry_at = 0; next < end || at < text.size;) {
+        bool escaped = next < end && *next == escape;
+        next += escaped;
+        if (next < end && !escaped && *next == '%') {
+            after_percent = ++next;
+            retry_at = at = next == end ? text.size : at;
+        } else if (at < text.size && next < end && !escaped && *next == '_') {
+            at += sql_character_size(text, at);
+            next++;
+        } else if (at < text.size && next < end && same_byte(*next, bytes[at], ignores_case)) {
+            at++;
+            next++;
+        } else if (at == text.size || after_percent == NULL) {
+            return false;
+        } else {
+            next = after_percent;
+            bool is_literal = *next != '_' && *next != escape;
+            at = retry_at + sql_character_size(text, retry_at);
+            while (is_literal && at < text.size && (bytes[at] | 0x20) != (*next | 0x20)) {
+                at++;
+            }
+            retry_at = at;
+        }
+    }
+    return true;
+}
+
+static bool match_in_sqlite(struct sql_call *call, const char *form)
+{
+    return sql_call_sqlite(call, form, call->given) &&
+           (call->result->kind == KIND_NULL ||
+            sql_return(call, sql_boolean(call->result->integer != 0)));
+}
+
+/* Reports mismatches, and says whether Leat can match the arguments in place of SQLite. */
+static bool has_usual_arguments(struct sql_call *call)
+{
+    for (int i = 0; i < call->count; i++) {
+        struct sql_value *value = &call->arguments[i];
+        if (sql_is(value, KINDS_BOOLEAN | KINDS_BYTES)) {
+            sql_call_warn(call, value, "is not a text; write x::text");
+        }
+        if (value->kind != KIND_TEXT && (value->kind == KIND_NULL || value->kind == KIND_BYTES ||
+                                         !sql_make_text(call->context, value))) {
+            return false;
+        }
+    }
+    return sql_has_plain_texts(call) && call->arguments[1].text.size <= SQLITE_PATTERN_LIMIT;
+}
+
+static bool call_like(struct sql_call *call)
+{
+    bool has_escape = call->count > 2;
+    if (!has_usual_arguments(call) || (has_escape && call->arguments[2].text.size != 1)) {
+        return match_in_sqlite(call, has_escape ? "?1 LIKE ?2 ESCAPE ?3" : "?1 LIKE ?2");
+    }
+    leat_bytes text = call->arguments[0].text, pattern = call->arguments[1].text;
+    int escape = has_escape ? *(const unsigned char *)call->arguments[2].text.data : NO_ESCAPE;
+    bool matches = is_like(text, pattern, escape, true);
+    if (matches && !is_like(text, pattern, escape, false)) {
+        sql_call_warn(call, call->given,
+                      "matches only because LIKE ignores case; write ILIKE to ignore case, or GLOB "
+                      "to respect it");
+    } else if (!matches && !has_escape && memchr(pattern.data, '\\', pattern.size) != NULL &&
+               is_like(text, pattern, '\\', false)) {
+        sql_call_warn(call, call->given,
+                      "does not match, because a backslash escapes nothing; add ESCAPE '\\'");
+    }
+    return sql_return(call, sql_boolean(matches));
+}
+
+static bool call_ilike(struct sql_call *call)
+{
+    struct sql_value *texts = call->arguments;
+    for (int i = 0; i < call->count; i++) {
+        if (!sql_change_case(call, CASE_LOWER, &texts[i])) {
+            return false;
+        }
+    }
+    leat_bytes escape = call->count > 2 ? texts[2].text : (leat_bytes){"\\", 1};
+    if (escape.size > 1) {
+        return sql_call_mismatch(call, &call->given[2], "is not one ASCII character");
+    }
+    int byte = escape.size == 0 ? NO_ESCAPE : *(const unsigned char *)escape.data;
+    return sql_return(call, sql_boolean(is_like(texts[0].text, texts[1].text, byte, false)));
+}
+
+static bool call_glob(struct sql_call *call)
+{
+    struct sql_value text, pattern;
+    if (!has_usual_arguments(call)) {
+        return match_in_sqlite(call, "?1 GLOB ?2");
+    }
+    return sql_copy(call->context, KIND_TEXT, call->arguments[0].text, &text) &&
+           sql_copy(call->context, KIND_TEXT, call->arguments[1].text, &pattern) &&
+           sql_return(call, sql_boolean(sqlite3_strglob(pattern.text.data, text.text.data) == 0));
+}
+
+/* ---- Regular expressions ---- */
+
+static leat_bytes flags_at(const struct sql_call *call, int index)
+{
+    bool present = index < call->count && call->arguments[index].kind == KIND_TEXT;
+    return present ? call->arguments[index].text : (leat_bytes){"", 0};
+}
+
+/* Compiles the second argument with the flags of another. Returns NULL after an error. */
+static struct sql_regexp *compile(struct sql_call *call, int flags_index, unsigned options)
+{
+    leat_bytes flags = flags_at(call, flags_index);
+    for (const char *at = flags.data, *end = at + flags.size; at < end; at++) {
+        if (*at == 'i' || *at == 'c') {
+            options =
+                (options & ~(unsigned)REGEXP_IGNORE_CASE) | (*at == 'i' ? REGEXP_IGNORE_CASE : 0);
+        } else if (*at == 'm' || *at == 'n') {
+            options |= REGEXP_BY_LINES;
+        } else if (*at != 'g' && *at != 's') {
+            (void)sql_call_mismatch(call, &call->arguments[flags_index],
+                                    "has an unknown flag; the flags are g, i, c, m, n and s");
+            return NULL;
+        }
+    }
+    return sql_regexp_get(call, call->arguments[1].text, options);
+}
+
+static bool check_pattern(struct sql_call *call)
+{
+    return call->arguments[1].kind != KIND_TEXT || compile(call, 2, 0) != NULL;
+}
+
+static bool check_replace(struct sql_call *call)
+{
+    return call->arguments[1].kind != KIND_TEXT || compile(call, 3, 0) != NULL;
+}
+
+static bool check_extract(struct sql_call *call)
+{
+    return call->arguments[1].kind != KIND_TEXT || compile(call, 2, REGEXP_PREFER_POSIX) != NULL;
+}
+
+static bool test(struct sql_call *call, struct sql_regexp *regexp, leat_bytes text)
+{
+    struct sql_match match;
+    return regexp != NULL && sql_regexp_search(call, regexp, text, 0, 0, &match) &&
+           sql_return(call, sql_boolean(match.found));
+}
+
+static bool call_regexp(struct sql_call *call)
+{
+    return sql_convert_leniently(call) &&
+           test(call, sql_regexp_get(call, call->arguments[0].text, REGEXP_PREFER_POSIX),
+                call->arguments[1].text);
+}
+
+static bool call_regexp_like(struct sql_call *call)
+{
+    return test(call, compile(call, 2, 0), call->arguments[0].text);
+}
+
+static bool call_regexp_full_match(struct sql_call *call)
+{
+    return test(call, compile(call, 2, REGEXP_WHOLE), call->arguments[0].text);
+}
+
+static bool require_group(struct sql_call *call, const struct sql_regexp *regexp, int64_t group)
+{
+    return (group >= 0 && (size_t)group < sql_regexp_group_count(regexp)) ||
+           sql_call_fail(call, "the pattern has no group of that number");
+}
+
+static struct sql_value value_of_group(leat_bytes group)
+{
+    return (struct sql_value){group.data == NULL ? KIND_NULL : KIND_TEXT, .text = group};
+}
+
+static bool extract(struct sql_call *call, struct sql_regexp *regexp, int64_t group)
+{
+    struct sql_match match;
+    return regexp != NULL && require_group(call, regexp, group) &&
+           sql_regexp_search(call, regexp, call->arguments[0].text, 0, (size_t)group + 1, &match) &&
+           sql_return(call, value_of_group(match.groups[group]));
+}
+
+static bool call_regexp_extract(struct sql_call *call)
+{
+    return sql_convert_leniently(call) &&
+           extract(call, sql_regexp_get(call, call->arguments[1].text, REGEXP_PREFER_POSIX),
+                   call->count > 2 ? call->arguments[2].integer : 0);
+}
+
+/* In substring(text FROM x), x is a position if it is a number, and a pattern if it is a text. */
+static bool call_substring_from(struct sql_call *call)
+{
+    struct sql_value from = call->arguments[1];
+    if (from.kind == KIND_INTEGER) {
+        return sql_return(
+            call, sql_text_slice(call->arguments[0].text, (__int128)from.integer - 1, INT64_MAX));
+    }
+    if (from.kind != KIND_TEXT || sql_parse_text(call->context, &from, KINDS_NUMBER)) {
+        return sql_call_mismatch(
+            call, &call->given[1],
+            "is not clearly a position or a pattern; write x::int, or use regexp_extract");
+    }
+    struct sql_regexp *regexp = compile(call, 2, 0);
+    return regexp != NULL && extract(call, regexp, sql_regexp_group_count(regexp) > 1);
+}
+
+/* A scan visits all matches in the first argument. */
+struct scan {
+    struct sql_regexp *regexp;
+    leat_bytes text;
+    size_t start, end; /* These are the bounds of the match. */
+    size_t next;
+    bool failed;
+    struct sql_match match;
+};
+
+static bool scan_begin(struct sql_call *call, int flags_index, struct scan *scan)
+{
+    *scan = (struct scan){compile(call, flags_index, 0), call->arguments[0].text};
+    sql_build_begin(call);
+    return scan->regexp != NULL;
+}
+
+static bool scan_next(struct sql_call *call, struct scan *scan)
+{
+    if (scan->failed || scan->next > scan->text.size) {
+        return false;
+    }
+    scan->failed = !sql_regexp_search(call, scan->regexp, scan->text, scan->next,
+                                      sql_regexp_group_count(scan->regexp), &scan->match);
+    if (scan->failed || !scan->match.found) {
+        return false;
+    }
+    scan->start =
+        (size_t)((const char *)scan->match.groups[0].data - (const char *)scan->text.data);
+    scan->next = scan->end = scan->start + scan->match.groups[0].size;
+    if (scan->start == scan->end) {
+        scan->next += scan->end < scan->text.size ? sql_character_size(scan->text, scan->end) : 1;
+    }
+    return true;
+}
+
+static bool build_replacement(struct sql_call *call, const struct scan *scan)
+{
+    const char *at = call->arguments[2].text.data, *end = at + call->arguments[2].text.size;
+    for (; at < end; at++) {
+        int next = at + 1 < end ? (unsigned char)at[1] : 0, group = next == '&' ? 0 : next - '0';
+        if (*at == '\\' && group >= 0 && group <= 9) {
+            if (!require_group(call, scan->regexp, group)) {
+                return false;
+            }
+            if (scan->match.groups[group].data != NULL) {
+                sql_build_text(call, scan->match.groups[group]);
+            }
+            at++;
+            continue;
+        }
+        if (*at == '$' && group > 0 && group <= 9 &&
+            (size_t)group < sql_regexp_group_count(scan->regexp)) {
+            sql_call_warn(call, &call->given[2], "has a $ that names no group; write \\1 for $1");
+        }
+        sql_build(call, at, 1);
+        at += *at == '\\' && next == '\\';
+    }
+    return true;
+}
+
+static bool call_regexp_replace(struct sql_call *call)
+{
+    struct scan scan;
+    if (!scan_begin(call, 3, &scan)) {
+        return false;
+    }
+    leat_bytes flags = flags_at(call, 3);
+    bool all = memchr(flags.data, 'g', flags.size) != NULL, replaced = false;
+    size_t copied = 0;
+    for (; (all || !replaced) && scan_next(call, &scan); replaced = true) {
+        sql_build_text(call, sql_text_between(scan.text, copied, scan.start).text);
+        scan.failed = !build_replacement(call, &scan);
+        copied = scan.end;
+    }
+    sql_build_text(call, sql_text_between(scan.text, copied, scan.text.size).text);
+    /* Flink and ksqlDB replace all matches, but PostgreSQL and DuckDB only the first. */
+    if (call->count == 3 && replaced && scan_next(call, &scan) && scan.end > copied) {
+        sql_call_warn(call, call->given,
+                      "has a second match, which stays; add the flags 'g' to replace all matches, "
+                      "or '' for the first");
+    }
+    return !scan.failed && sql_return_built(call, KIND_TEXT);
+}
+
+static bool call_regexp_extract_all(struct sql_call *call)
+{
+    struct scan scan;
+    int64_t group = call->count > 2 ? call->arguments[2].integer : 0;
+    if (!scan_begin(call, 3, &scan) || !require_group(call, scan.regexp, group)) {
+        return false;
+    }
+    while (scan_next(call, &scan)) {
+        scan.failed = !sql_build_item(call, value_of_group(scan.match.groups[group]));
+    }
+    return !scan.failed && sql_return_json(call, "[]");
+}
+
+static bool call_regexp_split(struct sql_call *call)
+{
+    struct scan scan;
+    size_t copied = 0;
+    if (!scan_begin(call, 2, &scan)) {
+        return false;
+    }
+    while (scan_next(call, &scan)) {
+        if (scan.end > copied && scan.start < scan.text.size) {
+            scan.failed = !sql_build_item(call, sql_text_between(scan.text, copied, scan.start));
+            copied = scan.end;
+        }
+    }
+    return !scan.failed &&
+           sql_build_item(call, sql_text_between(scan.text, copied, scan.text.size)) &&
+           sql_return_json(call, "[]");
+}
+
+static bool call_regexp_count(struct sql_call *call)
+{
+    struct scan scan;
+    int64_t count = 0;
+    if (!scan_begin(call, 2, &scan)) {
+        return false;
+    }
+    while (scan_next(call, &scan)) {
+        count++;
+    }
+    return !scan.failed && sql_return(call, sql_integer(count));
+}
+
+const struct sql_function sql_pattern_functions[] = {
+    {"#like", "xx?x", KINDS_BOOLEAN, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, call_like,
+     "text LIKE pattern [ESCAPE character]",
+     "Matches with `%` and `_`. It ignores the case of ASCII letters, and warns if that decides.",
+     "'a@b.org' LIKE '%.org'", "true"},
+    {"#ilike", "tt?t", KINDS_BOOLEAN, 0, call_ilike, "text ILIKE pattern [ESCAPE character]",
+     "Matches with `%` and `_`, and ignores the case of all letters.", "'KÖLN' ILIKE 'kö%'",
+     "true"},
+    {"#glob", "xx", KINDS_BOOLEAN, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, call_glob,
+     "text GLOB pattern", "Matches with `*`, `?` and `[a-z]`, and respects case.",
+     "'error' GLOB 'ERR*'", "false"},
+    {"like", "tt?t", KINDS_BOOLEAN, FUNCTION_LENIENT},
+    {"glob", "tt", KINDS_BOOLEAN, FUNCTION_LENIENT},
+    {"regexp", "xx", KINDS_BOOLEAN, FUNCTION_LENIENT, call_regexp, "text REGEXP pattern",
+     "Searches for a regular expression.", "'GET /a 503' REGEXP ' 5\\d\\d'", "true"},
+    {"regexp_like regexp_matches", "tt?t", KINDS_BOOLEAN, 0, call_regexp_like,
+     "regexp_like(text, pattern[, flags])",
+     "Searches for a regular expression. It is also written `~`, or `~*` to ignore case.",
+     "regexp_like('Error 7', '^error', 'i')", "true", check_pattern},
+    {"regexp_full_match", "tt?t", KINDS_BOOLEAN, 0, call_regexp_full_match,
+     "regexp_full_match(text, pattern[, flags])", "Tests whether all of the text matches.",
+     "regexp_full_match('12ms', '\\d+')", "false", check_pattern},
+    {"regexp_extract regexp_substr", "tt", KINDS_TEXT, 0, call_regexp_extract,
+     "regexp_extract(text, pattern)", "Gives the first match, or NULL.",
+     "regexp_extract('took 12ms', '\\d+')", "\"12\"", check_extract},
+    {"regexp_extract", "xxx", KINDS_TEXT, FUNCTION_LENIENT, call_regexp_extract,
+     "regexp_extract(text, pattern, group)",
+     "Gives a group of the first match, or NULL. Group 0 is the whole match.",
+     "regexp_extract('a@b.org', '@(.+)', 1)", "\"b.org\""},
+    {"#substring", "tx", KINDS_TEXT, 0, call_substring_from, "substring(text FROM pattern)",
+     "Gives the first group, or the match if the pattern has no group.",
+     "substring('id=7' FROM '=(\\d+)')", "\"7\"", check_pattern},
+    {"regexp_extract_all", "tt?it", KINDS_JSON, 0, call_regexp_extract_all,
+     "regexp_extract_all(text, pattern[, group[, flags]])", "Gives an array of all matches.",
+     "regexp_extract_all('1 of 20', '\\d+')", "[\"1\",\"20\"]", check_replace},
+    {"regexp_replace", "ttt?t", KINDS_TEXT, 0, call_regexp_replace,
+     "regexp_replace(text, pattern, new[, flags])",
+     "Replaces the first match, or all with the flag `g`. `\\1` stands for a group. Without flags, "
+     "a second match warns.",
+     "regexp_replace('/a/1/b/22', '\\d+', 'N', 'g')", "\"/a/N/b/N\"", check_replace},
+    {"regexp_split_to_array string_split_regex", "tt?t", KINDS_JSON, 0, call_regexp_split,
+     "regexp_split_to_array(text, pattern[, flags])", "Splits a text at each match.",
+     "regexp_split_to_array('a, b', ',\\s*')", "[\"a\",\"b\"]", check_pattern},
+    {"regexp_count", "tt", KINDS_INTEGER, 0, call_regexp_count, "regexp_count(text, pattern)",
+     "Counts the matches.", "regexp_count('1 of 20', '\\d')", "3", check_pattern},
+    {0},
+};

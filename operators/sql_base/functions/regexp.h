@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Regular expressions. PCRE2 matches them, with one exception: REGEXP and regexp_extract read a
+ * pattern without Perl's syntax by POSIX. POSIX picks another match for `a|ab`, and stored keys may
+ * hold that match.
+ */
+#ifndef LEAT_SQL_REGEXP_H
+#define LEAT_SQL_REGEXP_H
+
+#include "call.h"
+
+enum regexp_option {
+    REGEXP_PREFER_POSIX = 1,
+    REGEXP_IGNORE_CASE = 2,
+    REGEXP_BY_LINES = 4, /* A dot matches no line break, and ^ and $ match at each one. */
+    REGEXP_WHOLE = 8     /* The match is all of the text. */
+};
+
+enum { REGEXP_GROUP_LIMIT = 100 };
+
+struct sql_regexp;
+
+struct sql_match {
+    bool found;
+    leat_bytes groups[REGEXP_GROUP_LIMIT]; /* A group that took no part in the match is null. */
+};
+
+/** Returns the compiled pattern from the site's cache, or NULL after an error. */
+struct sql_regexp *sql_regexp_get(struct sql_call *call, leat_bytes pattern, unsigned options);
+/** Counts the groups, with group 0, which is the whole match. */
+size_t sql_regexp_group_count(const struct sql_regexp *regexp);
+/** Searches from byte `at` on, and sets the first `count` groups of a match. The first search of a
+ *  text begins at 0. Returns false after an error. */
+bool sql_regexp_search(struct sql_call *call, struct sql_regexp *regexp, leat_bytes text, size_t at,
+                       size_t count, struct sql_match *match);
+
+#endif

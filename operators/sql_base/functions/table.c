@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "table.h"
+
+#include "groups.h"
+#include "record/similar.h"
+#include "record/sql_lexer.h"
+
+#include <stdio.h>
+#include <string.h>
+
+const struct sql_function_group sql_function_groups[] = {
+    {"Operators", sql_operator_functions},
+    {"Conditions", sql_conditional_functions},
+    {"Numbers", sql_number_functions},
+    {"Texts", sql_text_functions},
+    {"Patterns", sql_pattern_functions},
+    {"Times", sql_time_functions},
+    {"Time formats", sql_time_format_functions},
+    {"SQLite's date functions", sql_sqlite_date_functions},
+    {"Arrays and objects", sql_json_functions},
+    {"Aggregates within one record", sql_aggregate_functions},
+    {"Other functions", sql_other_functions},
+    {0},
+};
+
+static bool takes(const struct sql_function *function, size_t count)
+{
+    const char *letters = function->arguments;
+    size_t required = strcspn(letters, "?*"), star = strcspn(letters, "*");
+    size_t single = star - (letters[required] == '?');
+    if (count <= single || letters[star] == 0) {
+        return count >= required && count <= single;
+    }
+    /* SQLite accepts an incomplete pair in a statement, and fails when it computes the call. */
+    return (function->traits & FUNCTION_LENIENT) != 0 ||
+           (count - single) % strlen(letters + star + 1) == 0;
+}
+
+const struct sql_function *sql_function_find(const char *name, int count)
+{
+    size_t size = strlen(name);
+    for (const struct sql_function_group *group = sql_function_groups; group->rows != NULL;
+         group++) {
+        for (const struct sql_function *row = group->rows; row->names != NULL; row++) {
+            if (leat_sql_is_one_of(name, size, row->names) &&
+                (count < 0 || takes(row, (size_t)count))) {
+                return row;
+            }
+        }
+    }
+    return NULL;
+}
+
+char sql_function_argument(const struct sql_function *function, int index)
+{
+    for (const char *at = function->arguments; *at != 0; at++) {
+        if (*at == '*') {
+            return at[1 + (size_t)index % strlen(at + 1)];
+        }
+        if (*at != '?' && index-- == 0) {
+            return *at;
+        }
+    }
+    return 'x';
+}
+
+static const struct {
+    const char *names, *advice;
+} foreign_functions[] = {
+    {"from_unixtime unix_timestamp",
+     "it means seconds in Flink and ms in ksqlDB; write to_timestamp(seconds) or epoch_ms(ms) for "
+     "a time, and epoch(time) or epoch_ms(time) for a number"},
+    {"dayofweek weekday", "engines number the days differently; write EXTRACT(DOW FROM time), "
+                          "where Sunday is 0, or isodow(time), where Monday is 1"},
+    {"unnest explode flatten json_array_elements jsonb_array_elements json_array_elements_text "
+     "jsonb_array_elements_text",
+     "an array becomes rows in FROM, as in SELECT tag FROM record CROSS JOIN UNNEST(tags) AS "
+     "t(tag)"},
+    {"random rand randomblob uuid gen_random_uuid",
+     "a record must give the same result when it is processed again; use hash(key) for a sample, "
+     "or md5 of some fields for an identifier"},
+    {"median percentile percentile_cont quantile quantile_cont stddev stddev_pop stddev_samp "
+     "variance var_pop var_samp count_distinct approx_count_distinct first last arg_min arg_max "
+     "min_by max_by latest_by_offset earliest_by_offset topk bool_and bool_or count_if",
+     "SQL sees one record at a time; the columns of the operator aggregate combine records"},
+    {"array_agg json_agg jsonb_agg list collect_list collect_set listagg",
+     "json_group_array and group_concat collect the rows of a subquery, and the columns of the "
+     "operator aggregate combine records"},
+    {"tumble hop session tumble_start tumble_end",
+     "windows are a parameter of the operator aggregate, which gives window_start and window_end"},
+    {"getdate sysdate today localtimestamp clock_timestamp proctime",
+     "now() gives the record's timestamp"},
+    {"locate charindex position", "write strpos(text, part) or position(part IN text)"},
+    {"split_index", "write split_part(text, separator, n), which counts from 1"},
+    {"element_at list_extract array_extract", "write array[index], which counts from 0"},
+    {"size array_size", "write cardinality(array)"},
+    {"str_to_date date_parse", "write strptime(text, pattern)"},
+    {"make_interval to_days to_hours to_minutes to_seconds", "write n * INTERVAL '1 day'"},
+    {"to_number convert", "write CAST(x AS type)"},
+    {"regexp_match", "write regexp_extract(text, pattern, group)"},
+    {"to_hex", "write printf('%x', n)"},
+};
+
+static void suggest_similar(const char *name, char *text, size_t size)
+{
+    char lower[LEAT_SIMILAR_SIZE] = "", known[LEAT_SIMILAR_SIZE];
+    for (size_t i = 0; name[i] != 0 && i + 1 < sizeof lower; i++) {
+        lower[i] = (char)(name[i] >= 'A' && name[i] <= 'Z' ? name[i] | 0x20 : name[i]);
+    }
+    size_t least = (strlen(name) > 4 ? 2 : 1) * LEAT_SIMILAR_EDIT + 1;
+    for (const struct sql_function_group *group = sql_function_groups; group->rows != NULL;
+         group++) {
+        for (const struct sql_function *row = group->rows; row->names != NULL; row++) {
+            for (const char *at = row->names; *at != 0; at += *at == ' ') {
+                at += snprintf(known, sizeof known, "%.*s", (int)strcspn(at, " "), at);
+                size_t distance = leat_similar_distance(lower, known);
+                if (leat_sql_is_name(known[0]) && distance > 0 && distance < least) {
+                    least = distance;
+                    (void)snprintf(text, size, "the most similar name is %s", known);
+                }
+            }
+        }
+    }
+}
+
+void sql_function_suggest(const char *name, char *text, size_t size)
+{
+    for (size_t i = 0; i < sizeof foreign_functions / sizeof *foreign_functions; i++) {
+        if (leat_sql_is_one_of(name, strlen(name), foreign_functions[i].names)) {
+            (void)snprintf(text, size, "%s", foreign_functions[i].advice);
+            return;
+        }
+    }
+    text[0] = 0;
+    suggest_similar(name, text, size);
+}

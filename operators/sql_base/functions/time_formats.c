@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The functions that write and read times. Their arguments are a value, a pattern and a zone. */
+#include "groups.h"
+#include "record/time_date.h"
+#include "results.h"
+#include "time_pattern.h"
+#include "zones.h"
+
+#include <string.h>
+
+/* Each function here is its own `check`, in which the arguments that are not constant are NULL. */
+struct format {
+    const char *translation;
+    const leat_zone *zone; /* It is NULL without that argument. */
+    bool has_arguments;    /* No argument is NULL. */
+};
+
+static bool prepare(struct sql_call *call, enum time_notation notation, bool reads,
+                    struct format *format)
+{
+    const struct sql_value *arguments = call->arguments;
+    *format = (struct format){0};
+    if (call->count > 2 && arguments[2].kind == KIND_TEXT &&
+        (format->zone = sql_zone_get(call, arguments[2].text)) == NULL) {
+        return false;
+    }
+    if (arguments[1].kind != KIND_TEXT) {
+        return true;
+    }
+    const struct sql_time_pattern *pattern =
+        sql_time_pattern_get(call, arguments[1].text, notation);
+    if (pattern == NULL || pattern->problem[0] != 0) {
+        return pattern != NULL && sql_call_mismatch(call, &arguments[1], pattern->problem);
+    }
+    format->translation = pattern->translation.data;
+    format->has_arguments = sql_is(arguments, reads ? KINDS_TEXT : KINDS_TIME) &&
+                            (call->count < 3 || format->zone != NULL);
+    return !reads || pattern->unreadable == NULL ||
+           sql_call_fail(call,
+                         "no time can be read by the pattern, which is \"%.100s\" for strptime: %s",
+                         format->translation, pattern->unreadable);
+}
+
+static bool write_time(struct sql_call *call, enum time_notation notation)
+{
+    struct format format;
+    bool prepared = prepare(call, notation, false, &format);
+    if (!prepared || !format.has_arguments) {
+        return prepared;
+    }
+    int64_t time_us = call->arguments[0].time_us;
+    return sql_time_pattern_write(call, format.translation, time_us,
+                                  format.zone == NULL ? 0
+                                                      : sql_zone_offset_us(format.zone, time_us));
+}
+
+static bool call_date_format(struct sql_call *call)
+{
+    return write_time(call, NOTATION_JAVA);
+}
+
+static bool call_to_char(struct sql_call *call)
+{
+    return write_time(call, NOTATION_POSTGRESQL);
+}
+
+static bool call_dayname(struct sql_call *call)
+{
+    return sql_time_pattern_write(call, "%A", call->arguments[0].time_us, 0);
+}
+
+static bool call_monthname(struct sql_call *call)
+{
+    return sql_time_pattern_write(call, "%B", call->arguments[0].time_us, 0);
+}
+
+/* The result is an instant if the text or the call has a zone, and else a local timestamp. */
+static bool read_time(struct sql_call *call, enum time_notation notation, bool tries)
+{
+    struct format format;
+    bool prepared = prepare(call, notation, true, &format);
+    if (!prepared || !format.has_arguments) {
+        return prepared;
+    }
+    const char *start = call->arguments[0].text.data;
+    struct time_text text = {start, start + call->arguments[0].text.size};
+    (void)leat_text_take_blanks(&text);
+    while (text.end > text.at && text.end[-1] == ' ') {
+        text.end--;
+    }
+    struct date date;
+    int64_t ms = 0;
+    if (leat_date_read_format(text, format.translation, &date)) {
+        bool is_local = format.zone == NULL && !date.has_offset && date.abbreviation.size == 0 &&
+                        date.kind != DATE_EPOCH;
+        leat_time_options options = {
+            0, is_local ? sql_zone_get(call, (leat_bytes){"UTC", 3}) : format.zone,
+            format.translation};
+        if (leat_time_parse((leat_bytes){text.at, (size_t)(text.end - text.at)}, &options, &ms) >
+                0 &&
+            sql_time_in_range((__int128)ms * 1000)) {
+            return sql_return_time(call, is_local ? KIND_TIMESTAMP : KIND_INSTANT, ms * 1000);
+        }
+    }
+    return tries || sql_call_mismatch(
+                        call, call->arguments,
+                        "is not a time of that pattern; try_strptime gives NULL for such a text");
+}
+
+static bool call_strptime(struct sql_call *call)
+{
+    return read_time(call, NOTATION_DUCKDB, false);
+}
+
+static bool call_try_strptime(struct sql_call *call)
+{
+    return read_time(call, NOTATION_DUCKDB, true);
+}
+
+static bool call_parse_timestamp(struct sql_call *call)
+{
+    return read_time(call, NOTATION_JAVA, false);
+}
+
+static bool call_stringtotimestamp(struct sql_call *call)
+{
+    return call_parse_timestamp(call) &&
+           (call->result->kind == KIND_NULL ||
+            sql_return(call, sql_integer(calendar_divide(call->result->time_us, 1000))));
+}
+
+/* PostgreSQL and Flink both have this function. A pattern that Java can read a time by is Flink's,
+ * and in PostgreSQL it would be an error or name the same parts. */
+static bool call_to_timestamp(struct sql_call *call)
+{
+    if (call->arguments[1].kind != KIND_TEXT) {
+        return true;
+    }
+    leat_bytes text = call->arguments[1].text;
+    const struct sql_time_pattern *java = sql_time_pattern_get(call, text, NOTATION_JAVA);
+    if (java == NULL) {
+        return false;
+    }
+    if (java->problem[0] == 0 && java->unreadable == NULL &&
+        memmem(text.data, text.size, "H24", 3) == NULL) {
+        return call_parse_timestamp(call);
+    }
+    return read_time(call, NOTATION_POSTGRESQL, false) &&
+           (call->result->kind == KIND_NULL ||
+            sql_return_time(call, KIND_INSTANT, call->result->time_us));
+}
+
+static bool call_to_date(struct sql_call *call)
+{
+    return call_to_timestamp(call) &&
+           (call->result->kind == KIND_NULL ||
+            sql_return_time(call, KIND_DATE,
+                            calendar_divide(call->result->time_us, SQL_DAY_US) * SQL_DAY_US));
+}
+
+const struct sql_function sql_time_format_functions[] = {
+    {"date_format format_timestamp format_date timestamptostring", "dt?t", KINDS_TEXT, 0,
+     call_date_format, "date_format(time, pattern[, zone])", "Writes a time by a pattern of Java.",
+     "date_format(1714550400000, 'dd.MM.yyyy HH:mm', 'Europe/Berlin')", "\"01.05.2024 10:00\"",
+     call_date_format},
+    {"to_char", "dt", KINDS_TEXT, 0, call_to_char, "to_char(time, pattern)",
+     "Writes a time by a pattern of PostgreSQL.", "to_char('2024-05-01 15:30', 'Dy HH24:MI')",
+     "\"Wed 15:30\"", call_to_char},
+    {"dayname", "d", KINDS_TEXT, 0, call_dayname, "dayname(time)",
+     "Gives the English name of the weekday.", "dayname('2024-05-01')", "\"Wednesday\""},
+    {"monthname", "d", KINDS_TEXT, 0, call_monthname, "monthname(time)",
+     "Gives the English name of the month.", "monthname('2024-05-01')", "\"May\""},
+    {"strptime", "tt", KINDS_TIMESTAMP | KINDS_INSTANT, 0, call_strptime, "strptime(text, pattern)",
+     "Reads a time by a pattern of DuckDB. With an offset it is an instant.",
+     "strptime('01/May/2024:10:00 +0200', '%d/%b/%Y:%H:%M %z')", "\"2024-05-01T08:00:00Z\"",
+     call_strptime},
+    {"try_strptime", "tt", KINDS_TIMESTAMP | KINDS_INSTANT, 0, call_try_strptime,
+     "try_strptime(text, pattern)", "Does the same, but gives NULL for a text that does not fit.",
+     "try_strptime('soon', '%Y-%m-%d')", "null", call_try_strptime},
+    {"parse_timestamp", "tt?t", KINDS_TIMESTAMP | KINDS_INSTANT, 0, call_parse_timestamp,
+     "parse_timestamp(text, pattern[, zone])",
+     "Reads a time by a pattern of Java. With an offset or a zone it is an instant.",
+     "parse_timestamp('01.05.2024', 'dd.MM.yyyy')", "\"2024-05-01T00:00:00\"",
+     call_parse_timestamp},
+    {"stringtotimestamp", "tt?t", KINDS_INTEGER, 0, call_stringtotimestamp,
+     "stringtotimestamp(text, pattern[, zone])", "Does the same, but gives epoch ms.",
+     "stringtotimestamp('01.05.2024', 'dd.MM.yyyy')", "1714521600000", call_stringtotimestamp},
+    {"to_timestamp", "tt", KINDS_TIMESTAMP | KINDS_INSTANT, 0, call_to_timestamp,
+     "to_timestamp(text, pattern)",
+     "Reads an instant by a pattern of PostgreSQL. With one of Java it is `parse_timestamp`.",
+     "to_timestamp('01.05.2024 15', 'DD.MM.YYYY HH24')", "\"2024-05-01T15:00:00Z\"",
+     call_to_timestamp},
+    {"to_date parse_date", "tt", KINDS_DATE, 0, call_to_date, "to_date(text, pattern)",
+     "Reads a date by a pattern of PostgreSQL or Java.", "to_date('05/01/2024', 'MM/DD/YYYY')",
+     "\"2024-05-01\"", call_to_date},
+    {0},
+};

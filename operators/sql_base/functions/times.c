@@ -1,0 +1,606 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The functions that compute with times and intervals. */
+#include "cache.h"
+#include "groups.h"
+#include "record/sql_lexer.h"
+#include "results.h"
+#include "zones.h"
+
+#include <math.h>
+#include <string.h>
+
+/* ---- Units and parts ---- */
+
+static bool init_unit(struct sql_call *call, leat_bytes name, unsigned variant, void *object)
+{
+    (void)variant;
+    return sql_interval_of_unit(name, object) ||
+           sql_call_mismatch(call, &(struct sql_value){KIND_TEXT, .text = name},
+                             "is not a unit; the units are decade, year, quarter, month, week, "
+                             "day, hour, minute, second, millisecond and microsecond");
+}
+
+/* Returns the unit that an argument names, or NULL after an error. */
+static const struct sql_interval *unit_at(struct sql_call *call, int index)
+{
+    static const struct sql_cache_type type = {sizeof(struct sql_interval), init_unit};
+    return sql_cache_get(call, &type, call->arguments[index].text, 0);
+}
+
+static bool check_unit(struct sql_call *call)
+{
+    return call->arguments[0].kind != KIND_TEXT || unit_at(call, 0) != NULL;
+}
+
+struct part {
+    const char *names;
+    char letter;     /* sql_date_number knows the part by this letter. */
+    int64_t unit_us; /* A part with a fraction is counted in this unit. */
+};
+
+static bool init_part(struct sql_call *call, leat_bytes name, unsigned variant, void *object)
+{
+    static const struct part parts[] = {
+        {"year years y yr", 'Y'},
+        {"quarter quarters", 'q'},
+        {"month months mon", 'm'},
+        {"week weeks w weekofyear", 'V'},
+        {"day days d dayofmonth", 'd'},
+        {"hour hours h hr", 'H'},
+        {"minute minutes m min", 'M'},
+        {"second seconds s sec", 'S', SQL_SECOND_US},
+        {"millisecond milliseconds ms", 'S', 1000},
+        {"microsecond microseconds us", 'S', 1},
+        {"dow dayofweek weekday", 'w'},
+        {"isodow", 'u'},
+        {"doy dayofyear", 'j'},
+        {"isoyear", 'G'},
+        {"epoch", 's', SQL_SECOND_US},
+    };
+    (void)variant;
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        if (leat_sql_is_one_of(name.data, name.size, parts[i].names)) {
+            *(struct part *)object = parts[i];
+            return true;
+        }
+    }
+    return sql_call_mismatch(
+        call, &(struct sql_value){KIND_TEXT, .text = name},
+        "is not a part of a time; the parts are year, quarter, month, week, day, hour, minute, "
+        "second, millisecond, microsecond, dow, isodow, doy, isoyear and epoch");
+}
+
+static const struct part *part_named(struct sql_call *call, leat_bytes name)
+{
+    static const struct sql_cache_type type = {sizeof(struct part), init_part};
+    return sql_cache_get(call, &type, name, 0);
+}
+
+static bool check_part(struct sql_call *call)
+{
+    return call->arguments[0].kind != KIND_TEXT ||
+           part_named(call, call->arguments[0].text) != NULL;
+}
+
+/* Converts an argument of several possible kinds, which no single letter of a row declares. */
+static bool require(struct sql_call *call, struct sql_value *value, unsigned kinds,
+                    const char *problem)
+{
+    if (value->kind == KIND_JSON) {
+        leat_json_field scalar;
+        size_t at = 0;
+        if (leat_json_check(value->text, &scalar, &at) == NULL &&
+            !sql_value_of_json(call->context, &scalar, false, value)) {
+            return false;
+        }
+    }
+    return sql_is(value, kinds) ||
+           (value->kind == KIND_TEXT && sql_parse_text(call->context, value, kinds)) ||
+           sql_call_mismatch(call, value, problem);
+}
+
+static const char not_a_time[] = "is not a time; read it with strptime, or test it with TRY_CAST";
+
+static bool require_time_or_interval(struct sql_call *call, struct sql_value *value)
+{
+    return require(call, value, KINDS_TIME | KINDS_INTERVAL | KINDS_NUMBER, not_a_time) &&
+           (!sql_is(value, KINDS_NUMBER) || sql_time_of_ms(value, value) ||
+            sql_call_mismatch(call, value,
+                              "does not look like epoch ms; write to_timestamp(x) for seconds"));
+}
+
+/* In the epoch of an interval, a year has 365.25 days and any other month has 30. */
+static __int128 epoch_us_of(const struct sql_value *value)
+{
+    if (value->kind != KIND_INTERVAL) {
+        return value->time_us;
+    }
+    return sql_interval_length_us(value->interval) +
+           (__int128)(value->interval.months / 12) * (SQL_DAY_US * 21 / 4);
+}
+
+static bool return_interval_part(struct sql_call *call, const struct sql_value *value, char letter)
+{
+    static const char letters[] = "YmdHMS";
+    const struct sql_interval *interval = &value->interval;
+    const int64_t parts[] = {interval->months / 12,
+                             interval->months % 12,
+                             interval->days,
+                             interval->us / SQL_HOUR_US,
+                             interval->us / SQL_MINUTE_US % 60,
+                             interval->us / SQL_SECOND_US % 60};
+    const char *found = strchr(letters, letter);
+    return found == NULL ? sql_call_mismatch(call, value,
+                                             "has no such part; epoch gives its length in seconds")
+                         : sql_return(call, sql_integer(parts[found - letters]));
+}
+
+static bool extract(struct sql_call *call, leat_bytes name, bool keeps_fraction)
+{
+    const struct part *part = part_named(call, name);
+    struct sql_value *value = &call->arguments[call->count - 1];
+    if (part == NULL || !require_time_or_interval(call, value)) {
+        return false;
+    }
+    bool is_interval = value->kind == KIND_INTERVAL;
+    struct sql_date date = sql_date_of(is_interval ? 0 : value->time_us);
+    if (keeps_fraction && part->unit_us != 0) {
+        int64_t clock_us = is_interval ? value->interval.us : date.clock_us;
+        __int128 us = part->letter == 's' ? epoch_us_of(value) : clock_us % SQL_MINUTE_US;
+        return sql_return(call, us % part->unit_us == 0
+                                    ? sql_integer((int64_t)(us / part->unit_us))
+                                    : sql_real((double)us / (double)part->unit_us));
+    }
+    return is_interval ? return_interval_part(call, value, part->letter)
+                       : sql_return(call, sql_integer(sql_date_number(&date, part->letter)));
+}
+
+static bool call_date_part(struct sql_call *call)
+{
+    return extract(call, call->arguments[0].text, true);
+}
+
+static bool call_named_part(struct sql_call *call)
+{
+    return extract(call, (leat_bytes){call->site->name, strlen(call->site->name)},
+                   (call->site->function->traits & FUNCTION_KEEPS_FRACTION) != 0);
+}
+
+/* ---- Rounding ---- */
+
+static int64_t months_of(int64_t time_us)
+{
+    struct sql_date date = sql_date_of(time_us);
+    return date.year * INT64_C(12) + date.month - 1;
+}
+
+/* Steps count from January 2000, or from its first Monday, as in DuckDB and TimescaleDB. */
+static int64_t default_origin(struct sql_interval step)
+{
+    return calendar_day(2000, 1, step.months != 0 ? 1 : 3) * SQL_DAY_US;
+}
+
+/* The step is positive, and has either months or days and microseconds. */
+static __int128 round_down(int64_t time_us, struct sql_interval step, int64_t origin_us)
+{
+    if (step.months == 0) {
+        __int128 length = sql_interval_length_us(step), rest = (time_us - origin_us) % length;
+        return time_us - (rest < 0 ? rest + length : rest);
+    }
+    int64_t months = months_of(origin_us);
+    months += calendar_divide(months_of(time_us) - months, step.months) * step.months;
+    int64_t year = calendar_divide(months, 12);
+    return (__int128)calendar_day(year, (int)(months - year * 12) + 1, 1) * SQL_DAY_US;
+}
+
+static bool call_date_trunc(struct sql_call *call)
+{
+    const struct sql_interval *unit = unit_at(call, 0);
+    const struct sql_value *time = &call->arguments[1];
+    return unit != NULL &&
+           sql_return_time(call, time->kind == KIND_DATE ? KIND_TIMESTAMP : time->kind,
+                           round_down(time->time_us, *unit, default_origin(*unit)));
+}
+
+static bool call_date_trunc_in_zone(struct sql_call *call)
+{
+    const struct sql_interval *unit = unit_at(call, 0);
+    const leat_zone *zone = unit == NULL ? NULL : sql_zone_get(call, call->arguments[2].text);
+    if (zone == NULL) {
+        return false;
+    }
+    int64_t time_us = call->arguments[1].time_us, offset_us = sql_zone_offset_us(zone, time_us);
+    int64_t local_us = (int64_t)round_down(time_us + offset_us, *unit, default_origin(*unit));
+    return sql_return_time(call, KIND_INSTANT,
+                           unit->us != 0 ? local_us - offset_us
+                                         : sql_zone_instant_us(zone, local_us, false));
+}
+
+static bool check_unit_and_zone(struct sql_call *call)
+{
+    return check_unit(call) && sql_zone_check(call, 2);
+}
+
+static bool call_ceil_time(struct sql_call *call)
+{
+    const struct sql_interval *unit = unit_at(call, 0);
+    return unit != NULL && call_date_trunc(call) &&
+           (call->result->time_us == call->arguments[1].time_us ||
+            sql_time_add(call->result, *unit) || sql_fail_for_time_range(call));
+}
+
+static bool call_time_bucket(struct sql_call *call)
+{
+    struct sql_interval step = call->arguments[0].interval;
+    const struct sql_value *time = &call->arguments[1];
+    if (sql_interval_length_us(step) <= 0 ||
+        (step.months != 0 && (step.days != 0 || step.us != 0))) {
+        return sql_call_mismatch(
+            call, call->given,
+            "is not a width; it must be positive, and not mix months with shorter units");
+    }
+    __int128 start = round_down(
+        time->time_us, step, call->count > 2 ? call->arguments[2].time_us : default_origin(step));
+    bool needs_clock = time->kind == KIND_DATE && start % SQL_DAY_US != 0;
+    return sql_return_time(call, needs_clock ? KIND_TIMESTAMP : time->kind, start);
+}
+
+static bool call_last_day(struct sql_call *call)
+{
+    struct sql_date date = sql_date_of(call->arguments[0].time_us);
+    return sql_return_time(call, KIND_DATE,
+                           calendar_day(date.year, date.month + 1, 0) * SQL_DAY_US);
+}
+
+/* ---- Sums and differences ---- */
+
+static bool scale_unit(struct sql_call *call, int index, const struct sql_value *count,
+                       struct sql_interval *interval)
+{
+    const struct sql_interval *unit = unit_at(call, index);
+    if (unit == NULL) {
+        return false;
+    }
+    *interval = *unit;
+    return sql_interval_multiply(interval, sql_double(count)) ||
+           sql_call_mismatch(call, count, "is too large for an interval");
+}
+
+static bool call_interval(struct sql_call *call)
+{
+    struct sql_value *x = call->arguments;
+    if (call->count == 1) {
+        return require(call, x, KINDS_INTERVAL, "is not an interval such as '1 day 2 hours'") &&
+               sql_return(call, *x);
+    }
+    struct sql_value made = {KIND_INTERVAL};
+    return require(call, x, KINDS_NUMBER, "is not a number, as in INTERVAL '2' DAY") &&
+           scale_unit(call, 1, x, &made.interval) && sql_return(call, made);
+}
+
+static bool return_sum(struct sql_call *call, struct sql_value time, struct sql_interval interval)
+{
+    return sql_time_add(&time, interval) ? sql_return(call, time) : sql_fail_for_time_range(call);
+}
+
+static bool call_date_add(struct sql_call *call)
+{
+    return return_sum(call, call->arguments[0], call->arguments[1].interval);
+}
+
+static bool call_timestampadd(struct sql_call *call)
+{
+    struct sql_interval interval;
+    const struct sql_interval *unit = unit_at(call, 0);
+    if (unit == NULL || !scale_unit(call, 0, &call->arguments[1], &interval) ||
+        !return_sum(call, call->arguments[2], interval)) {
+        return false;
+    }
+    if (call->arguments[2].kind == KIND_DATE && unit->us == 0) {
+        call->result->kind = KIND_DATE;
+    }
+    return true;
+}
+
+/* From January 31 to the last day of February is one month. */
+static int64_t whole_months(struct sql_value earlier, int64_t later_us)
+{
+    int32_t months = (int32_t)(months_of(later_us) - months_of(earlier.time_us));
+    (void)sql_time_add(&earlier, (struct sql_interval){.months = months});
+    return months - (earlier.time_us > later_us);
+}
+
+static bool call_timestampdiff(struct sql_call *call)
+{
+    const struct sql_interval *unit = unit_at(call, 0);
+    struct sql_value start = call->arguments[1], end = call->arguments[2];
+    if (unit == NULL) {
+        return false;
+    }
+    int64_t us = end.time_us - start.time_us;
+    if (unit->months == 0) {
+        return sql_return(call, sql_integer(us / (int64_t)sql_interval_length_us(*unit)));
+    }
+    int64_t months = us < 0 ? -whole_months(end, start.time_us) : whole_months(start, end.time_us);
+    return sql_return(call, sql_integer(months / unit->months));
+}
+
+static bool call_date_diff(struct sql_call *call)
+{
+    const struct sql_interval *unit = unit_at(call, 0);
+    int64_t start = call->arguments[1].time_us, end = call->arguments[2].time_us;
+    if (unit == NULL) {
+        return false;
+    }
+    if (unit->months != 0) {
+        return sql_return(
+            call, sql_integer(months_of(end) / unit->months - months_of(start) / unit->months));
+    }
+    /* DuckDB counts a week for each seven midnights. */
+    int64_t step = unit->days != 0 ? SQL_DAY_US : unit->us;
+    int64_t count = calendar_divide(end, step) - calendar_divide(start, step);
+    return sql_return(call, sql_integer(unit->days != 0 ? count / unit->days : count));
+}
+
+/* A day that is borrowed comes from the month of the earlier time, as in PostgreSQL. */
+static bool call_age(struct sql_call *call)
+{
+    int64_t end = call->arguments[0].time_us, start = call->arguments[1].time_us;
+    int sign = end < start ? -1 : 1;
+    struct sql_date from = sql_date_of(sign < 0 ? end : start),
+                    to = sql_date_of(sign < 0 ? start : end);
+    int64_t us = to.clock_us - from.clock_us;
+    int days = to.day - from.day - (us < 0);
+    int months = (to.year - from.year) * 12 + to.month - from.month - (days < 0);
+    us += us < 0 ? SQL_DAY_US : 0;
+    days += days < 0 ? sql_month_size(from.year, from.month) : 0;
+    return sql_return(
+        call,
+        (struct sql_value){KIND_INTERVAL, .interval = {sign * months, sign * days, sign * us}});
+}
+
+/* ---- Zones ---- */
+
+/* PostgreSQL counts the text '+02:00' west of Greenwich, and the other engines count it east. */
+static bool refuse_offset(struct sql_call *call)
+{
+    leat_bytes name = call->arguments[0].text;
+    const char *bytes = name.data;
+    for (size_t i = 0; i < name.size && i <= strlen("UTC"); i++) {
+        if ((bytes[i] == '+' || bytes[i] == '-') && i + 1 < name.size && bytes[i + 1] <= '9') {
+            return sql_call_mismatch(
+                call, call->arguments,
+                "is an offset, whose sign differs between engines; write a name such as "
+                "'Europe/Berlin', or INTERVAL '+02:00' for east of Greenwich");
+        }
+    }
+    return true;
+}
+
+static bool check_timezone(struct sql_call *call)
+{
+    return call->arguments[0].kind != KIND_TEXT || (refuse_offset(call) && sql_zone_check(call, 0));
+}
+
+static bool call_timezone(struct sql_call *call)
+{
+    struct sql_value *name = &call->arguments[0];
+    int64_t us = call->arguments[1].time_us;
+    bool to_local = call->arguments[1].kind == KIND_INSTANT;
+    enum value_kind kind = to_local ? KIND_TIMESTAMP : KIND_INSTANT;
+    if (!require(call, name, KINDS_TEXT | KINDS_INTERVAL,
+                 "is not a zone such as 'Europe/Berlin'")) {
+        return false;
+    }
+    if (name->kind == KIND_INTERVAL) {
+        __int128 offset_us = sql_interval_length_us(name->interval);
+        return sql_return_time(call, kind, to_local ? us + offset_us : us - offset_us);
+    }
+    const leat_zone *zone = refuse_offset(call) ? sql_zone_get(call, name->text) : NULL;
+    return zone != NULL && sql_return_time(call, kind,
+                                           to_local ? us + sql_zone_offset_us(zone, us)
+                                                    : sql_zone_instant_us(zone, us, true));
+}
+
+static bool check_convert_tz(struct sql_call *call)
+{
+    return sql_zone_check(call, 1) && sql_zone_check(call, 2);
+}
+
+static bool call_convert_tz(struct sql_call *call)
+{
+    const leat_zone *from = sql_zone_get(call, call->arguments[1].text);
+    const leat_zone *to = from == NULL ? NULL : sql_zone_get(call, call->arguments[2].text);
+    if (to == NULL) {
+        return false;
+    }
+    int64_t us = sql_zone_instant_us(from, call->arguments[0].time_us, false);
+    if (call->arguments[0].kind == KIND_INSTANT && us != call->arguments[0].time_us) {
+        return sql_call_mismatch(
+            call, call->given,
+            "is an instant, and not a local time of the first zone; write x AT TIME ZONE zone");
+    }
+    return sql_return_time(call, KIND_TIMESTAMP, us + sql_zone_offset_us(to, us));
+}
+
+/* ---- Times from numbers, and back ---- */
+
+static bool return_epoch(struct sql_call *call, int64_t unit_us)
+{
+    const struct sql_value *number = call->arguments;
+    __int128 us = INT64_MAX;
+    if (number->kind != KIND_REAL) {
+        us = (__int128)number->integer * unit_us;
+    } else if (fabs(number->real) < 1e18) {
+        double whole = floor(number->real);
+        us = (__int128)whole * unit_us + llround((number->real - whole) * (double)unit_us);
+    }
+    return sql_time_in_range(us)
+               ? sql_return_time(call, KIND_INSTANT, us)
+               : sql_call_mismatch(
+                     call, number,
+                     "lies outside the years 0 to 9999; write epoch_ms(x) for milliseconds");
+}
+
+static bool call_to_timestamp(struct sql_call *call)
+{
+    struct sql_value *x = call->arguments;
+    if (!require(call, x, KINDS_NUMBER | KINDS_TIME, not_a_time)) {
+        return false;
+    }
+    return sql_is(x, KINDS_NUMBER)
+               ? return_epoch(call, SQL_SECOND_US)
+               : sql_return_time(call, x->kind == KIND_DATE ? KIND_TIMESTAMP : x->kind, x->time_us);
+}
+
+static bool call_to_timestamp_ltz(struct sql_call *call)
+{
+    if (call->count == 1) {
+        return require_time_or_interval(call, call->arguments) &&
+               sql_return(call, call->arguments[0]);
+    }
+    int64_t digits = call->arguments[1].integer;
+    if (digits != 0 && digits != 3 && digits != 6) {
+        return sql_call_mismatch(
+            call, &call->given[1],
+            "is not a precision; write 0 for seconds, 3 for ms or 6 for microseconds");
+    }
+    return return_epoch(call, digits == 0 ? SQL_SECOND_US : digits == 3 ? 1000 : 1);
+}
+
+static bool call_epoch_ms(struct sql_call *call)
+{
+    struct sql_value *x = call->arguments;
+    if (!require(call, x, KINDS_NUMBER | KINDS_TIME | KINDS_INTERVAL, not_a_time)) {
+        return false;
+    }
+    if (sql_is(x, KINDS_NUMBER)) {
+        return require_time_or_interval(call, x) &&
+               sql_return_time(call, KIND_TIMESTAMP, x->time_us);
+    }
+    return sql_return(call, sql_integer(x->kind == KIND_INTERVAL
+                                            ? (int64_t)(sql_interval_length_us(x->interval) / 1000)
+                                            : calendar_divide(x->time_us, 1000)));
+}
+
+static bool call_epoch_us(struct sql_call *call)
+{
+    return sql_return(call, sql_integer(call->arguments[0].time_us));
+}
+
+static bool call_to_date(struct sql_call *call)
+{
+    return sql_return_time(call, KIND_DATE,
+                           calendar_divide(call->arguments[0].time_us, SQL_DAY_US) * SQL_DAY_US);
+}
+
+static bool call_make_date(struct sql_call *call)
+{
+    long long year = call->arguments[0].integer, month = call->arguments[1].integer,
+              day = call->arguments[2].integer;
+    return sql_date_exists(year, month, day)
+               ? sql_return_time(call, KIND_DATE,
+                                 calendar_day(year, (int)month, (int)day) * SQL_DAY_US)
+               : sql_call_fail(call, "the date %lld-%02lld-%02lld does not exist", year, month,
+                               day);
+}
+
+static bool call_make_timestamp(struct sql_call *call)
+{
+    long long hour = call->arguments[3].integer, minute = call->arguments[4].integer;
+    double second = sql_double(&call->arguments[5]);
+    if (hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 60) {
+        return sql_call_fail(call, "the time %02lld:%02lld:%02g does not exist", hour, minute,
+                             second);
+    }
+    struct sql_interval clock = {.us =
+                                     (hour * 60 + minute) * SQL_MINUTE_US + llround(second * 1e6)};
+    return call_make_date(call) && return_sum(call, *call->result, clock);
+}
+
+static bool call_now(struct sql_call *call)
+{
+    return sql_return_time(call, KIND_INSTANT, sql_now_us(call->context));
+}
+
+enum { KINDS_CLOCK = KINDS_TIMESTAMP | KINDS_INSTANT };
+
+const struct sql_function sql_time_functions[] = {
+    {"now", "", KINDS_INSTANT, FUNCTION_READS_RECORD, call_now, "now()",
+     "Gives the record's timestamp, so that a replay gives the same result.",
+     "epoch_ms(now()) = timestamp", "true"},
+    {"#interval", "x?t", KINDS_INTERVAL, 0, call_interval, "INTERVAL x [unit]",
+     "Makes an interval of `'1 day 2 hours'`, `'P1DT2H'`, or a number and a unit.",
+     "INTERVAL 90 MINUTE", "\"PT1H30M\""},
+    {"date_part datepart", "tx", KINDS_NUMBER, FUNCTION_KEEPS_FRACTION, call_date_part,
+     "date_part(part, time)",
+     "Gives a part of a time or an interval: `year` to `microsecond`, `dow` (Sunday is 0), "
+     "`isodow`, `doy`, `isoyear` or `epoch`. It is also written `EXTRACT(part FROM time)`.",
+     "EXTRACT(DOW FROM '2024-05-01')", "3", check_part},
+    {"year quarter month week weekofyear day dayofmonth dayofyear isodow isoyear hour minute "
+     "second",
+     "x", KINDS_INTEGER, 0, call_named_part, "year(time)",
+     "Each gives the part of its name as an integer. Weeks are those of ISO 8601.",
+     "hour('2024-05-01T10:15:00+02:00')", "8"},
+    {"date_trunc datetrunc", "td", KINDS_CLOCK, 0, call_date_trunc, "date_trunc(unit, time)",
+     "Rounds down. A week begins on Monday. It is also written `FLOOR(time TO unit)`.",
+     "date_trunc('hour', '2024-05-01T10:15:00Z')", "\"2024-05-01T10:00:00Z\"", check_unit},
+    {"date_trunc", "tdt", KINDS_INSTANT, 0, call_date_trunc_in_zone, "date_trunc(unit, time, zone)",
+     "Rounds an instant down on the clocks of a zone.",
+     "date_trunc('day', '2024-05-01T10:15:00Z', 'Europe/Berlin')", "\"2024-04-30T22:00:00Z\"",
+     check_unit_and_zone},
+    {"#ceil_time", "td", KINDS_CLOCK, 0, call_ceil_time, "CEIL(time TO unit)", "Rounds up.",
+     "CEIL('2024-05-01 10:15' TO HOUR)", "\"2024-05-01T11:00:00\"", check_unit},
+    {"time_bucket date_bin", "vd?d", KINDS_TIME, 0, call_time_bucket,
+     "time_bucket(width, time[, origin])",
+     "Rounds down to a multiple of an interval, counted from Monday, 2000-01-03.",
+     "time_bucket('15 minutes', '2024-05-01 10:20')", "\"2024-05-01T10:15:00\""},
+    {"last_day", "d", KINDS_DATE, 0, call_last_day, "last_day(time)",
+     "Gives the last day of the month.", "last_day('2024-02-10')", "\"2024-02-29\""},
+    {"timestampadd dateadd", "tid", KINDS_TIME, FUNCTION_UNIT_FIRST, call_timestampadd,
+     "timestampadd(unit, n, time)", "Adds n units.", "timestampadd(MONTH, 1, '2024-01-31')",
+     "\"2024-02-29\"", check_unit},
+    {"date_add", "dv", KINDS_CLOCK, 0, call_date_add, "date_add(time, interval)",
+     "Does the same as `time + interval`.", "date_add('2024-05-01', INTERVAL 2 HOUR)",
+     "\"2024-05-01T02:00:00\""},
+    {"timestampdiff date_sub datesub", "tdd", KINDS_INTEGER, FUNCTION_UNIT_FIRST,
+     call_timestampdiff, "timestampdiff(unit, start, end)",
+     "Counts the whole units that have passed.",
+     "timestampdiff(DAY, '2024-05-01 23:00', '2024-05-02 01:00')", "0", check_unit},
+    {"date_diff datediff", "tdd", KINDS_INTEGER, FUNCTION_UNIT_FIRST | FUNCTION_KEEPS_FRACTION,
+     call_date_diff, "date_diff(unit, start, end)",
+     "Counts the boundaries of a unit that lie between two times. A week is seven days.",
+     "date_diff('day', '2024-05-01 23:00', '2024-05-02 01:00')", "1", check_unit},
+    {"age", "dd", KINDS_INTERVAL, 0, call_age, "age(end, start)",
+     "Subtracts in years, months and days.", "age('2024-05-03', '1990-04-01')", "\"P34Y1M2D\""},
+    {"timezone", "xd", KINDS_CLOCK, 0, call_timezone, "time AT TIME ZONE zone",
+     "Turns an instant into a local timestamp, and a local timestamp into an instant.",
+     "'2024-05-01T08:00:00Z' AT TIME ZONE 'Europe/Berlin'", "\"2024-05-01T10:00:00\"",
+     check_timezone},
+    {"convert_tz", "dtt", KINDS_TIMESTAMP, 0, call_convert_tz, "convert_tz(time, from, to)",
+     "Converts a local timestamp from one zone to another.",
+     "convert_tz('2024-05-01 08:00', 'UTC', 'Asia/Tokyo')", "\"2024-05-01T17:00:00\"",
+     check_convert_tz},
+    {"to_timestamp", "x", KINDS_CLOCK, 0, call_to_timestamp, "to_timestamp(seconds)",
+     "Makes an instant of epoch seconds. It also reads an ISO 8601 text.",
+     "to_timestamp(1714550400)", "\"2024-05-01T08:00:00Z\""},
+    {"to_timestamp_ltz", "n?i", KINDS_INSTANT, 0, call_to_timestamp_ltz,
+     "to_timestamp_ltz(n[, precision])",
+     "Makes an instant of epoch seconds (precision 0), ms (3, the default) or microseconds (6).",
+     "to_timestamp_ltz(1714550400250, 3)", "\"2024-05-01T08:00:00.250Z\""},
+    {"epoch", "x", KINDS_NUMBER, FUNCTION_KEEPS_FRACTION, call_named_part, "epoch(time)",
+     "Gives epoch seconds, or the seconds of an interval.", "epoch(INTERVAL '1.5 minutes')", "90"},
+    {"epoch_ms", "x", KINDS_INTEGER | KINDS_TIMESTAMP, FUNCTION_KEEPS_FRACTION, call_epoch_ms,
+     "epoch_ms(x)", "Turns a time into epoch ms, and epoch ms into a local timestamp of UTC.",
+     "epoch_ms('2024-05-01T08:00:00Z')", "1714550400000"},
+    {"epoch_us", "d", KINDS_INTEGER, FUNCTION_KEEPS_FRACTION, call_epoch_us, "epoch_us(time)",
+     "Gives epoch microseconds.", "epoch_us('1970-01-01T00:00:01Z')", "1000000"},
+    {"to_date", "d", KINDS_DATE, 0, call_to_date, "to_date(time)", "Gives the date of a time.",
+     "to_date('2024-05-01 10:15')", "\"2024-05-01\""},
+    {"make_date", "iii", KINDS_DATE, 0, call_make_date, "make_date(year, month, day)",
+     "Makes a date.", "make_date(2024, 5, 1)", "\"2024-05-01\""},
+    {"make_timestamp", "iiiiin", KINDS_TIMESTAMP, 0, call_make_timestamp,
+     "make_timestamp(year, month, day, hour, minute, second)", "Makes a local timestamp.",
+     "make_timestamp(2024, 5, 1, 10, 15, 0)", "\"2024-05-01T10:15:00\""},
+    {0},
+};

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "group.h"
+
+#include "record/json.h"
+#include "record/json_escape.h"
+
+#include <string.h>
+
+bool group_has_column(const struct group *group, const char *name)
+{
+    for (size_t i = 0; i < group->column_count; i++) {
+        if (strcmp(group->columns[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_word(leat_bytes key, const char *word)
+{
+    return key.size == strlen(word) && memcmp(key.data, word, key.size) == 0;
+}
+
+/* An id such as 12e45 is a text. The exponent of a written number has a sign. */
+static bool is_number(leat_bytes key)
+{
+    const char *at = key.data;
+    for (size_t i = 0; i + 1 < key.size; i++) {
+        if ((at[i] == 'e' || at[i] == 'E') && at[i + 1] != '+' && at[i + 1] != '-') {
+            return false;
+        }
+    }
+    return key.size > 0 && leat_json_is_number(key);
+}
+
+leat_bytes group_read_key(const struct group *group, leat_context *ctx, leat_bytes key)
+{
+    if (key.data == NULL) {
+        return key;
+    }
+    const char *suffix =
+        group->key_suffix == 0 ? NULL : memrchr(key.data, group->key_suffix, key.size);
+    key.size = suffix == NULL ? key.size : (size_t)(suffix - (const char *)key.data);
+    if (group->item_count > 1) {
+        return key;
+    }
+    char *array = leat_scratch(ctx, leat_json_escape_room(key) + sizeof "[\"\"]"), *to = array;
+    if (is_number(key) || is_word(key, "null") || is_word(key, "true") || is_word(key, "false")) {
+        *to++ = '[';
+        to = stpcpy(mempcpy(to, key.data, key.size), "]");
+    } else {
+        to = stpcpy(to, "[\"");
+        to = stpcpy(to + leat_json_escape(key, to), "\"]");
+    }
+    return (leat_bytes){array, (size_t)(to - array)};
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The group of an `aggregate`, as its `select` and `having` see it. A name is first a column or a
+ * window's bound, and then an item of `by`. Items are read from the result's key, so that they are
+ * there for empty windows and for any stored state.
+ */
+#ifndef LEAT_SQL_GROUP_H
+#define LEAT_SQL_GROUP_H
+
+#include "leat/operator.h"
+
+struct group_column {
+    const char *name;
+    const char *sql; /* This is the column without AS, such as `count(*)`, or an empty text. */
+};
+
+/** The texts need to live only while statements are prepared. */
+struct group {
+    const struct group_column *columns;
+    const char *const *items;
+    size_t column_count, item_count;
+    char key_suffix; /* From the last such byte on, the key names a window or a rank. 0 = none. */
+};
+
+bool group_has_column(const struct group *group, const char *name);
+/** Returns the items in a key as a JSON array, in scratch memory. A single item has lost its kind:
+ *  it is read as a number, null, true or false if JSON would write it so, and else as a text. */
+leat_bytes group_read_key(const struct group *group, leat_context *ctx, leat_bytes key);
+
+#endif

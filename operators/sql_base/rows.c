@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Makes records of the rows of a statement. A function returns false after an error. */
+#include "base/unchanged.h"
+#include "checks.h"
+#include "functions/arguments.h"
+#include "spread.h"
+#include "statement.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* ---- Key, value, timestamp and headers ---- */
+
+static bool read_bytes(struct statement *statement, int index, leat_bytes *bytes)
+{
+    const struct result_column *column = &statement->columns[index];
+    struct sql_value *value = &statement->database->result;
+    if (!statement_column(statement, index, value)) {
+        return false;
+    }
+    if (column->role == COLUMN_KEY && sql_is(value, KINDS_NUMBER) &&
+        !statement_check_key(statement, index, value)) {
+        return false;
+    }
+    if (value->kind == KIND_BOOLEAN && column->writes_booleans && column->role != COLUMN_KEY) {
+        *value = sql_word_of(value);
+    }
+    if (value->kind != KIND_NULL && value->kind != KIND_TEXT &&
+        !sql_make_text(&statement->database->context, value)) {
+        return false;
+    }
+    *bytes = value->kind == KIND_NULL ? (leat_bytes){0} : value->text;
+    return true;
+}
+
+static bool read_timestamp(struct statement *statement, int index, int64_t *timestamp_ms)
+{
+    struct database *database = statement->database;
+    struct sql_value *value = &database->result;
+    if (!statement_column(statement, index, value) ||
+        !statement_make_ms(statement, "timestamp", value)) {
+        return false;
+    }
+    if (value->kind == KIND_NULL) {
+        *timestamp_ms = -1;
+        return true;
+    }
+    if (value->integer < 0) {
+        return sql_fail(&database->context,
+                        "timestamp is \"%" PRId64
+                        "\"; expected an INTEGER of ms since 1970, or NULL",
+                        value->integer);
+    }
+    if (value->integer >= 1000000000 && value->integer < 10000000000) {
+        leat_warn_once(database->row.ctx, "seconds",
+                       "the column timestamp is %" PRId64
+                       ", which is in 1970 as milliseconds; if it "
+                       "counts seconds, multiply it by 1000",
+                       value->integer);
+    }
+    *timestamp_ms = value->integer > 0 ? value->integer : *timestamp_ms;
+    return true;
+}
+
+/* Copies the headers that no column names into an array that also has room for the columns. */
+static leat_header *keep_headers(const struct statement *statement, leat_context *ctx,
+                                 leat_record *record)
+{
+    leat_header *headers = leat_scratch(
+        ctx, (record->header_count + (size_t)statement->header_count) * sizeof *headers);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        bool replaced = false;
+        for (int j = 0; j < statement->column_count; j++) {
+            const struct result_column *column = &statement->columns[j];
+            replaced |=
+                column->role == COLUMN_HEADER && strcmp(column->name, record->headers[i].name) == 0;
+        }
+        if (!replaced) {
+            headers[count++] = record->headers[i];
+        }
+    }
+    record->headers = headers;
+    record->header_count = count;
+    return headers;
+}
+
+static bool add_header(struct statement *statement, int index, leat_header *headers,
+                       uint32_t *count)
+{
+    leat_header header = {statement->columns[index].name};
+    bool read = read_bytes(statement, index, &header.value);
+    if (headers != NULL && header.value.data != NULL) {
+        headers[(*count)++] = header;
+    }
+    return read;
+}
+
+/* ---- The fields of the new value. Each begins with a comma. ---- */
+
+static bool add_computed(struct statement *statement, int index)
+{
+    struct result_column *column = &statement->columns[index];
+    struct sql_context *context = &statement->database->context;
+    struct sql_value *value = &statement->database->result;
+    if (!statement_column(statement, index, value)) {
+        return false;
+    }
+    if (value->kind == KIND_BOOLEAN && !column->writes_booleans) {
+        sql_call_warn(&(struct sql_call){context, &column->site}, value, BOOLEAN_PROBLEM);
+        value->kind = KIND_INTEGER;
+    }
+    const char *wrong = sql_add_json(context, &statement->json, value);
+    return wrong == NULL ||
+           sql_fail(context, "\"%s\" is %s, which JSON cannot hold", column->name, wrong);
+}
+
+static inline bool add_member(struct statement *statement, int index)
+{
+    const struct result_column *column = &statement->columns[index];
+    struct database *database = statement->database;
+    json_text_add(&statement->json, column->before.data, column->before.size);
+    /* An outer join or an aggregate function may give a row without the record. */
+    if (column->field < 0 || (statement->running != NULL &&
+                              sqlite3_column_type(statement->running, index) == SQLITE_NULL)) {
+        return add_computed(statement, index);
+    }
+    const char *wrong = record_table_field(database, column->field, &database->found);
+    if (database->found != NULL) {
+        json_text_add_field(&statement->json, database->found);
+        return true;
+    }
+    json_text_add(&statement->json, "null", strlen("null"));
+    return wrong == NULL || sql_fail(&database->context, "%s", wrong);
+}
+
+/* Leaves out a field that is a gap, but still fails if the statement needs that field. */
+static bool omit_member(struct statement *statement, int index)
+{
+    size_t size = statement->json.size;
+    bool read = add_member(statement, index);
+    statement->json.size = size;
+    return read;
+}
+
+static bool add_spread(struct statement *statement, int index, bool has_gaps)
+{
+    struct sql_call call = {&statement->database->context, &statement->columns[index].site};
+    struct sql_value object;
+    if (!statement_column(statement, index, &object)) {
+        return false;
+    }
+    if (has_gaps && gaps_are_spread(statement, index)) {
+        return sql_call_fail(&call, "the row lacks a large column that did not change; name the "
+                                    "fields in place of the star");
+    }
+    if (object.kind == KIND_NULL) {
+        return true;
+    }
+    object.kind = object.kind == KIND_BYTES ? KIND_TEXT : object.kind;
+    if (!sql_argument_convert(&call, 'j', &object) ||
+        leat_json_root(object.text).kind != LEAT_JSON_OBJECT) {
+        return sql_call_fail(&call, "%s is not a JSON object; write x AS NAME in place of the star",
+                             sql_describe(&object).text);
+    }
+    spread_add(&statement->json, object.text);
+    return true;
+}
+
+static bool end_members(struct statement *statement, leat_bytes *value)
+{
+    struct json_text *json = &statement->json;
+    struct sql_context *context = &statement->database->context;
+    json_text_add(json, json->size == 0 ? ",}" : "}", json->size == 0 ? 2 : 1);
+    if (json->failed) {
+        return sql_fail_for_memory(context);
+    }
+    json->data[0] = '{';
+    *value = (leat_bytes){json->data, json->size};
+    return !statement->spreads || spread_merge(context, value);
+}
+
+/* ---- Rows ---- */
+
+/* Changes what the present row says of the record. */
+static bool read_row(struct statement *statement, bool has_gaps, leat_header *headers,
+                     leat_record *out)
+{
+    bool read = true;
+    statement->json.size = 0;
+    for (int i = 0; read && i < statement->column_count; i++) {
+        enum column_role role = statement->columns[i].role;
+        if (role == COLUMN_MEMBER) {
+            read = has_gaps && gaps_omit(statement, i) ? omit_member(statement, i)
+                                                       : add_member(statement, i);
+        } else if (role == COLUMN_KEY || role == COLUMN_VALUE) {
+            read = read_bytes(statement, i, role == COLUMN_KEY ? &out->key : &out->value);
+        } else if (role == COLUMN_TIMESTAMP) {
+            read = read_timestamp(statement, i, &out->timestamp_ms);
+        } else if (role == COLUMN_HEADER) {
+            read = add_header(statement, i, headers, &out->header_count);
+        } else if (role == COLUMN_SPREAD) {
+            read = add_spread(statement, i, has_gaps);
+        }
+    }
+    return read && (statement->member_count == 0 || end_members(statement, &out->value));
+}
+
+/* The statement is at its first row. */
+__attribute__((noinline)) static leat_status forward_rows(struct statement *statement,
+                                                          leat_context *ctx, const leat_record *own,
+                                                          uint64_t *count)
+{
+    bool has_gaps =
+        statement->member_count > 0 && own->header_count > 0 && unchanged_note(own).data != NULL;
+    leat_record kept = *own;
+    leat_header *headers = statement->header_count > 0 ? keep_headers(statement, ctx, &kept) : NULL;
+    leat_status status;
+    do {
+        leat_record out = kept;
+        if (statement->one_row && *count > 0) {
+            return leat_fail(ctx, LEAT_ERR_RECORD,
+                             "%s: the record gives a second row, but a table has one for a key",
+                             statement->tree->label);
+        }
+        if (!read_row(statement, has_gaps, headers, &out)) {
+            return statement_fail(statement);
+        }
+        if (has_gaps) {
+            unchanged_set_note(ctx, &out, gaps_note(statement));
+        }
+        status = leat_forward(ctx, 0, &out);
+        *count += status == LEAT_OK;
+    } while (status == LEAT_OK && statement->plain != NULL &&
+             (status = statement_next(statement)) == LEAT_OK);
+    return status;
+}
+
+leat_status statement_forward(struct statement *statement, leat_context *ctx,
+                              const leat_record *own, uint64_t *count)
+{
+    *count = 0;
+    leat_status status = statement_first(statement);
+    if (status == LEAT_OK) {
+        status = forward_rows(statement, ctx, own, count);
+    }
+    statement_reset(statement);
+    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}

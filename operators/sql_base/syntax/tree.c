@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tree.h"
+
+#include "record/sql_lexer.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* SQLite takes 1,000 operators in a row, and the passes add a few levels. */
+enum { HEIGHT_LIMIT = 1100 };
+
+struct tree *tree_create(const char *label, const char *text, enum tree_form form, bool scalar)
+{
+    /* The new line ends a comment. */
+    static const char *const frames[][2] = {
+        [TREE_SELECT] = {"", ""},
+        [TREE_COLUMNS] = {"SELECT ", "\nFROM record"},
+        [TREE_EXPRESSION] = {"SELECT (", "\n) FROM record"},
+        [TREE_CONDITION] = {"SELECT 1 FROM record WHERE (", "\n)"},
+    };
+    const char *const *frame = frames[form];
+    struct tree *tree =
+        malloc(sizeof *tree + strlen(frame[0]) + strlen(text) + strlen(frame[1]) + 1);
+    if (tree == NULL) {
+        return NULL;
+    }
+    char *whole = (char *)(tree + 1);
+    char *begin = stpcpy(whole, frame[0]);
+    char *end = stpcpy(begin, text);
+    (void)stpcpy(end, frame[1]);
+    *tree = (struct tree){label, form, scalar, whole, begin, end};
+    return tree;
+}
+
+void tree_destroy(struct tree *tree)
+{
+    if (tree == NULL) {
+        return;
+    }
+    for (struct node *node = tree->newest; node != NULL; node = node->older) {
+        sql_site_finish(&node->site);
+    }
+    sql_arena_finish(&tree->arena);
+    free(tree);
+}
+
+/* ---- Refusals ---- */
+
+bool tree_try(struct tree *tree, void (*passes)(struct tree *, void *), void *argument)
+{
+    jmp_buf refusal;
+    tree->refusal = &refusal;
+    if (setjmp(refusal) != 0) {
+        tree->refusal = NULL;
+        return false;
+    }
+    passes(tree, argument);
+    tree->refusal = NULL;
+    return true;
+}
+
+void tree_refuse(struct tree *tree, const char *at, const char *what, const char *fix)
+{
+    char place[64] = "";
+    if (at != NULL && at >= tree->begin && at < tree->end) {
+        int line = 1, column = 1;
+        for (const char *byte = tree->begin; byte < at; byte++) {
+            column = *byte == '\n' ? 1 : column + ((*byte & 0xc0) != 0x80);
+            line += *byte == '\n';
+        }
+        (void)snprintf(place, sizeof place, ", at line %d, column %d", line, column);
+    }
+    bool has_fix = fix != NULL && fix[0] != 0;
+    (void)snprintf(tree->error, sizeof tree->error, "%s%s%s%s", what, place, has_fix ? "; " : "",
+                   has_fix ? fix : "");
+    for (char *byte = tree->error; (byte = strpbrk(byte, "\r\n")) != NULL;) {
+        *byte = ' ';
+    }
+    longjmp(*tree->refusal, 1);
+}
+
+void tree_require_memory(struct tree *tree, bool allocated)
+{
+    if (!allocated) {
+        tree_refuse(tree, NULL, "out of memory", NULL);
+    }
+}
+
+/* ---- Building ---- */
+
+void *tree_allocate(struct tree *tree, size_t size)
+{
+    void *memory = sql_arena_allocate(&tree->arena, size);
+    tree_require_memory(tree, memory != NULL);
+    return memset(memory, 0, size);
+}
+
+char *tree_format(struct tree *tree, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    int size = vsnprintf(NULL, 0, format, arguments);
+    va_end(arguments);
+    tree_require_memory(tree, size >= 0);
+    char *text = tree_allocate(tree, (size_t)size + 1);
+    va_start(arguments, format);
+    (void)vsnprintf(text, (size_t)size + 1, format, arguments);
+    va_end(arguments);
+    return text;
+}
+
+char *tree_name(struct tree *tree, struct step step)
+{
+    char *name = tree_allocate(tree, (size_t)step.size + 1), *to = name;
+    for (int i = 0; i < step.size; i += step.at[i] == step.quote ? 2 : 1) {
+        *to++ = step.at[i];
+    }
+    return name;
+}
+
+struct node *tree_node(struct tree *tree, enum node_type type, leat_bytes text)
+{
+    struct node *node = tree_allocate(tree, sizeof *node);
+    node->type = type;
+    node->text = text;
+    node->token = node->alias = (struct token){TOKEN_END, ""};
+    node->site = (struct sql_site){tree->label, text, .lenient = true};
+    node->printed_at = -1;
+    node->older = tree->newest;
+    tree->newest = node;
+    return node;
+}
+
+/* Makes room for one more item. The capacity of an array is the next power of two. */
+static void *grow(struct tree *tree, void *items, int count, size_t item_size)
+{
+    if (count == 0) {
+        return tree_allocate(tree, item_size);
+    }
+    size_t size = (size_t)count * item_size;
+    return (count & (count - 1)) == 0 ? memcpy(tree_allocate(tree, 2 * size), items, size) : items;
+}
+
+void tree_add(struct tree *tree, struct node *parent, struct node *child)
+{
+    parent->children = grow(tree, parent->children, parent->count, sizeof *parent->children);
+    parent->children[parent->count++] = child;
+    child->parent = parent;
+    parent->height = child->height < parent->height ? parent->height : child->height + 1;
+    if (parent->height > HEIGHT_LIMIT) {
+        tree_refuse(tree, child->text.data, "the expression has more than 1,000 levels",
+                    "write IN for a long row of OR, or compute a part in a node before");
+    }
+}
+
+struct node *tree_wrap(struct tree *tree, struct node *node, enum node_type type)
+{
+    struct node *parent = node->parent, *wrapper = tree_node(tree, type, node->text);
+    for (int i = 0; parent != NULL && i < parent->count; i++) {
+        if (parent->children[i] == node) {
+            parent->children[i] = wrapper;
+        }
+    }
+    wrapper->parent = parent;
+    wrapper->kinds = node->kinds;
+    wrapper->affinity = node->affinity;
+    tree_add(tree, wrapper, node);
+    return wrapper;
+}
+
+struct tree_column *tree_add_column(struct tree *tree, struct tree_columns *columns,
+                                    struct tree_column column)
+{
+    enum { COLUMN_LIMIT = 2000 }; /* This is SQLite's. */
+    if (columns->count == COLUMN_LIMIT) {
+        tree_refuse(tree, NULL, "a query has more than 2,000 columns", NULL);
+    }
+    columns->items = grow(tree, columns->items, columns->count, sizeof column);
+    columns->items[columns->count] = column;
+    return &columns->items[columns->count++];
+}
+
+/* ---- Questions ---- */
+
+bool node_calls(const struct node *node, const char *names)
+{
+    return node != NULL && node->type == NODE_CALL &&
+           leat_sql_is_one_of(node->name, strlen(node->name), names);
+}
+
+bool node_has_trait(const struct node *node, unsigned traits)
+{
+    return node->type == NODE_CALL && node->site.function != NULL &&
+           (node->site.function->traits & traits) != 0;
+}
+
+bool node_reads_field(const struct node *node)
+{
+    if (!node_calls(node, "->> json_extract") || node->count != 2) {
+        return node->type == NODE_FIELD;
+    }
+    do {
+        node = node->children[0];
+    } while (node_calls(node, "->") && node->count == 2);
+    return node->type == NODE_PART && node->operation == PART_VALUE;
+}
+
+bool node_is_row(const struct node *node)
+{
+    return (node->type == NODE_ROW && node->count > 1) ||
+           (node->type == NODE_SUBQUERY &&
+            node_child(node->children[0], NODE_SELECT)->columns.count > 1);
+}
+
+struct node *node_above(const struct node *node, enum node_type type)
+{
+    struct node *above = node->parent;
+    while (above != NULL && above->type != type) {
+        above = above->parent;
+    }
+    return above;
+}
+
+struct node *node_child(const struct node *node, enum node_type type)
+{
+    for (int i = 0; i < node->count; i++) {
+        if (node->children[i]->type == type) {
+            return node->children[i];
+        }
+    }
+    return NULL;
+}
+
+struct node *node_clause(const struct node *node, enum clause_kind clause)
+{
+    for (int i = 0; i < node->count; i++) {
+        if (node->children[i]->type == NODE_CLAUSE && node->children[i]->operation == (int)clause) {
+            return node->children[i];
+        }
+    }
+    return NULL;
+}
+
+int node_count(const struct node *node, enum node_type type)
+{
+    int count = 0;
+    for (int i = 0; i < node->count; i++) {
+        count += node->children[i]->type == type;
+    }
+    return count;
+}
+
+struct node *node_origin(struct node *node)
+{
+    while (node != NULL && node->definition != NULL) {
+        node = node->definition;
+    }
+    return node;
+}

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The syntax tree of a statement. README.md lists the passes that build it.
+ *
+ * A node's children lie within its text. So a node that SQLite computes is printed as the user
+ * wrote it, with only its children replaced, and the tree need not hold words such as DESC or
+ * NATURAL.
+ *
+ * The tree owns all memory of the passes. So a pass refuses a statement by a jump out of all its
+ * calls, and has nothing to clean up.
+ */
+#ifndef LEAT_SQL_TREE_H
+#define LEAT_SQL_TREE_H
+
+#include "sql_base/functions/casts.h"
+#include "tokens.h"
+
+#include <setjmp.h>
+
+enum node_type {
+    NODE_LITERAL,  /* It is written as SQLite reads it. */
+    NODE_CONSTANT, /* It has been computed in init. */
+    NODE_NAME,     /* names.c makes one of the next three of it. */
+    NODE_FIELD,
+    NODE_PART,   /* This is a column of `record`; `operation` is an enum record_part. */
+    NODE_COLUMN, /* This is a column of another table, or the name of a result column. */
+    NODE_CALL,   /* Its children are the arguments, and then any clauses. */
+    NODE_CAST,
+    NODE_ARITHMETIC, /* `operation` is the symbol. */
+    NODE_COMPARE,    /* `operation` is a set of enum outcome. */
+    NODE_BETWEEN,
+    NODE_IN,
+    NODE_MATCH, /* It gives the index of the first other child that equals the first one. */
+    NODE_IS_NULL,
+    NODE_IS_TRUTH, /* `operation` is 1 for IS TRUE, and 0 for IS FALSE. */
+    NODE_NOT,
+    NODE_AND,
+    NODE_OR,
+    NODE_CASE,    /* Its children are pairs of a condition and a result, and then any ELSE. */
+    NODE_CASE_OF, /* Its children are a NODE_MATCH, the results, and at `operation` any ELSE. */
+    NODE_COALESCE,
+    NODE_TRUTH, /* It makes a boolean of a condition. */
+    NODE_CHECK, /* It gives its child's value, and may warn; `operation` is an enum check. */
+    /* SQLite computes these expressions. */
+    NODE_COLLATE,
+    NODE_ROW,
+    NODE_SUBQUERY,
+    NODE_EXISTS,
+    NODE_IN_QUERY,
+    /* These are no expressions. */
+    NODE_QUERY,  /* Its children are NODE_WITH, NODE_SELECT and clauses. */
+    NODE_WITH,   /* This is one common table expression. */
+    NODE_SELECT, /* Its children are NODE_RESULT, NODE_TABLE and clauses. */
+    NODE_RESULT, /* A star has no child, unless it spreads a field. */
+    NODE_TABLE,  /* Its children are a query or arguments; `operation` is an enum table_kind. */
+    NODE_CLAUSE  /* `operation` is an enum clause_kind. */
+};
+
+/** A comparison is true for these. With OUTCOME_NULL_IS_VALUE, NULL equals itself. */
+enum outcome {
+    OUTCOME_LESS = 1,
+    OUTCOME_EQUAL = 2,
+    OUTCOME_GREATER = 4,
+    OUTCOME_NULL_IS_VALUE = 8
+};
+
+enum clause_kind {
+    CLAUSE_WHERE,
+    CLAUSE_ON,
+    CLAUSE_HAVING,
+    CLAUSE_GROUP,
+    CLAUSE_ORDER,
+    CLAUSE_WINDOW,
+    CLAUSE_LIMIT,
+    CLAUSE_VALUES
+};
+
+enum table_kind { TABLE_QUERY, TABLE_RECORD, TABLE_EACH, TABLE_UNNEST };
+
+/** As in SQLite, a cast or a column may decide how a value is compared. */
+enum affinity { AFFINITY_NONE, AFFINITY_TEXT, AFFINITY_NUMBER };
+
+/** A column of a table or of a query. */
+struct tree_column {
+    const char *name;
+    struct node *expression; /* It is NULL if there is no single one. */
+    struct node *result;     /* This is the result column or the star that gives it. */
+    struct node *table;
+    bool hidden;   /* A star leaves it out. */
+    bool joined;   /* USING or NATURAL has merged it into an earlier column. */
+    bool collated; /* It has a COLLATE. */
+    bool unnamed;  /* It is called by its text. */
+};
+
+struct tree_columns {
+    struct tree_column *items;
+    int count;
+};
+
+struct database;
+
+struct node {
+    /* The parser writes these. Later passes may change the type, and insert nodes. */
+    enum node_type type;
+    int operation;
+    struct node **children, *parent;
+    int count, height;
+    int brackets; /* So many pairs stand around it. They are no part of its text. */
+    leat_bytes text;
+    struct token token;         /* This is its name, literal or keyword. */
+    const char *name;           /* This is the name of a function in lower case, or of a table. */
+    struct token alias;         /* Its kind is TOKEN_END if there is none. */
+    struct tree_columns listed; /* These names stand in brackets after USING or a table's name. */
+    struct sql_cast *cast;
+    bool negated, distinct, is_star, has_as, is_window, is_natural;
+    bool is_strict; /* It is, or contains, an operation that is not lenient. */
+
+    /* names.c and scopes.c write these. */
+    struct tree_columns columns;
+    struct node *table, *definition;
+    int field;
+    bool resolved;
+
+    /* kinds.c writes these. */
+    struct sql_value value; /* This is a constant, or the last value of an operand. */
+    struct sql_site site;
+    unsigned kinds;
+    enum affinity affinity;
+    bool collated, keeps_fraction;
+
+    bool as_bytes; /* A field gives its JSON text, or the bytes of its string. */
+
+    /* plan.c and evaluate.c write these. */
+    bool in_sqlite;       /* SQLite computes it. */
+    bool is_condition;    /* Its parent only asks whether it is true, or whether it is false. */
+    bool stops_at_null;   /* An AND or OR need not tell NULL from its decisive value. */
+    int parameter_count;  /* Leat needs so many values from SQLite to compute it. */
+    char letter;          /* This declares it as an argument of its parent (functions/call.h). */
+    unsigned taken_kinds; /* These need no conversion there. */
+    unsigned compare_options; /* These are for the comparison of its first sibling with it. */
+    struct sql_value *arguments;
+    bool (*evaluate)(struct node *, struct database *, struct sql_value *);
+
+    /* These belong to checks.h. */
+    unsigned checked_kinds, seen;
+    uint64_t seen_in_run;
+    struct node *partner; /* This node collects what several checks have seen. */
+
+    /* print.c writes these. */
+    int parameter, printed_at;
+
+    struct node *older; /* All nodes of a tree are in one list. */
+};
+
+/** What the user's text is. All but the first get a frame that makes them a SELECT. */
+enum tree_form { TREE_SELECT, TREE_COLUMNS, TREE_EXPRESSION, TREE_CONDITION };
+
+struct tree {
+    const char *label; /* Messages begin with it. */
+    enum tree_form form;
+    bool scalar;                 /* The text must stay within its frame, and have no aggregate. */
+    const char *text;            /* This is a whole SELECT. */
+    const char *begin, *end;     /* This is the user's part of it. */
+    struct node *query, *select; /* These are the root and its first SELECT. */
+    bool has_fields, has_unnest;
+    struct node *newest;
+    struct sql_arena arena;
+    jmp_buf *refusal;
+    char error[1024];
+};
+
+/** Returns NULL if memory is short. The label must outlive the tree. */
+struct tree *tree_create(const char *label, const char *text, enum tree_form form, bool scalar);
+/** Takes NULL. */
+void tree_destroy(struct tree *tree);
+/** Calls `passes`. Returns false if they refuse the statement; `error` then says why. */
+bool tree_try(struct tree *tree, void (*passes)(struct tree *, void *), void *argument);
+
+/* ---- Within tree_try. These functions refuse the statement if memory is short. ---- */
+
+/** Refuses the statement with `what`, the line and column of `at`, and the fix. Both of these may
+ *  be NULL. */
+_Noreturn void tree_refuse(struct tree *tree, const char *at, const char *what, const char *fix);
+/** Refuses the statement for lack of memory unless `allocated` is true. */
+void tree_require_memory(struct tree *tree, bool allocated);
+/** Returns cleared memory. */
+void *tree_allocate(struct tree *tree, size_t size);
+LEAT_FORMAT(2, 3) char *tree_format(struct tree *tree, const char *format, ...);
+/** Returns the name with its doubled quotes undone. */
+char *tree_name(struct tree *tree, struct step step);
+
+struct node *tree_node(struct tree *tree, enum node_type type, leat_bytes text);
+void tree_add(struct tree *tree, struct node *parent, struct node *child);
+/** Puts a new node between this one and its parent, and returns the new one. */
+struct node *tree_wrap(struct tree *tree, struct node *node, enum node_type type);
+struct tree_column *tree_add_column(struct tree *tree, struct tree_columns *columns,
+                                    struct tree_column column);
+
+/* ---- Questions ---- */
+
+static inline bool node_is_constant(const struct node *node)
+{
+    return node->type == NODE_LITERAL || node->type == NODE_CONSTANT;
+}
+
+/** Returns whether it calls one of the functions in a list with single blanks. Takes NULL. */
+bool node_calls(const struct node *node, const char *names);
+/** Returns whether it calls a function with one of these traits. */
+bool node_has_trait(const struct node *node, unsigned traits);
+/** Returns whether it is a field, also one that `->>` or json_extract reads of the value. */
+bool node_reads_field(const struct node *node);
+/** Returns whether it gives several values, as `(a, b)` does. */
+bool node_is_row(const struct node *node);
+/** Returns the nearest node of that type above it, or NULL. */
+struct node *node_above(const struct node *node, enum node_type type);
+/** These two return the first such child, or NULL. */
+struct node *node_child(const struct node *node, enum node_type type);
+struct node *node_clause(const struct node *node, enum clause_kind clause);
+int node_count(const struct node *node, enum node_type type);
+/** Follows columns and subqueries to the expression that gives the value. Takes NULL. */
+struct node *node_origin(struct node *node);
+
+#endif

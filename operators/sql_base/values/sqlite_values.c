@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sqlite_values.h"
+
+#include "decimals.h"
+
+bool sql_value_from_sqlite(struct sql_context *context, sqlite3_value *from, unsigned kinds,
+                           struct sql_value *value)
+{
+    int type = sqlite3_value_type(from);
+    if (type == SQLITE_INTEGER) {
+        value->integer = sqlite3_value_int64(from);
+        bool is_boolean =
+            (kinds & KINDS_BOOLEAN) != 0 && (uint64_t)value->integer <= 1 &&
+            ((kinds & KINDS_INTEGER) == 0 || sqlite3_value_subtype(from) == BOOLEAN_SUBTYPE);
+        value->kind = is_boolean ? KIND_BOOLEAN : KIND_INTEGER;
+        return true;
+    }
+    if (type == SQLITE_NULL) {
+        value->kind = KIND_NULL;
+        return true;
+    }
+    if (type == SQLITE_FLOAT) {
+        *value = sql_real(sql_decimal_correct(sqlite3_value_double(from)));
+        return true;
+    }
+    unsigned subtype = sqlite3_value_subtype(from);
+    const void *data = type == SQLITE_TEXT ? sqlite3_value_text(from) : sqlite3_value_blob(from);
+    *value = sql_text(data == NULL ? "" : data, (size_t)sqlite3_value_bytes(from));
+    if (data == NULL && value->text.size > 0) {
+        return sql_fail_for_memory(context);
+    }
+    if (type == SQLITE_BLOB) {
+        value->kind = KIND_BYTES;
+    } else if (subtype == JSON_SUBTYPE) {
+        value->kind = KIND_JSON;
+    } else if (subtype == TIME_SUBTYPE || (kinds & KINDS_TEXT) == 0) {
+        (void)sql_parse_text(context, value, kinds & (KINDS_TIME | KINDS_INTERVAL));
+    }
+    return true;
+}
+
+bool sql_value_to_sqlite(struct sql_context *context, struct sql_value *value, sqlite3_context *to)
+{
+    unsigned subtype = value->kind == KIND_JSON ? JSON_SUBTYPE : 0;
+    switch (value->kind) {
+    case KIND_NULL:
+        sqlite3_result_null(to);
+        return true;
+    case KIND_INTEGER:
+        sqlite3_result_int64(to, value->integer);
+        return true;
+    case KIND_BOOLEAN:
+        sqlite3_result_int64(to, value->integer);
+        sqlite3_result_subtype(to, BOOLEAN_SUBTYPE);
+        return true;
+    case KIND_REAL:
+        sqlite3_result_double(to, value->real);
+        return true;
+    case KIND_BYTES:
+        sqlite3_result_blob64(to, value->text.data, value->text.size, SQLITE_TRANSIENT);
+        return true;
+    case KIND_TEXT:
+    case KIND_JSON:
+        break;
+    default:
+        subtype = TIME_SUBTYPE;
+        if (!sql_make_text(context, value)) {
+            return false;
+        }
+    }
+    sqlite3_result_text64(to, value->text.data, value->text.size, SQLITE_TRANSIENT, SQLITE_UTF8);
+    if (subtype != 0) {
+        sqlite3_result_subtype(to, subtype);
+    }
+    return true;
+}
+
+bool sql_value_bind(struct sql_context *context, struct sql_value value, sqlite3_stmt *statement,
+                    int number)
+{
+    int code;
+    if (value.kind == KIND_NULL) {
+        code = sqlite3_bind_null(statement, number);
+    } else if (sql_is(&value, KINDS_INTEGER | KINDS_BOOLEAN)) {
+        code = sqlite3_bind_int64(statement, number, value.integer);
+    } else if (value.kind == KIND_REAL) {
+        code = sqlite3_bind_double(statement, number, value.real);
+    } else if (value.kind == KIND_BYTES) {
+        code =
+            sqlite3_bind_blob64(statement, number, value.text.data, value.text.size, SQLITE_STATIC);
+    } else if (sql_make_text(context, &value)) {
+        code = sqlite3_bind_text64(statement, number, value.text.data, value.text.size,
+                                   SQLITE_STATIC, SQLITE_UTF8);
+    } else {
+        return false;
+    }
+    return code == SQLITE_OK || sql_error_from_sqlite(context, code);
+}
+
+void sql_error_to_sqlite(const struct sql_context *context, sqlite3_context *to)
+{
+    if (context->out_of_memory) {
+        sqlite3_result_error_nomem(to);
+    } else {
+        sqlite3_result_error(to, context->error, -1);
+    }
+}
+
+bool sql_error_from_sqlite(struct sql_context *context, int code)
+{
+    if (code == SQLITE_NOMEM) {
+        return sql_fail_for_memory(context);
+    }
+    return sql_fail(context, "%s",
+                    code == SQLITE_INTERRUPT ? "ended after 100 million steps of SQLite"
+                                             : sqlite3_errmsg(context->connection));
+}
