@@ -633,6 +633,9 @@ static unsigned host_sight(leat_context *context, const char *id, unsigned flags
 static const void *host_extension(leat_context *context, const char *id)
 {
     static const struct leat_sightings sightings = {host_sight};
+    if (strcmp(id, LEAT_FIELDS) == 0) {
+        return &declare_fields;
+    }
     if (strcmp(id, LEAT_PARTS) == 0) {
         return &declare_parts;
     }

@@ -188,3 +188,25 @@ static void keep_timer_roles(leat_context *context, const struct leat_timer_role
 }
 
 const struct leat_timer_roles_extension declare_timer_roles = {keep_timer_roles};
+
+static void keep_field(leat_context *context, enum leat_field_use use, const char *name,
+                       const char *text)
+{
+    struct declared *declared = declared_of(context, "leat_declare_field");
+    if (declared != NULL) {
+        declared->fields =
+            memory_resize(declared->fields, (declared->field_count + 1) * sizeof *declared->fields);
+        declared->fields[declared->field_count++] =
+            (struct declared_field){use, memory_text(name), memory_text(text)};
+    }
+}
+
+static void pass_fields(leat_context *context, uint32_t output)
+{
+    struct declared *declared = declared_of(context, "leat_declare_passes_fields");
+    if (declared != NULL && output < declared->output_count) {
+        declared->outputs[output].passes_fields = true;
+    }
+}
+
+const struct leat_fields declare_fields = {keep_field, pass_fields};

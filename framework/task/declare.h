@@ -6,6 +6,7 @@
 #ifndef LEAT_TASK_DECLARE_H
 #define LEAT_TASK_DECLARE_H
 
+#include "record/extensions/fields.h"
 #include "topology/declared.h"
 
 void declare_time(leat_context *context, leat_time_use use, uint32_t port);
@@ -20,6 +21,7 @@ void declare_state(leat_context *context, uint32_t signature, const uint32_t *ol
 
 /** The extension LEAT_PARTS. */
 extern const struct leat_parts declare_parts;
+extern const struct leat_fields declare_fields;
 extern const struct leat_timer_roles_extension declare_timer_roles;
 
 #endif

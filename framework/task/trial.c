@@ -124,5 +124,10 @@ void trial_forget(struct declared *declared)
     free(declared->signature.older);
     free(declared->note);
     free(declared->advice);
+    for (size_t i = 0; i < declared->field_count; i++) {
+        free(declared->fields[i].name);
+        free(declared->fields[i].text);
+    }
+    free(declared->fields);
     *declared = (struct declared){0};
 }

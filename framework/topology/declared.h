@@ -6,6 +6,7 @@
 #ifndef LEAT_TOPOLOGY_DECLARED_H
 #define LEAT_TOPOLOGY_DECLARED_H
 
+#include "record/extensions/fields.h"
 #include "record/extensions/parts.h"
 #include "topology/graph.h"
 
@@ -17,6 +18,12 @@ struct declared_input {
 struct declared_output {
     uint32_t flags;
     int64_t delay_ms;
+    bool passes_fields; /* It has the fields of the input. */
+};
+
+struct declared_field {
+    enum leat_field_use use;
+    char *name, *text;
 };
 
 struct declared {
@@ -32,8 +39,10 @@ struct declared {
     struct graph_signature signature;
     uint32_t parts;   /* LEAT_PARTS_ flags. */
     int64_t order_ms; /* It goes with LEAT_PARTS_SORTER. */
-    char *note;       /* The first text of leat_declare_note, or NULL. */
-    char *advice;     /* The first text of leat_advise, or NULL. */
+    struct declared_field *fields;
+    size_t field_count;
+    char *note;   /* The first text of leat_declare_note, or NULL. */
+    char *advice; /* The first text of leat_advise, or NULL. */
 };
 
 #endif

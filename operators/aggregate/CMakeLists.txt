@@ -2,7 +2,7 @@
 # What aggregate shares with its halves before a repartition: part_rows for a table, and part_combine for a stream.
 add_library(operators_aggregate STATIC arguments.c arrivals.c columns.c declarations.c functions/deviation.c entries.c equality.c
     functions/functions.c groups.c functions/lists.c numbers.c windows/old_panes.c windows/pane_closing.c windows/pane_merge.c windows/pane_reading.c windows/panes.c parameters.c
-    functions/percentile.c functions/ranks.c reader.c results.c windows/sessions.c windows/sliding.c functions/sorted.c syntax.c tables.c functions/top.c
+    functions/percentile.c functions/ranks.c reader.c result_fields.c results.c windows/sessions.c windows/sliding.c functions/sorted.c syntax.c tables.c functions/top.c
     totals.c ttl.c values.c windows/windows.c)
 set_target_properties(operators_aggregate PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_aggregate PUBLIC operators_sql PRIVATE leat_flags)

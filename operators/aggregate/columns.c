@@ -4,7 +4,6 @@
 #include "aggregate/functions/functions.h"
 #include "base/fields.h"
 #include "parameters.h"
-#include "record/path.h"
 #include "syntax.h"
 
 #include <inttypes.h>
@@ -29,6 +28,21 @@ static leat_status refuse_form(leat_context *ctx, const char *text)
         "stddev, median, percentile, first, last, earliest, latest, list, set, top, row_number, "
         "rank, min_text or max_text. "
         "Each column is an item of its own, and \"select\" beside \"use\" computes with them");
+}
+
+/* A call that is a column once it has a name only lacks that name. */
+static leat_status refuse_syntax(leat_context *ctx, const char *text)
+{
+    char named[512];
+    struct syntax syntax;
+    (void)snprintf(named, sizeof named, "%s AS n", text);
+    if (syntax_read(named, &syntax) && syntax.function != NULL && strcmp(syntax.name, "n") == 0 &&
+        functions_find(syntax.function) != NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "columns: \"%s\" has no name; add AS and a name, as in \"%s AS n\"", text,
+                         text);
+    }
+    return refuse_form(ctx, text);
 }
 
 static bool counts_records(unsigned traits, const char *argument)
@@ -78,17 +92,10 @@ static leat_status read_call(leat_context *ctx, const struct columns *columns, c
 static leat_status name_field(leat_context *ctx, const char *text, char *room,
                               struct column *column)
 {
-    const char *path = column->argument.text, *at = path;
-    struct leat_path_step step;
     column->name = room;
-    do {
-        at = leat_path_step(path, at, &step);
-    } while (at != NULL && *at != 0);
-    if (at == NULL || step.name.size == 0) {
-        return refuse(ctx, text, "does not end in a name; add AS and a name");
-    }
-    room[leat_json_unescape(step.name, room)] = 0;
-    return LEAT_OK;
+    return syntax_last_name(column->argument.text, room)
+               ? LEAT_OK
+               : refuse(ctx, text, "does not end in a name; add AS and a name");
 }
 
 static leat_status check_name(leat_context *ctx, const struct columns *columns,
@@ -191,7 +198,7 @@ static leat_status read_column(leat_context *ctx, const struct columns *columns,
 {
     struct syntax syntax;
     if (!syntax_read(column->text, &syntax)) {
-        return refuse_form(ctx, text);
+        return refuse_syntax(ctx, text);
     }
     column->name = syntax.name;
     column->filter.text = syntax.filter;
@@ -216,6 +223,9 @@ static enum argument_kind add_argument(leat_context *ctx, const struct columns *
                                        struct column_argument *argument)
 {
     enum argument_kind kind = arguments_kind_of(ctx, argument->text, released);
+    if (kind == ARGUMENT_FIELD) {
+        fields_declare_read(ctx, LEAT_FIELD_READ, argument->text, argument->text);
+    }
     argument->index = arguments_add(columns->arguments, kind, argument->text, text);
     return kind;
 }

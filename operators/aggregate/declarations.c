@@ -3,7 +3,9 @@
 
 #include "base/expiry.h"
 #include "parameters.h"
+#include "record/extensions/fields.h"
 #include "record/extensions/parts.h"
+#include "result_fields.h"
 #include "windows/pane_timers.h"
 
 enum { OUT, LATE };
@@ -60,6 +62,8 @@ void declarations_make(leat_context *ctx, const struct columns *columns)
                         (closes ? LEAT_PORT_AT_CLOSE : 0) | (updates ? LEAT_PORT_TABLE : 0) |
                             (extends_key ? 0 : LEAT_PORT_KEEPS_KEY),
                         closes ? delay : 0);
+    result_fields_declare(ctx);
+    leat_declare_passes_fields(ctx, LATE);
     leat_declare_output(ctx, LATE, LEAT_PORT_KEEPS_KEY, 0);
     leat_declare_parts(ctx, LEAT_PARTS_CLAUSES | parts(ctx, columns), slides ? grace : 0);
     if (kind == WINDOW_SESSION && updates && !window_key) {

@@ -4,6 +4,7 @@
 #include "record/utf8.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 struct subject {
     char text[256];
@@ -44,19 +45,34 @@ static void warn_of_rounding(struct numbers *numbers, leat_context *ctx, leat_by
     numbers->warned = true;
 }
 
+/* A case of a released example quotes the dead letter of a sum. So `sum` keeps its texts, although
+ * it reads more numbers than they name. */
+static leat_status refuse_text(const struct numbers *numbers, leat_context *ctx, leat_bytes text)
+{
+    const char *function = numbers->function;
+    const char *advice = strcmp(function, "min") == 0 || strcmp(function, "max") == 0
+                             ? ", and this is not a number; use min_text or max_text for texts and "
+                               "dates, or nullif(x, 'NA') to leave out a marker"
+                             : ", and this is not a number; write nullif(x, 'NA') to leave out a "
+                               "marker, or TRY_CAST(x AS DOUBLE) for any text";
+    if (strcmp(function, "sum") == 0) {
+        bool names_digits = numbers->field != NULL && !numbers->computed &&
+                            numbers->places == NUMBERS_DEFAULT_PLACES;
+        advice = names_digits
+                     ? " of at most 29 digits before and 9 behind the point, without exponent"
+                     : "";
+    }
+    return leat_fail(ctx, LEAT_ERR_RECORD, "%s is \"%s\"; %s needs a number%s",
+                     subject_of(numbers).text, leat_utf8_excerpt(text.data, text.size).text,
+                     function, advice);
+}
+
 leat_status numbers_read(struct numbers *numbers, leat_context *ctx, leat_bytes text,
                          decimal *number)
 {
     enum leat_number_result result = leat_number_round(text, numbers->places, number);
     if (result == LEAT_NUMBER_MALFORMED) {
-        /* Users' test cases quote the text of a dead letter, so a column that a release could have
-         * keeps the released text, although more numbers are read than it names. */
-        bool released = numbers->field != NULL && !numbers->computed &&
-                        numbers->places == NUMBERS_DEFAULT_PLACES;
-        const char *form = " of at most 29 digits before and 9 behind the point, without exponent";
-        return leat_fail(ctx, LEAT_ERR_RECORD, "%s is \"%s\"; %s needs a number%s",
-                         subject_of(numbers).text, leat_utf8_excerpt(text.data, text.size).text,
-                         numbers->function, released ? form : "");
+        return refuse_text(numbers, ctx, text);
     }
     if (result == LEAT_NUMBER_TOO_LONG) {
         return leat_fail(ctx, LEAT_ERR_RECORD,

@@ -4,6 +4,7 @@
 #include "base/decimal.h"
 #include "base/stored.h"
 #include "parameters.h"
+#include "result_fields.h"
 #include "sql_base/expressions.h"
 
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 
 struct results {
     bool window_key;
+    struct group *group;        /* `having` reads it. */
     struct expressions *having; /* NULL if there is none. */
     leat_store *entries;        /* NULL unless `having` is applied to a table. */
 };
@@ -33,9 +35,9 @@ static leat_status check_window_key(leat_context *ctx, bool windowed, bool withd
 leat_status results_open(leat_context *ctx, struct results **made)
 {
     bool windowed = parameters_window(ctx) != WINDOW_NONE;
-    const struct expression having = {"having", leat_param_string(ctx, "having"), EXPRESSION_TRUTH,
-                                      .numeric_value =
-                                          !windowed && leat_param_count(ctx, "columns") == 0};
+    struct expression having = {"having", leat_param_string(ctx, "having"), EXPRESSION_TRUTH,
+                                .numeric_value =
+                                    !windowed && leat_param_count(ctx, "columns") == 0};
     bool filters = having.text[0] != 0;
     bool updates = parameters_update(ctx);
     leat_status status = check_window_key(ctx, windowed, filters && updates);
@@ -48,7 +50,9 @@ leat_status results_open(leat_context *ctx, struct results **made)
     }
     results->window_key = leat_param_bool(ctx, "window_key");
     if (filters) {
-        status = expressions_compile(ctx, &having, 1, &results->having);
+        having.group = results->group = result_fields_read(ctx);
+        status = having.group == NULL ? leat_fail(ctx, LEAT_ERR_FATAL, "out of memory")
+                                      : expressions_compile(ctx, &having, 1, &results->having);
     }
     if (status == LEAT_OK && filters && updates) {
         status = leat_store_open(ctx, "entries", &results->entries);
@@ -65,6 +69,7 @@ void results_close(struct results *results)
 {
     if (results != NULL) {
         expressions_free(results->having);
+        free(results->group);
         free(results);
     }
 }

@@ -2,6 +2,7 @@
 #include "syntax.h"
 
 #include "record/json.h"
+#include "record/path.h"
 #include "sql_base/expressions.h"
 
 #include <ctype.h>
@@ -101,6 +102,7 @@ static bool read_tail(char *at, struct syntax *syntax)
     if (size == 0) {
         return at[strspn(at, BLANKS)] == 0 && syntax->function == NULL && syntax->filter == NULL;
     }
+    syntax->as = at;
     syntax->name = trim(at + size);
     /* A second column in the same text would become a part of the name. */
     char *comma = strchr(at, ','), *close = comma == NULL ? NULL : strchr(comma, ')');
@@ -144,6 +146,20 @@ bool syntax_take_distinct(char **arguments)
     size_t size = syntax_keyword(*arguments, "distinct", "(\"");
     *arguments += size;
     return size > 0;
+}
+
+bool syntax_last_name(const char *path, char *name)
+{
+    const char *at = path;
+    struct leat_path_step step;
+    do {
+        at = leat_path_step(path, at, &step);
+    } while (at != NULL && *at != 0);
+    if (at == NULL || step.name.size == 0) {
+        return false;
+    }
+    name[leat_json_unescape(step.name, name)] = 0;
+    return true;
 }
 
 bool syntax_is_name(const char *text)

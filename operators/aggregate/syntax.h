@@ -14,6 +14,7 @@ struct syntax {
     char *function; /* NULL for a field alone, which is then in `arguments` */
     char *arguments;
     char *filter;
+    char *as; /* AS begins here, blanks aside. */
     char *name;
 };
 
@@ -29,6 +30,8 @@ bool syntax_read(char *text, struct syntax *syntax);
 char *syntax_take_argument(char **arguments);
 /** Removes a leading DISTINCT, and returns whether there was one. */
 bool syntax_take_distinct(char **arguments);
+/** Copies the last name of a path to `name`, which is as large. False if it has none. */
+bool syntax_last_name(const char *path, char *name);
 /** Whether the text is one name or path, such as `unit-price`, `2024` or `a."b c"[0]`. */
 bool syntax_is_name(const char *text);
 

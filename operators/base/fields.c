@@ -2,6 +2,7 @@
 #include "fields.h"
 
 #include "base/try.h"
+#include "record/path.h"
 #include "unchanged.h"
 
 #include <string.h>
@@ -28,7 +29,8 @@ void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes tex
     }
     const char *prefix = watch->of_key ? "key." : "";
     char id[256];
-    (void)snprintf(id, sizeof id, "field:%s%s", prefix, field->name);
+    (void)snprintf(id, sizeof id, "%s:%s%s", watch->of_result ? "result_field" : "field", prefix,
+                   field->name);
     bool found = field->kind != LEAT_JSON_ABSENT;
     if (!found && (leat_json_similar(text, field->name, &watch->similar) || !watch->described)) {
         leat_expect_text(ctx, id, "no record had the field \"%s%s\"%s", prefix, field->name,
@@ -62,6 +64,18 @@ leat_status fields_require(leat_context *ctx, const leat_record *record, leat_by
     }
     return leat_fail(ctx, LEAT_ERR_RECORD, "the JSON object has no field \"%s\"%s", missing,
                      hint_of("", &similar).text);
+}
+
+void fields_declare_read(leat_context *ctx, enum leat_field_use use, const char *path,
+                         const char *whole)
+{
+    char name[256];
+    struct leat_path_step step;
+    if (leat_path_step(path, path, &step) != NULL && step.name.data != NULL && !step.escaped &&
+        step.name.size < sizeof name) {
+        *(char *)mempcpy(name, step.name.data, step.name.size) = 0;
+        leat_declare_field(ctx, use, name, whole);
+    }
 }
 
 const char *fields_without_root(const char *path)

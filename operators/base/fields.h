@@ -3,13 +3,15 @@
 #ifndef LEAT_OPERATORS_FIELDS_H
 #define LEAT_OPERATORS_FIELDS_H
 
+#include "record/extensions/fields.h"
 #include "record/similar.h"
 
 /** What one instance knows of one field. All zero at first. */
 struct field_watch {
     bool settled; /* The node has found the field, or has warned. */
     bool described;
-    bool of_key; /* The caller sets this for a field of the key. */
+    bool of_key;    /* The caller sets this for a field of the key. */
+    bool of_result; /* The same for a field of the node's own results. */
     struct leat_similar similar;
 };
 
@@ -20,6 +22,10 @@ void fields_observe(leat_context *ctx, struct field_watch *watch, leat_bytes tex
  *  LEAT_ERR_RECORD. */
 leat_status fields_require(leat_context *ctx, const leat_record *record, leat_bytes value,
                            leat_json_field *fields, struct field_watch *watches, size_t count);
+
+/** In init. Tells the plan that the path is read, unless a field has the name `whole`. */
+void fields_declare_read(leat_context *ctx, enum leat_field_use use, const char *path,
+                         const char *whole);
 
 /** The path of a field without "value." or "$." in front, to compare it with another. */
 const char *fields_without_root(const char *path);

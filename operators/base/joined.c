@@ -159,6 +159,12 @@ leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_by
     return leat_forward(ctx, 0, &out);
 }
 
+void joined_declare_fields(leat_context *ctx)
+{
+    leat_declare_field(ctx, LEAT_FIELD_GIVEN, "left", "");
+    leat_declare_field(ctx, LEAT_FIELD_GIVEN, "right", "");
+}
+
 void joined_warn_keyless(leat_context *ctx)
 {
     leat_warn_once(ctx, "keyless",

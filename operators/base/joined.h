@@ -48,6 +48,8 @@ static inline leat_bytes joined_side(leat_context *ctx, const leat_record *recor
  *  null. The notes of sides that are marked rows (unchanged.h) make the note of the result. */
 leat_status joined_forward(leat_context *ctx, const leat_record *record, leat_bytes left,
                            leat_bytes right);
+/** In init. Tells the plan that results have these two fields. */
+void joined_declare_fields(leat_context *ctx);
 /** Warns once that a record was dropped for lack of a key. */
 void joined_warn_keyless(leat_context *ctx);
 

@@ -5,7 +5,9 @@
  * Topology files do not name it: the plan adds it where these keys stand, and docs/jobs.md
  * describes them.
  */
+#include "base/try.h"
 #include "list_key.h"
+#include "record/extensions/fields.h"
 #include "record/extensions/partials.h"
 #include "sql_base/expressions.h"
 #include "sql_base/statement.h"
@@ -23,6 +25,7 @@ struct clause {
     bool *by_settled;                /* The item had a value, or the node has warned of it. */
     bool has_condition;
     char *columns; /* The text of `select`. NULL = none. */
+    struct group *group;
     struct database database;
     struct statement select;
 };
@@ -34,6 +37,7 @@ static void clause_close(void *self)
         statement_finish(&clause->select);
         database_close(&clause->database);
         free(clause->columns);
+        free(clause->group);
     }
     expressions_free(clause->expressions);
     free(clause->by_settled);
@@ -76,7 +80,8 @@ static leat_status open_expressions(struct clause *clause, leat_context *ctx)
         list[i] = (struct expression){"by", leat_param_item(ctx, "by", i),
                                       count == 1 ? EXPRESSION_KEY : EXPRESSION_ITEM};
     }
-    list[count] = (struct expression){label, leat_param_string(ctx, label), EXPRESSION_TRUTH};
+    list[count] = (struct expression){label, leat_param_string(ctx, label), EXPRESSION_TRUTH,
+                                      .of_results = leat_param_given(ctx, "having")};
     leat_status status =
         expressions_compile(ctx, list, count + clause->has_condition, &clause->expressions);
     free(list);
@@ -106,21 +111,38 @@ static char *join_columns(leat_context *ctx)
     return columns;
 }
 
+/* The group is empty unless the node is an `aggregate`. */
+static leat_status open_group(struct clause *clause, leat_context *ctx)
+{
+    size_t count = leat_param_count(ctx, "group_columns") / 2;
+    struct group *group = group_create(ctx, "group_by", count, 0);
+    if (group == NULL) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
+    }
+    for (size_t i = 0; i < count; i++) {
+        group->columns[group->column_count++] =
+            (struct group_column){leat_param_item(ctx, "group_columns", 2 * i),
+                                  leat_param_item(ctx, "group_columns", 2 * i + 1)};
+    }
+    if (leat_param_count(ctx, "group_suffix") > 0) {
+        group->key_suffix = leat_param_item(ctx, "group_suffix", 0)[0];
+    }
+    clause->database.group = clause->group = group;
+    return LEAT_OK;
+}
+
 static leat_status open_select(struct clause *clause, leat_context *ctx)
 {
     clause->columns = join_columns(ctx);
     if (clause->columns == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
-    leat_status status = database_open(&clause->database, ctx, false);
-    if (status != LEAT_OK) {
-        return status;
-    }
-    status = statement_prepare_columns(&clause->select, &clause->database, ctx, "select",
-                                       clause->columns);
-    if (status != LEAT_OK) {
-        return status;
-    }
+    TRY(database_open(&clause->database, ctx, false));
+    TRY(open_group(clause, ctx));
+    record_fields_read_results(clause->database.fields);
+    TRY(statement_prepare_columns(&clause->select, &clause->database, ctx, "select",
+                                  clause->columns));
+    statement_declare_fields(&clause->select, ctx);
     if (clause->table && clause->select.names_key) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "select: the column key is not possible here, since this output is a "
@@ -154,6 +176,9 @@ static leat_status clause_init(leat_context *ctx, void **self)
     if (status != LEAT_OK) {
         clause_close(clause);
         return status;
+    }
+    if (!selects) {
+        leat_declare_passes_fields(ctx, 0);
     }
     bool sets_key = (clause->by_count > 0 && !clause->group_header) || clause->select.names_key;
     leat_declare_output(ctx, 0, sets_key ? 0 : LEAT_PORT_KEEPS_KEY, 0);
@@ -281,6 +306,9 @@ static const leat_param params[] = {
     {"by", LEAT_PARAM_LIST, "", "the expressions that make the new key"},
     {"having", LEAT_PARAM_STRING, "", "the condition on an output"},
     {"select", LEAT_PARAM_LIST, "", "the result columns"},
+    {"group_by", LEAT_PARAM_LIST, "", "the items of by of the aggregate whose results these are"},
+    {"group_columns", LEAT_PARAM_LIST, "", "the name and the SQL of each of its columns"},
+    {"group_suffix", LEAT_PARAM_LIST, "", "the byte at which a suffix of its keys begins"},
     {"topic_by", LEAT_PARAM_STRING, "", "the expression that sets the last header, leat.topic"},
     {"table", LEAT_PARAM_BOOL, "false", "a row that fails the condition becomes a tombstone"},
     {"join", LEAT_PARAM_BOOL, "false", "a NULL in by gives a null key"},

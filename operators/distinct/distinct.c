@@ -8,6 +8,7 @@
 #include "base/fields.h"
 #include "base/stored.h"
 #include "base/try.h"
+#include "record/extensions/fields.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -75,6 +76,7 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     leat_declare_time(ctx, leat_param_int(ctx, "ttl") > 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_UNUSED,
                       0);
     leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, INT64_MAX);
+    leat_declare_passes_fields(ctx, 0);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
     const char *field = leat_param_string(ctx, "field");
     struct distinct *distinct = calloc(1, sizeof *distinct);

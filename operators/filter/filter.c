@@ -3,6 +3,7 @@
  * that holds a given value, unchanged. See README.md. */
 #include "base/fields.h"
 #include "base/try.h"
+#include "record/extensions/fields.h"
 #include "record/extensions/parts.h"
 #include "record/json.h"
 
@@ -47,6 +48,7 @@ static bool params_fit(leat_context *ctx, const struct filter *filter)
 static leat_status filter_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE);
+    leat_declare_passes_fields(ctx, 0);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);
     leat_declare_parts(ctx, LEAT_PARTS_DROPS_ROWS, 0);
     struct filter *filter = calloc(1, sizeof *filter);

@@ -138,6 +138,7 @@ static leat_status open_side(struct join_streams *join, leat_context *ctx,
 
 static leat_status streams_init(leat_context *ctx, void **self)
 {
+    joined_declare_fields(ctx);
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_older_formats(ctx);
     const char *type = leat_param_string(ctx, "type");

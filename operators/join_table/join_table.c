@@ -90,6 +90,7 @@ static void table_close(void *self)
 
 static leat_status table_init(leat_context *ctx, void **self)
 {
+    joined_declare_fields(ctx);
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     declare_time(ctx);
     if (leat_param_int(ctx, "history") == 0) {

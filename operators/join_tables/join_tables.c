@@ -27,6 +27,7 @@ struct join_tables {
 
 static leat_status tables_init(leat_context *ctx, void **self)
 {
+    joined_declare_fields(ctx);
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_time(ctx, LEAT_TIME_UNUSED, 0);
     leat_declare_input(ctx, JOINED_LEFT, LEAT_PORT_TABLE, INT64_MAX);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sql: runs one SELECT for each record and forwards its rows. See README.md. */
+#include "record/extensions/fields.h"
 #include "record/extensions/parts.h"
 #include "sql_base/statement.h"
 
@@ -42,6 +43,8 @@ static void declare_ports(const struct sql *sql, leat_context *ctx)
     leat_declare_input(ctx, 0, table, INT64_MAX);
     leat_declare_output(ctx, OUT, table | (sql->select.names_key ? 0 : LEAT_PORT_KEEPS_KEY), 0);
     leat_declare_output(ctx, REST, LEAT_PORT_KEEPS_KEY, 0);
+    statement_declare_fields(&sql->select, ctx);
+    leat_declare_passes_fields(ctx, REST);
     if (sql->select.assigns_time) {
         leat_declare_time(ctx, LEAT_TIME_ASSIGNS, OUT);
     }

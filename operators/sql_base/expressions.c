@@ -26,6 +26,9 @@ static leat_status compile(struct expressions *expressions, leat_context *ctx,
                            struct expression expression)
 {
     struct database *database = &expressions->database;
+    if (expression.of_results) {
+        record_fields_read_results(database->fields);
+    }
     record_fields_begin_group(database->fields, expressions->count);
     struct compiled *item = &expressions->items[expressions->count++];
     item->form = expression.form;

@@ -29,6 +29,7 @@ struct expression {
     enum expression_form form;
     bool numeric_value; /* The values are plain numbers. The first of a list says so for all. */
     bool dry_run;       /* It is compiled only to see if it is valid. The same. */
+    bool of_results;    /* The records are the node's own results. The same. */
     const struct group *group; /* The records are results of this group, or NULL. The same. */
 };
 

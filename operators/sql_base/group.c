@@ -4,7 +4,25 @@
 #include "record/json.h"
 #include "record/json_escape.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+struct group *group_create(leat_context *ctx, const char *by, size_t column_limit, size_t text_size)
+{
+    size_t count = leat_param_count(ctx, by);
+    struct group *group = calloc(1, sizeof *group + column_limit * sizeof *group->columns +
+                                        count * sizeof *group->items + text_size);
+    if (group == NULL) {
+        return NULL;
+    }
+    group->columns = (struct group_column *)(group + 1);
+    group->items = (const char **)(group->columns + column_limit);
+    group->texts = (char *)(group->items + count);
+    for (; group->item_count < count; group->item_count++) {
+        group->items[group->item_count] = leat_param_item(ctx, by, group->item_count);
+    }
+    return group;
+}
 
 bool group_has_column(const struct group *group, const char *name)
 {

@@ -16,12 +16,17 @@ struct group_column {
 
 /** The texts need to live only while statements are prepared. */
 struct group {
-    const struct group_column *columns;
-    const char *const *items;
+    struct group_column *columns;
+    const char **items;
+    char *texts; /* Its creator may keep the texts of the columns here. */
     size_t column_count, item_count;
     char key_suffix; /* From the last such byte on, the key names a window or a rank. 0 = none. */
 };
 
+/** Makes a group with the items of the parameter `by`, and with room for columns and their texts.
+ *  Returns NULL if memory is short. Free the group. */
+struct group *group_create(leat_context *ctx, const char *by, size_t column_limit,
+                           size_t text_size);
 bool group_has_column(const struct group *group, const char *name);
 /** Returns the items in a key as a JSON array, in scratch memory. A single item has lost its kind:
  *  it is read as a number, null, true or false if JSON would write it so, and else as a text. */

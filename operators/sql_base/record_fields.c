@@ -40,7 +40,7 @@ struct source {
 struct record_fields {
     struct source sources[FIELD_SOURCES];
     struct leat_shared_picks *shared; /* may be NULL */
-    bool has_twins;
+    bool has_twins, of_results;
     struct watch *watches;
     uint64_t group, record; /* the bit of the present group, and a count of records */
     char message[320];
@@ -114,6 +114,7 @@ static bool add_watch(struct record_fields *fields, struct field field, enum wat
     (*last)->kind = kind;
     (*last)->field = field;
     (*last)->missing.of_key = field.source == FIELD_OF_KEY;
+    (*last)->missing.of_result = fields->of_results;
     (*last)->table = table;
     (*last)->groups = fields->group;
     memcpy((*last)->name, name, strlen(name) + 1);
@@ -154,6 +155,11 @@ const char *record_fields_name(const struct record_fields *fields, leat_context 
 void record_fields_begin_group(struct record_fields *fields, size_t group)
 {
     fields->group = UINT64_C(1) << group % 64;
+}
+
+void record_fields_read_results(struct record_fields *fields)
+{
+    fields->of_results = true;
 }
 
 bool record_fields_expect(struct record_fields *fields, enum field_source source, const char *name)

@@ -36,6 +36,8 @@ enum field_source record_fields_source(const struct record_fields *fields, int f
 const char *record_fields_name(const struct record_fields *fields, leat_context *ctx, int field);
 /** The warnings that are asked for from now on belong to this group. At first it is 0. */
 void record_fields_begin_group(struct record_fields *fields, size_t group);
+/** Says that the records are the node's own results, so a field of its input does not count. */
+void record_fields_read_results(struct record_fields *fields);
 /** Asks for a warning if no value, or no key, has this field. False if memory is short. */
 bool record_fields_expect(struct record_fields *fields, enum field_source source, const char *name);
 /** Asks for a warning if a value has a member of the name of this column, which belongs to `table`.

@@ -70,6 +70,8 @@ leat_status statement_prepare_columns(struct statement *statement, struct databa
 leat_status statement_prepare_scalar(struct statement *statement, struct database *database,
                                      leat_context *ctx, const char *label, const char *text,
                                      bool is_condition);
+/** Tells the plan which fields the rows of a SELECT or of result columns have, if that is known. */
+void statement_declare_fields(const struct statement *statement, leat_context *ctx);
 /** Before the database is closed. Takes one that was never prepared. */
 void statement_finish(struct statement *statement);
 

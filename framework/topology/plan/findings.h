@@ -26,6 +26,8 @@ static inline const char *findings_name(const struct planning *planning, uint32_
 void findings_on_nodes(struct planning *planning);
 /** plan/tables.c. It also sets `passes_rows_to` of the nodes. */
 void findings_on_tables(struct planning *planning);
+/** plan/fields.c */
+void findings_on_fields(struct planning *planning);
 /** plan/quiet.c */
 void findings_on_quiet_partitions(struct planning *planning);
 

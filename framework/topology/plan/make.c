@@ -114,6 +114,7 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
         }
     }
     findings_on_nodes(&planning);
+    findings_on_fields(&planning);
     findings_on_tables(&planning);
     findings_on_quiet_partitions(&planning);
     flow_finish(&planning);

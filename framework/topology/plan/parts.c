@@ -163,6 +163,38 @@ static void expand_input(struct config *config, struct config_operator *node,
     input->repartition = by == NULL ? NULL : add_repartition(config, node, by);
 }
 
+/* Adds a parameter that lists the name and the text of each field that has this use. */
+static void list_fields(const struct config *config, struct config_operator *part, const char *name,
+                        const struct declared *declared, enum leat_field_use use)
+{
+    const char **items =
+        config_take(config->arena, (2 * declared->field_count + 1) * sizeof *items);
+    struct named_value list = {
+        .name = name, .value = {.kind = VALUE_LIST, .items = items}, .place = part->place};
+    for (size_t i = 0; i < declared->field_count; i++) {
+        const struct declared_field *field = &declared->fields[i];
+        if (field->use == use) {
+            items[list.value.item_count++] = config_format(config->arena, "%s", field->name);
+            items[list.value.item_count++] = config_format(config->arena, "%s", field->text);
+        }
+    }
+    config_add_param(config, part, list.value.item_count > 0 ? &list : NULL);
+}
+
+/* Lets `select` read the columns and the items of `by` of an operator that groups. */
+static void describe_group(const struct config *config, struct config_operator *part,
+                           const struct declared *declared)
+{
+    const struct config_clauses *by = &part->owner->by;
+    if (by->count > 0) {
+        struct named_value items = by->items->given;
+        items.name = "group_by";
+        config_add_param(config, part, &items);
+    }
+    list_fields(config, part, "group_columns", declared, LEAT_FIELD_GIVEN);
+    list_fields(config, part, "group_suffix", declared, LEAT_FIELD_KEY_SUFFIX);
+}
+
 static enum status expand_output(struct config *config, struct config_operator *node,
                                  const struct declared *declared, struct error *error)
 {
@@ -181,6 +213,9 @@ static enum status expand_output(struct config *config, struct config_operator *
         config_add_param(config, part, given_of(node->select.items));
         set_flag(config, part, "table",
                  declared->output_count > 0 && (declared->outputs[0].flags & LEAT_PORT_TABLE) != 0);
+        if ((declared->parts & LEAT_PARTS_CLAUSES) != 0) {
+            describe_group(config, part, declared);
+        }
         node->after = part;
     }
     return STATUS_OK;

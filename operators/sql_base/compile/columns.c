@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "columns.h"
 
+#include "record/extensions/fields.h"
 #include "record/json_escape.h"
 #include "sql_base/values/times.h"
 
@@ -250,5 +251,30 @@ void columns_read(struct statement *statement)
     }
     for (int i = 0; i < tree->query->count; i++) {
         mark_bytes(statement, tree->query->children[i]);
+    }
+}
+
+void statement_declare_fields(const struct statement *statement, leat_context *ctx)
+{
+    const struct tree *tree = statement->tree;
+    bool passes = statement->member_count == 0;
+    for (int i = 0; i < statement->column_count; i++) {
+        enum column_role role = statement->columns[i].role;
+        if (role != COLUMN_VALUE && role != COLUMN_SPREAD) {
+            continue;
+        }
+        if (!is_part(&tree->select->columns.items[i], PART_VALUE) ||
+            node_count(tree->query, NODE_SELECT) > 1) {
+            return;
+        }
+        passes = true;
+    }
+    for (int i = 0; i < statement->column_count; i++) {
+        if (statement->columns[i].role == COLUMN_MEMBER) {
+            leat_declare_field(ctx, LEAT_FIELD_GIVEN, statement->columns[i].name, "");
+        }
+    }
+    if (passes) {
+        leat_declare_passes_fields(ctx, 0);
     }
 }

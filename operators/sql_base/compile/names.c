@@ -303,13 +303,21 @@ static bool reads_input(struct tree *tree, const struct database *database,
     return !is_column && !group_has_column(database->group, name);
 }
 
+static bool counts_records(leat_bytes sql)
+{
+    static const char *const spellings[] = {"count(*)", "count()", "count(1)"};
+    bool found = false;
+    for (size_t i = 0; i < sizeof spellings / sizeof *spellings; i++) {
+        found |= tokens_are_equal(sql, (leat_bytes){spellings[i], strlen(spellings[i])});
+    }
+    return found;
+}
+
 static bool is_written_as(const struct node *node, const char *sql)
 {
-    if (node_calls(node, "count") && node->count == 0 && !node->is_window &&
-        strcmp(sql, "count()") == 0) {
-        return true;
-    }
-    return tokens_are_equal(node->text, (leat_bytes){sql, strlen(sql)});
+    const leat_bytes text = {sql, strlen(sql)};
+    return tokens_are_equal(node->text, text) ||
+           (counts_records(node->text) && counts_records(text));
 }
 
 bool names_resolve_in_group(struct tree *tree, struct database *database, const struct scope *scope,
@@ -320,7 +328,9 @@ bool names_resolve_in_group(struct tree *tree, struct database *database, const 
         node_is_constant(node)) {
         return false;
     }
-    bool may_be_column = node->type == NODE_CALL && scope->select == tree->select;
+    bool may_be_column = node->type == NODE_NAME
+                             ? reads_input(tree, database, scope, node)
+                             : node->type == NODE_CALL && scope->select == tree->select;
     for (size_t i = 0; may_be_column && i < group->column_count; i++) {
         if (is_written_as(node, group->columns[i].sql)) {
             node->table = scope_find_record(tree, scope, node);

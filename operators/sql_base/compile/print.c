@@ -61,9 +61,10 @@ static void print_evaluation(struct printer *printer, struct node *node)
     tree_require_memory(tree, number >= 0);
     add(printer, tree_format(tree, " %sleat_eval(%d", has_affinity ? "CAST(" : "", number));
     print_parameters(printer, node, &count);
-    add(printer, !has_affinity                     ? ") "
-                 : node->affinity == AFFINITY_TEXT ? ") AS TEXT) "
-                                                   : ") AS NUMERIC) ");
+    const char *type = node->affinity == AFFINITY_TEXT ? "TEXT"
+                       : node->kinds == KINDS_REAL     ? "REAL"
+                                                       : "NUMERIC";
+    add(printer, has_affinity ? tree_format(tree, ") AS %s) ", type) : ") ");
 }
 
 /* ---- What SQLite computes ---- */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "reads.h"
 
+#include "base/fields.h"
+#include "record/extensions/fields.h"
 #include "record/path.h"
 
 #include <ctype.h>
@@ -124,6 +126,25 @@ static bool is_passed_on(const struct statement *statement, const struct node *f
     return false;
 }
 
+/* Tells the plan of the field, unless coalesce allows for its absence. An argument of `aggregate`
+ * may also be the name of one field as a whole, as `km/h` is. */
+static void declare_read(const struct statement *statement, const struct node *node)
+{
+    const struct database *database = statement->database;
+    struct tree *tree = statement->tree;
+    if (database->dry_run || node_above(node, NODE_COALESCE) != NULL) {
+        return;
+    }
+    struct sql_quotation text =
+        sql_quote((leat_bytes){tree->begin, (size_t)(tree->end - tree->begin)});
+    bool may_be_name = tree->form == TREE_EXPRESSION && node->token.kind != TOKEN_PATH;
+    const char *whole = may_be_name ? text.text : node->name;
+    /* `aggregate` applies `having` to its own output. */
+    bool after = database->group != NULL && tree->form == TREE_CONDITION;
+    fields_declare_read(database->row.ctx, after ? LEAT_FIELD_READ_AFTER : LEAT_FIELD_READ,
+                        node->name, whole);
+}
+
 static void read_field(struct statement *statement, const struct node *node)
 {
     struct database *database = statement->database;
@@ -141,6 +162,7 @@ static void read_field(struct statement *statement, const struct node *node)
         tree_require_memory(statement->tree,
                             record_fields_watch_index(database->fields, node->name));
         find_paths(statement, node);
+        declare_read(statement, node);
     }
 }
 

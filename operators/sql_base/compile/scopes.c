@@ -262,7 +262,11 @@ const char *scope_table_name(struct tree *tree, const struct node *table)
 
 const char *scope_column_name(struct tree *tree, const struct tree_column *column)
 {
-    return tree_format(tree, "%s.%s", scope_table_name(tree, column->table),
-                       column->table->operation == TABLE_UNNEST ? "value"
-                                                                : in_quotes(tree, column->name));
+    const char *table = scope_table_name(tree, column->table);
+    if (column->table->operation != TABLE_UNNEST) {
+        return tree_format(tree, "%s.%s", table, in_quotes(tree, column->name));
+    }
+    /* json_each makes 1 and 0 of true and false, which stay JSON here. */
+    return tree_format(tree, "iif(%s.type IN ('true', 'false'), json(%s.type), %s.value)", table,
+                       table, table);
 }

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Plan fields: follows the names of fields through the job, and warns of one that cannot exist. */
+#include "base/bytes.h"
+#include "topology/plan/findings.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The fields that records may have. The names belong to the declarations. */
+struct names {
+    const char **items;
+    size_t count;
+    bool unknown; /* They may have any others too. */
+};
+
+static bool has_name(const struct names *names, const char *name)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        if (strcmp(names->items[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_name(struct names *names, const char *name)
+{
+    if (!has_name(names, name)) {
+        names->items = memory_resize(names->items, (names->count + 1) * sizeof *names->items);
+        names->items[names->count++] = name;
+    }
+}
+
+/* Adds what an output of the node gives, if its inputs have the fields of `input`. */
+static void add_output(const struct planning *planning, uint32_t node, uint32_t output,
+                       const struct names *input, struct names *names)
+{
+    const struct declared *declared = planning_declared(planning, node);
+    bool passes = planning->graph->nodes[node].kind == GRAPH_REPARTITION ||
+                  (declared != NULL &&
+                   (config_part_is_half(planning_given(planning, node)->part) ||
+                    (output < declared->output_count && declared->outputs[output].passes_fields)));
+    bool gives = false;
+    for (size_t i = 0; passes && i < input->count; i++) {
+        add_name(names, input->items[i]);
+    }
+    for (size_t i = 0; declared != NULL && output == 0 && i < declared->field_count; i++) {
+        if (declared->fields[i].use == LEAT_FIELD_GIVEN) {
+            add_name(names, declared->fields[i].name);
+            gives = true;
+        }
+    }
+    names->unknown |= passes ? input->unknown : !gives;
+}
+
+static void warn(struct planning *planning, uint32_t node, const char *name,
+                 const struct names *names, bool of_results)
+{
+    char list[600] = "";
+    for (size_t i = 0, size = 0; i < names->count && size < sizeof list; i++) {
+        size += (size_t)snprintf(list + size, sizeof list - size, "%s%s", i == 0 ? "" : ", ",
+                                 names->items[i]);
+    }
+    findings_add(
+        planning, PLAN_WARNING, node, of_results ? "unknown_result_field" : "unknown_field",
+        "the field \"%.200s\" is always NULL in the node's %s; the fields there are: %s", name,
+        of_results ? "results, which \"having\" and \"select\" read" : "input", list);
+}
+
+static void check_reads(struct planning *planning, uint32_t node, const struct names *input)
+{
+    const struct declared *declared = planning_declared(planning, node);
+    struct names output = {0};
+    add_output(planning, node, 0, input, &output);
+    for (size_t i = 0; declared != NULL && i < declared->field_count; i++) {
+        const struct declared_field *field = &declared->fields[i];
+        bool after = field->use == LEAT_FIELD_READ_AFTER;
+        const struct names *names = after ? &output : input;
+        if ((after || field->use == LEAT_FIELD_READ) && !names->unknown && names->count > 0 &&
+            !has_name(names, field->name) && !has_name(names, field->text)) {
+            warn(planning, node, field->name, names,
+                 after || planning_given(planning, node)->part == CONFIG_PART_AFTER);
+        }
+    }
+    free(output.items);
+}
+
+void findings_on_fields(struct planning *planning)
+{
+    const struct graph *graph = planning->graph;
+    struct names *inputs = memory_allocate((graph->node_count + 1) * sizeof *inputs);
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        uint32_t index = graph->order[i];
+        const struct graph_node *node = &graph->nodes[index];
+        check_reads(planning, index, &inputs[index]);
+        for (uint32_t o = 0; o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                add_output(planning, index, o, &inputs[index],
+                           &inputs[node->outputs[o].edges[e].node]);
+            }
+        }
+    }
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        free(inputs[i].items);
+    }
+    free(inputs);
+}

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Kinds, casts and the syntax beyond SQLite's. Each expression also runs within a subquery. */
+#include "test_select.h"
+
+#include <sqlite3.h>
+
+#define COUNT(list) (sizeof(list) / sizeof *(list))
+#define SALE                                                                                       \
+    "{\"code\":404,\"price\":19.99,\"na\":\"NA\",\"yes\":\"TRUE\",\"paid\":true,\"zip\":"          \
+    "\"01067\","                                                                                   \
+    "\"at\":\"2024-05-01T08:15:30Z\",\"zoned\":\"2024-05-01T10:00:00+02:00\",\"ms\":"              \
+    "1714550400250,"                                                                               \
+    "\"interval\":3,\"tags\":[\"a\",\"b\"],\"who\":{\"name\":\"Ada\"},\"items\":[{\"sku\":"        \
+    "\"pen\",\"n\":2}]}"
+
+static void expect_result(const char *expression, const char *json, int mismatches)
+{
+    static const char *const frames[] = {
+        "SELECT %s AS r FROM record",
+        "SELECT (SELECT %s FROM (SELECT 1), (SELECT 2)) AS r FROM record",
+        "WITH t AS MATERIALIZED (SELECT %s AS r FROM record) SELECT r FROM t"};
+    char select[512], value[256];
+    (void)snprintf(value, sizeof value, "{\"r\":%s}", json);
+    for (size_t i = 0; i < COUNT(frames); i++) {
+        leat_driver *driver =
+            open_select(sqlite3_snprintf(sizeof select, select, frames[i], expression));
+        leat_record row;
+        send_text(driver, "250", SALE);
+        cr_assert(leat_driver_read(driver, NULL, &row), "%s", select);
+        cr_expect(row.value.size == strlen(value) &&
+                      memcmp(row.value.data, value, row.value.size) == 0,
+                  "%s gives %.*s", select, (int)row.value.size, (const char *)row.value.data);
+        cr_expect_eq(leat_driver_counted(driver, "test", "sql_mismatches"), mismatches, "%s",
+                     select);
+        leat_driver_destroy(driver);
+    }
+}
+
+Test(sql_kinds, values_convert_without_a_warning)
+{
+    static const char *const cases[][2] = {
+        {"(code IN ('200', '404') AND key > 100 AND yes AND paid = 'true')::boolean", "true"},
+        {"CAST(at > '2024-05-01 12:00:00' AS BOOLEAN)", "false"},
+        {"(zoned = '2024-05-01 10:00:00' AND zoned < at AND ms > '2024-05-01')::int", "1"},
+        {"(CAST(code AS TEXT) > 5)::int", "0"},
+        {"nullif(code, 'NA')", "404"},
+        {"CAST(price * 100 AS BIGINT)", "1999"},
+        {"100.10 - 100", "0.1"},
+        {"price::int", "20"},
+        {"CAST(1.005 AS DECIMAL(10,2))", "1.01"},
+        {"CAST(41 AS DECIMAL) / 4", "10.25"},
+        {"CAST(40 AS DECIMAL) / 4", "10"},
+        {"CAST(zip AS STRING)", "\"01067\""},
+        {"TRY_CAST(na AS DOUBLE)", "null"},
+        {"CAST(at AS DATE) + 31", "\"2024-06-01\""},
+        {"at - zoned", "\"PT15M30S\""},
+        {"ms + interval * INTERVAL 1 HOUR", "\"2024-05-01T11:00:00.250Z\""},
+        {"at AT TIME ZONE 'Europe/Berlin'", "\"2024-05-01T10:15:30\""},
+        {"CAST(CAST(ms AS TIMESTAMP) AS DATE) - DATE '2024-04-29'", "2"},
+        {"ARRAY[paid, code > 500, who['name']]", "[true,false,\"Ada\"]"},
+        {"STRUCT(a := 'b' = ANY(tags))", "{\"a\":true}"},
+        {"(code = 1 AND na::int > 0)::int", "0"},
+        {"CASE WHEN absent AND na::int THEN 1 ELSE coalesce(code, na::int) END", "404"},
+    };
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        expect_result(cases[i][0], cases[i][1], 0);
+    }
+}
+
+Test(sql_kinds, a_mismatch_in_an_operation_of_sqlite_keeps_its_result_and_counts)
+{
+    static const char *const cases[][2] = {
+        {"(na > 100)::int", "1"},
+        {"CAST('1,234' AS REAL)", "1.0"},
+        {"na + zip", "1067"},
+        {"code > 10", "1"},
+        {"price % 2", "1.0"},
+        {"CAST(ms AS TIMESTAMP)", "1714550400250"},
+        {"CAST(na AS POINT)", "0"},
+        {"who->name", "null"},
+        {"'is ' || paid", "\"is 1\""},
+        {"(at > 2024-05-02)::int", "1"},
+        {"(code IN (SELECT '404'))::int", "0"},
+        {"(SELECT sum(i.value) FROM json_each('[\"x\"]') i)", "0.0"},
+        {"(SELECT max(i.value) FROM json_each('[2,\"1\"]') i)", "\"1\""},
+    };
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        expect_result(cases[i][0], cases[i][1], 1);
+    }
+}
+
+Test(sql_kinds, a_mismatch_in_another_operation_fails_the_record_or_the_job)
+{
+    expect_bad("SELECT na::int AS r FROM record", SALE,
+               "in na::int, the text \"NA\" is not a number");
+    expect_bad("SELECT na + INTERVAL '1' DAY AS r FROM record", SALE, "not an ISO 8601 time");
+    expect_bad("SELECT year(ms / 1000) AS r FROM record", SALE, "to_timestamp(x) for seconds");
+    expect_bad("SELECT code::decimal(3,1) AS r FROM record", SALE, "too many digits");
+    expect_wrong("SELECT DATE '2024-02-30' AS r", "not an ISO 8601 time");
+    expect_wrong("SELECT a::point AS r FROM record",
+                 "unknown type \"point\", at line 1, column 11");
+    expect_wrong("SELECT a::date * 2 AS r FROM record", "in a::date * 2");
+    expect_wrong("SELECT cardinality(a > 1) AS r FROM record", "a > 1 is not");
+    expect_wrong("SELECT a +, b FROM record", "SELECT a +^, b FROM record");
+}
+
+Test(sql_kinds, a_star_spreads_fields_and_a_later_field_replaces_an_earlier_one)
+{
+    const char *value = "{\"\\u0061\": 1.50, \"left\": {\"a\": 2, \"c\": 3}, \"right\": null}";
+    expect_row("SELECT *, a * 2 AS b, 0 AS left FROM record", value, "k1",
+               "{\"\\u0061\":1.50,\"left\":0,\"right\":null,\"b\":3.0}");
+    expect_row("SELECT r.a, left.*, right.* FROM record r", value, "k1", "{\"a\":2,\"c\":3}");
+    expect_row("SELECT * FROM (SELECT *, 1 AS a FROM record)", "{\"\\u0061\":0}", "k1",
+               "{\"a\":1}");
+    expect_row("SELECT *, a AS key FROM record", value, "1.50", value);
+    expect_bad("SELECT a.* FROM record", value, "is not a JSON object");
+}
+
+Test(sql_kinds, unnest_gives_the_items_of_an_array)
+{
+    expect_row(
+        "SELECT key, code, tag FROM record CROSS JOIN UNNEST(tags) AS t(tag) WHERE tag > 'a'", SALE,
+        "k1", "{\"code\":404,\"tag\":\"b\"}");
+    expect_row("SELECT id, i.sku, i.n * 2 AS n FROM record, UNNEST(items) i", SALE, "k1",
+               "{\"id\":null,\"sku\":\"pen\",\"n\":4}");
+    expect_row("SELECT i.* FROM record, UNNEST(items) i", SALE, "k1", "{\"sku\":\"pen\",\"n\":2}");
+    expect_row("SELECT * FROM record, UNNEST(l) AS x", "{\"l\":[true]}", "k1",
+               "{\"l\":[true],\"x\":true}");
+    expect_bad("SELECT x FROM record, UNNEST(na) x", SALE, "is not an array");
+}
+
+Test(sql_kinds, keys_of_two_forms_and_an_index_from_one_warn)
+{
+    leat_driver *driver =
+        open_select("SELECT floor(t) AS key, a[1] AS a, b[0] + b[1] AS b FROM record");
+    send_text(driver, "k", "{\"t\":21}");
+    expect_warning(driver, "sql:select:floor(t) AS key", NULL);
+    send_text(driver, "k", "{\"t\":21.5}");
+    expect_warning(driver, "sql:select:floor(t) AS key", "::int");
+    expect_warning(driver, "index:a", "a[0] for the first item, or a->>1");
+    expect_warning(driver, "index:b", NULL);
+    leat_driver_destroy(driver);
+}
+
+static char *repeated(const char *before, const char *after, int count)
+{
+    sqlite3_str *text = sqlite3_str_new(NULL);
+    sqlite3_str_appendall(text, "SELECT ");
+    for (int i = 0; i <= 2 * count; i++) {
+        sqlite3_str_appendall(text, i < count ? before : i == count ? "0" : after);
+    }
+    sqlite3_str_appendall(text, " AS value FROM record");
+    return sqlite3_str_finish(text);
+}
+
+Test(sql_kinds, long_expressions_run_and_deep_ones_are_refused)
+{
+    char *selects[] = {repeated("", " + (value->>'a')", 900), repeated("(", ")", 10000),
+                       repeated("", "+1", 10000)};
+    expect_row(selects[0], "{\"a\":1}", "k1", "900");
+    expect_wrong(selects[1], "nested too deeply");
+    expect_wrong(selects[2], "more than 1,000 levels");
+    for (size_t i = 0; i < COUNT(selects); i++) {
+        sqlite3_free(selects[i]);
+    }
+}
