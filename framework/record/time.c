@@ -65,10 +65,10 @@ static bool offset_of(const struct date *date, const leat_zone *zone, int64_t lo
     return date->mail && mail_offset(date->abbreviation, offset_s);
 }
 
-static leat_time_result instant_of(const struct date *date, const leat_zone *zone, int64_t *ms)
+leat_time_result leat_date_instant(const struct date *date, const leat_zone *zone, int64_t *ms)
 {
     if (date->kind == DATE_EPOCH) {
-        *ms = date->epoch_s * 1000 + date->ms;
+        *ms = date->epoch_s * 1000 + date->us / 1000;
         return LEAT_TIME_DATE;
     }
     int64_t day = 0;
@@ -81,7 +81,7 @@ static leat_time_result instant_of(const struct date *date, const leat_zone *zon
     if (!offset_of(date, zone, local_s, &offset_s)) {
         return LEAT_TIME_NEEDS_ZONE;
     }
-    *ms = (local_s - offset_s) * 1000 + date->ms;
+    *ms = (local_s - offset_s) * 1000 + date->us / 1000;
     return LEAT_TIME_DATE;
 }
 
@@ -111,7 +111,7 @@ leat_time_result leat_time_parse(leat_bytes text, const leat_time_options *optio
     if (options->format != NULL) {
         leat_time_result result = LEAT_TIME_INVALID;
         if (leat_date_read_format(cursor, options->format, &date)) {
-            result = instant_of(&date, options->zone, ms);
+            result = leat_date_instant(&date, options->zone, ms);
         }
         if (result == LEAT_TIME_INVALID && options->unit != LEAT_TIME_NO_UNIT) {
             return parse_number(text, options->unit, ms);
@@ -128,7 +128,7 @@ leat_time_result leat_time_parse(leat_bytes text, const leat_time_options *optio
     if (!leat_date_read_standard(cursor, &date)) {
         return LEAT_TIME_INVALID;
     }
-    return instant_of(&date, options->zone, ms);
+    return leat_date_instant(&date, options->zone, ms);
 }
 
 leat_time_result leat_json_time(const leat_json_field *field, const leat_time_options *options,

@@ -6,6 +6,7 @@
 #ifndef LEAT_RECORD_TIME_DATE_H
 #define LEAT_RECORD_TIME_DATE_H
 
+#include "leat/json.h"
 #include "record/time_text.h"
 
 enum date_kind {
@@ -14,14 +15,14 @@ enum date_kind {
     DATE_ISO_WEEK,    /* year of ISO 8601's weeks, week and weekday */
     DATE_SUNDAY_WEEK, /* year, week and weekday; week 1 begins on the first Sunday */
     DATE_MONDAY_WEEK, /* the same with the first Monday */
-    DATE_EPOCH        /* epoch_s and ms alone */
+    DATE_EPOCH        /* epoch_s and us alone */
 };
 
 struct date {
     enum date_kind kind;
     int year, month, day, week;
     int weekday; /* Sunday is 0 */
-    int hour, minute, second, ms;
+    int hour, minute, second, us;
     int64_t epoch_s;
     bool has_offset;
     int offset_s;
@@ -41,5 +42,7 @@ bool leat_date_take_zone(struct time_text *text, struct date *date);
 bool leat_date_read_standard(struct time_text text, struct date *date);
 /** Reads all of the text by a pattern of strptime. */
 bool leat_date_read_format(struct time_text text, const char *format, struct date *date);
+/** Checks the parts and makes an instant of them, as leat_time_parse does. `zone` may be NULL. */
+leat_time_result leat_date_instant(const struct date *date, const leat_zone *zone, int64_t *ms);
 
 #endif

@@ -215,7 +215,7 @@ static bool take_part(struct reading *reading, char conversion)
     case 'S':
         return take_number(text, 2, 0, 60, &date->second);
     case 'f':
-        return leat_text_take_fraction(text, &date->ms);
+        return leat_text_take_fraction(text, &date->us);
     case 's':
         return take_epoch(text, date);
     case 'z':

@@ -36,7 +36,7 @@ static bool take_clock(struct time_text *text, struct date *date)
         return !colons;
     }
     bool point = text_take(text, '.') || text_take(text, ',');
-    return !point || leat_text_take_fraction(text, &date->ms);
+    return !point || leat_text_take_fraction(text, &date->us);
 }
 
 /* Skips a name of the zone that only repeats the offset: Java's [Europe/Berlin], mail's (CEST), or

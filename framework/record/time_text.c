@@ -65,12 +65,12 @@ bool leat_text_take_weekday(struct time_text *text, int *weekday)
     return take_name(text, names, 0, weekday);
 }
 
-bool leat_text_take_fraction(struct time_text *text, int *ms)
+bool leat_text_take_fraction(struct time_text *text, int *us)
 {
     const char *first = text->at;
-    *ms = 0;
-    for (int unit = 100; text_is_digit(text_peek(text, 0)); text->at++, unit /= 10) {
-        *ms += (*text->at - '0') * unit;
+    *us = 0;
+    for (int unit = 100000; text_is_digit(text_peek(text, 0)); text->at++, unit /= 10) {
+        *us += (*text->at - '0') * unit;
     }
     return text->at != first;
 }

@@ -65,8 +65,8 @@ leat_bytes leat_text_take_letters(struct time_text *text);
 /** Takes an English name, whole or its first three letters. January is 1, and Sunday is 0. */
 bool leat_text_take_month(struct time_text *text, int *month);
 bool leat_text_take_weekday(struct time_text *text, int *weekday);
-/** Takes the digits behind the point of a second. What is finer than a millisecond is cut off. */
-bool leat_text_take_fraction(struct time_text *text, int *ms);
+/** Takes the digits behind the point of a second. What is finer than a microsecond is cut off. */
+bool leat_text_take_fraction(struct time_text *text, int *us);
 /** Takes Z, UTC, GMT, UT, or an offset such as +01, +0100, +01:00 or GMT+01:00, as seconds east of
  *  Greenwich. */
 bool leat_text_take_offset(struct time_text *text, int *offset_s);

@@ -110,6 +110,12 @@ static unsigned kinds_of_results(const struct node *node)
 
 static void infer_call(struct tree *tree, struct node *node)
 {
+    /* current_timestamp is a text without an offset, which would pass for the zone's local time. */
+    if (token_is(node->token, "current_timestamp") && node_calls(node, "datetime") &&
+        node_calls(node->parent, "timezone")) {
+        node->name = "now";
+        node->count = 0;
+    }
     int count = node->count - node_count(node, NODE_CLAUSE);
     const struct sql_function *function = sql_function_find(node->name, count);
     bool is_internal = node_calls(node, "leat_eval leat_names");

@@ -64,7 +64,7 @@ const char *sql_argument_problem(char letter, const struct sql_value *value)
 {
     if (letter == 'd' && sql_is(value, KINDS_NUMBER)) {
         return "does not look like milliseconds since 1970; write to_timestamp(x) for seconds, or "
-               "epoch_ms(x) for milliseconds";
+               "to_timestamp_ltz(x, 3) for milliseconds";
     }
     if ((letter == 't' || letter == 's') && value->kind == KIND_BOOLEAN) {
         return "becomes the text 1 or 0; write x::text for true and false, or x::int";

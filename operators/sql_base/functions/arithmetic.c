@@ -154,6 +154,10 @@ static struct sql_value converted(struct sql_call *call, int symbol, struct sql_
     if (sql_is(other, KINDS_TIME | KINDS_INTERVAL)) {
         kinds |= KINDS_INTERVAL;
     }
+    /* Beside an interval, add_interval decides whether digits are epoch ms. */
+    if (other->kind == KIND_INTERVAL && (symbol == '+' || symbol == '-')) {
+        kinds = KINDS_TIME | KINDS_INTERVAL;
+    }
     bool converts = other->kind != KIND_BOOLEAN || symbol == '+' || symbol == '-';
     if (converts && sql_is(&value, KINDS_TEXTUAL)) {
         (void)sql_parse_text(call->context, &value, kinds);

@@ -166,7 +166,8 @@ static const char *to_time(struct sql_call *call, const struct sql_cast *cast)
             return problem;
         }
         /* In SQLite this cast keeps the number, and jobs may compute with that. */
-        if (call->site->lenient && cast->target != CAST_DATE && !cast->used_as_time) {
+        if (call->site->lenient && cast->target != CAST_DATE && !cast->used_as_time &&
+            !sql_is(call->given, KINDS_TIME)) {
             return "stays a number; write epoch_ms(x) to make a time of milliseconds";
         }
     }

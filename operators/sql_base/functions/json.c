@@ -230,15 +230,6 @@ static bool call_subscript(struct sql_call *call)
     return sql_value_of_json(call->context, &child, false, call->result);
 }
 
-static bool call_extract_path_text(struct sql_call *call)
-{
-    leat_json_field found = leat_json_root(call->arguments[0].text);
-    for (int i = 1; i < call->count; i++) {
-        found = find_child(found, &call->arguments[i]);
-    }
-    return text_of(call, &found, call->result);
-}
-
 /* Returns the second argument as a path with a NUL, or NULL after an error. */
 static const char *read_path(struct sql_call *call)
 {
@@ -282,6 +273,21 @@ static bool call_extract_string(struct sql_call *call)
 {
     leat_json_field found;
     return follow_path(call, &found) && text_of(call, &found, call->result);
+}
+
+/* PostgreSQL takes names, and DuckDB takes one path. */
+static bool call_extract_path_text(struct sql_call *call)
+{
+    leat_bytes first = call->arguments[1].text;
+    if (call->count == 2 && first.size > 1 &&
+        (memcmp(first.data, "$.", 2) == 0 || memcmp(first.data, "$[", 2) == 0)) {
+        return call_extract_string(call);
+    }
+    leat_json_field found = leat_json_root(call->arguments[0].text);
+    for (int i = 1; i < call->count; i++) {
+        found = find_child(found, &call->arguments[i]);
+    }
+    return text_of(call, &found, call->result);
 }
 
 static bool call_json_value(struct sql_call *call)

@@ -159,9 +159,19 @@ static bool call_log2(struct sql_call *call)
     return logarithm(call, 2);
 }
 
+/* A whole power of a decimal is exact if it has at most 15 digits. */
 static bool call_power(struct sql_call *call)
 {
-    return return_real(call, pow(sql_double(&call->arguments[0]), sql_double(&call->arguments[1])));
+    double x = sql_double(&call->arguments[0]), y = sql_double(&call->arguments[1]);
+    struct sql_decimal base;
+    if (y > 1 && y == trunc(y) && sql_decimal_of(x, &base) && base.scale > 0 &&
+        base.scale * y <= 15) {
+        double digits = pow((double)base.digits, y);
+        if (fabs(digits) < 1e15) {
+            return return_real(call, digits / pow(10, base.scale * y));
+        }
+    }
+    return return_real(call, pow(x, y));
 }
 
 static bool call_atan2(struct sql_call *call)

@@ -92,6 +92,16 @@ static bool call_like(struct sql_call *call)
     return sql_return(call, sql_boolean(matches));
 }
 
+static bool call_like_of_pattern_first(struct sql_call *call)
+{
+    struct sql_value given[] = {call->given[1], call->given[0], call->given[call->count - 1]};
+    struct sql_value arguments[] = {given[0], given[1], given[2]};
+    struct sql_call swapped = *call;
+    swapped.given = given;
+    swapped.arguments = arguments;
+    return call_like(&swapped);
+}
+
 static bool call_ilike(struct sql_call *call)
 {
     struct sql_value *texts = call->arguments;
@@ -156,9 +166,28 @@ static bool check_replace(struct sql_call *call)
     return call->arguments[1].kind != KIND_TEXT || compile(call, 3, 0) != NULL;
 }
 
+/* In ksqlDB the pattern comes first. Such a call would find nothing here. */
+static bool check_order(struct sql_call *call)
+{
+    const struct sql_value *text = call->arguments;
+    bool is_only_constant = text->kind == KIND_TEXT && call->arguments[1].kind == KIND_NULL;
+    for (const char *at = "\\[(*+^$|"; is_only_constant && *at != 0; at++) {
+        if (memchr(text->text.data, *at, text->text.size) != NULL) {
+            return sql_call_mismatch(call, text, "looks like a pattern; write the text first");
+        }
+    }
+    return true;
+}
+
 static bool check_extract(struct sql_call *call)
 {
-    return call->arguments[1].kind != KIND_TEXT || compile(call, 2, REGEXP_PREFER_POSIX) != NULL;
+    return check_order(call) &&
+           (call->arguments[1].kind != KIND_TEXT || compile(call, 2, REGEXP_PREFER_POSIX) != NULL);
+}
+
+static bool check_extract_all(struct sql_call *call)
+{
+    return check_order(call) && check_replace(call);
 }
 
 static bool test(struct sql_call *call, struct sql_regexp *regexp, leat_bytes text)
@@ -188,7 +217,8 @@ static bool call_regexp_full_match(struct sql_call *call)
 static bool require_group(struct sql_call *call, const struct sql_regexp *regexp, int64_t group)
 {
     return (group >= 0 && (size_t)group < sql_regexp_group_count(regexp)) ||
-           sql_call_fail(call, "the pattern has no group of that number");
+           sql_call_fail(
+               call, "the pattern has no group of that number; the pattern is the second argument");
 }
 
 static struct sql_value value_of_group(leat_bytes group)
@@ -368,7 +398,8 @@ const struct sql_function sql_pattern_functions[] = {
     {"#glob", "xx", KINDS_BOOLEAN, FUNCTION_LENIENT | FUNCTION_TAKES_NULL, call_glob,
      "text GLOB pattern", "Matches with `*`, `?` and `[a-z]`, and respects case.",
      "'error' GLOB 'ERR*'", "false"},
-    {"like", "tt?t", KINDS_BOOLEAN, FUNCTION_LENIENT},
+    {"like", "xx?x", KINDS_BOOLEAN, FUNCTION_LENIENT | FUNCTION_TAKES_NULL,
+     call_like_of_pattern_first},
     {"glob", "tt", KINDS_BOOLEAN, FUNCTION_LENIENT},
     {"regexp", "xx", KINDS_BOOLEAN, FUNCTION_LENIENT, call_regexp, "text REGEXP pattern",
      "Searches for a regular expression.", "'GET /a 503' REGEXP ' 5\\d\\d'", "true"},
@@ -391,7 +422,7 @@ const struct sql_function sql_pattern_functions[] = {
      "substring('id=7' FROM '=(\\d+)')", "\"7\"", check_pattern},
     {"regexp_extract_all", "tt?it", KINDS_JSON, 0, call_regexp_extract_all,
      "regexp_extract_all(text, pattern[, group[, flags]])", "Gives an array of all matches.",
-     "regexp_extract_all('1 of 20', '\\d+')", "[\"1\",\"20\"]", check_replace},
+     "regexp_extract_all('1 of 20', '\\d+')", "[\"1\",\"20\"]", check_extract_all},
     {"regexp_replace", "ttt?t", KINDS_TEXT, 0, call_regexp_replace,
      "regexp_replace(text, pattern, new[, flags])",
      "Replaces the first match, or all with the flag `g`. `\\1` stands for a group. Without flags, "

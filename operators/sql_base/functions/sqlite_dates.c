@@ -5,6 +5,7 @@
  * ms, and offsets such as +0200. In each function, `first` is the index of the time, and the
  * modifiers follow it.
  */
+#include "arguments.h"
 #include "groups.h"
 #include "record/sql_lexer.h"
 #include "results.h"
@@ -32,12 +33,9 @@ static bool read_time(struct sql_call *call, struct sql_value *value, bool has_j
         (value->kind == KIND_TEXT && sql_time_read(value->text, value, &offset_s))) {
         return true;
     }
-    struct sql_value number = *value;
-    if (value->kind == KIND_BOOLEAN || !read_number(call, &number)) {
-        return false;
-    }
-    bool is_julian_day = sql_double(&number) >= 0 && sql_double(&number) < JULIAN_DAY_OF_YEAR_10000;
-    return !(has_julian_days && is_julian_day) && sql_time_of_ms(&number, value);
+    bool is_julian_day = has_julian_days && sql_is(value, KINDS_NUMBER) && sql_double(value) >= 0 &&
+                         sql_double(value) < JULIAN_DAY_OF_YEAR_10000;
+    return !is_julian_day && sql_argument_convert(call, 'd', value);
 }
 
 /* SQLite rounds microseconds in ways of its own, and its early centuries differ by version. */
@@ -105,7 +103,7 @@ static const char *find_problem(struct sql_call *call, int first)
     }
     if (is_null) {
         return "does not look like epoch ms, so the result is NULL; write to_timestamp(x) for "
-               "seconds";
+               "seconds, or read it with strptime";
     }
     return sql_double(&time) < JULIAN_DAY_OF_YEAR_0
                ? "is read as a Julian day; write epoch_ms(x) for milliseconds"
@@ -236,6 +234,10 @@ static bool call_strftime(struct sql_call *call)
     if (call->result->kind != KIND_NULL && has_percent(&arguments[0])) {
         const char *problem = call->count > 1 ? find_problem(call, 1) : NULL;
         return problem == NULL || sql_call_mismatch(call, &call->given[1], problem);
+    }
+    if (call->result->kind == KIND_NULL && call->count == 2 && arguments[1].kind == KIND_TEXT &&
+        read_time(call, &arguments[0], false)) {
+        return strftime_of_duckdb(call); /* Its warning names the right argument. */
     }
     return pattern->problem[0] == 0 ? retry_strftime(call, pattern)
                                     : sql_call_mismatch(call, call->given, pattern->problem);

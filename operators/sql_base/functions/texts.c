@@ -451,6 +451,10 @@ static bool call_rpad(struct sql_call *call)
 
 static bool call_reverse(struct sql_call *call)
 {
+    if (sql_json_begins_with(call->given, '[')) {
+        return sql_call_mismatch(call, call->given,
+                                 "is not a text; write x::text to reverse its characters");
+    }
     leat_bytes text = call->arguments[0].text;
     char *to = sql_allocate(call->context, text.size + 1);
     for (size_t at = 0, size = 0; to != NULL && at < text.size; at += size) {

@@ -74,8 +74,34 @@ static bool call_monthname(struct sql_call *call)
     return sql_time_pattern_write(call, "%B", call->arguments[0].time_us, 0);
 }
 
-/* The result is an instant if the text or the call has a zone, and else a local timestamp. */
-static bool read_time(struct sql_call *call, enum time_notation notation, bool tries)
+enum reading { READ_TIME, READ_TIME_OR_NULL, READ_DATE };
+
+/* A time is an instant if the text or the call has a zone, and else a local timestamp. A date is
+ * the one that the text shows, whatever its zone. */
+static bool make_time(struct date date, const leat_zone *zone, enum reading reading,
+                      struct sql_value *time)
+{
+    bool has_zone =
+        zone != NULL || date.has_offset || date.abbreviation.size > 0 || date.kind == DATE_EPOCH;
+    int64_t ms = 0;
+    if (!has_zone || reading == READ_DATE) {
+        date.has_offset = true;
+        date.offset_s = 0;
+    }
+    if (leat_date_instant(&date, zone, &ms) != LEAT_TIME_DATE ||
+        !sql_time_in_range((__int128)ms * 1000)) {
+        return false;
+    }
+    *time = (struct sql_value){has_zone ? KIND_INSTANT : KIND_TIMESTAMP,
+                               .time_us = ms * 1000 + date.us % 1000};
+    if (reading == READ_DATE) {
+        time->kind = KIND_DATE;
+        time->time_us = calendar_divide(time->time_us, SQL_DAY_US) * SQL_DAY_US;
+    }
+    return true;
+}
+
+static bool read_time(struct sql_call *call, enum time_notation notation, enum reading reading)
 {
     struct format format;
     bool prepared = prepare(call, notation, true, &format);
@@ -89,37 +115,27 @@ static bool read_time(struct sql_call *call, enum time_notation notation, bool t
         text.end--;
     }
     struct date date;
-    int64_t ms = 0;
-    if (leat_date_read_format(text, format.translation, &date)) {
-        bool is_local = format.zone == NULL && !date.has_offset && date.abbreviation.size == 0 &&
-                        date.kind != DATE_EPOCH;
-        leat_time_options options = {
-            0, is_local ? sql_zone_get(call, (leat_bytes){"UTC", 3}) : format.zone,
-            format.translation};
-        if (leat_time_parse((leat_bytes){text.at, (size_t)(text.end - text.at)}, &options, &ms) >
-                0 &&
-            sql_time_in_range((__int128)ms * 1000)) {
-            return sql_return_time(call, is_local ? KIND_TIMESTAMP : KIND_INSTANT, ms * 1000);
-        }
-    }
-    return tries || sql_call_mismatch(
-                        call, call->arguments,
-                        "is not a time of that pattern; try_strptime gives NULL for such a text");
+    bool is_time = leat_date_read_format(text, format.translation, &date) &&
+                   make_time(date, format.zone, reading, call->result);
+    return is_time || reading == READ_TIME_OR_NULL ||
+           sql_call_mismatch(
+               call, call->arguments,
+               "is not a time of that pattern; try_strptime gives NULL for such a text");
 }
 
 static bool call_strptime(struct sql_call *call)
 {
-    return read_time(call, NOTATION_DUCKDB, false);
+    return read_time(call, NOTATION_DUCKDB, READ_TIME);
 }
 
 static bool call_try_strptime(struct sql_call *call)
 {
-    return read_time(call, NOTATION_DUCKDB, true);
+    return read_time(call, NOTATION_DUCKDB, READ_TIME_OR_NULL);
 }
 
 static bool call_parse_timestamp(struct sql_call *call)
 {
-    return read_time(call, NOTATION_JAVA, false);
+    return read_time(call, NOTATION_JAVA, READ_TIME);
 }
 
 static bool call_stringtotimestamp(struct sql_call *call)
@@ -129,9 +145,9 @@ static bool call_stringtotimestamp(struct sql_call *call)
             sql_return(call, sql_integer(calendar_divide(call->result->time_us, 1000))));
 }
 
-/* PostgreSQL and Flink both have this function. A pattern that Java can read a time by is Flink's,
- * and in PostgreSQL it would be an error or name the same parts. */
-static bool call_to_timestamp(struct sql_call *call)
+/* PostgreSQL and Flink both have to_timestamp and to_date. A pattern that Java can read a time by
+ * is Flink's, and in PostgreSQL it would be an error or name the same parts. */
+static bool read_by_either(struct sql_call *call, enum reading reading)
 {
     if (call->arguments[1].kind != KIND_TEXT) {
         return true;
@@ -143,19 +159,21 @@ static bool call_to_timestamp(struct sql_call *call)
     }
     if (java->problem[0] == 0 && java->unreadable == NULL &&
         memmem(text.data, text.size, "H24", 3) == NULL) {
-        return call_parse_timestamp(call);
+        return read_time(call, NOTATION_JAVA, reading);
     }
-    return read_time(call, NOTATION_POSTGRESQL, false) &&
-           (call->result->kind == KIND_NULL ||
+    return read_time(call, NOTATION_POSTGRESQL, reading) &&
+           (call->result->kind != KIND_TIMESTAMP ||
             sql_return_time(call, KIND_INSTANT, call->result->time_us));
+}
+
+static bool call_to_timestamp(struct sql_call *call)
+{
+    return read_by_either(call, READ_TIME);
 }
 
 static bool call_to_date(struct sql_call *call)
 {
-    return call_to_timestamp(call) &&
-           (call->result->kind == KIND_NULL ||
-            sql_return_time(call, KIND_DATE,
-                            calendar_divide(call->result->time_us, SQL_DAY_US) * SQL_DAY_US));
+    return read_by_either(call, READ_DATE);
 }
 
 const struct sql_function sql_time_format_functions[] = {

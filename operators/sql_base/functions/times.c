@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions that compute with times and intervals. */
+#include "arguments.h"
 #include "cache.h"
 #include "groups.h"
 #include "record/sql_lexer.h"
@@ -86,27 +87,16 @@ static bool check_part(struct sql_call *call)
 static bool require(struct sql_call *call, struct sql_value *value, unsigned kinds,
                     const char *problem)
 {
-    if (value->kind == KIND_JSON) {
-        leat_json_field scalar;
-        size_t at = 0;
-        if (leat_json_check(value->text, &scalar, &at) == NULL &&
-            !sql_value_of_json(call->context, &scalar, false, value)) {
-            return false;
-        }
-    }
     return sql_is(value, kinds) ||
-           (value->kind == KIND_TEXT && sql_parse_text(call->context, value, kinds)) ||
+           (sql_is(value, KINDS_TEXT | KINDS_JSON) &&
+            sql_parse_text(call->context, value, kinds)) ||
            sql_call_mismatch(call, value, problem);
 }
 
-static const char not_a_time[] = "is not a time; read it with strptime, or test it with TRY_CAST";
-
 static bool require_time_or_interval(struct sql_call *call, struct sql_value *value)
 {
-    return require(call, value, KINDS_TIME | KINDS_INTERVAL | KINDS_NUMBER, not_a_time) &&
-           (!sql_is(value, KINDS_NUMBER) || sql_time_of_ms(value, value) ||
-            sql_call_mismatch(call, value,
-                              "does not look like epoch ms; write to_timestamp(x) for seconds"));
+    return sql_argument_convert(call, 'd', value) ||
+           require(call, value, KINDS_INTERVAL, sql_argument_problem('d', value));
 }
 
 /* In the epoch of an interval, a year has 365.25 days and any other month has 30. */
@@ -437,15 +427,15 @@ static bool return_epoch(struct sql_call *call, int64_t unit_us)
     }
     return sql_time_in_range(us)
                ? sql_return_time(call, KIND_INSTANT, us)
-               : sql_call_mismatch(
-                     call, number,
-                     "lies outside the years 0 to 9999; write epoch_ms(x) for milliseconds");
+               : sql_call_mismatch(call, number,
+                                   "lies outside the years 0 to 9999; to_timestamp takes seconds, "
+                                   "and epoch_ms takes milliseconds");
 }
 
 static bool call_to_timestamp(struct sql_call *call)
 {
     struct sql_value *x = call->arguments;
-    if (!require(call, x, KINDS_NUMBER | KINDS_TIME, not_a_time)) {
+    if (!require(call, x, KINDS_NUMBER | KINDS_TIME, sql_argument_problem('d', x))) {
         return false;
     }
     return sql_is(x, KINDS_NUMBER)
@@ -471,12 +461,17 @@ static bool call_to_timestamp_ltz(struct sql_call *call)
 static bool call_epoch_ms(struct sql_call *call)
 {
     struct sql_value *x = call->arguments;
-    if (!require(call, x, KINDS_NUMBER | KINDS_TIME | KINDS_INTERVAL, not_a_time)) {
-        return false;
+    if (sql_argument_convert(call, 'n', x)) {
+        if (sql_double(x) >= 1e9 && sql_double(x) <= 1e10) {
+            return sql_call_mismatch(call, x,
+                                     "looks like seconds; write to_timestamp(x), or "
+                                     "to_timestamp_ltz(x, 3) if it is milliseconds");
+        }
+        return return_epoch(call, 1000) &&
+               sql_return_time(call, KIND_TIMESTAMP, call->result->time_us);
     }
-    if (sql_is(x, KINDS_NUMBER)) {
-        return require_time_or_interval(call, x) &&
-               sql_return_time(call, KIND_TIMESTAMP, x->time_us);
+    if (!require_time_or_interval(call, x)) {
+        return false;
     }
     return sql_return(call, sql_integer(x->kind == KIND_INTERVAL
                                             ? (int64_t)(sql_interval_length_us(x->interval) / 1000)

@@ -9,7 +9,7 @@
 /* Takes 10:00, 10:00:00 or 10:00:00.25. What is finer than a microsecond is cut off. */
 static bool take_clock(struct time_text *text, int64_t *time_us)
 {
-    int hour = 0, minute = 0, second = 0;
+    int hour = 0, minute = 0, second = 0, us = 0;
     if (!text_take_digits(text, 2, 2, &hour) || !text_take(text, ':') ||
         !text_take_digits(text, 2, 2, &minute)) {
         return false;
@@ -18,13 +18,11 @@ static bool take_clock(struct time_text *text, int64_t *time_us)
         if (!text_take_digits(text, 2, 2, &second)) {
             return false;
         }
-        if (text_is_digit(text_peek(text, 1)) && (text_take(text, '.') || text_take(text, ','))) {
-            for (int64_t unit = 100000; text_is_digit(text_peek(text, 0)); unit /= 10) {
-                *time_us += (*text->at++ - '0') * unit;
-            }
+        if ((text_take(text, '.') || text_take(text, ',')) && !leat_text_take_fraction(text, &us)) {
+            return false;
         }
     }
-    *time_us += ((hour * 60 + minute) * 60 + second) * SQL_SECOND_US;
+    *time_us += ((hour * 60 + minute) * 60 + second) * SQL_SECOND_US + us;
     return hour < 24 && minute < 60 && second <= 60;
 }
 

@@ -1,0 +1,59 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""against_sqlite.py SEED COUNT: the functions of SQLite that Leat computes itself give SQLite's bytes and types."""
+import json
+import random
+import re
+import sqlite3
+import sys
+
+import probe
+
+FORMS = [
+    *(name + "(<number>)" for name in ("abs", "sign", "round", "floor", "ceil", "trunc", "sqrt", "ln", "exp", "sin", "acos",
+                                       "degrees", "radians", "log", "log2")),
+    "round(<small> / 7.0, abs(<small>))", "mod(<small>, <small>)", "power(<number>, <small>)", "atan2(<number>, <number>)",
+    *(name + "(<text>)" for name in ("length", "lower", "upper", "trim", "hex")),
+    *(name + "(<text>, <text>)" for name in ("trim", "ltrim", "rtrim", "instr")),
+    "substr(<text>, <small>)", "substr(<text>, <small>, <small>)", "replace(<text>, <text>, <text>)",
+    "printf('%d %s', <number>, <text>)",
+    *["<text> LIKE <like>", "<text> LIKE <like> ESCAPE <escape>"] * 4, "<text> GLOB replace(<like>, '%', '*')",
+    *(start + end for start in ("date(", "time(", "datetime(", "unixepoch(", "julianday(", "strftime(<format>, ")
+      for end in ("<time>)", "<time>, <modifier>)", "<seconds>, 'unixepoch')")),
+]
+ODD = ["NULL", "true", "'12'", "' 2.0 '", "'2x'", "''", "x'61ff'", "2.5", "-7", "('a' || char(0) || 'b')",
+       "CAST(x'c361a4' AS TEXT)"]
+
+
+def argument(rng, kind):
+    if kind in ("number", "text", "like") and rng.random() < 0.1:
+        return rng.choice(ODD)
+    day = f"{rng.choice([1500, 1969, 1970, 2023, 2024, 9998])}-{rng.randint(1, 12):02}-{rng.randint(1, 31):02}"
+    clock = rng.choice(["T00:00", " 23:59:59", "T12:30:05.25", "T07:08:59.9996"]) + rng.choice(["", "Z", "+05:30", " -08:00"])
+    return probe.literal(rng.choice({
+        "number": [rng.randint(-20, 1000), rng.randint(-999, 999) / 8],
+        "small": range(-7, 8),
+        "seconds": [rng.randrange(-10**9, 4 * 10**9), rng.randrange(3 * 10**11)],
+        "text": ["".join(rng.choices("aaaAbäÄ東 %_", k=rng.randrange(6)))],
+        "like": ["".join(rng.choices("aAbä%%%__", k=rng.randrange(6)))],
+        "escape": "bä%_",
+        "time": [day, day + clock, day + clock, "10:30", "soon", 2460431.25],
+        "modifier": ["+1 month", "start of day", "weekday 0", "later"],
+        "format": ["%Y-%m-%d %H:%M:%S", "%j %w %W %%", "%s", "%f", "%J", "plain"],
+    }[kind]))
+
+
+def main():
+    rng, sqlite = random.Random(int(sys.argv[1])), sqlite3.connect(":memory:")
+    calls = [re.sub(r"<(\w+)>", lambda match: argument(rng, match[1]), rng.choice(FORMS)) for _ in range(int(sys.argv[2]))]
+    cases = [f"typeof({call}) || ' ' || hex({call})" for call in calls]
+    faults = []
+    for call, sql, answer in zip(calls, cases, probe.evaluate((sql, {}) for sql in cases), strict=True):
+        (right,) = sqlite.execute(f"SELECT {sql}").fetchone()
+        if json.loads(answer.json) != right:
+            faults.append(f"{call}: {answer}, not {right}")
+    probe.finish(faults, len(cases))
+
+
+if __name__ == "__main__":
+    main()
