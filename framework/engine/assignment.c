@@ -2,6 +2,7 @@
 #include "engine/assignment.h"
 
 #include "base/log.h"
+#include "task/time/closing.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -145,7 +146,7 @@ struct assigned_task *assignment_add(struct assignment *assignment, uint32_t sub
     struct assigned_task *assigned = memory_allocate(sizeof *assigned);
     assigned->task = task_create(env->options.program, sub_topology, partition, partitions,
                                  &env->random, env->meters);
-    assigned->task->closing = env->options.close_windows;
+    task_set_closing(assigned->task, env->options.close_windows);
     assigned->metrics = recorder_task(env->recorder, sub_topology, partition);
     assigned->next = assignment->tasks;
     assignment->tasks = assigned;

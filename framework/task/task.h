@@ -362,6 +362,13 @@ static inline int64_t instance_time(const struct instance *instance, int64_t tim
     return time_ms < 0 ? time_ms
                        : larger(time_ms - instance->extra_grace_ms, instance->least_time_ms);
 }
+/** When the task runs what is due at a time of the instance. A node that waits for a delayed table
+ *  runs so much later, after the timers that give it its rows. */
+static inline int64_t instance_run_time(const struct instance *instance, int64_t due_ms)
+{
+    int64_t lag_ms = instance->graph_node->lag_ms;
+    return lag_ms == 0 || due_ms >= INT64_MAX - lag_ms ? due_ms : due_ms + lag_ms;
+}
 /** Enters and leaves a callback of an instance, which handles something of that time (< 0 = none);
  * leave closes its cursors and judges what it returned. */
 void task_enter(struct instance *instance, int64_t time_ms);

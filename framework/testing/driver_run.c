@@ -346,7 +346,7 @@ static void wake_inputs(leat_driver *driver, uint32_t index)
         const struct graph_topic *topic = &graph->topics[t];
         if (t == index ||
             (topic->role == TOPIC_REPARTITION &&
-             graph_reaches(graph, graph->topics[index].node, topic->node, GRAPH_IN_TIME))) {
+             graph_reaches(graph, graph->topics[index].node, topic->node, GRAPH_WAITED_FOR))) {
             struct node_times *times = driver->tasks[topic->sub_topology]->times;
             node_times_set_idle(times, topic->position, false);
             node_times_set_quiet(times, topic->position, driver->wall_ms);
@@ -524,7 +524,7 @@ static enum status close_task(leat_driver *driver, struct task *task, enum statu
 static void set_closing(leat_driver *driver, bool closing)
 {
     for (uint32_t i = 0; i < driver->program->graph->sub_topology_count; i++) {
-        driver->tasks[i]->closing = closing;
+        task_set_closing(driver->tasks[i], closing);
     }
 }
 

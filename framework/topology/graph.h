@@ -88,21 +88,28 @@ struct graph_follow {
     uint32_t clock; /* of the sub-topology */
     bool holds;     /* it holds the watermark back, and never moves it */
     bool table;     /* it reaches the node through a lookup table alone */
+    /* The rest is for the clock of a table that a lookup waits for, at the node or upstream. */
+    bool awaited;
+    bool limits;    /* It holds the watermark back even while it is idle. */
+    uint32_t join;  /* The node that waits. */
+    int64_t lag_ms; /* The watermark stays so far behind it. */
 };
 
 /** How records get from one node to another. */
 enum graph_reach {
     GRAPH_ANYWHERE = 1,
-    GRAPH_IN_TASK = 2, /* through operators alone */
-    GRAPH_IN_TIME = 4  /* not through the lookup table of a node that needs no time of it */
+    GRAPH_IN_TASK = 2,   /* through operators alone */
+    GRAPH_IN_TIME = 4,   /* not through the lookup table of a node that needs no time of it */
+    GRAPH_WAITED_FOR = 8 /* as GRAPH_IN_TIME, or through a lookup table that the node waits for */
 };
 
 /** One reader of an output. */
 struct graph_edge {
     uint32_t node;
     uint32_t input;
-    bool lookup; /* that input is a lookup table */
-    bool counts; /* its records matter to the reader's time */
+    bool lookup;  /* that input is a lookup table */
+    bool counts;  /* its records matter to the reader's time */
+    bool awaited; /* it is a lookup table that the reader's sorter waits for */
 };
 
 struct graph_output {
@@ -115,12 +122,21 @@ struct graph_output {
     int64_t delay_ms; /* as the operator has declared it with leat_declare_output */
 };
 
+/** How the records in a node's sorter wait for its lookup tables (plan/lookups.c). */
+struct graph_table_wait {
+    bool waits;
+    bool while_idle; /* Rows wait for event time upstream, so an idle table is not complete. */
+    int64_t lag_ms;  /* The tables must be so far past the time of a record. */
+};
+
 /** What the plan has decided about the time of an operator. All zero: nothing waits. */
 struct graph_waiting {
     bool sorter;            /* Its records pass a sorter, but for lookup and `first` inputs. */
     int64_t order_ms;       /* The sorter also repairs so much disorder within a partition. */
     int64_t tolerated_ms;   /* So much disorder is no reason for the sorter to warn. */
     int64_t extra_grace_ms; /* Its timers fire so much later, and its stream time is earlier. */
+    struct graph_table_wait table;
+    bool only_for_table; /* The node has its sorter for that wait alone, and needs no order. */
 };
 
 /** What an operator has said with leat_declare_state, mixed with the name of its plugin. */
@@ -149,10 +165,13 @@ struct graph_node {
     bool pulls; /* It is timed for more than a sorter, so the nodes above it go along with it. */
     struct graph_follow *follows; /* of a repartition: where it is written */
     uint32_t follow_count;
+    bool limited;   /* One of these clocks `limits`. */
+    int64_t lag_ms; /* The largest of their lags. The task runs its timers so much later. */
     uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
     uint32_t name_hash;      /* stands for it where its times are committed */
     uint32_t grouping; /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
-    struct graph_waiting waiting; /* Only the plan writes it, and the next three. */
+    struct graph_waiting waiting; /* Only the plan writes it, and the next four. */
+    bool expires_rows;            /* Its timers send tombstones, as with `ttl`. */
     bool has_ordered_input;       /* Its records come in order without a sorter. */
     struct graph_signature signature;
     const char *passes_rows_to; /* The node whose table needs this one's tombstones, or NULL. */
@@ -232,8 +251,14 @@ static inline bool graph_is_pure(const struct graph_node *node)
 /** Whether the node keeps results back until time passes, or until --close-windows. */
 static inline bool graph_releases(const struct graph_node *node)
 {
-    return node->time_use.releases || node->waiting.order_ms > 0;
+    return node->time_use.releases || node->waiting.order_ms > 0 ||
+           (node->limited && node->waiting.sorter);
 }
+/** How far the tables that `limits` let the watermark of a node go, or INT64_MAX. `time_of` gives
+ *  the time of a clock; one below 0 sets no limit. */
+int64_t graph_table_limit(const struct graph_node *node,
+                          int64_t (*time_of)(const void *, const struct graph_follow *),
+                          const void *opaque);
 /** Whether the node has some of its time from a repartition that its task reads. */
 bool graph_follows_repartition(const struct graph *graph, uint32_t node);
 /** Whether the records of a sorter come in order anyway, so that they pass straight through.

@@ -6,7 +6,9 @@
  * assigns time. A node *follows* the clocks whose records can reach it. A way through a lookup
  * table does not count, unless the node that looks up has timers that may release results: then it
  * follows the table's clocks, and for the nodes behind it they only *hold* the watermark back.
+ * The clocks of a table that a sorter waits for hold back its node and all nodes downstream.
  */
+#include "base/bounds.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/try.h"
@@ -43,8 +45,9 @@ static void reach_through(struct graph *graph, uint32_t from, const struct graph
     const uint8_t *beyond = reach_row(graph, edge->node);
     uint8_t ways = GRAPH_ANYWHERE | GRAPH_IN_TASK;
     ways |= edge->counts ? GRAPH_IN_TIME : 0;
+    ways |= edge->counts || edge->awaited ? GRAPH_WAITED_FOR : 0;
     row[edge->node] |= ways;
-    ways &= is_operator(graph, edge->node) ? UINT8_MAX : GRAPH_ANYWHERE | GRAPH_IN_TIME;
+    ways &= is_operator(graph, edge->node) ? UINT8_MAX : UINT8_MAX - GRAPH_IN_TASK;
     for (uint32_t to = 0; to < graph->node_count; to++) {
         row[to] |= beyond[to] & ways;
     }
@@ -87,16 +90,16 @@ static void find_reach(struct graph *graph)
                 edge->lookup = has_port(reader->time_use.lookups, edge->input);
                 bool releases = reader->time_use.releases || !reader->time_use.expires;
                 edge->counts = !edge->lookup || (reader->pulls && releases);
+                edge->awaited = edge->lookup && reader->waiting.table.waits;
                 reach_through(graph, index, edge);
             }
         }
         node->pulls = graph_has_event_timers(node) || is_awaited(graph, index);
         node->timed = node->pulls || node->waiting.sorter;
         for (uint32_t to = 0; node->kind == GRAPH_REPARTITION && to < graph->node_count; to++) {
-            if (graph_reaches(graph, index, to, GRAPH_IN_TIME)) {
-                node->pulls |= graph->nodes[to].pulls;
-                node->timed |= graph->nodes[to].timed;
-            }
+            node->pulls |= graph->nodes[to].pulls && graph_reaches(graph, index, to, GRAPH_IN_TIME);
+            node->timed |=
+                graph->nodes[to].timed && graph_reaches(graph, index, to, GRAPH_WAITED_FOR);
         }
     }
 }
@@ -134,7 +137,8 @@ static bool leads_to_event_timers_in_task(const struct graph *graph, uint32_t no
    event time must fire before any later record, which after a repartition only waiting ensures. */
 bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t *partitions)
 {
-    if (graph->nodes[node].waiting.order_ms > 0 || leads_to_event_timers_in_task(graph, node)) {
+    if (graph->nodes[node].waiting.order_ms > 0 || graph->nodes[node].waiting.table.waits ||
+        leads_to_event_timers_in_task(graph, node)) {
         return false;
     }
     for (node = only_feed(graph, node); node != GRAPH_NONE; node = only_feed(graph, node)) {
@@ -189,9 +193,13 @@ struct follows {
 static void add_follow(struct follows *list, struct graph_follow follow)
 {
     for (uint32_t i = 0; i < list->count; i++) {
-        if (list->items[i].clock == follow.clock) {
-            list->items[i].holds = list->items[i].holds && follow.holds;
-            list->items[i].table = list->items[i].table && follow.table;
+        struct graph_follow *known = &list->items[i];
+        if (known->clock == follow.clock && known->awaited == follow.awaited &&
+            known->join == follow.join) {
+            known->holds &= follow.holds;
+            known->table &= follow.table;
+            known->limits |= follow.limits;
+            known->lag_ms = larger(known->lag_ms, follow.lag_ms);
             return;
         }
     }
@@ -211,13 +219,34 @@ static uint32_t clock_of(struct graph_sub_topology *sub, uint32_t input, uint32_
     return sub->clock_count++;
 }
 
+/* Returns how a node follows a clock of the table that it waits for. If that table is itself the
+   result of such a wait, the lags add up. */
+static struct graph_follow await_clock(const struct graph *graph, uint32_t join,
+                                       struct graph_follow follow)
+{
+    const struct graph_table_wait *wait = &graph->nodes[join].waiting.table;
+    return (struct graph_follow){
+        .clock = follow.clock,
+        .holds = true,
+        .awaited = true,
+        .limits = wait->while_idle && (follow.limits || !follow.holds),
+        .join = follow.awaited ? follow.join : join,
+        .lag_ms = smaller(follow.lag_ms + wait->lag_ms, INT64_MAX / 4),
+    };
+}
+
 /* `own` and `passed` are by node: what it follows itself, and what it passes on to its readers. */
-static void pass_clock(const struct graph_output *output, struct graph_follow follow,
-                       struct follows *own, struct follows *passed)
+static void pass_clock(const struct graph *graph, const struct graph_output *output,
+                       struct graph_follow follow, struct follows *own, struct follows *passed)
 {
     for (uint32_t e = 0; e < output->edge_count; e++) {
         const struct graph_edge *edge = &output->edges[e];
-        if (edge->counts) {
+        if (edge->awaited || (edge->counts && follow.awaited)) {
+            struct graph_follow held =
+                edge->awaited ? await_clock(graph, edge->node, follow) : follow;
+            add_follow(&own[edge->node], held);
+            add_follow(&passed[edge->node], held);
+        } else if (edge->counts) {
             add_follow(&own[edge->node],
                        (struct graph_follow){follow.clock, follow.holds, edge->lookup});
             add_follow(&passed[edge->node],
@@ -248,11 +277,23 @@ static void pass_clocks(struct graph *graph, uint32_t index, struct follows *own
         output->assigns = has_port(node->time_use.assigns, o) && may_assign(graph, index);
         for (uint32_t i = 0; i < passed[index].count; i++) {
             struct graph_follow follow = passed[index].items[i];
-            if (output->assigns) {
+            if (output->assigns && !follow.awaited) {
                 follow.clock = clock_of(sub, sub->clocks[follow.clock].input, index);
             }
-            pass_clock(output, follow, own, passed);
+            pass_clock(graph, output, follow, own, passed);
         }
+    }
+}
+
+static void keep_follows(struct graph_node *node, struct follows follows)
+{
+    node->follows = follows.items;
+    node->follow_count = follows.count;
+    node->limited = false;
+    node->lag_ms = 0;
+    for (uint32_t i = 0; i < follows.count; i++) {
+        node->limited |= follows.items[i].limits;
+        node->lag_ms = larger(node->lag_ms, follows.items[i].lag_ms);
     }
 }
 
@@ -265,7 +306,7 @@ static void find_clocks(struct graph *graph)
         for (uint32_t i = 0; i < sub->input_count; i++) {
             const struct graph_node *read = &graph->nodes[graph->topics[sub->inputs[i]].node];
             struct graph_follow follow = {clock_of(sub, i, GRAPH_NONE), false};
-            pass_clock(&read->outputs[0], follow, own, passed);
+            pass_clock(graph, &read->outputs[0], follow, own, passed);
         }
     }
     for (uint32_t i = 0; i < graph->node_count; i++) {
@@ -273,12 +314,30 @@ static void find_clocks(struct graph *graph)
         if (is_operator(graph, index)) {
             pass_clocks(graph, index, own, passed);
         }
-        graph->nodes[index].follows = own[index].items;
-        graph->nodes[index].follow_count = own[index].count;
+        keep_follows(&graph->nodes[index], own[index]);
         free(passed[index].items);
     }
     free(own);
     free(passed);
+}
+
+/* Takes the latest clock of each table, since that is the watermark of a node with idle inputs. */
+int64_t graph_table_limit(const struct graph_node *node,
+                          int64_t (*time_of)(const void *, const struct graph_follow *),
+                          const void *opaque)
+{
+    int64_t limit = INT64_MAX;
+    for (uint32_t i = 0; i < node->follow_count; i++) {
+        int64_t latest = INT64_MIN;
+        for (uint32_t k = 0; node->follows[i].limits && k < node->follow_count; k++) {
+            const struct graph_follow *other = &node->follows[k];
+            int64_t time =
+                other->limits && other->join == node->follows[i].join ? time_of(opaque, other) : -1;
+            latest = time < 0 ? latest : larger(latest, time - other->lag_ms);
+        }
+        limit = latest == INT64_MIN ? limit : smaller(limit, latest);
+    }
+    return limit;
 }
 
 bool graph_follows_repartition(const struct graph *graph, uint32_t index)

@@ -60,7 +60,7 @@ leat_status ttl_process(struct expiry *expiry, const struct windows *windows, le
     }
     leat_bytes stored_key = windows->store == NULL ? key : windows_key(ctx, key, 0);
     int64_t expired_ms = EXPIRY_ALIVE;
-    status = expiry_touch(expiry, ctx, stored_key, &expired_ms);
+    status = expiry_touch(expiry, ctx, stored_key, 0, &expired_ms);
     if (status != LEAT_OK || expired_ms == EXPIRY_ALIVE) {
         return status;
     }

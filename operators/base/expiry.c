@@ -212,7 +212,7 @@ leat_status expiry_take_record(struct expiry *expiry, leat_context *ctx, const l
 /* ---- Keys ---- */
 
 static leat_status renew(const struct expiry *expiry, leat_context *ctx, leat_bytes key,
-                         struct entry entry, int64_t *expired_ms)
+                         struct entry entry, int64_t time_ms, int64_t *expired_ms)
 {
     int64_t now = now_of(ctx), start_ms = NO_TIME;
     leat_status status = load_start(expiry, &start_ms);
@@ -221,7 +221,7 @@ static leat_status renew(const struct expiry *expiry, leat_context *ctx, leat_by
     }
     int64_t before = larger(entry.time_ms, start_ms);
     *expired_ms = before + expiry->ttl_ms <= now ? before + expiry->ttl_ms : EXPIRY_ALIVE;
-    entry.time_ms = larger(before, round_up(expiry, now));
+    entry.time_ms = larger(before, round_up(expiry, time_ms));
     if (has_timer_in_time(expiry, entry)) {
         return put_entry(expiry, key, entry);
     }
@@ -229,11 +229,11 @@ static leat_status renew(const struct expiry *expiry, leat_context *ctx, leat_by
     return status == LEAT_OK ? put_with_timer(expiry, ctx, key, entry.time_ms) : status;
 }
 
-leat_status expiry_touch(struct expiry *expiry, leat_context *ctx, leat_bytes key,
+leat_status expiry_touch(struct expiry *expiry, leat_context *ctx, leat_bytes key, int64_t least_ms,
                          int64_t *expired_ms)
 {
     struct expiry_slot *slot = slot_of(expiry, key);
-    int64_t now = now_of(ctx);
+    int64_t now = larger(now_of(ctx), least_ms > LIMIT_MS ? LIMIT_MS : least_ms);
     *expired_ms = EXPIRY_ALIVE;
     if (slot->time_ms >= now && holds(slot, key)) {
         return LEAT_OK;
@@ -248,7 +248,7 @@ leat_status expiry_touch(struct expiry *expiry, leat_context *ctx, leat_bytes ke
         return LEAT_OK;
     }
     expiry->written_offset = expiry->offset;
-    return renew(expiry, ctx, key, entry, expired_ms);
+    return renew(expiry, ctx, key, entry, now, expired_ms);
 }
 
 static leat_status judge(const struct expiry *expiry, leat_context *ctx, struct entry entry,
@@ -276,8 +276,7 @@ leat_status expiry_look_up(struct expiry *expiry, leat_context *ctx, leat_bytes 
         remember(expiry, slot, key, entry);
         status = judge(expiry, ctx, entry, expired_ms);
     }
-    return status == LEAT_OK && *expired_ms != EXPIRY_ALIVE ? expiry_forget(expiry, ctx, key)
-                                                            : status;
+    return status;
 }
 
 leat_status expiry_check(const struct expiry *expiry, leat_context *ctx, leat_bytes key,

@@ -48,10 +48,13 @@ leat_status expiry_take_record(struct expiry *expiry, leat_context *ctx, const l
 
 /* The next four need a ttl. `*expired_ms` is when the key has expired, or EXPIRY_ALIVE. */
 
-/** Before a record changes a key, which need not exist. The caller removes an expired one. */
-leat_status expiry_touch(struct expiry *expiry, leat_context *ctx, leat_bytes key,
+/** Before a record changes a key, which need not exist. The caller removes an expired one.
+ *  The key gets at least the time `least_ms`, since a lookup table does not move the stream time.
+ * */
+leat_status expiry_touch(struct expiry *expiry, leat_context *ctx, leat_bytes key, int64_t least_ms,
                          int64_t *expired_ms);
-/** For a key that a record reads. If it has expired, the caller removes it. */
+/** For a key that a record reads. An expired key stays until its timer fires, since an earlier
+ *  record of another partition may still need it. */
 leat_status expiry_look_up(struct expiry *expiry, leat_context *ctx, leat_bytes key,
                            int64_t *expired_ms);
 /** For a reader: it writes nothing and remembers nothing. */

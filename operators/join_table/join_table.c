@@ -162,7 +162,8 @@ static leat_status change_row(struct join_table *join, leat_context *ctx, const 
     }
     if (status == LEAT_OK && join->expiry.ttl_ms > 0) {
         status = removes ? expiry_forget(&join->expiry, ctx, record->key)
-                         : expiry_touch(&join->expiry, ctx, record->key, &(int64_t){0});
+                         : expiry_touch(&join->expiry, ctx, record->key, record->timestamp_ms,
+                                        &(int64_t){0});
     }
     if (status != LEAT_OK) {
         return status;
@@ -200,7 +201,7 @@ static leat_status remove_expired(struct join_table *join, leat_context *ctx, le
     return leat_remove(join->table, key);
 }
 
-/* Removes the row that a record has found if it has expired, and then sets `*row` to null. */
+/* Sets `*row` to null if the row that a record has found has expired. */
 static leat_status check_expiry(struct join_table *join, leat_context *ctx, leat_bytes key,
                                 leat_bytes *row)
 {
@@ -210,7 +211,8 @@ static leat_status check_expiry(struct join_table *join, leat_context *ctx, leat
         return status;
     }
     *row = (leat_bytes){0};
-    return remove_expired(join, ctx, key);
+    matching_expired(&join->matching);
+    return LEAT_OK;
 }
 
 static leat_status join_row(struct join_table *join, leat_context *ctx, const leat_record *record,

@@ -17,6 +17,12 @@
  * no window may close twice. The window begins without extra grace, as an older release ran it.
  *   NOGRACE   the window gets no extra grace
  *   NOBOUND   its stream time falls when it gets it
+ *
+ * LOOKUP: a join reads a table whose rows come LOOKUP ticks after their time. Each record must find
+ * the row of its time.
+ *   NOLAG     the watermark of the join does not stay behind the table by that delay
+ *   NOLIMIT   an idle table holds nothing back
+ *   NOSHIFT   the join's records do not run later by that delay
  */
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
@@ -163,6 +169,48 @@ end:
                 extra = DELAY;
 #endif
                 exact_from = watermark }
+    od
+}
+#endif
+
+#ifdef LOOKUP
+#define LAST 5
+byte left, table;  /* the clocks of both inputs; there is a record and a row for each time from 1 */
+bool table_idle, closed;
+byte watermark;    /* of the join */
+byte rows, joined; /* The rows and the records up to these times are done. */
+
+#ifdef NOLAG
+#define HOLD table
+#else
+#define HOLD (table > LOOKUP -> table - LOOKUP : 0)
+#endif
+#ifdef NOLIMIT
+#define FREE table_idle
+#else
+#define FREE (closed && rows == LAST)
+#endif
+#ifdef NOSHIFT
+#define SHIFT 0
+#else
+#define SHIFT LOOKUP
+#endif
+#define ROW_DUE (rows < table && (rows + 1 + LOOKUP < table || closed))
+#define TARGET (FREE -> left : MIN(left, HOLD))
+
+active proctype join()
+{
+    do
+    :: d_step { left <= LAST -> left++ }
+    :: d_step { table < LAST -> table++; table_idle = false }
+    :: d_step { !table_idle -> table_idle = true }
+    :: d_step { table == LAST && left > LAST && !closed -> closed = true }
+    :: d_step { TARGET > watermark -> watermark = TARGET }
+    :: d_step { ROW_DUE -> rows++ }
+    /* The task runs what is due in order of time plus lag, and of equal times the table first. */
+    :: d_step { joined + 1 < watermark && !(ROW_DUE && rows + LOOKUP <= joined + SHIFT) ->
+                joined++; assert(rows >= joined) }
+    :: joined == LAST -> break
     od
 }
 #endif

@@ -5,6 +5,7 @@ if(LEAT_SANITIZE)
 endif()
 set(tester "${CMAKE_CURRENT_SOURCE_DIR}/random_jobs.py")
 leat_add_script_test(random_jobs LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --seeds 1..80 --parallel 6)
+leat_add_script_test(random_graphs LABEL random_jobs TIMEOUT 900 COMMAND "${tester}" --kind graphs --seeds 1..12 --parallel 6)
 leat_add_script_test(random_jobs_planted LABEL random_jobs COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/planted.py")
 # Each is a part of scripts/prove, which has 30 minutes.
 foreach(first RANGE 81 2080 500)

@@ -72,7 +72,8 @@ class Graph:
         return {"use": use, "from": feed.name, "params": params, **({"by": by} if by else {}), **clauses}
 
     def order(self):
-        return {"order": self.duration(3, 8)} if self.random.random() < 0.15 else {}
+        """A duration must cover the delay of all nodes upstream."""
+        return {"order": self.duration(3 + 6 * len(self.topology["operators"]))} if self.random.random() < 0.15 else {}
 
     def join(self, use, left, right, params, left_by):
         by = {"left": self.random.choice(left_by), "right": self.random.choice(("key", None))}

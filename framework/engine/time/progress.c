@@ -97,7 +97,7 @@ static bool waiting_in(const struct graph *graph, const char *metadata, uint32_t
         const struct graph_node *above = &graph->nodes[i];
         waiting = above->waiting.sorter &&
                   (i == node || (graph_reaches(graph, i, node, GRAPH_IN_TASK) &&
-                                 graph_reaches(graph, i, node, GRAPH_IN_TIME))) &&
+                                 graph_reaches(graph, i, node, GRAPH_WAITED_FOR))) &&
                   (metadata_find(metadata, METADATA_WAITING, above->name_hash, 0) == 1 ||
                    metadata_find(metadata, METADATA_WAITING, 0, 0) == 1);
     }
@@ -263,10 +263,38 @@ static uint32_t followed_topic(const struct graph *graph, const struct graph_nod
     return sub->inputs[sub->clocks[node->follows[i].clock].input];
 }
 
+/* One task of a node, for graph_table_limit. */
+struct fetched_task {
+    struct fetch *fetch;
+    const struct graph_node *node;
+    int32_t partition;
+};
+
+/* Returns the time that a clock of the task has once it has read its input, or NO_TIME. */
+static int64_t clock_time(const void *opaque, const struct graph_follow *follow)
+{
+    const struct fetched_task *task = opaque;
+    struct fetch *fetch = task->fetch;
+    const struct graph_sub_topology *sub = &fetch->graph->sub_topologies[task->node->sub_topology];
+    const struct graph_clock *clock = &sub->clocks[follow->clock];
+    uint32_t topic = sub->inputs[clock->input];
+    if (task->partition >= fetch_partitions(fetch, topic)) {
+        return NO_TIME;
+    }
+    if (fetch->graph->topics[topic].timed) {
+        return fetch_time(fetch, fetch->graph->topics[topic].node)->time;
+    }
+    size_t at = fetch_place(fetch, topic, task->partition);
+    const struct offset_metadata *parsed = &fetch->partitions[at].parsed;
+    return smaller(progress_clock(fetch->graph, parsed, fetch->offsets[at].metadata, clock),
+                   parsed->record_time);
+}
+
 static struct progress find_progress(struct fetch *fetch, const struct graph_node *node,
                                      int32_t partition)
 {
     const struct graph *graph = fetch->graph;
+    const struct fetched_task task = {fetch, node, partition};
     struct progress progress = {.silent = true, .published = NO_TIME, .reachable = NO_TIME};
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t topic = followed_topic(graph, node, i);
@@ -278,12 +306,9 @@ static struct progress find_progress(struct fetch *fetch, const struct graph_nod
             &fetch->partitions[fetch_place(fetch, topic, partition)];
         const struct graph_clock *clock =
             &graph->sub_topologies[node->sub_topology].clocks[node->follows[i].clock];
-        int64_t time = smaller(progress_clock(graph, &seen->parsed, offset->metadata, clock),
-                               seen->parsed.record_time);
+        int64_t time = clock_time(&task, &node->follows[i]);
         if (graph->topics[topic].timed) {
-            const struct found *above = fetch_time(fetch, graph->topics[topic].node);
-            time = above->time;
-            progress.silent &= above->idle;
+            progress.silent &= fetch_time(fetch, graph->topics[topic].node)->idle;
         }
         progress.present = true;
         progress.silent &= seen->silent;
@@ -295,6 +320,10 @@ static struct progress find_progress(struct fetch *fetch, const struct graph_nod
             larger(progress.published,
                    progress_published(graph, &seen->parsed, offset->metadata, node, clock->input));
         progress.reachable = larger(progress.reachable, node->follows[i].holds ? NO_TIME : time);
+    }
+    if (node->limited && !fetch->all->options->close_windows) {
+        progress.reachable =
+            smaller(progress.reachable, graph_table_limit(node, clock_time, &task));
     }
     return progress;
 }
@@ -409,7 +438,7 @@ struct slowest fetch_slowest(struct fetch *fetch, uint32_t node)
 static bool is_above(const struct graph *graph, uint32_t topic, uint32_t node)
 {
     return graph_is_input(&graph->topics[topic]) &&
-           graph_reaches(graph, graph->topics[topic].node, node, GRAPH_IN_TIME);
+           graph_reaches(graph, graph->topics[topic].node, node, GRAPH_WAITED_FOR);
 }
 
 static bool is_source_above(const struct graph *graph, uint32_t topic, uint32_t node)

@@ -138,6 +138,20 @@ static void warn_of_release(const struct sort_limits *limits, const struct fetch
                   fetch->partitions[at].parsed.record_time);
 }
 
+/* Warns if a table is far behind the records that wait for it. They stay, since its delay may be
+   longer than any limit, and they would join old rows. */
+static void warn_of_table(const struct sort_limits *limits, const struct instance *instance)
+{
+    const struct sorter_view view = task_view_sorter(instance);
+    if (view.newest_ms - view.first_ms - instance->graph_node->lag_ms >= WAIT_LIMIT_US / 1000) {
+        warnings_once(limits->env->options.program->warnings, instance->graph_node->name, "table",
+                      "records from time %" PRId64
+                      " on wait for a lookup table whose windows or timers have not passed that "
+                      "time. If the table's source can be quiet for long, set \"idle_advance\"",
+                      view.first_ms);
+    }
+}
+
 static void limit_wait(struct sort_limits *limits, const struct fetch *fetch, size_t index)
 {
     struct instance *instance = &limits->task->instances[index];
@@ -146,7 +160,11 @@ static void limit_wait(struct sort_limits *limits, const struct fetch *fetch, si
     int64_t now_us = limits->env->now_us;
     if (view.first_ms > waiting->newest_ms || fetch_has_backlog_above(fetch, instance->node)) {
         *waiting = (struct waiting){view.newest_ms, now_us};
-    } else if (now_us - waiting->since_us >= WAIT_LIMIT_US) {
+    } else if (now_us - waiting->since_us < WAIT_LIMIT_US) {
+        return;
+    } else if (instance->graph_node->limited || instance->graph_node->lag_ms > 1) {
+        warn_of_table(limits, instance);
+    } else {
         warn_of_release(limits, fetch, instance, view.first_ms);
         task_drain_sorter(instance);
     }

@@ -172,7 +172,7 @@ static void wake_below(const struct input *source)
     struct assigned_task *assigned = source->assigned;
     const struct graph *graph = assigned->watermark->all->graph;
     for (size_t i = 0; i < assigned->input_count; i++) {
-        if (graph_reaches(graph, source->node, assigned->inputs[i].node, GRAPH_IN_TIME)) {
+        if (graph_reaches(graph, source->node, assigned->inputs[i].node, GRAPH_WAITED_FOR)) {
             wake(watch_of(&assigned->inputs[i]));
         }
     }
@@ -477,7 +477,7 @@ static void publish_summary(const struct input *input, int64_t least, char *meta
         if (!node->timed || repartition != (i < sub->node_count) || !follows) {
             continue;
         }
-        if ((repartition || sub->looped) && strlen(metadata) < OWN_ENTRIES_SIZE) {
+        if ((repartition || sub->looped || node->limited) && strlen(metadata) < OWN_ENTRIES_SIZE) {
             (void)publish_node(assigned, index, INT64_MIN, metadata);
             continue;
         }
@@ -500,7 +500,8 @@ static bool publish_waiting(const struct task *task, char *metadata)
 {
     for (size_t i = 0; task->order != NULL && i < task->instance_count; i++) {
         const struct graph_node *node = task->instances[i].graph_node;
-        if (node->waiting.order_ms > 0 || task_view_sorter(&task->instances[i]).count == 0) {
+        if (node->waiting.order_ms > 0 || task_view_sorter(&task->instances[i]).count == 0 ||
+            task_waits_for_table(&task->instances[i])) {
             continue;
         }
         if (strlen(metadata) >= OWN_ENTRIES_SIZE) {

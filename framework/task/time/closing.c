@@ -27,6 +27,14 @@ bool task_is_closed_upstream(struct task *task, uint32_t node)
     return true;
 }
 
+void task_set_closing(struct task *task, bool closing)
+{
+    task->closing = closing;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        (void)node_times_set_tables_closed(task->times, task->instances[i].node, false);
+    }
+}
+
 bool task_close_next(struct task *task)
 {
     const struct instance *best = NULL;
@@ -36,6 +44,12 @@ bool task_close_next(struct task *task)
         bool ready = graph_releases(instance->graph_node) &&
                      node_times_idle(task->times, instance->node) &&
                      task_is_closed_upstream(task, instance->node);
+        if (ready && instance->graph_node->waiting.table.while_idle &&
+            node_times_set_tables_closed(task->times, instance->node, true)) {
+            node_times_update(task->times);
+            task_reschedule(task);
+            return true;
+        }
         int64_t time_ms = ready ? task_next_result(instance) : INT64_MAX;
         if (time_ms < earliest) {
             best = instance;

@@ -8,6 +8,8 @@
 
 #include "task/task.h"
 
+/** Says whether the input is complete, so that windows are to be closed. */
+void task_set_closing(struct task *task, bool closing);
 /** The due time of the next timer that releases results, or of the next record in the sorter.
  *  INT64_MAX: there is none. INT64_MIN: the store has failed. */
 int64_t task_next_result(struct instance *instance);

@@ -256,10 +256,11 @@ void late_warn_waiting(struct late *late, uint32_t node)
     int64_t count = atomic_load(&late->nodes[node].waiting);
     if (count > 0) {
         log_warn("task",
-                 "%" PRId64
-                 " record%s still wait%s for the \"order\" or \"grace\" of node \"%s\"; if the "
+                 "%" PRId64 " record%s still wait%s for %s node \"%s\"; if the "
                  "input is complete, run again with --until-end --close-windows",
                  count, count == 1 ? "" : "s", count == 1 ? "s" : "",
+                 late->graph->nodes[node].limited ? "a lookup table at"
+                                                  : "the \"order\" or \"grace\" of",
                  late->graph->nodes[node].name);
     }
 }

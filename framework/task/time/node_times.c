@@ -25,6 +25,8 @@ struct time_node {
     int64_t pull;        /* how far it and the timed nodes below it have come by their own clocks */
     int64_t stream_pull; /* the same for the nodes above its inputs that are no lookup tables */
     int64_t advanced_ms; /* `idle_advance` has counted the wall clock up to here */
+    int64_t lag_ms;      /* as in the graph */
+    bool tables_closed;
 };
 
 struct node_times {
@@ -60,7 +62,7 @@ struct node_times *node_times_create(const struct graph *graph, uint32_t sub_top
     for (uint32_t i = 0; i < sub->node_count; i++) {
         const struct graph_node *node = &graph->nodes[sub->nodes[i]];
         times->nodes[sub->nodes[i]] =
-            (struct time_node){NO_TIME, NO_TIME, NO_TIME, NO_TIME, NO_TIME, 0};
+            (struct time_node){NO_TIME, NO_TIME, NO_TIME, NO_TIME, NO_TIME, .lag_ms = node->lag_ms};
         times->has_timed |= node->kind == GRAPH_OPERATOR && node->timed;
     }
     return times;
@@ -139,19 +141,44 @@ static int64_t limited(const struct node_times *times, uint32_t clock, int64_t t
     return times->inputs[input].unlimited ? time : smaller(time, times->clocks[input].time);
 }
 
+static int64_t limiting_time(const void *opaque, const struct graph_follow *follow)
+{
+    const struct node_times *times = opaque;
+    return times->nodes[follow->join].tables_closed
+               ? NO_TIME
+               : limited(times, follow->clock, times->clocks[follow->clock].time);
+}
+
+static int64_t table_limit(const struct node_times *times, const struct graph_node *node)
+{
+    return node->limited ? graph_table_limit(node, limiting_time, times) : INT64_MAX;
+}
+
+bool node_times_is_limited(const struct node_times *times, uint32_t node)
+{
+    return table_limit(times, &times->graph->nodes[node]) != INT64_MAX;
+}
+
+bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool closed)
+{
+    bool changes = times->nodes[node].tables_closed != closed;
+    times->nodes[node].tables_closed = closed;
+    return changes;
+}
+
 /* Without `tables`, the node's lookup tables only hold the time back. */
 static inline int64_t time_of_clocks(const struct node_times *times, const struct graph_node *node,
                                      bool tables)
 {
     int64_t least = INT64_MAX;
     int64_t most = NO_TIME;
-    int64_t hold = INT64_MAX;
+    int64_t hold = table_limit(times, node);
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t clock = node->follows[i].clock;
         int64_t time = limited(times, clock, times->clocks[clock].time);
         int64_t busy = input_of(times, clock)->idle ? INT64_MAX : time;
         if (node->follows[i].holds || (node->follows[i].table && !tables)) {
-            hold = smaller(hold, busy);
+            hold = smaller(hold, busy - node->follows[i].lag_ms);
         } else {
             least = smaller(least, busy);
             most = larger(most, time);
@@ -240,7 +267,8 @@ void node_times_fire_until(struct node_times *times, int64_t due)
     int64_t limit = due == INT64_MAX ? INT64_MAX : larger(due, 0) - 1;
     for (uint32_t i = 0; times->lagging && i < times->sub->node_count; i++) {
         struct time_node *node = &times->nodes[times->sub->nodes[i]];
-        node->fired = larger(node->fired, smaller(node->watermark, limit));
+        node->fired = larger(
+            node->fired, smaller(node->watermark, limit - (due == INT64_MAX ? 0 : node->lag_ms)));
     }
     times->lagging = times->lagging && due != INT64_MAX;
 }
@@ -362,6 +390,7 @@ void node_times_restore_fired(struct node_times *times, uint32_t node, int64_t f
     const struct graph_node *planned = &times->graph->nodes[node];
     struct time_node *own = &times->nodes[node];
     own->committed_fired = fired;
+    own->tables_closed = false;
     if (!node_times_is_saved(planned)) {
         own->watermark = own->fired = planned->timed ? fired : NO_TIME;
     }

@@ -59,7 +59,12 @@ void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t n
                               int64_t wait_ms);
 /** Raises the watermark of this node alone, to close it. */
 void node_times_close(struct node_times *times, uint32_t node, int64_t time);
-/** Every timer before `due` has fired; INT64_MAX: none is due. */
+/** Lets the watermarks pass the idle tables that a node waits for, once these are closed; or ends
+ *  that. Returns whether it was otherwise before. */
+bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool closed);
+/** Whether an idle table may still have rows for the times beyond the node's watermark. */
+bool node_times_is_limited(const struct node_times *times, uint32_t node);
+/** Every timer has fired whose time plus the lag of its node is before `due`; INT64_MAX: none is due. */
 void node_times_fire_until(struct node_times *times, int64_t due);
 
 int64_t node_times_watermark(const struct node_times *times, uint32_t node);

@@ -17,7 +17,7 @@ struct due {
     enum due_kind what;
     struct instance *instance;
     struct tick *tick;
-    int64_t time_ms;     /* When it became due, or INT64_MAX. */
+    int64_t time_ms;     /* See instance_run_time; or INT64_MAX. */
     int64_t earliest_ms; /* No timer or tick is set for an earlier time, due or not. */
 };
 
@@ -38,7 +38,7 @@ static inline void consider(struct due *first, leat_time_kind kind, int64_t now_
         return;
     }
     if (kind == LEAT_STREAM_TIME) {
-        one.time_ms = timer_due_time(one.instance, one.time_ms);
+        one.time_ms = instance_run_time(one.instance, timer_due_time(one.instance, one.time_ms));
     }
     if (one.time_ms < first->time_ms) {
         *first = one;
@@ -50,7 +50,7 @@ static inline void consider(struct due *first, leat_time_kind kind, int64_t now_
 static void consider_release(struct due *first, struct instance *instance)
 {
     struct task *task = instance->task;
-    int64_t time_ms = task_next_release(instance);
+    int64_t time_ms = instance_run_time(instance, task_next_release(instance));
     if (time_ms < first->time_ms &&
         task_release_is_due(instance,
                             task->closing && !task_is_closed_upstream(task, instance->node))) {

@@ -231,6 +231,9 @@ static void watch_order(struct instance *instance, const leat_record *record,
 {
     struct task *task = instance->task;
     struct sorter *sorter = instance->sorter;
+    if (instance->graph_node->waiting.only_for_table) {
+        return;
+    }
     if (sorter->disorder == NULL) {
         struct sort_key last;
         sort_queue_last_key(sorter->queue, &last);
@@ -329,6 +332,13 @@ int64_t task_next_release(const struct instance *instance)
     return first_ms == INT64_MAX ? INT64_MAX : plus(plus(first_ms, sorter->order_ms), 1);
 }
 
+bool task_waits_for_table(const struct instance *instance)
+{
+    return instance->graph_node->limited &&
+           task_view_sorter(instance).first_ms >
+               node_times_watermark(instance->task->times, instance->node);
+}
+
 /* Idle inputs must release, because their last records lie at the watermark. Results of closed
    windows even lie beyond it, and the watermark follows them, so that earlier timers fire first. */
 bool task_release_is_due(struct instance *instance, bool above_may_send)
@@ -341,6 +351,12 @@ bool task_release_is_due(struct instance *instance, bool above_may_send)
     }
     if (sorter->order_ms > 0 || above_may_send || !node_times_idle(times, instance->node)) {
         return false;
+    }
+    if (node_times_is_limited(times, instance->node) && task_waits_for_table(instance)) {
+        return false;
+    }
+    if (instance->graph_node->expires_rows) {
+        return true; /* Closing expires no key, or that would depend on which keys share a task. */
     }
     node_times_close(
         times, instance->node,
@@ -418,7 +434,7 @@ enum status task_release(struct task *task, uint32_t flags)
                          "the record has waited for an input that the operator no longer has");
     }
     int64_t time_ms = plus(item->key.time_ms, order_ms);
-    node_times_fire_until(task->times, task_next_release(instance));
+    node_times_fire_until(task->times, instance_run_time(instance, task_next_release(instance)));
     order_begin_release(task->order, &item->key, time_ms);
     task->record_time.ms =
         item->time_ms < 0 ? NO_TIME : smaller(time_ms, plus(item->time_ms, order_ms));
@@ -447,7 +463,8 @@ static int64_t due_until(const struct instance *instance)
     const struct task *task = instance->task;
     bool all =
         sorter->passes || sorter->draining ||
-        ((sorter->order_ms == 0 || task->closing) && node_times_idle(task->times, instance->node));
+        ((sorter->order_ms == 0 || task->closing) && node_times_idle(task->times, instance->node) &&
+         !node_times_is_limited(task->times, instance->node));
     return all ? INT64_MAX - 1
                : node_times_watermark(task->times, instance->node) - sorter->order_ms - 1;
 }

@@ -32,6 +32,8 @@ struct sorter_view {
     int64_t newest_ms; /* the largest sort time so far, or NO_TIME */
 };
 struct sorter_view task_view_sorter(const struct instance *instance);
+/** Whether the records in the sorter wait for a lookup table even if all inputs are idle. */
+bool task_waits_for_table(const struct instance *instance);
 /** Makes all records due that wait in the sorter, whatever the watermark is. */
 void task_drain_sorter(struct instance *instance);
 /** After task_run_timer: the record of a topic that a sorter has released, or NULL. */

@@ -114,19 +114,22 @@ static void check_lookup(struct planning *planning, uint32_t index, uint32_t inp
     const struct flow *flow = &planning->nodes[index].inputs[input];
     const struct declared *declared = planning_declared(planning, index);
     const char *port = declared->descriptor->inputs[input].name;
-    bool has_history = false; /* It picks rows by time if it limits how old a record may be. */
-    for (uint32_t i = 0; i < declared->input_count; i++) {
-        has_history |=
-            declared->inputs[i].grace_ms >= 0 && declared->inputs[i].grace_ms < INT64_MAX;
+    bool waits = planning->graph->nodes[index].waiting.table.waits;
+    if (!waits && flow_table_wait(planning, index).waits) {
+        uint32_t arrival_by = planning->nodes[index].sorted.arrival_by;
+        findings_add(planning, PLAN_NOTE, arrival_by == GRAPH_NONE ? index : arrival_by, "arrival",
+                     "it has \"order\": \"arrival\", so \"%s\" does not wait for its table; remove "
+                     "\"order\" to let each record wait for its row",
+                     findings_name(planning, index));
     }
-    if (flow_scatters_rows(flow) && !has_history) {
+    if (flow_scatters_rows(flow) && !flow_has_history(planning, index)) {
         findings_add(planning, PLAN_WARNING, index, "mixed_table",
                      "the rows of its input \"%s\" have a new key, so updates of one row come from "
                      "several partitions, and an older one may replace a newer; set \"history\" to "
                      "order them by timestamp",
                      port);
     }
-    if (flow->repartition != GRAPH_NONE) {
+    if (flow->repartition != GRAPH_NONE && !waits) {
         findings_add(planning, PLAN_NOTE, index, "lookup_repartition",
                      "its input \"%s\" comes through the repartition \"%s\", so a record may come "
                      "before its row; \"by\" on that input regroups a table and waits for it",

@@ -136,6 +136,12 @@ static void choose_sorter(struct planning *planning, uint32_t index)
     bool wanted = order->ms > 0 || node->sorted.order != PLAN_ORDERED;
     *waiting = (struct graph_waiting){
         .sorter = node->ordered_for != GRAPH_NONE && allowed && wanted, .order_ms = order->ms};
+    const struct graph_table_wait table = flow_table_wait(planning, index);
+    if (table.waits && allowed) {
+        waiting->table = table;
+        waiting->only_for_table = !waiting->sorter;
+        waiting->sorter = true;
+    }
     /* A node that is sorted for the sake of a later one has its own `grace` for disorder, which
        the extra grace raises to the delay of its input. */
     int64_t grace = declared->input_count > 0 ? declared->inputs[0].grace_ms : -1;
@@ -188,7 +194,8 @@ static void make_ordered(struct flow *flow)
 static void find_order(const struct planning *planning, uint32_t index, uint32_t flags,
                        struct flow *flow)
 {
-    if ((flags & LEAT_PORT_AT_CLOSE) != 0 || planning->graph->nodes[index].waiting.sorter) {
+    const struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
+    if ((flags & LEAT_PORT_AT_CLOSE) != 0 || (waiting->sorter && !waiting->only_for_table)) {
         make_ordered(flow);
     } else if (planning->nodes[index].destabilizes) {
         flow->order = PLAN_UNSTABLE;
@@ -350,7 +357,7 @@ static bool pass_need_upstream(struct planning *planning)
         if (node->ordered_for != GRAPH_NONE && node->sorted.arrival_by != GRAPH_NONE) {
             more |= require_order(planning, node->sorted.arrival_by, node->ordered_for);
         }
-        askers[index] = graph->nodes[index].waiting.sorter ? node->ordered_for
+        askers[index] = graph->nodes[index].waiting.sorter ? either(node->ordered_for, index)
                         : node->destabilizes               ? GRAPH_NONE
                                                            : asker;
     }

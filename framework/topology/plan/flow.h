@@ -84,6 +84,17 @@ uint32_t flow_output_flags(const struct planning *planning, uint32_t node, uint3
 /** Whether updates of one row may come from several partitions. */
 bool flow_scatters_rows(const struct flow *flow);
 
+/* plan/lookups.c */
+enum { FLOW_TO_STREAM = 1, FLOW_TO_TABLE = 2 };
+/** To which kinds of input of `to` the records of `from` lead, as FLOW_TO_ flags. */
+unsigned flow_sides(const struct planning *planning, uint32_t from, uint32_t to);
+/** Whether an operator picks rows by time. It does if it limits how old a record may be. */
+bool flow_has_history(const struct planning *planning, uint32_t node);
+/** Whether the node's timers send tombstones for the rows of its table, as with `ttl`. */
+bool flow_expires_rows(const struct planning *planning, uint32_t node);
+/** How an operator must wait for its lookup tables. The nodes upstream have their sorters. */
+struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_t index);
+
 /* plan/parts.c */
 /** Whether `use` names one of the plugins that are meant for parts. */
 bool plan_is_part_plugin(const char *use);

@@ -56,9 +56,12 @@ static void keep_node(struct planning *planning, uint32_t index)
 {
     const struct flow_node *node = &planning->nodes[index];
     struct plan_node *kept = &planning->plan->nodes[index];
-    kept->sorted_for =
-        planning->graph->nodes[index].waiting.sorter ? node->ordered_for : GRAPH_NONE;
+    const struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
+    kept->sorted_for = waiting->only_for_table ? index
+                       : waiting->sorter       ? node->ordered_for
+                                               : GRAPH_NONE;
     planning->graph->nodes[index].has_ordered_input = node->sorted.order == PLAN_ORDERED;
+    planning->graph->nodes[index].expires_rows = flow_expires_rows(planning, index);
     kept->inputs = memory_allocate((node->input_count + 1) * sizeof *kept->inputs);
     for (uint32_t i = 0; i < node->input_count; i++) {
         const struct flow *flow = &node->inputs[i];

@@ -16,15 +16,16 @@
 enum { IN_TASK = 1, REGROUPED = 2 }; /* How records get to a node: without or with a repartition. */
 enum { IDLE_MARGIN_MS = 4000 }; /* A pause takes 2 s to be seen, and 2 s to pass a repartition. */
 
-/* Returns by node how the records of `from` get to it. Lookup tables do not count. */
-static uint8_t *find_ways(const struct planning *planning, uint32_t from)
+/* Returns by node how the records of `from` get to it. Lookup tables do not count, nor do
+   the ways through `without`, which may be GRAPH_NONE. */
+static uint8_t *find_ways(const struct planning *planning, uint32_t from, uint32_t without)
 {
     const struct graph *graph = planning->graph;
     uint8_t *ways = memory_allocate(graph->node_count);
     ways[from] = IN_TASK;
     for (uint32_t i = 0; i < graph->node_count; i++) {
         const struct graph_node *node = &graph->nodes[graph->order[i]];
-        uint8_t way = ways[graph->order[i]];
+        uint8_t way = graph->order[i] == without ? 0 : ways[graph->order[i]];
         way = way != 0 && node->kind == GRAPH_REPARTITION ? REGROUPED : way;
         for (uint32_t o = 0; way != 0 && o < node->output_count; o++) {
             for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
@@ -40,7 +41,8 @@ static bool holds_results(const struct planning *planning, uint32_t index)
 {
     const struct graph_node *node = &planning->graph->nodes[index];
     return planning_is_operator(planning, index) &&
-           !planning_given(planning, index)->per_partition && graph_releases(node);
+           !planning_given(planning, index)->per_partition &&
+           (graph_releases(node) || node->expires_rows);
 }
 
 static bool minds_late_records(const struct planning *planning, uint32_t index)
@@ -119,9 +121,9 @@ static void check_node(struct planning *planning, uint32_t index, uint8_t *const
 {
     const struct graph *graph = planning->graph;
     uint32_t source_count = (uint32_t)graph->config->source_count;
-    uint8_t *ways = find_ways(planning, index);
+    uint8_t *ways = find_ways(planning, index, GRAPH_NONE);
     uint32_t first_follower = GRAPH_NONE;
-    for (uint32_t i = 0; i < graph->node_count; i++) {
+    for (uint32_t i = 0; i < graph->node_count && graph_releases(&graph->nodes[index]); i++) {
         uint32_t follower = graph->order[i];
         if ((ways[follower] & REGROUPED) == 0 || !minds_late_records(planning, follower)) {
             continue;
@@ -143,16 +145,83 @@ static void check_node(struct planning *planning, uint32_t index, uint8_t *const
     free(ways);
 }
 
+/* Whether `follower` goes on without the results that the node keeps back. Within a task, a node
+   with timers moves the time of those upstream along, and a sorter does not. */
+static bool may_overtake(const struct planning *planning, uint32_t index, uint32_t follower,
+                         uint8_t way)
+{
+    const struct graph_node *node = &planning->graph->nodes[follower];
+    if (node->waiting.table.waits && !node->waiting.table.while_idle &&
+        flow_has_history(planning, follower) &&
+        (flow_sides(planning, index, follower) & FLOW_TO_TABLE) != 0) {
+        return true;
+    }
+    return node->waiting.sorter && !node->waiting.only_for_table &&
+           ((way & REGROUPED) != 0 || (way != 0 && !graph_has_event_timers(node)));
+}
+
+/* Notes where a second source decides whether the node's results come in their turn. It has the id
+   of the warning about lost results, so a node gets only one of the two. */
+static void note_other_sources(struct planning *planning, uint32_t index,
+                               uint8_t *const *of_sources)
+{
+    const struct graph *graph = planning->graph;
+    uint8_t *ways = find_ways(planning, index, GRAPH_NONE);
+    for (uint32_t s = 0; s < graph->config->source_count && graph->config->idle_advance_ms == 0;
+         s++) {
+        for (uint32_t follower = 0; of_sources[s][index] == 0 && follower < graph->node_count;
+             follower++) {
+            if (of_sources[s][follower] != 0 &&
+                may_overtake(planning, index, follower, ways[follower])) {
+                findings_add(
+                    planning, PLAN_NOTE, index, "quiet_source",
+                    "its timers wait while its input is quiet, so records of source \"%s\" can "
+                    "reach \"%s\" before earlier results; set \"idle_advance\" to limit that wait",
+                    findings_name(planning, s), findings_name(planning, follower));
+            }
+        }
+    }
+    free(ways);
+}
+
+/* Notes where records can pass those that wait for an idle table. Only the nodes in the task of the
+   join wait with it. */
+static void note_ways_around(struct planning *planning, uint32_t join)
+{
+    const struct graph *graph = planning->graph;
+    uint8_t *ways = find_ways(planning, join, GRAPH_NONE);
+    for (uint32_t s = 0; s < graph->config->source_count; s++) {
+        uint8_t *around = find_ways(planning, s, join);
+        for (uint32_t i = 0; i < graph->node_count; i++) {
+            if ((ways[i] & REGROUPED) != 0 && around[i] != 0 &&
+                (graph->nodes[i].waiting.sorter || minds_late_records(planning, i))) {
+                findings_add(planning, minds_late_records(planning, i) ? PLAN_WARNING : PLAN_NOTE,
+                             join, "quiet_table",
+                             "its records wait while its table is quiet, so other records of "
+                             "source \"%s\" can reach \"%s\" first and make them late; set "
+                             "\"idle_advance\" to end that wait",
+                             findings_name(planning, s), findings_name(planning, i));
+            }
+        }
+        free(around);
+    }
+    free(ways);
+}
+
 void findings_on_quiet_partitions(struct planning *planning)
 {
     size_t source_count = planning->graph->config->source_count;
     uint8_t **of_sources = memory_allocate(source_count * sizeof *of_sources);
     for (uint32_t s = 0; s < source_count; s++) {
-        of_sources[s] = find_ways(planning, s);
+        of_sources[s] = find_ways(planning, s, GRAPH_NONE);
     }
     for (uint32_t i = 0; i < planning->graph->node_count; i++) {
         if (holds_results(planning, i)) {
             check_node(planning, i, of_sources);
+            note_other_sources(planning, i, of_sources);
+        }
+        if (planning->graph->nodes[i].waiting.table.while_idle) {
+            note_ways_around(planning, i);
         }
     }
     for (size_t s = 0; s < source_count; s++) {

@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A record of join_table waits for a table that the job computes, and no row expires before its time."""
+import json
+import unittest
+
+import harness
+
+T, SECOND = 1714554000000, 1000
+KEYS = "abc"
+LATEST = {"use": "aggregate", "params": {"columns": ["latest(at) AS at"]}}
+PEAK = {"use": "aggregate", "params": {"columns": ["max(at) AS at"], "window": "tumbling", "size": "10s", "grace": "7s"}}
+
+
+def records(seconds):
+    return [{"key": key, "value": {"at": at}, "timestamp_ms": T + at * SECOND} for at in seconds for key in KEYS]
+
+
+class Lookups(harness.TestCase):
+    def define(self, params, by, table=None):
+        operators = {"table": {**table, "from": "rows", "by": "key"}} if table else {}
+        operators["joined"] = {"use": "join_table", "from": {"left": "events", "right": "table" if table else "rows"},
+                               "params": {"type": "left", **params}, "select": "left.at AS event, right.at AS found",
+                               **({"by": dict.fromkeys(by, "key")} if by else {})}
+        self.job.write({"application": "t", "sources": {name: {"topic": name} for name in ("events", "rows")},
+                        "operators": operators, "sinks": {"out": {"topic": "out", "from": "joined"}}})
+        self.job.create_topics(partitions=3)
+
+    def run_with(self, rows, events, *words):
+        for topic, seconds in ("rows", rows), ("events", events):
+            if seconds:
+                self.job.produce(topic, records(seconds))
+        return self.job.run(*words)
+
+    def expect(self, found):
+        """`found` maps the time of each event to that of its row."""
+        results = [(record["key"], *json.loads(record["value"]).values()) for record in self.job.consume("out")]
+        self.assertCountEqual(results, [(key, *pair) for key in KEYS for pair in found.items()])
+
+    def test_a_second_run_waits_for_the_sorter_of_its_table(self):
+        for params, by in ({"history": "1h"}, ["left"]), ({"history": "1h"}, []), ({}, ["left"]):
+            with self.subTest(params=params, by=by), harness.Job() as self.job:
+                self.define(params, by, LATEST)
+                self.run_with([0], [1])
+                self.assertNotIn("level=warn", self.run_with(range(2, 40, 2), range(2, 40)))
+                self.expect({at: at // 2 * 2 for at in range(1, 40)})
+
+    def test_records_wait_for_the_grace_of_a_window_in_any_task(self):
+        for by in ["left"], ["left", "right"]:
+            with self.subTest(by=by), harness.Job() as self.job:
+                self.define({"history": "1h"}, by, PEAK)
+                self.job.check("--strict")
+                self.assertIn('24 records still wait for a lookup table at node "joined"', self.run_with(range(25), range(25)))
+                self.run_with(range(25, 33), range(25, 33), "--close-windows", "--set", "state.directory=elsewhere")
+                self.expect({at: at // 10 * 10 - 1 if at >= 10 else None for at in range(33)})
+
+    def test_records_wait_for_a_window_whose_source_is_quiet(self):
+        self.define({"history": "1h"}, ["left"], PEAK)
+        self.run_with([5], [50])
+        self.run_with([60], [])
+        self.expect({50: 5})
+
+    def test_a_row_lives_for_the_ttl_after_its_own_timestamp(self):
+        for by in [], ["left"]:
+            with self.subTest(by=by), harness.Job() as self.job:
+                self.define({"ttl": "8s"}, by)
+                self.run_with([0], [1])
+                self.run_with([100], [])
+                self.run_with([], [107, 108])
+                self.expect({1: 0, 107: 100, 108: None})
+
+    def test_a_later_record_of_another_partition_does_not_remove_the_row(self):
+        self.define({"ttl": "8s"}, ["left"])
+        self.run_with([0], [])
+        # Whichever partition is read first, it has a late event of a key whose early event lies elsewhere.
+        self.job.produce("events", [record | {"partition": (KEYS.index(record["key"]) + record["value"]["at"]) % 3} for record in records([1, 20, 21])])
+        self.job.run()
+        self.expect({1: 0, 20: None, 21: None})
+
+
+if __name__ == "__main__":
+    unittest.main()
