@@ -179,7 +179,17 @@ static void advise(leat_context *context, const char *text)
     }
 }
 
-const struct leat_parts declare_parts = {ask_for_parts, advise};
+static bool is_mixed(leat_context *context)
+{
+    const struct instance *instance = context->instance;
+    const struct graph_node *node = instance->graph_node;
+    const struct task *task = instance->task;
+    return instance->phase == INSTANCE_CALLBACK && instance->config->owner == NULL &&
+           !node->has_ordered_input && !node->waiting.sorter &&
+           !graph_has_one_path(task->program->graph, instance->node, task->partitions);
+}
+
+const struct leat_parts declare_parts = {ask_for_parts, advise, is_mixed};
 
 static void keep_timer_roles(leat_context *context, const struct leat_timer_roles *roles)
 {

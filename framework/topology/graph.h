@@ -133,10 +133,17 @@ struct graph_table_wait {
 struct graph_waiting {
     bool sorter;            /* Its records pass a sorter, but for lookup and `first` inputs. */
     int64_t order_ms;       /* The sorter also repairs so much disorder within a partition. */
-    int64_t tolerated_ms;   /* So much disorder is no reason for the sorter to warn. */
     int64_t extra_grace_ms; /* Its timers fire so much later, and its stream time is earlier. */
     struct graph_table_wait table;
     bool only_for_table; /* The node has its sorter for that wait alone, and needs no order. */
+};
+
+/** When a node warns of records that are out of order (task/time/disorder.h). */
+struct graph_disorder {
+    bool watched;
+    bool in_partition;    /* Also of disorder within one partition of a source. */
+    int64_t tolerated_ms; /* So much disorder is no reason to warn. */
+    const char *setting;  /* The key whose duration repairs it, or NULL if the node takes none. */
 };
 
 /** What an operator has said with leat_declare_state, mixed with the name of its plugin. */
@@ -170,9 +177,10 @@ struct graph_node {
     uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
     uint32_t name_hash;      /* stands for it where its times are committed */
     uint32_t grouping; /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
-    struct graph_waiting waiting; /* Only the plan writes it, and the next four. */
-    bool expires_rows;            /* Its timers send tombstones, as with `ttl`. */
-    bool has_ordered_input;       /* Its records come in order without a sorter. */
+    struct graph_waiting waiting; /* Only the plan writes it, and the next five. */
+    struct graph_disorder disorder;
+    bool expires_rows;      /* Its timers send tombstones, as with `ttl`. */
+    bool has_ordered_input; /* Its records come in order without a sorter. */
     struct graph_signature signature;
     const char *passes_rows_to; /* The node whose table needs this one's tombstones, or NULL. */
     bool readable;              /* It has a reader. The plan writes this too, and the next. */
@@ -261,6 +269,8 @@ int64_t graph_table_limit(const struct graph_node *node,
                           const void *opaque);
 /** Whether the node has some of its time from a repartition that its task reads. */
 bool graph_follows_repartition(const struct graph *graph, uint32_t node);
+/** Whether one way alone leads to the node, on which each topic has one partition. */
+bool graph_has_one_path(const struct graph *graph, uint32_t node, const int32_t *partitions);
 /** Whether the records of a sorter come in order anyway, so that they pass straight through.
  *  `partitions` is by index of the topics. */
 bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t *partitions);

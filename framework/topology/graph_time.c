@@ -133,14 +133,18 @@ static bool leads_to_event_timers_in_task(const struct graph *graph, uint32_t no
     return leads;
 }
 
-/* One way alone must lead to the node, and each topic on it must have one partition. Timers of
-   event time must fire before any later record, which after a repartition only waiting ensures. */
+/* Timers of event time must fire before any later record, which after a repartition only waiting
+   ensures. */
 bool graph_sorter_passes(const struct graph *graph, uint32_t node, const int32_t *partitions)
 {
-    if (graph->nodes[node].waiting.order_ms > 0 || graph->nodes[node].waiting.table.waits ||
-        leads_to_event_timers_in_task(graph, node)) {
-        return false;
-    }
+    const struct graph_waiting *waiting = &graph->nodes[node].waiting;
+    return waiting->order_ms == 0 && !waiting->table.waits &&
+           !leads_to_event_timers_in_task(graph, node) &&
+           graph_has_one_path(graph, node, partitions);
+}
+
+bool graph_has_one_path(const struct graph *graph, uint32_t node, const int32_t *partitions)
+{
     for (node = only_feed(graph, node); node != GRAPH_NONE; node = only_feed(graph, node)) {
         const struct graph_node *above = &graph->nodes[node];
         if (above->kind != GRAPH_OPERATOR && partitions[above->topic] != 1) {

@@ -15,7 +15,7 @@ enum {
     TAKES_ANY_NAME = 1 << 0, /* As in 0.1.0, all that stands in the brackets may name one member. */
     TAKES_STAR = 1 << 1,     /* With `*` or no argument it counts records. */
     TAKES_ONE = 1 << 2,      /* With the argument 1 it counts records. */
-    ADDS_UP = 1 << 3,        /* A record that comes twice counts twice. */
+    ADDS_UP = 1 << 3,        /* An update of a row does not replace what the row gave before. */
     NEEDS_ORDER = 1 << 4,    /* Its result depends on the order of the records. */
     BY_TIME = 1 << 5,        /* It needs the records' timestamps. */
     BY_ARRIVAL = 1 << 6,     /* It needs an order of arrival, which panes and sessions lose. */
@@ -85,10 +85,22 @@ struct column {
     int64_t constant;             /* n of top(x, n), or the fraction of a percentile */
     size_t limit;                 /* the most items of its total */
     struct numbers numbers;
-    bool released;   /* A release accepted it, and read its argument as the name of a member. */
-    bool in_entries; /* It has counted values. */
+    bool released;       /* A release accepted it, and read its argument as the name of a member. */
+    bool in_entries;     /* It has counted values. */
+    bool is_field;       /* It is a field alone. */
+    bool names_group;    /* It is a field alone that all records of a group agree in. */
+    bool found_conflict; /* It has had to choose between two values. */
     bool warned_of_cut;
 };
+
+/** Whether the row of a table can be taken out of the column again. */
+static inline bool column_fits_table(const struct column *column)
+{
+    const struct function *function = column->function;
+    return column->is_field ? column->names_group
+                            : (function->traits & RETRACTS) != 0 ||
+                                  (function->entry != NULL && (function->traits & AT_CLOSE) == 0);
+}
 
 /** The JSON text of a field, with the quotes of a string. */
 static inline leat_bytes column_json(const leat_json_field *field)

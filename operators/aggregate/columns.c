@@ -172,16 +172,9 @@ static bool is_field_of_by(leat_context *ctx, const char *field)
 }
 
 /* NULL, or why no row can be taken out of the column. */
-static const char *misfit_of_rows(leat_context *ctx, const struct columns *columns,
-                                  const struct column *column)
+static const char *misfit_of_rows(const struct columns *columns, const struct column *column)
 {
-    const struct function *function = column->function;
-    bool fits = (function->traits & RETRACTS) != 0 ||
-                (function->entry != NULL && (function->traits & AT_CLOSE) == 0);
-    if (columns->table && function == &functions_field_of_row) {
-        fits = column->filter.text == NULL && is_field_of_by(ctx, column->argument.text);
-    }
-    if (fits) {
+    if (column_fits_table(column) || (column->is_field && !columns->table)) {
         return NULL;
     }
     return columns->table
@@ -213,7 +206,10 @@ static leat_status read_column(leat_context *ctx, const struct columns *columns,
     if (status != LEAT_OK) {
         return status;
     }
-    const char *misfit = columns->retracts ? misfit_of_rows(ctx, columns, column)
+    column->is_field = syntax.function == NULL;
+    column->names_group =
+        column->is_field && syntax.filter == NULL && is_field_of_by(ctx, column->argument.text);
+    const char *misfit = columns->retracts ? misfit_of_rows(columns, column)
                                            : misfit_of_window(ctx, column->function->traits);
     return misfit == NULL ? check_name(ctx, columns, column) : refuse(ctx, text, misfit);
 }

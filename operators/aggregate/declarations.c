@@ -43,6 +43,15 @@ static uint32_t parts(leat_context *ctx, const struct columns *columns)
     return (columns->traits & IN_ENTRIES) != 0 ? 0 : LEAT_PARTS_COMBINE;
 }
 
+static bool would_take_table(leat_context *ctx, const struct columns *columns)
+{
+    bool takes = parameters_window(ctx) == WINDOW_NONE && leat_param_int(ctx, "ttl") == 0;
+    for (size_t i = 0; i < columns->shown; i++) {
+        takes = takes && column_fits_table(&columns->column[i]);
+    }
+    return takes;
+}
+
 void declarations_make(leat_context *ctx, const struct columns *columns)
 {
     enum window_kind kind = parameters_window(ctx);
@@ -65,7 +74,8 @@ void declarations_make(leat_context *ctx, const struct columns *columns)
     result_fields_declare(ctx);
     leat_declare_passes_fields(ctx, LATE);
     leat_declare_output(ctx, LATE, LEAT_PORT_KEEPS_KEY, 0);
-    leat_declare_parts(ctx, LEAT_PARTS_CLAUSES | parts(ctx, columns), slides ? grace : 0);
+    uint32_t no_rows = would_take_table(ctx, columns) ? 0 : LEAT_PARTS_NO_ROWS;
+    leat_declare_parts(ctx, LEAT_PARTS_CLAUSES | no_rows | parts(ctx, columns), slides ? grace : 0);
     if (kind == WINDOW_SESSION && updates && !window_key) {
         leat_advise(ctx, "with emit \"update\", nothing withdraws the results of a session whose "
                          "start moves or that merges into another; \"window_key\": true puts the "

@@ -231,6 +231,33 @@ leat_status totals_add_stored(leat_context *ctx, const struct columns *columns, 
     return status;
 }
 
+leat_bytes totals_store_group(leat_context *ctx, const struct columns *columns,
+                              const struct total *totals, leat_bytes head)
+{
+    struct total made = {.text = head};
+    for (size_t i = 0; i < columns->count; i++) {
+        if (!columns->column[i].names_group) {
+            continue;
+        }
+        unsigned char size[4];
+        stored_put(size, totals[i].text.size, sizeof size);
+        total_append(ctx, &made, (leat_bytes){size, sizeof size});
+        if (totals[i].text.size > 0) {
+            total_append(ctx, &made, totals[i].text);
+        }
+    }
+    return made.text;
+}
+
+void totals_load_group(const struct columns *columns, leat_bytes stored, struct total *totals)
+{
+    for (size_t i = 0; i < columns->count; i++) {
+        if (columns->column[i].names_group && !load(PART_TEXT, &stored, &totals[i])) {
+            return;
+        }
+    }
+}
+
 /* ---- The result ---- */
 
 static char *write_value(leat_context *ctx, char *at, struct column *column, struct total *total)

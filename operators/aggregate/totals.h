@@ -45,6 +45,12 @@ leat_status totals_load(leat_context *ctx, const struct columns *columns, size_t
 leat_status totals_add_stored(leat_context *ctx, const struct columns *columns, size_t count,
                               struct total *totals, leat_bytes stored);
 
+/** `head`, then the values of the columns that name the group; in scratch memory. */
+leat_bytes totals_store_group(leat_context *ctx, const struct columns *columns,
+                              const struct total *totals, leat_bytes head);
+/** Gives those columns views of the values, as far as `stored` has them. */
+void totals_load_group(const struct columns *columns, leat_bytes stored, struct total *totals);
+
 /** The value of a result: a JSON object of `bounds`, which is empty or members that end with a
  *  comma, and the columns. */
 leat_bytes totals_result(leat_context *ctx, const struct columns *columns, struct total *totals,

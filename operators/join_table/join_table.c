@@ -51,12 +51,19 @@ static void declare_ports(const struct join_table *join, leat_context *ctx)
     leat_declare_input(ctx, JOINED_RIGHT, LEAT_PORT_TABLE, INT64_MAX);
     leat_declare_output(ctx, OUT, LEAT_PORT_KEEPS_KEY, join->wait);
     leat_declare_output(ctx, LATE, LEAT_PORT_KEEPS_KEY, 0);
-    if (join->history == 0) {
-        leat_declare_note(ctx, "a record is joined with the row that has arrived by then; set "
-                               "\"history\" to join the row of its time");
+    if (leat_param_int(ctx, "ttl") > 0) {
+        leat_declare_note(
+            ctx, "a record is joined with the row that has arrived by then; to join the row of its "
+                 "time, replace \"ttl\" by \"history\", which keeps the newest rows for ever");
+    } else if (join->history == 0) {
+        leat_declare_note(
+            ctx, "a record is joined with the row that has arrived by then, which is right for a "
+                 "fixed table that is loaded before the first run; if rows change, and have the "
+                 "timestamp from which they hold, set \"history\" to join the row of its time");
     } else if (join->wait > 0) {
         leat_declare_note(ctx, "with \"wait\", the time of the table releases records too, so a "
-                               "result can depend on which input was read first");
+                               "result can depend on which input was read first; remove \"wait\" "
+                               "unless rows come late");
     }
 }
 

@@ -113,6 +113,31 @@ class Order(Runs):
         self.assertNotIn("level=warn", self.job.run())
         self.assertEqual(self.pairs(), [(None, 1), (1, 2), (2, 3)])
 
+    def test_a_partition_that_is_out_of_order_by_the_time_field_warns_with_an_order_that_repairs_it(self):
+        rows = [{"key": "a", "value": {"device": "a", "v": v, "t": T + v * SECOND}} for v in (3, 2, 1)]
+        for by, partitions in ({}, 2), ({"by": "device"}, 1), ({"by": "device"}, 2):
+            with self.subTest(by=by, partitions=partitions), harness.Job() as self.job:
+                self.write({"step": {"use": "sql_keyed", "from": "in", "params": BEFORE, **by}}, broker={"directory": "data"})
+                self.job.create_topics(partitions=partitions)
+                self.job.produce("in", rows)
+                timed = "--set", "sources.in.timestamp=t"
+                self.assertRegex(self.job.run(*timed), r'(?s)out of order.*"order": "2s" would have put all')
+                log = self.job.run(*timed, "--set", "operators.step.order=2s", "--set", "application=again", "--close-windows")
+                self.assertNotIn("level=warn", log)
+                self.assertEqual(self.pairs()[3:], [(None, 1), (1, 2), (2, 3)])
+
+    def test_exact_duplicates_in_two_partitions_do_not_warn(self):
+        self.start([reading(1, 1, 0), reading(1, 1, 1)])
+        self.assertNotIn("level=warn", self.job.run())
+
+    def test_a_sorted_table_does_not_warn_of_the_order_of_its_changes(self):
+        self.write({"sum": {"use": "aggregate", "from": "in", "by": "'all'", "table": True, "order": "time",
+                            "params": {"columns": ["sum(v) AS total"]}}})
+        self.job.create_topics(partitions=2)
+        self.job.produce("in", [row("a", 10, 1), row("b", 20, 0, 1) | {"value": None}, row("b", 5, 2, 1)])
+        self.assertNotIn("level=warn", self.job.run())
+        self.assertEqual(self.values()[-1], {"total": 3})
+
     def test_a_sorted_table_keeps_a_change_whose_result_fails(self):
         self.write({"sum": {"use": "aggregate", "from": "in", "by": "'all'", "table": True, "order": "time",
                             "params": {"columns": ["sum(v) AS total"]}, "select": "iif(total = 3, json('{'), total) AS total"}},

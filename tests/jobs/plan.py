@@ -249,7 +249,7 @@ class Tables(PlanCase):
         self.expect(['"n": .*from "a".*"table": true.*"table": false if that is meant$'])
         self.define(w=window("a", {"emit": "update"}), n=count("w"))
         self.expect(['"emit": "close" on "w"'])
-        for keys in {"table": True}, {"table": False}, {"params": {"columns": ["max(x) AS x"]}}:
+        for keys in {"table": True}, {"table": False}, {"params": {"columns": ["latest(x) AS x"]}}:
             self.define({"a": DEBEZIUM}, n=count("a", **keys))
             self.expect()
 

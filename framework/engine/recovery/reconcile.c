@@ -183,6 +183,12 @@ static bool state_is_gone(struct check *check)
     for (size_t i = 0; i < assigned->input_count; i++) {
         gone = gone && assigned->inputs[i].committed == BROKER_NO_OFFSET;
     }
+    const struct topic_facts *topics = check->reconciler->env->options.topics;
+    if (gone && check->kept == NULL && !topics[assigned->task->sub->changelog_topic].missing) {
+        log_info("recovery", "task %s starts with an empty state: it has committed nothing so far",
+                 assigned->task->name);
+        return false; /* The run that created its changelog has ended before the first commit. */
+    }
     if (gone && check->kept == NULL) {
         log_warn("recovery",
                  "task %s starts with an empty state: it has neither offsets nor a changelog nor a "

@@ -27,12 +27,15 @@ enum {
      * or the delay of the input, whichever is larger. The key `order` is then a mistake. */
     LEAT_PARTS_SORTER = 8,
     /* It forwards no tombstone for a row of a table that it drops. */
-    LEAT_PARTS_DROPS_ROWS = 16
+    LEAT_PARTS_DROPS_ROWS = 16,
+    /* With its other parameters it would refuse "table": true, so no warning may advise that. */
+    LEAT_PARTS_NO_ROWS = 32
 };
 
 struct leat_parts {
     void (*declare)(leat_context *, uint32_t flags, int64_t order_ms);
     void (*advise)(leat_context *, const char *text);
+    bool (*is_mixed)(leat_context *);
 };
 
 /** In init, and by the parameters alone. `order_ms` is for LEAT_PARTS_SORTER, and else 0. */
@@ -51,6 +54,13 @@ static inline void leat_advise(leat_context *ctx, const char *text)
     if (parts != NULL) {
         parts->advise(ctx, text);
     }
+}
+
+/** In a callback. Whether the order of records depends on which partition is read first. */
+static inline bool leat_input_is_mixed(leat_context *ctx)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    return parts != NULL && parts->is_mixed(ctx);
 }
 
 #endif

@@ -12,6 +12,7 @@ struct last_record {
     uint64_t hash;
     int64_t timestamp_ms;
     struct sort_source source;
+    uint32_t value_hash; /* The order of exact duplicates does not matter. */
 };
 
 struct disorder {
@@ -48,21 +49,29 @@ static void warn_back(const struct disorder *disorder, const struct last_record 
     const char *source = source_name(disorder->graph, now->source);
     int64_t behind_ms = larger(time_ms, last->timestamp_ms) - now->timestamp_ms;
     char duration[DURATION_TEXT_SIZE];
-    struct buffer cure = {0};
+    const char *setting = disorder->node->disorder.setting;
+    struct buffer why = {0};
     if (missed_ms >= 0) {
         value_print_duration(missed_ms + PAUSE_MS, duration);
-        buffer_format(&cure, "its partition had paused; set \"idle\": \"%s\" on source \"%s\", or",
+        buffer_format(&why, "its partition had paused; set \"idle\": \"%s\" on source \"%s\"",
                       duration, source);
         behind_ms = larger(behind_ms, disorder->node->waiting.order_ms + missed_ms + 1);
     } else {
-        buffer_format(&cure, "a partition of source \"%s\" is not in order of time; set", source);
+        buffer_format(&why, "a partition of source \"%s\" is not in order of time", source);
     }
-    value_print_duration(behind_ms, duration);
+    if (setting != NULL) {
+        value_print_duration(behind_ms, duration);
+        buffer_format(&why, "%s \"%s\": \"%s\" on this node", missed_ms >= 0 ? ", or" : "; set",
+                      setting, duration);
+    } else if (missed_ms < 0) {
+        buffer_append_text(&why, "; updates of a table cannot be sorted back, so give the source a "
+                                 "\"timestamp\" that rises with each update");
+    }
     warnings_once(disorder->warnings, disorder->node->name, "out of order",
                   "records are out of order: timestamp %" PRId64 " came after %" PRId64
-                  ", because %s \"order\": \"%s\" on this node",
-                  now->timestamp_ms, last->timestamp_ms, buffer_text(&cure), duration);
-    buffer_finish(&cure);
+                  ", because %s",
+                  now->timestamp_ms, last->timestamp_ms, buffer_text(&why));
+    buffer_finish(&why);
 }
 
 static void warn_equal(const struct disorder *disorder, const struct last_record *now)
@@ -85,6 +94,9 @@ bool disorder_take(struct disorder *disorder, const leat_record *record, const s
         return false;
     }
     now.hash = hash_table(record->key.data, record->key.size) + record->input;
+    if (!disorder->warned_equal) {
+        now.value_hash = hash_crc32c(0, record->value.data, record->value.size);
+    }
     struct last_record *slot = &disorder->keys[now.hash % KEYS];
     struct last_record last = *slot;
     *slot = now;
@@ -98,15 +110,14 @@ bool disorder_take(struct disorder *disorder, const leat_record *record, const s
     bool apart =
         last.source.topic != now.source.topic || last.source.partition != now.source.partition;
     if (last.timestamp_ms == now.timestamp_ms) {
-        if (apart && !disorder->warned_equal) {
+        if (apart && !disorder->warned_equal && last.value_hash != now.value_hash) {
             disorder->warned_equal = true;
             warn_equal(disorder, &now);
         }
         return false;
     }
-    /* Without a duration in `order`, a partition keeps its own order on purpose. */
-    bool back = (apart || disorder->node->waiting.order_ms > 0) &&
-                last.timestamp_ms - now.timestamp_ms > disorder->node->waiting.tolerated_ms;
+    bool back = (apart || disorder->node->disorder.in_partition) &&
+                last.timestamp_ms - now.timestamp_ms > disorder->node->disorder.tolerated_ms;
     if (back && !disorder->warned_back) {
         disorder->warned_back = true;
         warn_back(disorder, &last, &now, time_ms, missed_ms);

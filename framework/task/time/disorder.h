@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Disorder: finds records that a sorter could not put in order of time, and warns once of each
+ * Disorder: finds records that reach a node out of their order of time, and warns once of each
  * kind. It remembers the last record of 4,096 hashed keys, in memory only.
  */
 #ifndef LEAT_TASK_DISORDER_H

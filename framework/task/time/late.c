@@ -175,13 +175,14 @@ static void warn_of_disorder(struct late *late, uint32_t node)
 {
     const struct graph_node *own = &late->graph->nodes[node];
     int64_t order_ms = atomic_load(&late->nodes[node].order_ms);
-    if (atomic_load(&late->nodes[node].disordered) && order_ms > own->waiting.order_ms) {
+    if (atomic_load(&late->nodes[node].disordered) && order_ms > own->waiting.order_ms &&
+        own->disorder.setting != NULL) {
         char order[DURATION_TEXT_SIZE];
         value_print_duration(order_ms, order);
         log_warn("task",
-                 "node \"%s\": \"order\": \"%s\" would have put all records of this run in order "
+                 "node \"%s\": \"%s\": \"%s\" would have put all records of this run in order "
                  "within their partitions",
-                 own->name, order);
+                 own->name, own->disorder.setting, order);
     }
 }
 

@@ -64,7 +64,8 @@ void node_times_close(struct node_times *times, uint32_t node, int64_t time);
 bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool closed);
 /** Whether an idle table may still have rows for the times beyond the node's watermark. */
 bool node_times_is_limited(const struct node_times *times, uint32_t node);
-/** Every timer has fired whose time plus the lag of its node is before `due`; INT64_MAX: none is due. */
+/** Every timer has fired whose time plus the lag of its node is before `due`.
+ *  INT64_MAX: none is due. */
 void node_times_fire_until(struct node_times *times, int64_t due);
 
 int64_t node_times_watermark(const struct node_times *times, uint32_t node);

@@ -147,14 +147,19 @@ static enum status load_sorters(struct task *task, struct error *error)
     return status == STATUS_NOT_FOUND ? STATUS_OK : task_store_failed(task, error);
 }
 
-static bool needs_order(const struct task *task)
+/* Whether the node gets a sorter. One that lets all records pass still watches their order. */
+static bool needs_sorter(const struct graph_node *node)
+{
+    return node->waiting.sorter || node->disorder.watched;
+}
+
+static bool writes_sort_keys(const struct task *task)
 {
     const struct graph *graph = task->program->graph;
     bool needs = false;
     for (uint32_t i = 0; i < task->sub->node_count; i++) {
         const struct graph_node *node = &graph->nodes[task->sub->nodes[i]];
-        needs |= node->waiting.sorter ||
-                 (node->kind == GRAPH_REPARTITION && graph->topics[node->topic].sorted);
+        needs |= (node->kind == GRAPH_REPARTITION && graph->topics[node->topic].sorted);
     }
     return needs;
 }
@@ -162,11 +167,11 @@ static bool needs_order(const struct task *task)
 enum status task_open_sorters(struct task *task, struct error *error)
 {
     task_close_sorters(task);
-    if (needs_order(task)) {
+    if (writes_sort_keys(task)) {
         open_sorting(task);
     }
     for (size_t i = 0; i < task->instance_count; i++) {
-        if (task->instances[i].graph_node->waiting.sorter) {
+        if (needs_sorter(task->instances[i].graph_node)) {
             open_sorter(&task->instances[i]);
         }
     }
@@ -231,7 +236,7 @@ static void watch_order(struct instance *instance, const leat_record *record,
 {
     struct task *task = instance->task;
     struct sorter *sorter = instance->sorter;
-    if (instance->graph_node->waiting.only_for_table) {
+    if (!instance->graph_node->disorder.watched) {
         return;
     }
     if (sorter->disorder == NULL) {
@@ -273,10 +278,13 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     struct task *task = instance->task;
     struct sorting *sorting = task->sorting;
     struct sorter *sorter = instance->sorter;
+    const struct sort_key *key = order_key(task->order);
     if (passes(instance)) {
+        if (instance->graph_node->disorder.in_partition) {
+            watch_order(instance, record, key, task->record_time.ms, -1);
+        }
         return SORT_IN_TURN;
     }
-    const struct sort_key *key = order_key(task->order);
     int64_t time_ms = key->time_ms;
     if (record->value.data != NULL && record->timestamp_ms >= 0 && record->timestamp_ms < time_ms) {
         time_ms = larger(record->timestamp_ms, time_ms - sorter->order_ms);

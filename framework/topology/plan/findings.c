@@ -126,14 +126,15 @@ static void check_lookup(struct planning *planning, uint32_t index, uint32_t inp
         findings_add(planning, PLAN_WARNING, index, "mixed_table",
                      "the rows of its input \"%s\" have a new key, so updates of one row come from "
                      "several partitions, and an older one may replace a newer; set \"history\" to "
-                     "order them by timestamp",
-                     port);
+                     "order them by timestamp%s",
+                     port, declared->time_use.expires ? ", in place of \"ttl\"" : "");
     }
     if (flow->repartition != GRAPH_NONE && !waits) {
-        findings_add(planning, PLAN_NOTE, index, "lookup_repartition",
-                     "its input \"%s\" comes through the repartition \"%s\", so a record may come "
-                     "before its row; \"by\" on that input regroups a table and waits for it",
-                     port, findings_name(planning, flow->repartition));
+        findings_add(
+            planning, PLAN_NOTE, index, "lookup_repartition",
+            "its input \"%s\" comes through the repartition \"%s\", so a record may come "
+            "before its row; replace it with \"by\" on that input, which waits for the table",
+            port, findings_name(planning, flow->repartition));
     }
 }
 

@@ -13,6 +13,7 @@
 static const struct flow nothing = {.unstable_by = GRAPH_NONE,
                                     .arrival_by = GRAPH_NONE,
                                     .table_by = GRAPH_NONE,
+                                    .joined_by = GRAPH_NONE,
                                     .unstable_table_by = GRAPH_NONE,
                                     .delayed_by = GRAPH_NONE,
                                     .repartition = GRAPH_NONE};
@@ -83,6 +84,7 @@ static void merge(struct flow *into, const struct flow *flow)
     mix(into);
     into->unstable_by = either(into->unstable_by, flow->unstable_by);
     into->arrival_by = either(into->arrival_by, flow->arrival_by);
+    into->joined_by = either(into->joined_by, flow->joined_by);
     into->table_by = either(into->table_by, flow->table_by);
     into->unstable_table_by = either(into->unstable_table_by, flow->unstable_table_by);
     into->repartition = either(into->repartition, flow->repartition);
@@ -142,12 +144,35 @@ static void choose_sorter(struct planning *planning, uint32_t index)
         waiting->only_for_table = !waiting->sorter;
         waiting->sorter = true;
     }
+}
+
+/* Decides when the node warns of disorder. A partition keeps its own order on purpose, unless the
+   file says where the time of its events is. A table's changes add up in any order. */
+static struct graph_disorder choose_disorder(const struct planning *planning, uint32_t index)
+{
+    const struct flow_node *node = &planning->nodes[index];
+    const struct graph_waiting *waiting = &planning->graph->nodes[index].waiting;
+    const struct declared *declared = planning_declared(planning, index);
+    if (waiting->only_for_table || (declared->parts & LEAT_PARTS_ROWS) != 0) {
+        return (struct graph_disorder){0};
+    }
+    bool updates = node->sorted.table_by != GRAPH_NONE;
+    bool by_field = node->sorted.timestamped && node->sorted.delay_ms == 0 && !updates &&
+                    node->ordered_for == index && node->sorted.arrival_by == GRAPH_NONE &&
+                    planning_given(planning, index)->order.kind != CONFIG_ORDER_ARRIVAL;
+    struct graph_disorder disorder = {.watched = waiting->sorter || by_field,
+                                      .in_partition = waiting->order_ms > 0 || by_field,
+                                      .setting = updates ? NULL : "order"};
+    if ((declared->parts & LEAT_PARTS_SORTER) != 0) {
+        disorder.setting = "grace";
+    }
     /* A node that is sorted for the sake of a later one has its own `grace` for disorder, which
        the extra grace raises to the delay of its input. */
     int64_t grace = declared->input_count > 0 ? declared->inputs[0].grace_ms : -1;
     if (node->ordered_for != index && grace >= 0 && grace != INT64_MAX) {
-        waiting->tolerated_ms = grace > node->sorted.delay_ms ? grace : node->sorted.delay_ms;
+        disorder.tolerated_ms = grace > node->sorted.delay_ms ? grace : node->sorted.delay_ms;
     }
+    return disorder;
 }
 
 /* The rows of a table must be in order before they are stored, so that part has its own sorter. */
@@ -160,6 +185,7 @@ static void choose_sorter_of_rows(struct planning *planning, uint32_t index)
     part->waiting.sorter =
         scattered && node->sorted.arrival_by == GRAPH_NONE &&
         planning_given(planning, part->owner)->order.kind != CONFIG_ORDER_ARRIVAL;
+    part->disorder.watched = part->waiting.sorter;
 }
 
 static void choose_extra_grace(struct planning *planning, uint32_t index)
@@ -215,6 +241,9 @@ static void find_kind(const struct planning *planning, uint32_t index, uint32_t 
     flow->rekeyed = !(table && stores) && (flow->rekeyed || (flags & LEAT_PORT_KEEPS_KEY) == 0);
     flow->merged &= !(table && stores);
     if (stores) {
+        bool joins_updates = !table && planning->graph->nodes[index].time_use.lookups != 0 &&
+                             either(flow->table_by, flow->joined_by) != GRAPH_NONE;
+        flow->joined_by = joins_updates ? index : GRAPH_NONE;
         flow->table_by = table ? index : GRAPH_NONE;
         flow->windowed =
             table && (flow->windowed || graph_has_event_timers(&planning->graph->nodes[index]));
@@ -285,6 +314,7 @@ static void derive_node(struct planning *planning, uint32_t index)
     if (planning_is_operator(planning, index)) {
         choose_sorter(planning, index);
         choose_extra_grace(planning, index);
+        planning->graph->nodes[index].disorder = choose_disorder(planning, index);
         node->destabilizes = own->has_store && !looks_up && !own->waiting.sorter &&
                              node->sorted.order != PLAN_ORDERED;
     } else if (planning_is_rows(planning, index)) {

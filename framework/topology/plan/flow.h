@@ -15,9 +15,10 @@
 struct flow {
     uint32_t feed_count; /* 0: nothing flows, and the other members mean nothing. */
     enum plan_order order;
-    uint32_t unstable_by;       /* The nearest node that has made it unstable. */
-    uint32_t arrival_by;        /* A node with "order": "arrival" that has made it unstable. */
-    uint32_t table_by;          /* The source or node where the updates of rows begin. */
+    uint32_t unstable_by; /* The nearest node that has made it unstable. */
+    uint32_t arrival_by;  /* A node with "order": "arrival" that has made it unstable. */
+    uint32_t table_by;    /* The source or node where the updates of rows begin. */
+    uint32_t joined_by; /* The last lookup that such updates have passed, as if they were events. */
     uint32_t unstable_table_by; /* As unstable_by, of the feeds that are tables. */
     int64_t delay_ms;
     uint32_t delayed_by;

@@ -8,17 +8,34 @@
 
 #include <stdlib.h>
 
+/* Names only those fixes that the node accepts. After a lookup that has changed the key, the key
+   names no row any more. */
 static void warn_of_adding_up(struct planning *planning, uint32_t index, const struct flow *flow)
 {
-    const char *from = findings_name(planning, flow->table_by);
-    bool closable =
-        flow->windowed && graph_has_event_timers(&planning->graph->nodes[flow->table_by]);
+    bool joined = flow->table_by == GRAPH_NONE;
+    uint32_t origin = joined ? flow->joined_by : flow->table_by;
+    const char *from = findings_name(planning, origin), *name = findings_name(planning, index);
+    struct buffer fix = {0};
+    if ((planning_declared(planning, index)->parts & LEAT_PARTS_NO_ROWS) != 0) {
+        buffer_format(&fix,
+                      "no row can be taken out of its columns, window or ttl again, so write "
+                      "\"table\": false on \"%s\" if that is meant",
+                      name);
+    } else {
+        if (joined && planning->nodes[origin].sorted.rekeyed) {
+            buffer_append_text(&fix, "give the results the key of their row again, and ");
+        }
+        buffer_format(&fix, "write \"table\": true on \"%s\", or \"table\": false if that is meant",
+                      name);
+    }
+    if (!joined && flow->windowed && graph_has_event_timers(&planning->graph->nodes[origin]) &&
+        !planning->graph->nodes[origin].expires_rows) {
+        buffer_format(&fix, ", or \"emit\": \"close\" on \"%s\"", from);
+    }
     findings_add(planning, PLAN_WARNING, index, "adds_up_updates",
-                 "it reads the updates of rows from \"%s\", and every update counts again; write "
-                 "\"table\": true on \"%s\", or \"table\": false if that is meant%s%s%s",
-                 from, findings_name(planning, index),
-                 closable ? ", or \"emit\": \"close\" on \"" : "", closable ? from : "",
-                 closable ? "\"" : "");
+                 "it reads the updates of rows from \"%s\", and every update counts again; %s",
+                 from, buffer_text(&fix));
+    buffer_finish(&fix);
 }
 
 static void note_unstable(struct planning *planning, uint32_t reader, const struct flow *flow)
@@ -36,7 +53,8 @@ static void check_operator(struct planning *planning, uint32_t index)
     for (uint32_t i = 0; i < node->input_count; i++) {
         const struct flow *flow = &node->inputs[i];
         uint32_t flags = flow_input_flags(planning, index, i);
-        if ((flags & LEAT_PORT_ADDS_UP) != 0 && flow->table_by != GRAPH_NONE) {
+        if ((flags & LEAT_PORT_ADDS_UP) != 0 &&
+            (flow->table_by != GRAPH_NONE || flow->joined_by != GRAPH_NONE)) {
             warn_of_adding_up(planning, index, flow);
         }
         /* A lookup sees each update of a table, and not only the final rows. */

@@ -5,10 +5,12 @@
 #include "deviation.h"
 #include "lists.h"
 #include "percentile.h"
+#include "record/extensions/parts.h"
 #include "record/utf8.h"
 #include "sorted.h"
 #include "top.h"
 
+#include <inttypes.h>
 #include <strings.h>
 
 /* ---- count ---- */
@@ -123,8 +125,42 @@ static leat_status keep_json(const struct call *call, const struct total *later,
     return LEAT_OK;
 }
 
+static bool differ(leat_context *ctx, leat_bytes one, leat_bytes other)
+{
+    return one.size > 0 && other.size > 0 && equality_compare(one, other) != 0 &&
+           equality_compare(equality_canonical(ctx, one), equality_canonical(ctx, other)) != 0;
+}
+
+/* Warns that the column keeps one of two values, and that the file does not say which. */
+static void warn_of_conflict(const struct call *call, const struct total *later)
+{
+    struct column *column = call->column;
+    const char *field = column->argument.text;
+    column->found_conflict = true;
+    if (column->is_field) {
+        leat_warn_once(call->ctx, "field_differs",
+                       "the column \"%.100s\" differs within a group, and each result shows that "
+                       "of the first record; add it to `by`, or write first(%.100s) if that is "
+                       "meant. For the field of a ranked record, write row_number(x, n, %.100s)",
+                       column->name, field, field);
+    } else if (leat_input_is_mixed(call->ctx)) {
+        leat_warn_once(
+            call->ctx, "equal timestamps",
+            "two records of a key have the timestamp %" PRId64
+            ", so if they lie in different partitions, chance decides the column \"%.100s\"; set "
+            "\"timestamp\" of the source to a field that tells them apart",
+            later->time, column->name);
+    }
+}
+
 static leat_status add_by_time(const struct call *call, const struct total *later)
 {
+    const struct column *column = call->column;
+    bool must_agree = column->is_field ? !column->names_group : later->time == call->total->time;
+    if (must_agree && !column->found_conflict &&
+        differ(call->ctx, later->text, call->total->text)) {
+        warn_of_conflict(call, later);
+    }
     return keep_json(call, later, later->time >= call->total->time);
 }
 
@@ -165,16 +201,16 @@ static void change_field(const struct call *call, leat_bytes text, bool adds)
 static const struct function functions[] = {
     {"count", PART_COUNT, TAKES_ANY_NAME | TAKES_STAR | TAKES_ONE | RETRACTS | ADDS_UP, NULL,
      add_count, write_count},
-    {"count(DISTINCT)", PART_COUNT | PART_TIME, DISTINCT | IN_ENTRIES, read_json, add_distinct,
-     write_count, entry_distinct, finish_distinct},
+    {"count(DISTINCT)", PART_COUNT | PART_TIME, DISTINCT | IN_ENTRIES | ADDS_UP, read_json,
+     add_distinct, write_count, entry_distinct, finish_distinct},
     {"sum", PART_NUMBER, TAKES_ANY_NAME | TAKES_ONE | RETRACTS | ADDS_UP, column_read_number,
      column_add_sum, write_number},
     {"avg", PART_NUMBER | PART_COUNT, TAKES_ANY_NAME | RETRACTS | ADDS_UP, column_read_number,
      column_add_sum, write_avg},
-    {"min", PART_NUMBER, TAKES_ANY_NAME, column_read_number, add_extreme, write_number,
+    {"min", PART_NUMBER, ADDS_UP | TAKES_ANY_NAME, column_read_number, add_extreme, write_number,
      sorted_number, finish_extreme},
-    {"max", PART_NUMBER, TAKES_ANY_NAME | UPPER, column_read_number, add_extreme, write_number,
-     sorted_number, finish_extreme},
+    {"max", PART_NUMBER, ADDS_UP | TAKES_ANY_NAME | UPPER, column_read_number, add_extreme,
+     write_number, sorted_number, finish_extreme},
     {"stddev", PART_NUMBER | PART_COUNT | PART_TEXT, RETRACTS | ADDS_UP, deviation_read,
      deviation_add, deviation_write, .change = deviation_change},
     {"median", PART_COUNT | PART_TIME, IN_ENTRIES | AT_CLOSE | ADDS_UP, column_read_number,
@@ -187,12 +223,14 @@ static const struct function functions[] = {
      write_json},
     {"earliest", PART_TEXT, BY_ARRIVAL | NEEDS_ORDER, read_json, add_by_arrival, write_json},
     {"latest", PART_TEXT, BY_ARRIVAL | UPPER | NEEDS_ORDER, read_json, add_by_arrival, write_json},
-    {"min_text", PART_TEXT, 0, read_string, add_by_text, write_json, sorted_json, finish_text},
-    {"max_text", PART_TEXT, UPPER, read_string, add_by_text, write_json, sorted_json, finish_text},
+    {"min_text", PART_TEXT, ADDS_UP, read_string, add_by_text, write_json, sorted_json,
+     finish_text},
+    {"max_text", PART_TEXT, ADDS_UP | UPPER, read_string, add_by_text, write_json, sorted_json,
+     finish_text},
     {"list", PART_TEXT, TAKES_ANY_NAME | LISTS | ADDS_UP | NEEDS_ORDER, read_json, list_add,
      list_write, sorted_json, list_finish},
-    {"set", PART_TEXT, LISTS | DISTINCT | NEEDS_ORDER, read_json, set_add, list_write, sorted_json,
-     list_finish},
+    {"set", PART_TEXT, LISTS | DISTINCT | ADDS_UP | NEEDS_ORDER, read_json, set_add, list_write,
+     sorted_json, list_finish},
     {"top", PART_TEXT, LISTS | ADDS_UP, top_read, top_add, top_write, .parse = top_parse},
     {"row_number", PART_TEXT, LISTS | RANKS | ADDS_UP, top_read, top_add, write_json,
      .parse = top_parse},

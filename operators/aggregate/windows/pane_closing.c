@@ -173,20 +173,34 @@ leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, i
 
 /* ---- One key of a window ---- */
 
-/* Keeps or removes the mark of the current key, which has the end of its last window with records.
- * Sets `*filled` if the window gives a result although it is `empty`. */
-static leat_status update_mark(const struct windows *windows, leat_context *ctx, bool empty,
-                               bool *filled)
+/* Marks the current key for `fill`, with the end of this window and the fields of `by`. After a
+ * failed result the panes were not `added`, so the last one gives those fields. */
+static leat_status put_mark(const struct windows *windows, leat_context *ctx, struct total *totals,
+                            bool added)
+{
+    const struct closing *closing = windows->closing;
+    if (!added) {
+        (void)windows_add(windows, ctx, closing->merge.panes[closing->merge.count - 1].value,
+                          totals);
+    }
+    leat_bytes end = pane_key(ctx, closing->end, (leat_bytes){0});
+    return leat_put(windows->panes, pane_key(ctx, PANE_MARK, closing->merge.key),
+                    totals_store_group(ctx, &windows->columns, totals, end));
+}
+
+/* Reads the mark of the current key, and removes it after its last window. Sets `*filled` if the
+ * window gives a result although it is `empty`, and gives that result the fields of `by`. */
+static leat_status use_mark(const struct windows *windows, leat_context *ctx, bool empty,
+                            struct total *totals, bool *filled)
 {
     const struct closing *closing = windows->closing;
     leat_bytes mark = closing->merge.mark;
-    if (!empty && windows->fill_ms > 0) {
-        return leat_put(windows->panes, pane_key(ctx, PANE_MARK, closing->merge.key),
-                        pane_key(ctx, closing->end, (leat_bytes){0}));
-    }
     int64_t marked = 0;
     if (!stored_take_time(&mark, &marked)) {
         return LEAT_OK;
+    }
+    if (empty) {
+        totals_load_group(&windows->columns, mark, totals);
     }
     *filled = marked + windows->fill_ms >= closing->end;
     return marked + windows->fill_ms > closing->end
@@ -238,12 +252,16 @@ static leat_status close_key(const struct windows *windows, leat_context *ctx, b
     }
     bool empty = first == merge->count, filled = false;
     int64_t from = pane_instant(windows, start), to = pane_instant(windows, end);
-    leat_status status = update_mark(windows, ctx, empty, &filled);
+    bool marks = !empty && windows->fill_ms > 0;
+    struct total *totals = totals_none(ctx, &windows->columns);
+    leat_status status = marks ? LEAT_OK : use_mark(windows, ctx, empty, totals, &filled);
     /* A window without a length is a day that the time zone has skipped. */
     reports = reports && !windows->update && (!empty || filled) && from != to;
-    struct total *totals = totals_none(ctx, &windows->columns);
     if (status == LEAT_OK && reports) {
         status = add_up(windows, ctx, merge->panes + first, merge->count - first, totals);
+    }
+    if (status == LEAT_OK && marks) {
+        status = put_mark(windows, ctx, totals, reports);
     }
     if (status == LEAT_OK) {
         status = remove_panes(windows, ctx, pane_plus(windows, start, windows->advance));

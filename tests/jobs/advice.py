@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The fix that a warning or note of the plan advises is accepted, and ends that message."""
+import collections
+import json
+import re
+import unittest
+
+import harness
+from plan import BOTH, DEBEZIUM, DECLARING, LEFT_JOIN, REKEY, PlanCase, count, join, keyed, node, sql, window
+
+# `advice` is a part of the message. `fix` replaces or adds nodes of `job`, which has the arguments of `define`.
+Case = collections.namedtuple("Case", "id advice job fix")
+UPDATES, IDLE = {"a": DEBEZIUM, "b": DEBEZIUM}, {"idle_advance": "1m"}
+HISTORY, TTL, LATEST = {"history": "1h"}, {"ttl": "1h"}, {"columns": ["latest(x) AS x"]}
+RANK, LOOKUP = {"columns": ["row_number(x, 2) AS x"]}, {"url": "http://127.0.0.1:1/{key}"}
+SCRIPT = DECLARING.with_name("script.so")
+
+
+def lookup(right="b", params=None, **keys):
+    return join("join_table", "a", right, params, **keys)
+
+
+def setting(finding, advice, job, name, **keys):
+    """A case whose fix sets keys of one node. None removes a key."""
+    return Case(finding, advice, job, {name: {key: value for key, value in (job[name] | keys).items() if value is not None}})
+
+
+def updates(advice, params, table):
+    return setting("adds_up_updates", advice, {"sources": UPDATES, "n": count("a", params=params, by="x")}, "n", table=table)
+
+
+REKEYED = {"k": sql("b", REKEY)}
+CASES = [
+    setting("declared", 'set "history"', {"j": lookup()}, "j", params=HISTORY),
+    setting("declared", 'replace "ttl" by "history"', {"j": lookup(params=TTL)}, "j", params=HISTORY),
+    setting("declared", 'remove "wait"', {"j": lookup(params=HISTORY | {"wait": "1s"}, by=BOTH)}, "j", params=HISTORY),
+    setting("advice", '"window_key": true', {"n": count("a", params=(SESSION := {"window": "session", "gap": "1m", "emit": "update"}))},
+            "n", params=SESSION | {"window_key": True}),
+    Case("undeclared", "call leat_declare_input", {"n": node(SCRIPT, {"left": "a"})}, {"n": keyed("a")}),
+    Case("part_plugin", 'write "where"', {"n": node("part_rows", "a")}, {"n": sql("a", where="x")}),
+    setting("per_partition", '"per_partition"', {"n": count("a", per_partition=True)}, "n", per_partition=None),
+    setting("arrival", 'remove "order"', {"n": keyed("a", by="x", order="arrival")}, "n", order=None),
+    setting("arrival", "does not wait for its table", {"t": keyed("b", by="x"), "j": lookup("t", HISTORY, order="arrival")}, "j", order=None),
+    setting("delay", '"order": "11m" on "n"', {"j": LEFT_JOIN, "n": keyed("j")}, "n", order="11m"),
+    setting("delay", '"order": "time" on "n"', {"j": LEFT_JOIN, "t": count("j"), "n": keyed("t")}, "n", order="time"),
+    setting("mixed_table", "order them by timestamp", REKEYED | {"j": lookup("k", by=BOTH)}, "j", params=HISTORY),
+    setting("mixed_table", 'in place of "ttl"', REKEYED | {"j": lookup("k", TTL, by=BOTH)}, "j", params=HISTORY),
+    Case("lookup_repartition", 'replace it with "by"', {"top": {"repartitions": {"r": {"from": "b"}}}, "j": lookup("r", HISTORY)},
+         {"top": None, "j": lookup("b", HISTORY, by={"right": "key"})}),
+    setting("small_batches", '"by": "key" on "h"', {"k": keyed("a"), "h": node("http_lookup", "k", LOOKUP)}, "h", by="key"),
+    setting("looped_table", 'the other inputs "by"', {"j": lookup("a", HISTORY, by={"right": "key"})}, "j", by=BOTH),
+    Case("idle_advance", '"idle_advance"', {"top": IDLE, "w": window("a", by="x")}, {"top": None}),
+    setting("quiet_partition", '"by": "key" on "w"', {"w": window("a")}, "w", by="key"),
+    setting("quiet_partition", '"by": "key" on "n"', {"n": count("a", params=TTL)}, "n", by="key"),
+    setting("quiet_partition", json.dumps(BOTH), {"j": join("join_streams", "a", "b", LEFT_JOIN["params"]), "w": window("j", by="x")}, "j", by=BOTH),
+    Case("quiet_source", '"idle_advance" plus 4s', {"w": window("a", by="x"), "n": window(["w", "b"], by="x")},
+         {"top": IDLE, "n": window(["w", "b"], {"grace": "64s"}, by="x")}),
+    Case("quiet_source", 'set "idle_advance"', {"t": count("b", params=TTL, by="x"), "j": lookup("t", HISTORY)}, {"top": IDLE}),
+    Case("quiet_table", 'set "idle_advance"', {"t": window("a", by="x"), "j": lookup("t", HISTORY, by=BOTH), "n": window(["j", "a"], by="x")},
+         {"top": IDLE}),
+    *(updates('"table": true on "n"', {"columns": ["x", f"{call} AS y"]}, True)
+      for call in ("sum(y)", "min(y)", "max(y)", "max_text(y)", "set(y)", "count(DISTINCT y)")),
+    *(updates('so write "table": false on "n"', params, False) for params in (RANK, TTL, {"window": "tumbling", "size": "1m"})),
+    setting("adds_up_updates", '"table": true on "n"', {"sources": UPDATES, "j": lookup(), "n": count("j", by="x")}, "n", table=True),
+    Case("adds_up_updates", '"emit": "close" on "w"', {"w": window("a", {"emit": "update"}, by="x"), "n": count("w")}, {"w": window("a", by="x")}),
+    setting("unstable_updates", '"order": "time" on "t"', {"t": count("b", by="x"), "j": lookup("t", HISTORY)}, "t", order="time"),
+    Case("scattered_rows", '"by" and latest(x)', {"sources": UPDATES, **REKEYED, "s": sql("k", by="key")}, {"n": count("s", params=LATEST, by="key")}),
+    Case("merged_rows", "with latest(x)", {"sources": UPDATES, "s": sql(["a", "b"])}, {"n": count("s", params=LATEST)}),
+    setting("drops_rows", '"table": true, or false', {"s": sql("b", "SELECT * FROM record WHERE x"), "j": lookup("s", HISTORY)}, "s", table=True),
+]
+
+
+class Advice(PlanCase):
+    def messages(self, job):
+        self.define(**job)
+        report = json.loads(self.job.call("check", "--json").stdout)
+        return set(report["warnings"] + report["notes"])
+
+    def test_each_fix_is_accepted_and_ends_its_message_without_a_new_one(self):
+        for case in CASES:
+            with self.subTest(id=case.id, advice=case.advice):
+                before = self.messages(case.job)
+                advised = {message for message in before if case.advice in message}
+                self.assertTrue(advised, before)
+                left = self.messages(case.job | case.fix) - (before - advised)
+                # `idle_advance` trades repeatable results for timely ones, and says so.
+                self.assertEqual(len(left), case.fix.get("top") == IDLE, left)
+                self.assertFalse(left & advised)
+
+    def test_each_message_of_the_plan_has_a_case(self):
+        code = "".join(file.read_text() for file in (harness.ROOT / "framework" / "topology" / "plan").glob("*.c"))
+        self.assertEqual(set(re.findall(r'findings_add\(\s*planning,[^";]*"(\w+)"', code)), {case.id for case in CASES})
+
+
+if __name__ == "__main__":
+    unittest.main()
