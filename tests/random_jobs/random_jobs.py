@@ -16,12 +16,13 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import harness
 from agreement import Agreement
+from changes import Changes, draw_changes
 from draw import draw_job
 from draw_graph import draw_graph
 from verdict import Judge
 
 # How each kind of test draws a job, and what checks it.
-KINDS = {"oracle": (draw_job, Judge), "graphs": (draw_graph, Agreement)}
+KINDS = {"oracle": (draw_job, Judge), "graphs": (draw_graph, Agreement), "changes": (draw_changes, Changes)}
 
 
 def seeds(text):
@@ -49,10 +50,10 @@ def work_in_memory():
 
 
 def describe(failure):
-    topology, records = failure.job["topology"], failure.job["records"]
+    topology, records = failure.job.get("topology", {}), failure.job.get("records", {})
     lines = [f"{failure.kind}, with {failure.way['name']}:", failure.text, f"way: {json.dumps(failure.way)}"]
     lines += [f"{name}: {json.dumps(node)}" for section in ("sources", "repartitions", "operators")
-              for name, node in topology[section].items()]
+              for name, node in topology.get(section, {}).items()]
     if sum(map(len, records.values())) <= 12:
         lines += [f"{name}: {json.dumps(record):.300}" for name in records for record in records[name]]
     return "\n    ".join("\n".join(lines).splitlines())
