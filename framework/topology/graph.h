@@ -177,7 +177,8 @@ struct graph_node {
     uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
     uint32_t name_hash;      /* stands for it where its times are committed */
     uint32_t grouping; /* With a store: a hash of what `by` and `table` do in front of it, or 0. */
-    struct graph_waiting waiting; /* Only the plan writes it, and the next five. */
+    struct graph_waiting waiting; /* Only the plan writes it, and the next six. */
+    bool needs_order;
     struct graph_disorder disorder;
     bool expires_rows;      /* Its timers send tombstones, as with `ttl`. */
     bool has_ordered_input; /* Its records come in order without a sorter. */

@@ -323,6 +323,17 @@ class Timers(Runs):
                 self.job.run("--close-windows")
                 self.assertEqual([value["v"] for value in self.values()], [1, 2, 3, 4])
 
+    def test_closing_fires_the_timers_of_a_chain_in_order_of_time(self):
+        def alarm(ms):
+            return {"state": "timestamp", "select": "SELECT 0 AS v FROM record", "until": f"state + {ms}", "end": "SELECT 0 AS v FROM record"}
+
+        self.write({"slow": {"use": "sql_keyed", "from": "in", "by": "key", "params": alarm(9000)},
+                    "fast": {"use": "sql_keyed", "from": "slow", "params": alarm(2000)}})
+        self.job.create_topics()
+        self.job.produce("in", [{**reading(seconds, 0), "key": key} for seconds, key in enumerate("ab")])
+        self.job.run("--close-windows")
+        self.assertEqual([(record["timestamp_ms"] - T) // SECOND for record in self.job.consume("out")], [0, 1, 2, 3, 9, 10, 11, 12])
+
 
 class Delay(Runs):
     def write_orders(self, after):

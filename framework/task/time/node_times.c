@@ -257,9 +257,37 @@ void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t n
     own->advanced_ms = now_ms;
 }
 
+/* Raises the nodes downstream that need order and have no sorter. Their earlier timers must fire
+   before they get the results of this time, and only a sorter would see to that itself. */
+static void close_ordered_readers(struct node_times *times, const struct graph_node *node, int64_t time)
+{
+    for (uint32_t o = 0; o < node->output_count; o++) {
+        for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+            const struct graph_edge *edge = &node->outputs[o].edges[e];
+            const struct graph_node *reader = &times->graph->nodes[edge->node];
+            bool releases = reader->time_use.releases;
+            if (edge->lookup || !reader->has_ordered_input || reader->waiting.sorter || (releases && !reader->needs_order)) {
+                continue;
+            }
+            if (releases) {
+                raise_watermark(times, edge->node, time);
+            }
+            close_ordered_readers(times, reader, time);
+        }
+    }
+}
+
 void node_times_close(struct node_times *times, uint32_t node, int64_t time)
 {
-    raise_watermark(times, node, larger(time, 0));
+    const struct graph_node *own = &times->graph->nodes[node];
+    if (larger(time, 0) <= times->nodes[node].watermark) {
+        return;
+    }
+    /* Closing expires no key, or that would depend on which keys share a task. */
+    if (!own->expires_rows || own->waiting.order_ms > 0) {
+        raise_watermark(times, node, larger(time, 0));
+    }
+    close_ordered_readers(times, own, time);
 }
 
 void node_times_fire_until(struct node_times *times, int64_t due)

@@ -12,7 +12,7 @@
  * Invariants
  *  - A watermark falls only when the task begins again from what was committed.
  *  - When a timed node moves on, so do the nodes above it: their results would be late otherwise.
- *    Closing and `idle_advance` move one node alone. So does the lookup table of a node that keeps
+ *    Closing and `idle_advance` move none of those. Nor does the lookup table of a node that keeps
  *    no history, since such a node takes records of any age. A sorter moves no other node.
  *
  * Nodes are named by their index in the graph, inputs by their position in the sub-topology.
@@ -57,7 +57,7 @@ void node_times_update(struct node_times *times);
 /** `idle_advance`: the watermark goes on with the clock, once its inputs were quiet for wait_ms. */
 void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t now_ms,
                               int64_t wait_ms);
-/** Raises the watermark of this node alone, to close it. */
+/** Raises the watermark of this node to close it, and of the nodes that rely on its order. */
 void node_times_close(struct node_times *times, uint32_t node, int64_t time);
 /** Lets the watermarks pass the idle tables that a node waits for, once these are closed; or ends
  *  that. Returns whether it was otherwise before. */

@@ -363,9 +363,6 @@ bool task_release_is_due(struct instance *instance, bool above_may_send)
     if (node_times_is_limited(times, instance->node) && task_waits_for_table(instance)) {
         return false;
     }
-    if (instance->graph_node->expires_rows) {
-        return true; /* Closing expires no key, or that would depend on which keys share a task. */
-    }
     node_times_close(
         times, instance->node,
         smaller(sort_queue_first_time(sorter->queue), sort_queue_first_record_time(sorter->queue)));

@@ -60,8 +60,8 @@ static void keep_node(struct planning *planning, uint32_t index)
     kept->sorted_for = waiting->only_for_table ? index
                        : waiting->sorter       ? node->ordered_for
                                                : GRAPH_NONE;
-    planning->graph->nodes[index].has_ordered_input = node->sorted.order == PLAN_ORDERED;
     planning->graph->nodes[index].expires_rows = flow_expires_rows(planning, index);
+    planning->graph->nodes[index].needs_order = node->ordered_for != GRAPH_NONE;
     kept->inputs = memory_allocate((node->input_count + 1) * sizeof *kept->inputs);
     for (uint32_t i = 0; i < node->input_count; i++) {
         const struct flow *flow = &node->inputs[i];
