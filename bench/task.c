@@ -130,7 +130,7 @@ static void settle(struct bench *bench)
             memcpy(bench->last, o->record.value.data, bench->last_size);
         }
     }
-    task_end_unit(task);
+    task_end_work(task);
 }
 
 static void commit(struct task *task)

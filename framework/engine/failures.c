@@ -96,15 +96,15 @@ const struct failure *failures_find(const struct failures *failures, const struc
     return index == failures->count ? NULL : &failures->entries[index].failure;
 }
 
-const struct task_barred *failures_list_timers(const struct failures *failures,
-                                               const struct task *task, bool slow_too,
-                                               struct task_barred list[FAILURE_LIMIT])
+const struct failed_timer *failures_list_timers(const struct failures *failures,
+                                                const struct task *task, bool slow_too,
+                                                struct failed_timer list[FAILURE_LIMIT])
 {
-    const struct task_barred *first = NULL;
+    const struct failed_timer *first = NULL;
     for (uint32_t i = 0; i < failures->count; i++) {
         const struct entry *entry = &failures->entries[i];
         if (is_of(entry, task, GRAPH_NONE) && (entry->failure.refused || slow_too)) {
-            list[i] = (struct task_barred){
+            list[i] = (struct failed_timer){
                 {entry->timer.data, entry->timer.size}, &entry->failure.error, first};
             first = &list[i];
         }

@@ -24,7 +24,7 @@ struct origin {
     struct assigned_task *assigned;
     const struct input *input; /* NULL for a timer */
     int64_t offset;            /* of a record */
-    struct bytes timer;        /* as task->timer */
+    struct bytes timer;        /* as task->work.timer */
     uint32_t number;           /* of a record in its pack, or 0 */
 };
 
@@ -48,9 +48,9 @@ void failures_destroy(struct failures *failures);
 /** NULL if the record or timer has not failed. */
 const struct failure *failures_find(const struct failures *failures, const struct origin *origin);
 /** Lists the timers of a task that are refused, and with `slow_too` the slow ones. NULL: none. */
-const struct task_barred *failures_list_timers(const struct failures *failures,
-                                               const struct task *task, bool slow_too,
-                                               struct task_barred list[FAILURE_LIMIT]);
+const struct failed_timer *failures_list_timers(const struct failures *failures,
+                                                const struct task *task, bool slow_too,
+                                                struct failed_timer list[FAILURE_LIMIT]);
 
 /** Notes an attempt that ends the open transaction. If that commits, the entry is dropped, unless
  * it `recurs`: the next tick of a slow schedule will be slow too. */

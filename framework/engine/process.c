@@ -5,7 +5,7 @@
 #include "engine/batches.h"
 #include "engine/time/watermark.h"
 #include "registry/registry.h"
-#include "task/letter.h"
+#include "task/dead_letters.h"
 #include "task/time/closing.h"
 #include "task/time/scheduler.h"
 #include "topology/source_time.h"
@@ -68,7 +68,7 @@ static enum status prepare_retry(struct process *process, const struct task *tas
                                  struct error *error)
 {
     struct environment *env = process->env;
-    const struct config_operator *failed = letter_operator(task);
+    const struct config_operator *failed = task_failed_operator(task);
     if (failed == NULL || process->retries >= failed->retries) {
         return STATUS_BAD_RECORD;
     }
@@ -77,8 +77,9 @@ static enum status prepare_retry(struct process *process, const struct task *tas
                          "stopped before a failed record was tried for the last time");
     }
     process->retries += 1;
-    recorder_count(env->recorder, task->failed_node, METER_RETRIES, 1);
-    recorder_error(env->recorder, RECENT_RETRIED, task->failed_node, env_wall_ms(env), error->text);
+    recorder_count(env->recorder, task->work.failed_node, METER_RETRIES, 1);
+    recorder_error(env->recorder, RECENT_RETRIED, task->work.failed_node, env_wall_ms(env),
+                   error->text);
     log_info("task", "retry %d of %" PRId64 ": %s", process->retries, failed->retries, error->text);
     enum status status = commit_work(process, error);
     int busy = meters_turn_to(env->meters, BUSY_IDLE);
@@ -111,7 +112,7 @@ static enum status apply_error_policy(struct process *process, const struct orig
 {
     const struct environment *env = process->env;
     struct task *task = origin->assigned->task;
-    const struct config_operator *failed = refused ? NULL : letter_operator(task);
+    const struct config_operator *failed = refused ? NULL : task_failed_operator(task);
     enum config_on_error on_error = failed == NULL ? env->config->on_error : failed->on_error;
     char place[PLACE_SIZE];
     (void)origin_place(origin, place);
@@ -127,18 +128,18 @@ static enum status apply_error_policy(struct process *process, const struct orig
             other_policy(env->config, failed));
     }
     const struct input *input = origin->input != NULL ? origin->input : origin->assigned->inputs;
-    error_policy_report(process->policy, on_error, refused ? input->node : task->failed_node, place,
-                        error->text, env->now_us, env_wall_ms(env));
+    error_policy_report(process->policy, on_error, refused ? input->node : task->work.failed_node,
+                        place, error->text, env->now_us, env_wall_ms(env));
     if (on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
         const struct failure *failure = failures_find(process->failures, origin);
-        const struct letter letter = {
+        const struct failed_work letter = {
             .record = record,
-            .node = refused ? GRAPH_NONE : task->failed_node,
+            .node = refused ? GRAPH_NONE : task->work.failed_node,
             .why = error,
             .attempts = refused ? (int)larger(failure->timeouts, 1) : process->retries + 1,
             .omit = failure == NULL ? 0 : failure->omit,
         };
-        letter_stage(task, &letter);
+        task_stage_dead_letter(task, &letter);
     }
     return STATUS_OK;
 }
@@ -165,7 +166,7 @@ static enum status check_unusual(struct process *process, const struct origin *o
                  origin_place(origin, place), took_ms, config->broker.transaction_timeout_ms);
     }
     if (known || slow || later) {
-        failures_note_attempt(process->failures, origin, slow && task->tick != NULL);
+        failures_note_attempt(process->failures, origin, slow && task->work.tick != NULL);
         transaction_end_soon(process->transaction);
     }
     if (status == STATUS_OK) {
@@ -239,7 +240,7 @@ static enum status run_timer(struct process *process, struct assigned_task *assi
     TRY(commit_if_old(process, error));
     TRY(transaction_join(process->transaction, assigned, error));
     bool has_work = transaction_has_work(process->transaction);
-    struct task_barred list[FAILURE_LIMIT];
+    struct failed_timer list[FAILURE_LIMIT];
     int64_t began_us = env->now_us;
     enum status status =
         task_run_timer(task, env_wall_ms(env),
@@ -248,7 +249,7 @@ static enum status run_timer(struct process *process, struct assigned_task *assi
     if (status == STATUS_NOT_FOUND) {
         return status;
     }
-    const struct origin origin = {assigned, NULL, 0, task->timer};
+    const struct origin origin = {assigned, NULL, 0, task->work.timer};
     const struct failure *failure = failures_find(process->failures, &origin);
     bool refused = failure != NULL && failure->refused;
     if (failure != NULL && !refused && has_work) {
@@ -264,7 +265,7 @@ static enum status run_timer(struct process *process, struct assigned_task *assi
     }
     if (failed) {
         TRY(apply_error_policy(process, &origin, NULL, refused, error));
-        status = letter_drop_timer(task, error);
+        status = task_drop_failed_timer(task, error);
     }
     TRY(status);
     process->retries = 0;
@@ -378,7 +379,7 @@ static enum status run_record(struct process *process, const struct input *input
     const struct origin origin = {assigned, input, read->offset, {0}, read->number};
     ensure(assigned->state == TASK_RUNNING && read->offset >= input->next);
     (void)meters_turn_to(env->meters, (int)input->node);
-    assigned->task->pack_number = read->number;
+    assigned->task->work.pack_number = read->number;
     leat_record record = record_view(read, input->topic, input->partition);
     struct error invalid;
     bool valid = decode(process, input, schemas, &record, &invalid) &&
@@ -416,8 +417,8 @@ static enum status run_record(struct process *process, const struct input *input
     TRY(status);
     TRY(transaction_add(process->transaction, &origin, read->key.size + read->value.size, failed,
                         error));
-    if (failed && letter_keeps_record(assigned->task, input->node)) {
-        TRY(letter_keep_record(assigned->task, input->node, &record, error));
+    if (failed && task_keeps_failed_record(assigned->task, input->node)) {
+        TRY(task_keep_failed_record(assigned->task, input->node, &record, error));
         TRY(transaction_add(process->transaction, &origin, 0, false, error));
     }
     inputs_advance(input, read, failed);

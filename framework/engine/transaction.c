@@ -482,7 +482,7 @@ static void note_first(struct transaction *transaction, const struct origin *ori
     transaction->large = origin->input == NULL ? transaction->timers[0] : *origin;
     size_t used = strlen(origin_place(origin, transaction->large_place));
     leat_timer timer;
-    const struct instance *owner = origin->input == NULL && task->releasing == NULL
+    const struct instance *owner = origin->input == NULL && task->work.releasing == NULL
                                        ? timer_parse(task, origin->timer, &timer)
                                        : NULL;
     if (owner != NULL) {
@@ -525,7 +525,7 @@ enum status transaction_add(struct transaction *transaction, const struct origin
             TRY(send_output(transaction, output, tag, error));
         }
     }
-    task_end_unit(task);
+    task_end_work(task);
     transaction->work += 1;
     transaction->size += (int64_t)size;
     return STATUS_OK;
@@ -592,7 +592,7 @@ static enum status send_changes(struct transaction *transaction, struct assigned
                                 struct error *error)
 {
     struct task *task = assigned->task;
-    ensure(task->doom == STATUS_OK);
+    ensure(task->abort_reason == STATUS_OK);
     if (assigned->state == TASK_RUNNING) {
         TRY(key_watch_mark(assigned->keys, error));
     }

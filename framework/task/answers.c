@@ -97,19 +97,21 @@ static const leat_answer *take_answer(const struct batch *batch, struct place_in
     return NULL;
 }
 
-/* The answer to a record of the running unit. Results of timers and of other sorters have none. */
+/* Finds the prepared answer to the running record. Results of timers and of other sorters have
+   none. */
 static const leat_answer *find_answer(const struct instance *instance, const leat_record *record)
 {
     const struct task *task = instance->task;
-    bool released = task->releasing == instance;
-    if (!released && (task->releasing != NULL || task->origin == NULL)) {
+    bool released = task->work.releasing == instance;
+    if (!released && (task->work.releasing != NULL || task->work.origin == NULL)) {
         return NULL;
     }
     struct batch *batch =
         batch_of(instance, released ? answers_sorter_lane(task) : node_times_input(task->times));
     return take_answer(batch, &batch->next,
-                       released ? (int64_t)task->released->arrival
-                                : answers_turn_id(task->origin->offset, task->pack_number),
+                       released
+                           ? (int64_t)task->work.released->arrival
+                           : answers_turn_id(task->work.origin->offset, task->work.pack_number),
                        record);
 }
 
@@ -121,7 +123,7 @@ static leat_bytes copy_answer(struct arena *arena, leat_bytes bytes)
                               : (leat_bytes){arena_copy(arena, bytes.data, bytes.size), bytes.size};
 }
 
-/* The caller has entered the instance. */
+/* Calls the operator's function of leat_prepare. The caller has entered the instance. */
 static leat_status call_prepare(struct instance *instance, const leat_record *records,
                                 leat_answer *answers, size_t count)
 {
@@ -165,7 +167,7 @@ static leat_status process_prepared(void *self, leat_context *context, const lea
     }
     leat_answer alone;
     leat_status returned = call_prepare(instance, record, &alone, 1);
-    if (returned != LEAT_OK || task->failed || task->doom != STATUS_OK) {
+    if (returned != LEAT_OK || task->work.failed || task->abort_reason != STATUS_OK) {
         return returned;
     }
     alone.bytes = copy_answer(&task->arena, alone.bytes);
@@ -325,8 +327,9 @@ bool answers_are_missing(const struct instance *instance, uint32_t lane)
     return batch->asked < batch->count;
 }
 
-/* What the function has returned holds in place of its answers. After LEAT_ERR_RECORD nobody knows
-   which record is bad. Any other failure ends the transaction, so no further call is of use. */
+/* Replaces the answers of a batch that has failed as a whole. What the function has returned holds
+   in place of its answers. After LEAT_ERR_RECORD nobody knows which record is bad. Any other
+   failure ends the transaction, so no further call is of use. */
 static void overrule_answers(const struct instance *instance, struct batch *batch, size_t count,
                              leat_status returned)
 {
@@ -347,11 +350,11 @@ enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most,
     size_t count = batch->count - batch->asked < most ? batch->count - batch->asked : most;
     const leat_record *records = &batch->records[batch->asked];
     leat_answer *answers = &batch->answers[batch->asked];
-    ensure(count > 0 && task->doom == STATUS_OK);
-    task_begin_unit(task, wall_ms);
+    ensure(count > 0 && task->abort_reason == STATUS_OK);
+    task_begin_work(task, wall_ms);
     task_enter(instance, records[0].timestamp_ms);
     leat_status returned = call_prepare(instance, records, answers, count);
-    returned = task->failed && task->doom == STATUS_OK ? LEAT_ERR_RECORD : returned;
+    returned = task->work.failed && task->abort_reason == STATUS_OK ? LEAT_ERR_RECORD : returned;
     if (returned != LEAT_OK) {
         overrule_answers(instance, batch, count, returned);
     }
@@ -361,9 +364,9 @@ enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most,
     (void)task_leave(instance, LEAT_OK); /* The answers may have been in its scratch memory. */
     bool goes_on = returned == LEAT_OK || returned == LEAT_ERR_RECORD;
     batch->asked = goes_on ? batch->asked + count : batch->count;
-    if (task->doom != STATUS_OK) {
-        *error = task->failure;
+    if (task->abort_reason != STATUS_OK) {
+        *error = task->work.failure;
     }
-    task_end_unit(task);
-    return task->doom;
+    task_end_work(task);
+    return task->abort_reason;
 }

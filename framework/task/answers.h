@@ -43,7 +43,7 @@ void answers_drop(struct task *task, uint32_t lane);
 /** As the operator has declared it; 0 if it does not prepare. */
 size_t answers_most(const struct instance *instance);
 
-/* ---- Making a batch, between two units ---- */
+/* ---- Making a batch, between two work items ---- */
 
 /** Whether the batch of the lane has this turn. It forgets the turns before it. */
 bool answers_reach(struct instance *instance, struct turn turn);
@@ -60,7 +60,7 @@ void answers_take_back(struct instance *instance, uint32_t lane);
 size_t answers_end_turn(struct instance *instance, struct turn turn);
 /** Whether some records of the batch have not been given to the operator yet. */
 bool answers_are_missing(const struct instance *instance, uint32_t lane);
-/** Gives it the next of them, at most `most`. A failure dooms the transaction. */
+/** Gives it the next of them, at most `most`. A failure aborts the transaction. */
 enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most, int64_t wall_ms,
                           struct error *error);
 

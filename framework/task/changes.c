@@ -52,7 +52,7 @@ static void changes_grow(struct changes *changes)
     changes->items = memory_resize(changes->items, changes->capacity * sizeof *changes->items);
 }
 
-/* The slot of the key, or the free one that it would get. */
+/* Finds the slot of the key, or the free one that it would get. */
 static inline size_t find_slot(const struct changes *changes, uint32_t table, struct bytes key,
                                uint64_t hash)
 {

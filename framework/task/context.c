@@ -45,8 +45,9 @@ static leat_status answer(enum status status)
     }
 }
 
-/* A thread of the plugin races with the worker, so it may touch nothing that changes. The worker
-   cannot tell it the failure either, since it may never call the operator again. */
+/* Ends the process if the caller is not the task's thread. A thread of the plugin races with the
+   worker, so it may touch nothing that changes. The worker cannot tell it the failure either, since
+   it may never call the operator again. */
 static inline void require_thread(const struct instance *instance, const char *call)
 {
     if (instance->task->thread != (const void *)&crash_task) {
@@ -54,7 +55,7 @@ static inline void require_thread(const struct instance *instance, const char *c
     }
 }
 
-/* A call at a wrong moment is the operator's bug; it ends the run with a text, not in silence. */
+/* Ends the run with a message, since a call at a wrong moment is a bug of the operator. */
 __attribute__((cold, noinline)) static bool refuse_call(struct instance *instance, const char *call)
 {
     (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
@@ -73,20 +74,22 @@ static inline bool allowed(struct instance *instance, bool in_init, bool in_call
            refuse_call(instance, call);
 }
 
-/* Whose context it is. An operator may have kept a pointer to something else. */
+/* Returns the instance of a context. It checks the pointer, since an operator may have kept a wrong
+   one. */
 static struct instance *instance_of(const leat_context *context)
 {
     ensure(context->host == &context_host);
     return context->instance;
 }
 
-/* ABI 0.2 changed the meaning of two calls. A plugin built before that keeps the old one. */
+/* Whether the plugin was built for ABI 0.1. ABI 0.2 changed the meaning of two calls. A plugin
+   built before that keeps the old one. */
 static bool has_abi_0_1(const struct instance *instance)
 {
     return instance->plugin->descriptor.abi_version == 1;
 }
 
-/* What an operator gives is null if its data are NULL, whatever its size says. */
+/* Converts bytes of an operator. They are null if their data are NULL, whatever their size says. */
 static struct bytes given(leat_bytes bytes)
 {
     return (struct bytes){bytes.data, bytes.data == NULL ? 0 : bytes.size};
@@ -132,11 +135,12 @@ static const char *host_param_path(leat_context *context, const char *name)
 
 /* ---- Failures ---- */
 
-/* The text goes into dead letters and onto stderr, so it is cleaned as a line of the log is. */
+/* Keeps the operator's reason for a failure. The text goes into dead letters and onto stderr, so it
+   is cleaned as a line of the log is. */
 static leat_status host_fail(leat_context *context, leat_status status, const char *text)
 {
     struct instance *instance = instance_of(context);
-    if (!instance->task->failed || instance->fail_text[0] == 0) {
+    if (!instance->task->work.failed || instance->fail_text[0] == 0) {
         char clean[1024];
         (void)snprintf(clean, sizeof clean, "%s", text);
         log_clean(clean);
@@ -149,7 +153,7 @@ static void host_reject(leat_context *context, leat_status status, const char *t
 {
     struct instance *instance = instance_of(context);
     require_thread(instance, "leat_reject");
-    if (instance->task->failed) {
+    if (instance->task->work.failed) {
         return;
     }
     if (text != NULL) {
@@ -231,15 +235,15 @@ static enum status deliver_assigned(struct instance *instance, const struct grap
                                     const leat_record *record)
 {
     struct task *task = instance->task;
-    struct record_time before = task->record_time;
-    task->record_time =
+    struct record_time before = task->work.record_time;
+    task->work.record_time =
         node_times_assign(task->times, instance->node, record->timestamp_ms, before);
-    task->assigned = true;
+    task->work.assigned = true;
     const struct sort_key *outer =
         task->order == NULL ? NULL
-                            : order_assign(task->order, instance->node, task->record_time.ms);
+                            : order_assign(task->order, instance->node, task->work.record_time.ms);
     enum status status = task_deliver(task, output, record);
-    task->record_time = before;
+    task->work.record_time = before;
     if (outer != NULL) {
         order_leave(task->order, outer);
     }
@@ -281,8 +285,9 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
     if (instance->phase != INSTANCE_CALLBACK) {
         return forward_outside_callback(instance, output, record);
     }
-    if (task->doom != STATUS_OK || task->failed) {
-        return answer(task->doom != STATUS_OK ? task->doom : task->failure.status);
+    if (task->abort_reason != STATUS_OK || task->work.failed) {
+        return answer(task->abort_reason != STATUS_OK ? task->abort_reason
+                                                      : task->work.failure.status);
     }
     if (output >= instance->graph_node->output_count) {
         return answer(task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
@@ -309,15 +314,15 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
     passed.topic = NULL;
     passed.partition = task->partition;
     passed.offset = -1;
-    if (task->origin != NULL) {
-        passed.topic = task->origin->topic;
-        passed.offset = task->origin->offset;
+    if (task->work.origin != NULL) {
+        passed.topic = task->work.origin->topic;
+        passed.offset = task->work.origin->offset;
         if (passed.timestamp_ms < instance->time_ms && passed.timestamp_ms >= 0 &&
             !instance->graph_node->time_use.declared) {
             late_note_backdating(task->program->late, instance->node);
         }
     }
-    if (task->firing == instance) {
+    if (task->work.firing == instance) {
         note_timer_result(instance, port, passed.timestamp_ms);
     }
     if (passed.value.data == NULL && port->to_table) {
@@ -329,7 +334,7 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
 
 /* ---- Stores ---- */
 
-/* The value is in the store's own memory. */
+/* Reads a value, as a view of the store's own memory. */
 __attribute__((always_inline)) static inline leat_status
 read_value(leat_store *store, leat_bytes key, leat_bytes *value, const char *call)
 {
@@ -340,8 +345,8 @@ read_value(leat_store *store, leat_bytes key, leat_bytes *value, const char *cal
         return LEAT_ERR_FATAL;
     }
     struct store_table *table = task->tables[store->table].table;
-    if (task->doom != STATUS_OK) {
-        return answer(task->doom);
+    if (task->abort_reason != STATUS_OK) {
+        return answer(task->abort_reason);
     }
     if (table == NULL || key.data == NULL || key.size == 0 || key.size > TASK_KEY_LIMIT) {
         return LEAT_NOT_FOUND; /* nothing can be stored there */
@@ -398,8 +403,8 @@ write_value(leat_store *store, leat_bytes key, leat_bytes value, const char *cal
     if (!allowed(instance, false, true, call)) {
         return LEAT_ERR_FATAL;
     }
-    if (instance->task->doom != STATUS_OK) {
-        return answer(instance->task->doom);
+    if (instance->task->abort_reason != STATUS_OK) {
+        return answer(instance->task->abort_reason);
     }
     if (key.data == NULL || key.size == 0 || key.size > TASK_KEY_LIMIT) {
         (void)snprintf(instance->fail_text, sizeof instance->fail_text,
@@ -449,8 +454,8 @@ static leat_status host_scan(leat_store *store, leat_bytes from, leat_bytes to, 
     if (!allowed(instance, true, true, "leat_scan")) {
         return LEAT_ERR_FATAL;
     }
-    if (task->doom != STATUS_OK) {
-        return answer(task->doom);
+    if (task->abort_reason != STATUS_OK) {
+        return answer(task->abort_reason);
     }
     struct leat_cursor *made = arena_take(&task->arena, sizeof *made + CURSOR_KEY_SIZE);
     *made = (struct leat_cursor){.host = &context_host,
@@ -468,8 +473,8 @@ static leat_status host_scan(leat_store *store, leat_bytes from, leat_bytes to, 
             return answer(task_store_failed(task, &error));
         }
     }
-    made->next = task->cursors;
-    task->cursors = made;
+    made->next = task->work.cursors;
+    task->work.cursors = made;
     *cursor = made;
     return LEAT_OK;
 }
@@ -479,8 +484,8 @@ static leat_status host_next(leat_cursor *cursor, leat_bytes *key, leat_bytes *v
     ensure(cursor->host == &context_host && key != NULL && value != NULL);
     struct task *task = cursor->task;
     require_thread(cursor->instance, "leat_next");
-    if (task->doom != STATUS_OK) {
-        return answer(task->doom);
+    if (task->abort_reason != STATUS_OK) {
+        return answer(task->abort_reason);
     }
     if (cursor->cursor == NULL) {
         return LEAT_NOT_FOUND;
@@ -509,7 +514,8 @@ static void host_cursor_close(leat_cursor *cursor)
 {
     ensure(cursor->host == &context_host);
     require_thread(cursor->instance, "leat_cursor_close");
-    for (struct leat_cursor **link = &cursor->task->cursors; *link != NULL; link = &(*link)->next) {
+    for (struct leat_cursor **link = &cursor->task->work.cursors; *link != NULL;
+         link = &(*link)->next) {
         if (*link == cursor) {
             *link = cursor->next;
             store_cursor_close(cursor->cursor);
@@ -522,8 +528,8 @@ static void host_cursor_close(leat_cursor *cursor)
 
 /* ---- Timers ---- */
 
-/* A duration, or seconds since 1970, would fire at once and give plausible results. The time 0 is
-   the usual way to say "at once". */
+/* Warns of a timer that is set for a time in early 1970. A duration, or seconds since 1970, would
+   fire at once and give plausible results. The time 0 is the usual way to say "at once". */
 static void warn_of_early_timer(leat_context *context, leat_time_kind kind, int64_t time_ms)
 {
     static const int64_t april_1970_ms = 10000000000, march_1973_ms = 100000000000;
@@ -569,7 +575,7 @@ static int64_t host_stream_time(leat_context *context)
         int64_t watermark = node_times_watermark(instance->task->times, instance->node);
         time = watermark > time ? watermark : time;
     }
-    time = time == NO_TIME && instance->task->origin != NULL ? instance->time_ms : time;
+    time = time == NO_TIME && instance->task->work.origin != NULL ? instance->time_ms : time;
     return time < 0 ? INT64_MIN : instance_time(instance, time);
 }
 static int64_t host_wall_time(leat_context *context)
@@ -583,7 +589,8 @@ static void *host_scratch(leat_context *context, size_t size)
     return task->exact_loans ? loans_exact(instance, size) : arena_take(&task->arena, size);
 }
 
-/* A trial is followed by the init of a task, which says the same. But `make` runs only once. */
+/* Whether to drop log lines and warnings. That is so in the dry run, since the init of a task
+   repeats them. The `make` of leat_shared runs only once, so its lines stay. */
 static bool is_muted(const struct instance *instance)
 {
     return instance->task->program->declaring != NULL && !instance->makes_shared;
@@ -609,7 +616,7 @@ static void host_count(leat_context *context, const char *name, int64_t delta)
     if (instance->phase == INSTANCE_CALLBACK || instance->phase == INSTANCE_LOOKING) {
         meters_add(meters, slot, delta);
     } else {
-        meters_count(meters, slot, delta); /* init, prepare and close are no units */
+        meters_count(meters, slot, delta); /* init, prepare and close are no work items */
     }
 }
 
@@ -695,7 +702,8 @@ static void host_report_key(leat_context *context, leat_bytes key, leat_key_use 
 
 /* ---- Event time ---- */
 
-/* An output such as `late_left` takes the records of `late` that came through the input `left`. */
+/* Whether some node reads the late records of this output. An output such as `late_left` takes the
+   records of `late` that came through the input `left`. */
 static bool is_late_taken(const struct instance *instance, uint32_t output)
 {
     const struct graph_node *node = instance->graph_node;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `tell` runs in a signal: it and its helpers call only async-signal-safe functions, no ensure. */
+/* `report_signal` runs in a signal: it and its helpers call only async-signal-safe functions, no
+   ensure. */
 #include "task/crash.h"
 
 #include "leat/version.h"
@@ -71,19 +72,21 @@ static void add_signal(struct line *line, int number)
 static void add_record(struct line *line, const struct task *task)
 {
     add(line, " at topic ");
-    add(line, task->origin->topic);
+    add(line, task->work.origin->topic);
     add(line, " partition ");
     add_number(line, task->partition);
     add(line, " offset ");
-    add_number(line, task->origin->offset);
-    uint32_t number = task->releasing != NULL ? task_released_number(task) : task->pack_number;
+    add_number(line, task->work.origin->offset);
+    uint32_t number =
+        task->work.releasing != NULL ? task_released_number(task) : task->work.pack_number;
     if (number > 0 && task->look == NULL) {
         add(line, " record ");
         add_number(line, number);
     }
 }
 
-/* False if this thread is not calling an operator. */
+/* Describes the running callback and its record. False if this thread is not calling an
+   operator. */
 static bool add_operator(struct line *line, int number)
 {
     const struct task *task = crash_task;
@@ -98,8 +101,8 @@ static bool add_operator(struct line *line, int number)
     if (called == NULL) {
         return false;
     }
-    bool in_unit = called->phase == INSTANCE_CALLBACK;
-    bool timer = in_unit && depth == 1 && task->origin == NULL;
+    bool in_callback = called->phase == INSTANCE_CALLBACK;
+    bool timer = in_callback && depth == 1 && task->work.origin == NULL;
     add(line, "topology: ");
     add(line, timer ? "timer" : callbacks[called->phase]);
     add(line, " of node \"");
@@ -108,12 +111,12 @@ static bool add_operator(struct line *line, int number)
     add(line, called->plugin->descriptor.name);
     add(line, ")");
     add_signal(line, number);
-    if (task->origin != NULL) {
+    if (task->work.origin != NULL) {
         add_record(line, task);
     }
-    add(line, in_unit ? "; nothing of the open transaction was committed, and its records are "
-                        "processed again at the next start\n"
-                      : "\n");
+    add(line, in_callback ? "; nothing of the open transaction was committed, and its records are "
+                            "processed again at the next start\n"
+                          : "\n");
     return true;
 }
 
@@ -123,7 +126,8 @@ static void write_line(const struct line *line)
     (void)written;
 }
 
-/* The other threads may be anywhere, so nothing is cleaned up. The first caller has the word. */
+/* Writes the line and exits; of several threads only the first does. Nothing is cleaned up, since
+   the other threads may be anywhere. */
 _Noreturn static void end_with(const struct line *line)
 {
     static atomic_flag ending = ATOMIC_FLAG_INIT;
@@ -145,7 +149,7 @@ void crash_foreign_thread(const char *node, const char *call)
     end_with(&line);
 }
 
-static void tell_exit(void)
+static void report_exit(void)
 {
     struct line line = {.size = 0};
     if (getpid() != watched_process) {
@@ -163,11 +167,11 @@ static void tell_exit(void)
 static void watch_exit(void)
 {
     if (atomic_exchange(&watched_process, getpid()) == 0) {
-        ensure(atexit(tell_exit) == 0 && at_quick_exit(tell_exit) == 0);
+        ensure(atexit(report_exit) == 0 && at_quick_exit(report_exit) == 0);
     }
 }
 
-static void tell(int number, siginfo_t *info, void *context)
+static void report_signal(int number, siginfo_t *info, void *context)
 {
     struct line line = {.size = 0};
     bool sent = info->si_code <= 0; /* by abort, raise or kill */
@@ -197,8 +201,8 @@ void crash_watch(void *stack)
         alternate = (stack_t){.ss_sp = stack, .ss_size = CRASH_STACK_SIZE};
         ensure(sigaltstack(&alternate, NULL) == 0);
     }
-    struct sigaction action = {.sa_sigaction = tell, .sa_flags = SA_SIGINFO | SA_ONSTACK};
-    ensure(sigfillset(&action.sa_mask) == 0); /* a fault while it tells ends the process at once */
+    struct sigaction action = {.sa_sigaction = report_signal, .sa_flags = SA_SIGINFO | SA_ONSTACK};
+    ensure(sigfillset(&action.sa_mask) == 0); /* a fault in the handler ends the process at once */
     for (size_t i = 0; i < SIGNAL_COUNT; i++) {
         struct sigaction before;
         ensure(sigaction(signals[i].number, NULL, &before) == 0);

@@ -16,11 +16,11 @@ struct task;
 
 enum { CRASH_STACK_SIZE = 32 << 10 };
 
-/** The task that this thread runs or closes, NULL = none; task.c sets it. */
+/** The task that this thread runs or closes, NULL = none; writes.c and lifecycle.c set it. */
 extern _Thread_local const struct task *crash_task;
 
-/** Crashes of every thread are told from now on. `stack`: CRASH_STACK_SIZE bytes that live as long
- * as the calling thread; NULL: a stack overflow of this thread is not told. */
+/** Crashes of every thread are reported from now on. `stack`: CRASH_STACK_SIZE bytes that live as
+ *  long as the calling thread; NULL: a stack overflow of this thread is not reported. */
 void crash_watch(void *stack);
 /** A thread that runs no callback has made this call for the node. Any thread. */
 _Noreturn void crash_foreign_thread(const char *node, const char *call);

@@ -17,7 +17,8 @@ enum {
     NODE_FLAGS = LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE | NODE_READS_POSITION
 };
 
-/* Where the declaration goes. NULL if nobody asks for it, or if this is no init. */
+/* Returns where a declaration is recorded, or NULL outside the dry run. It fails the task outside
+   init. */
 static struct declared *declared_of(const leat_context *context, const char *call)
 {
     const struct instance *instance = context->instance;
@@ -121,7 +122,8 @@ void declare_note(leat_context *context, const char *text)
     }
 }
 
-/* With the plugin's name mixed in, two plugins may use the same numbers. The result is stored. */
+/* Makes the stored form of a state signature. With the plugin's name mixed in, two plugins may use
+   the same numbers. The result is stored. */
 static uint32_t host_signature(const struct instance *instance, uint32_t signature)
 {
     const char *name = instance->plugin->descriptor.name;

@@ -31,21 +31,21 @@ void task_take_time(struct task *task, uint32_t input, struct record_time time,
 enum status task_run_record(struct task *task, uint32_t node, const leat_record *record,
                             int64_t wall_ms, struct error *error)
 {
-    ensure(task->doom == STATUS_OK);
+    ensure(task->abort_reason == STATUS_OK);
     TRY(task_save_step(task, error));
-    task_begin_unit(task, wall_ms);
-    task->record_time = node_times_begin_record(task->times);
+    task_begin_work(task, wall_ms);
+    task->work.record_time = node_times_begin_record(task->times);
     if (task->order != NULL) {
-        order_begin_record(task->order, node_times_input(task->times), task->record_time.ms,
+        order_begin_record(task->order, node_times_input(task->times), task->work.record_time.ms,
                            record->offset);
     }
-    task->origin = record;
+    task->work.origin = record;
     task->shared.value = record->value;
     task->shared.picks.scanned = NULL;
     (void)task_deliver(task, &task->program->graph->nodes[node].outputs[0], record);
-    task->origin = NULL; /* its views end here; failures have been noted in text */
+    task->work.origin = NULL; /* its views end here; failures have been noted in text */
     task->shared.value = (leat_bytes){0};
-    return task_finish_unit(task, error);
+    return task_finish_work(task, error);
 }
 
 enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms,
@@ -53,9 +53,9 @@ enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms
 {
     ensure(why->status == STATUS_BAD_RECORD);
     TRY(task_save_step(task, error));
-    task_begin_unit(task, wall_ms);
+    task_begin_work(task, wall_ms);
     (void)task_fail(task, node, STATUS_BAD_RECORD, why->code, "%s", why->text);
-    return task_finish_unit(task, error);
+    return task_finish_work(task, error);
 }
 
 /* ---- To a topic ---- */
@@ -184,8 +184,9 @@ static enum status stage_routed(struct task *task, const struct graph_node *sink
     return STATUS_OK;
 }
 
-/* The partition is chosen by the encoded key, as Java's producer does. A chosen topic comes in the
-   last header, from the node that the plan has put in front of the sink. */
+/* Stages a record for a sink that may have a format or `topic_by`. The partition is chosen by the
+   encoded key, as Java's producer does. A chosen topic comes in the last header, from the node that
+   the plan has put in front of the sink. */
 static enum status stage_special(struct task *task, uint32_t node, const leat_record *record)
 {
     const struct graph_node *sink = &task->program->graph->nodes[node];
@@ -208,26 +209,28 @@ static enum status stage_special(struct task *task, uint32_t node, const leat_re
     if (status == STATUS_OK) {
         return STATUS_OK;
     }
-    if (task->origin == NULL && !task->failed) {
-        task->given = task_copy_record(&task->arena, &plain);
+    if (task->work.origin == NULL && !task->work.failed) {
+        task->work.given = task_copy_record(&task->arena, &plain);
     }
     return task_fail(task, node, status, error.code, "%s", error.text);
 }
 
 /* ---- To an operator ---- */
 
-/* The time of a lookup table says nothing about the node or about what it forwards. */
+/* Calls `process` for a row of a lookup table, without a record time. The time of a lookup table
+   says nothing about the node or about what it forwards. */
 static leat_status process_row(struct instance *instance, const leat_record *row)
 {
     struct task *task = instance->task;
-    struct record_time before = task->record_time;
-    task->record_time = (struct record_time){NO_TIME, false};
+    struct record_time before = task->work.record_time;
+    task->work.record_time = (struct record_time){NO_TIME, false};
     leat_status returned = instance->process(instance->self, &instance->context, row);
-    task->record_time = before;
+    task->work.record_time = before;
     return returned;
 }
 
-/* A node on the way of rows to a table must pass their tombstones on, or deleted rows stay. */
+/* Calls `process` for a tombstone, and warns if the node drops it. A node on the way of rows to a
+   table must pass their tombstones on, or deleted rows stay. */
 static leat_status process_null(struct instance *instance, const leat_record *record)
 {
     const struct graph_node *node = instance->graph_node;
@@ -257,9 +260,9 @@ static inline enum status call_process(struct instance *instance, const leat_rec
                                ? process_null(instance, record)
                                : instance->process(instance->self, &instance->context, record);
     enum status status = task_leave(instance, returned);
-    if (status != STATUS_OK && task->origin == NULL &&
-        task->failed_node == instance->graph_node->owner) {
-        task->given = task_copy_record(&task->arena, record);
+    if (status != STATUS_OK && task->work.origin == NULL &&
+        task->work.failed_node == instance->graph_node->owner) {
+        task->work.given = task_copy_record(&task->arena, record);
     }
     return status;
 }
@@ -302,7 +305,8 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
             if (!task->has_special_sink) {
                 task_stage(task, task->program->graph->nodes[node].topic, record);
             } else if (stage_special(task, node, record) != STATUS_OK) {
-                return task->doom != STATUS_OK ? task->doom : task->failure.status;
+                return task->abort_reason != STATUS_OK ? task->abort_reason
+                                                       : task->work.failure.status;
             }
             continue;
         }

@@ -46,16 +46,17 @@ void key_sample_destroy(struct key_sample *sample)
 
 /* ---- The table ---- */
 
-/* The product's upper half is folded in. In its lower half, a change in a word's last byte reaches
-   only one byte, which the next word can cancel. */
+/* Mixes a word into a hash. The product's upper half is folded in. In its lower half, a change in a
+   word's last byte reaches only one byte, which the next word can cancel. */
 static inline uint64_t mix(uint64_t hash, uint64_t word)
 {
     unsigned __int128 product = (unsigned __int128)(hash ^ word) * 0x9fb21c651e98df25U;
     return (uint64_t)product ^ (uint64_t)(product >> 64);
 }
 
-/* Every record of a stateful node pays for this hash, so the last word overlaps the one before
-   instead of being padded. Saved samples hold its values: a change needs a new file format. */
+/* Hashes a key for the sample. Every record of a stateful node pays for this hash, so the last word
+   overlaps the one before instead of being padded. Saved samples hold its values: a change needs a
+   new file format. */
 static inline uint64_t hash_key(const uint8_t *key, size_t size)
 {
     uint64_t hash = size * 0x9e3779b97f4a7c15U;
@@ -78,7 +79,7 @@ static inline uint64_t hash_key(const uint8_t *key, size_t size)
     return mix(mix(hash, word), 0);
 }
 
-/* The slot of the key with this hash, or the free one where it belongs. */
+/* Finds the slot of the key, or the free one that it would get. */
 static inline uint16_t *find_slot(struct key_sample *sample, uint64_t hash)
 {
     size_t at = hash % SLOT_COUNT;
@@ -167,7 +168,8 @@ static void add_key(struct key_sample *sample, uint16_t *slot, leat_bytes key,
     insert(sample, slot, added);
 }
 
-/* Not inlined, so that the common path of key_sample_add saves no registers. */
+/* Does the rare work of key_sample_add. It is not inlined, so that the common path saves no
+   registers. */
 __attribute__((noinline)) static void change(struct key_sample *sample, leat_bytes key,
                                              leat_key_use use, uint32_t input, int64_t time_ms)
 {

@@ -186,16 +186,17 @@ static bool declares_as_planned(const struct instance *instance)
             now->lookups == planned->lookups && now->assigns == planned->assigns);
 }
 
-/* A job is loaded even if an init fails, since the cause may pass. But a node whose declarations
-   the plan has missed might run without its sorter, or on state of another meaning. */
+/* Fails the task if init has declared what the plan does not know. A job is loaded even if an init
+   fails, since the cause may pass. But a node whose declarations the plan has missed might run
+   without its sorter, or on state of another meaning. */
 static void require_planned(struct instance *instance)
 {
     const struct program *program = instance->task->program;
     const char *why =
         program->shared == NULL || program->declaring != NULL
             ? NULL
-            : shared_trial_failure(program->shared, instance->graph_node->config_index,
-                                   instance->declarations);
+            : shared_dry_run_failure(program->shared, instance->graph_node->config_index,
+                                     instance->declarations);
     if (why != NULL) {
         (void)task_fail(instance->task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
                         "when the job was planned, it failed before it had declared its ports and "
@@ -225,10 +226,10 @@ enum status instance_open(struct instance *instance, struct error *error)
         returned = instance->plugin->descriptor.init(&instance->context, &instance->self);
         task_end_callback(instance);
     }
-    if (returned == LEAT_OK && task->doom == STATUS_OK && !task->failed) {
+    if (returned == LEAT_OK && task->abort_reason == STATUS_OK && !task->work.failed) {
         instance->phase = INSTANCE_IDLE;
         require_planned(instance);
-        if (!task->failed) {
+        if (!task->work.failed) {
             return STATUS_OK;
         }
         instance_close(instance);
@@ -238,12 +239,12 @@ enum status instance_open(struct instance *instance, struct error *error)
     free(instance->ticks);
     instance->ticks = NULL;
     loans_close(instance);
-    if (task->doom != STATUS_OK && task->failure.code != ERROR_OPERATOR) {
-        *error = task->failure; /* the store's failure keeps its code: recovery mends it */
-        return task->doom;
+    if (task->abort_reason != STATUS_OK && task->work.failure.code != ERROR_OPERATOR) {
+        *error = task->work.failure; /* the store's failure keeps its code: recovery repairs it */
+        return task->abort_reason;
     }
     const char *why = instance->fail_text[0] != 0 ? instance->fail_text
-                      : task->failed              ? task->failure.text
+                      : task->work.failed         ? task->work.failure.text
                                                   : "it gave no reason";
     return error_set(error, returned == LEAT_ERR_RETRY ? STATUS_RETRY : STATUS_BAD_CONFIG,
                      ERROR_OPERATOR, "init of node \"%s\" (operator %s) failed: %s",
@@ -253,9 +254,9 @@ enum status instance_open(struct instance *instance, struct error *error)
 enum status task_open_instances(struct task *task, int64_t wall_ms, struct error *error)
 {
     ensure(!task->writing || task->stateful);
-    task_begin_unit(task, wall_ms);
-    task->doom = STATUS_OK;
-    task->record_time = (struct record_time){NO_TIME, true};
+    task_begin_work(task, wall_ms);
+    task->abort_reason = STATUS_OK;
+    task->work.record_time = (struct record_time){NO_TIME, true};
     task_reschedule(task);
     enum status status = STATUS_OK;
     for (size_t i = 0; i < task->instance_count && status == STATUS_OK; i++) {
@@ -266,7 +267,7 @@ enum status task_open_instances(struct task *task, int64_t wall_ms, struct error
     if (status != STATUS_OK) {
         task_close_instances(task);
     }
-    task_end_unit(task);
+    task_end_work(task);
     return status;
 }
 
@@ -286,7 +287,7 @@ void instance_close(struct instance *instance)
 
 void task_close_instances(struct task *task)
 {
-    ensure(task->cursors == NULL);
+    ensure(task->work.cursors == NULL);
     crash_task = task;
     for (size_t i = task->instance_count; i > 0; i--) {
         task_close_answers(&task->instances[i - 1]);
@@ -301,15 +302,15 @@ void task_close_instances(struct task *task)
 
 void task_abort(struct task *task)
 {
-    ensure(task->cursors == NULL);
+    ensure(task->work.cursors == NULL);
     if (task->store != NULL) {
         store_abort(task->store);
     }
     task->writing = false;
     task->commit_requested = false;
-    task->doom = STATUS_OK;
+    task->abort_reason = STATUS_OK;
     changes_reset(&task->changes);
     combiner_clear(task->combiner);
-    task_end_unit(task);
+    task_end_work(task);
     task_forget_timers(task);
 }

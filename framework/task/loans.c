@@ -21,7 +21,8 @@ struct exact_loan {
 
 /* ---- Exact loans ---- */
 
-/* Unlike memory_allocate, this leaves the bytes undefined for Valgrind, and adds none to 0. */
+/* Allocates exactly this many bytes. Unlike memory_allocate, this leaves the bytes undefined for
+   Valgrind, and adds none to 0. */
 static void *take_exactly(size_t size)
 {
     void *memory = malloc(size); /* NOLINT(clang-analyzer-optin.portability.UnixAPI) */
@@ -35,8 +36,8 @@ leat_bytes loans_copy(leat_bytes bytes)
                : (leat_bytes){memcpy(take_exactly(bytes.size), bytes.data, bytes.size), bytes.size};
 }
 
-/* The bytes are overwritten, so that a test without a sanitizer fails too. A plain memset before
-   free would be optimised away. */
+/* Frees a copy. The bytes are overwritten, so that a test without a sanitizer fails too. A plain
+   memset before free would be optimised away. */
 void loans_free(leat_bytes copy)
 {
     static void *(*const volatile overwrite)(void *, int, size_t) = memset;
@@ -76,8 +77,8 @@ void loans_note_write(struct instance *instance, uint32_t table)
     }
 }
 
-/* The value of the record that the task has read is exact already. It keeps its address, by which
-   the nodes know that they can share its scan. */
+/* Calls `process` with copies of exact size. The value of the record that the task has read is
+   exact already. It keeps its address, by which the nodes know that they can share its scan. */
 static leat_status process_exactly(void *self, leat_context *context, const leat_record *record)
 {
     struct instance *instance = context->instance;

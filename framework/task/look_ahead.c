@@ -72,7 +72,8 @@ static void run_pure(struct instance *instance, const leat_record *record)
 static void deliver(struct task *task, const struct graph_output *output, const leat_record *record)
 {
     struct instance *target = task->look->target;
-    for (uint32_t e = 0; e < output->edge_count && !task->failed && !task->look->blocked; e++) {
+    for (uint32_t e = 0; e < output->edge_count && !task->work.failed && !task->look->blocked;
+         e++) {
         const struct graph_edge *edge = &output->edges[e];
         struct instance *next = task->by_node[edge->node];
         leat_record given = *record;
@@ -95,11 +96,11 @@ leat_status look_ahead_forward(struct instance *instance, uint32_t output,
     leat_record passed = *record;
     passed.timestamp_ms = record->timestamp_ms == 0 ? instance->time_ms : record->timestamp_ms;
     passed.flags = 0;
-    passed.topic = task->origin->topic;
+    passed.topic = task->work.origin->topic;
     passed.partition = task->partition;
-    passed.offset = task->origin->offset;
+    passed.offset = task->work.origin->offset;
     deliver(task, &instance->graph_node->outputs[output], &passed);
-    return task->failed ? LEAT_ERR_RECORD : LEAT_OK;
+    return task->work.failed ? LEAT_ERR_RECORD : LEAT_OK;
 }
 
 void look_ahead_begin(struct instance *target, uint32_t input)
@@ -112,24 +113,25 @@ void look_ahead_begin(struct instance *target, uint32_t input)
     answers_begin(target, input);
 }
 
-/* A failure is forgotten, even one that dooms: it has changed nothing, and comes again in turn. */
+/* Runs a record through the pure nodes, to see what the target will get. Any failure is forgotten,
+   since it has changed nothing and comes again in the record's turn. */
 static void run_record(struct task *task, struct look *look, const leat_record *record)
 {
-    ensure(task->doom == STATUS_OK);
-    task_begin_unit(task, task->wall_ms);
+    ensure(task->abort_reason == STATUS_OK);
+    task_begin_work(task, task->wall_ms);
     task->look = look;
-    task->origin = record;
+    task->work.origin = record;
     task->shared.value = record->value;
     task->shared.picks.scanned = NULL;
     deliver(task, &reader_of(task, look->turn.lane)->outputs[0], record);
     task->shared.value = (leat_bytes){0};
     task->look = NULL;
     meters_end_unit(task->meters, false);
-    if (task->failed || look->blocked) {
+    if (task->work.failed || look->blocked) {
         answers_take_back(look->target, look->turn.lane);
     }
-    task->doom = STATUS_OK;
-    task_end_unit(task);
+    task->abort_reason = STATUS_OK;
+    task_end_work(task);
 }
 
 bool look_ahead_add(struct instance *target, struct turn turn, const leat_record *record,
@@ -160,12 +162,12 @@ enum status look_ahead_in_sorter(struct instance *target, size_t most, struct er
     uint32_t lane = answers_sorter_lane(task);
     struct sort_peek peek = {.most = most};
     answers_begin(target, lane);
-    task_begin_unit(task, task->wall_ms);
+    task_begin_work(task, task->wall_ms);
     TRY(task_peek_releases(target, &peek, error));
     for (size_t i = 0; i < peek.count; i++) {
         answers_add(target, lane, &peek.items[i].record);
         (void)answers_end_turn(target, (struct turn){lane, (int64_t)peek.items[i].arrival});
     }
-    task_end_unit(task);
+    task_end_work(task);
     return STATUS_OK;
 }

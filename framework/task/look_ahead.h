@@ -2,7 +2,7 @@
 /*
  * Look-ahead: finds the records that a node with leat_prepare will get, before their turn, and adds
  * them to its batch (answers.h). It runs the pure nodes in front of that node once more for this.
- * It happens between two units, and nothing is counted or written, and no time moves.
+ * It happens between two work items, and nothing is counted or written, and no time moves.
  */
 #ifndef LEAT_TASK_LOOK_AHEAD_H
 #define LEAT_TASK_LOOK_AHEAD_H
@@ -24,7 +24,7 @@ leat_status look_ahead_forward(struct instance *instance, uint32_t output,
 
 /** The turn of the record that the node's sorter releases next, if that is due. */
 bool look_ahead_next_release(struct instance *target, struct turn *turn);
-/** Makes a batch of the records that are due in the sorter. A failure dooms the transaction. */
+/** Makes a batch of the records that are due in the sorter. A failure aborts the transaction. */
 enum status look_ahead_in_sorter(struct instance *target, size_t most, struct error *error);
 
 #endif

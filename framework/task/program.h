@@ -23,7 +23,7 @@ struct program {
     struct late *late;
     struct shared *shared; /* shared.h */
     bool time_planned;     /* The graph has what the operators declare of time. */
-    /* In a trial (trial.h) it takes the operator's declarations, and the log gets nothing. */
+    /* In a dry run (dry_run.h) it takes the operator's declarations, and the log gets nothing. */
     struct declared *declaring;
 };
 

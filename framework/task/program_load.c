@@ -2,8 +2,8 @@
 /* Program load: loads the plugins, and takes the job through the steps of its plan (plan.h). */
 #include "base/bytes.h"
 #include "base/try.h"
+#include "task/dry_run.h"
 #include "task/shared.h"
-#include "task/trial.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -91,7 +91,7 @@ static enum status check_kind(const struct config *config, size_t index,
     return STATUS_OK;
 }
 
-/* The plugin of user `index`: one that is loaded already when the file is the same. */
+/* Loads the plugin of user `index`, or shares one that was loaded from the same file. */
 static enum status load_plugin(struct program *program, size_t index, struct error *error)
 {
     const struct config *config = program->config;
@@ -196,9 +196,9 @@ struct loading {
     struct declared *declared;       /* By index of config->operators. */
 };
 
-/* An init that fails here fails again in its task, which knows what to do about it. But a mistake
-   in an expression is one of the file, so every command reports it with its line. Where mistakes
-   are collected, program_check does that. */
+/* Records an operator's declarations in a dry run. An init that fails here fails again in its task,
+   which knows what to do about it. But a mistake in an expression is one of the file, so every
+   command reports it with its line. Where mistakes are collected, program_check does that. */
 static enum status learn(const struct loading *loading, size_t index, struct error *error)
 {
     const struct config_operator *node = &loading->config->operators[index];
@@ -206,7 +206,7 @@ static enum status learn(const struct loading *loading, size_t index, struct err
         return STATUS_OK;
     }
     struct error why;
-    enum status status = trial_learn(loading->program, index, &loading->declared[index], &why);
+    enum status status = dry_run_learn(loading->program, index, &loading->declared[index], &why);
     if (status == STATUS_OK || loading->config->mistakes != NULL ||
         (node->part != CONFIG_PART_BEFORE && node->part != CONFIG_PART_AFTER && !node->routes)) {
         return STATUS_OK;
@@ -280,7 +280,8 @@ static enum status make_plan(const struct loading *loading, struct error *error)
                : plan_make(program->graph, loading->declared, &program->plan, error);
 }
 
-/* The sinks come last, since their indexes follow those of the parts. */
+/* Loads the plugins of the job. The sinks come last, since their indexes follow those of the
+   parts. */
 static enum status load_all(const struct loading *loading, struct error *error)
 {
     struct program *program = loading->program;
@@ -302,7 +303,7 @@ static enum status load_all(const struct loading *loading, struct error *error)
 static void forget_all(struct declared *declared, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        trial_forget(&declared[i]);
+        dry_run_forget(&declared[i]);
     }
     free(declared);
 }
@@ -347,7 +348,7 @@ enum status program_check(const struct program *program, struct error *error)
     for (size_t i = 0; i < config->operator_count; i++) {
         /* A half has the parameters of its node, and so the same mistakes. */
         if (program->parameters[i] != NULL && !config_part_is_half(config->operators[i].part)) {
-            TRY(error_collect(config->mistakes, trial_check(program, i, error), error));
+            TRY(error_collect(config->mistakes, dry_run_check(program, i, error), error));
         }
     }
     return STATUS_OK;
@@ -359,7 +360,7 @@ void program_plan_time(struct program *program)
     struct declared *declared = memory_allocate((count + 1) * sizeof *declared);
     struct error error;
     for (size_t i = 0; i < count; i++) {
-        (void)trial_learn(program, i, &declared[i], &error);
+        (void)dry_run_learn(program, i, &declared[i], &error);
     }
     enum status status = plan_make(program->graph, declared, &program->plan, &error);
     ensure(status == STATUS_OK);
@@ -367,7 +368,7 @@ void program_plan_time(struct program *program)
     forget_all(declared, count);
 }
 
-/* GRAPH_NONE stands for the warnings that need no partitions. */
+/* Logs warnings of the plan. GRAPH_NONE stands for the warnings that need no partitions. */
 static void warn(const struct program *program, uint32_t sub_topology)
 {
     for (size_t i = 0; program->plan != NULL && i < program->plan->finding_count; i++) {

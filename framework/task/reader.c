@@ -4,14 +4,14 @@
 #include "base/clock.h"
 #include "base/try.h"
 #include "task/crash.h"
+#include "task/dry_run.h"
 #include "task/store_format.h"
-#include "task/trial.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 struct reader {
-    struct trial trial;
+    struct dry_run dry_run;
     struct declared declared;
     const struct reading *reading;
     struct buffer last; /* The next row's key may not be below it. */
@@ -30,7 +30,7 @@ static leat_status take_row(void *self, uint32_t output, const leat_record *row)
     if (output != 0 ||
         bytes_compare(key, (struct bytes){reader->last.data, reader->last.size}) < 0 ||
         (reading->to.data != NULL && bytes_compare(key, reading->to) >= 0)) {
-        (void)task_fail(reader->trial.task, 0, STATUS_FATAL, ERROR_OPERATOR,
+        (void)task_fail(reader->dry_run.task, 0, STATUS_FATAL, ERROR_OPERATOR,
                         "its reader must forward to output 0, in the order of the keys and within "
                         "the bounds");
         return LEAT_ERR_FATAL;
@@ -46,9 +46,9 @@ struct reader *reader_create(const struct program *program, uint32_t node)
     const struct graph_node *planned = &program->graph->nodes[node];
     ensure(planned->readable);
     struct reader *reader = memory_allocate(sizeof *reader);
-    trial_describe(program, planned->config_index, &reader->declared);
-    trial_init(&reader->trial, program, planned->config_index, &reader->declared);
-    struct task *task = reader->trial.task;
+    dry_run_describe(program, planned->config_index, &reader->declared);
+    dry_run_init(&reader->dry_run, program, planned->config_index, &reader->declared);
+    struct task *task = reader->dry_run.task;
     task->take_row = take_row;
     task->take_row_self = reader;
     task->instances->extra_grace_ms = planned->waiting.extra_grace_ms;
@@ -58,14 +58,14 @@ struct reader *reader_create(const struct program *program, uint32_t node)
 void reader_destroy(struct reader *reader)
 {
     if (reader != NULL) {
-        trial_finish(&reader->trial);
-        trial_forget(&reader->declared);
+        dry_run_finish(&reader->dry_run);
+        dry_run_forget(&reader->declared);
         buffer_finish(&reader->last);
         free(reader);
     }
 }
 
-/* A table that the store lacks reads as empty. */
+/* Finds the node's tables in the store. A table that the store lacks reads as empty. */
 static enum status find_tables(struct task *task, struct store *store, struct error *error)
 {
     for (uint32_t i = 0; i < task->table_count; i++) {
@@ -76,7 +76,8 @@ static enum status find_tables(struct task *task, struct store *store, struct er
     return STATUS_OK;
 }
 
-/* Nobody has checked the formats of a standby copy, or of the directory of an earlier run. */
+/* Refuses a store whose format the operator cannot read. Nobody has checked the formats of a
+   standby copy, or of the directory of an earlier run. */
 static enum status check_format(const struct task *task, const struct task_table *table,
                                 struct error *error)
 {
@@ -96,7 +97,7 @@ static enum status check_format(const struct task *task, const struct task_table
 static enum status call_read(struct reader *reader, struct error *error)
 {
     const struct reading *reading = reader->reading;
-    struct task *task = reader->trial.task;
+    struct task *task = reader->dry_run.task;
     struct instance *instance = task->instances;
     TRY(find_tables(task, reading->store, error));
     for (uint32_t i = OWN_TABLES; i < task->table_count; i++) {
@@ -109,7 +110,7 @@ static enum status call_read(struct reader *reader, struct error *error)
                          "node \"%s\": call leat_declare_reader by the parameters alone",
                          instance->graph_node->name);
     }
-    task_begin_unit(task, clock_wall_ms(clock_system()));
+    task_begin_work(task, clock_wall_ms(clock_system()));
     task_enter(instance, NO_TIME);
     instance->phase = INSTANCE_READING;
     leat_status returned = instance->read(instance->self, &instance->context,
@@ -118,16 +119,16 @@ static enum status call_read(struct reader *reader, struct error *error)
     instance->phase = INSTANCE_CALLBACK;
     enum status status = task_leave(instance, reader->ended ? LEAT_OK : returned);
     if (status != STATUS_OK) {
-        *error = task->failure;
+        *error = task->work.failure;
         task_close_instances(task); /* Its memory may be half updated. */
     }
-    task_end_unit(task);
+    task_end_work(task);
     return status;
 }
 
 enum status reader_read(struct reader *reader, const struct reading *reading, struct error *error)
 {
-    struct task *task = reader->trial.task;
+    struct task *task = reader->dry_run.task;
     enum status status = task->instances->phase != INSTANCE_CLOSED
                              ? STATUS_OK
                              : task_open_instances(task, clock_wall_ms(clock_system()), error);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Renew: after a unit is undone, an instance that wrote to a store in it may remember what the
+ * Renew: after a work item is undone, an instance that wrote to a store in it may remember what the
  * store has forgotten. So it is closed and initialised again, and reads what the undo has left.
  *
- * The undo list tells who wrote, so a unit that succeeds pays nothing for this.
+ * The undo list tells who wrote, so a work item that succeeds pays nothing for this.
  */
 #include "base/clock.h"
 #include "task/shared.h"
@@ -22,8 +22,9 @@ static bool has_written(const struct instance *instance)
     return written;
 }
 
-/* The periodic timers are not replaced by those of the new init: they would count anew, so frequent
-   failures would keep them from ever firing. task->tick also points at one. */
+/* Closes an instance and initialises it again. The periodic timers are not replaced by those of the
+   new init: they would count anew, so frequent failures would keep them from ever firing.
+   task->work.tick also points at one. */
 static enum status renew(struct instance *instance, struct error *error)
 {
     struct ticks *ticks = instance->ticks;
@@ -33,7 +34,7 @@ static enum status renew(struct instance *instance, struct error *error)
     enum status status = instance_open(instance, error);
     if (status != STATUS_OK) {
         free(ticks);
-        instance->task->tick = NULL;
+        instance->task->work.tick = NULL;
         return status;
     }
     free(instance->ticks);
@@ -62,8 +63,8 @@ static void note_time(const struct instance *instance, int64_t took_us)
 
 void task_renew_writers(struct task *task)
 {
-    ensure(task->failed && task->doom == STATUS_OK);
-    for (size_t i = 0; i < task->instance_count && task->doom == STATUS_OK; i++) {
+    ensure(task->work.failed && task->abort_reason == STATUS_OK);
+    for (size_t i = 0; i < task->instance_count && task->abort_reason == STATUS_OK; i++) {
         struct instance *instance = &task->instances[i];
         if ((instance->flags & LEAT_NODE_NO_CACHE) != 0 ||
             instance->plugin->descriptor.abi_version < RENEWS_SINCE || !has_written(instance)) {
@@ -71,13 +72,15 @@ void task_renew_writers(struct task *task)
         }
         struct error error;
         int64_t began_us = clock_monotonic_us(clock_system());
-        task->failed = false; /* An init that succeeds leaves the unit's failure as it is. */
+        task->work.failed =
+            false; /* An init that succeeds leaves the work item's failure as it is. */
         enum status status = renew(instance, &error);
-        task->failed = true;
+        task->work.failed = true;
         note_time(instance, clock_monotonic_us(clock_system()) - began_us);
         if (status != STATUS_OK) {
-            task->failure = error;
-            task->failure.status = task->doom = status == STATUS_RETRY ? status : STATUS_FATAL;
+            task->work.failure = error;
+            task->work.failure.status = task->abort_reason =
+                status == STATUS_RETRY ? status : STATUS_FATAL;
         }
     }
 }

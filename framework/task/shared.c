@@ -20,8 +20,8 @@ struct shared_node {
     void *(*make)(leat_context *);
     void (*end)(void *);
     struct path *paths;
-    char *trial_failure;
-    uint32_t trial_declarations;
+    char *dry_run_failure;
+    uint32_t dry_run_declarations;
     atomic_llong renewals_us;
 };
 
@@ -69,7 +69,7 @@ void shared_destroy(struct shared *shared)
             free(path->text);
             free(path);
         }
-        free(node->trial_failure);
+        free(node->dry_run_failure);
         (void)pthread_mutex_destroy(&node->mutex);
     }
     free(shared);
@@ -117,20 +117,20 @@ const char *shared_path(struct shared *shared, size_t node, const char *director
     return kept->text;
 }
 
-void shared_note_trial(struct shared *shared, size_t node, uint32_t declarations, const char *why)
+void shared_note_dry_run(struct shared *shared, size_t node, uint32_t declarations, const char *why)
 {
     ensure(node < shared->count);
     struct shared_node *own = &shared->nodes[node];
-    free(own->trial_failure);
-    own->trial_failure = why == NULL ? NULL : memory_text(why);
-    own->trial_declarations = declarations;
+    free(own->dry_run_failure);
+    own->dry_run_failure = why == NULL ? NULL : memory_text(why);
+    own->dry_run_declarations = declarations;
 }
 
-const char *shared_trial_failure(const struct shared *shared, size_t node, uint32_t declarations)
+const char *shared_dry_run_failure(const struct shared *shared, size_t node, uint32_t declarations)
 {
     ensure(node < shared->count);
     const struct shared_node *own = &shared->nodes[node];
-    return own->trial_declarations < declarations ? own->trial_failure : NULL;
+    return own->dry_run_declarations < declarations ? own->dry_run_failure : NULL;
 }
 
 int64_t shared_add_renewal_us(struct shared *shared, size_t node, int64_t took_us)

@@ -4,7 +4,7 @@
  * the texts of leat_param_path, how the plan's init ended, and the time that renewing them has
  * taken. Any thread.
  *
- * A node is named by its index in config->operators, since a trial has a graph of its own.
+ * A node is named by its index in config->operators, since a dry run has a graph of its own.
  */
 #ifndef LEAT_TASK_SHARED_H
 #define LEAT_TASK_SHARED_H
@@ -27,9 +27,10 @@ void *shared_object(struct shared *shared, size_t node, leat_context *context,
 const char *shared_path(struct shared *shared, size_t node, const char *directory,
                         const char *path);
 /** Notes how far the plan's init came, and why it failed; NULL: it did not. No task exists yet. */
-void shared_note_trial(struct shared *shared, size_t node, uint32_t declarations, const char *why);
+void shared_note_dry_run(struct shared *shared, size_t node, uint32_t declarations,
+                         const char *why);
 /** Why that init failed, if it did so before it had made so many declarations; else NULL. */
-const char *shared_trial_failure(const struct shared *shared, size_t node, uint32_t declarations);
+const char *shared_dry_run_failure(const struct shared *shared, size_t node, uint32_t declarations);
 /** Adds to the time that the node's instances have spent in renewals, and returns the sum. */
 int64_t shared_add_renewal_us(struct shared *shared, size_t node, int64_t took_us);
 

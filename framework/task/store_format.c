@@ -17,7 +17,8 @@ enum status store_format_read(const struct task *task, const struct task_table *
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-/* A claim asks before any init, and a reader's graph has no flags, so both places count. */
+/* Whether the operator can read a stored format. A claim asks before any init, and a reader's graph
+   has no flags, so both places count. */
 bool store_format_fits(const struct task *task, const struct task_table *table, uint32_t format)
 {
     for (size_t i = 0; format < table->format && i < task->instance_count; i++) {
@@ -59,7 +60,7 @@ static leat_status raise_format(leat_store *store)
     ensure(store->instance->phase == INSTANCE_CALLBACK);
     uint32_t held = 0;
     struct error error;
-    enum status status = task->doom;
+    enum status status = task->abort_reason;
     if (status == STATUS_OK && store_format_read(task, table, &held, &error) != STATUS_OK) {
         status = task_store_failed(task, &error);
     }

@@ -4,21 +4,21 @@
  * runs records and timers. It knows nothing of consumers, producers and committed offsets, nor of
  * who owns it (engine/assignment.h), so a test can run it as the engine does.
  *
- * A *unit* is the handling of one record or of one due timer, in all nodes it reaches. A record
- * that a sorter releases (sorting.c) counts as a timer.
+ * A *work item* is the handling of one record or of one due timer, in all nodes it reaches. A
+ * record that a sorter releases (sorting.c) counts as a timer.
  *
  * Invariants
- *  1. A unit leaves everything or nothing: when it fails, its writes, timers and forwards in all
- *     nodes are undone before task_run_* returns.
- *  2. Outputs of a unit are staged in the arena. The caller takes them from a clean unit, and
- *     nobody sees those of a failed one.
+ *  1. A work item leaves everything or nothing: when it fails, its writes, timers and forwards in
+ *     all nodes are undone before task_run_* returns.
+ *  2. Outputs of a work item are staged in the arena. The caller takes them from a clean work item,
+ *     and nobody sees those of a failed one.
  *  3. Every write goes through task_write: into the store's open transaction, into `changes` (what
  *     the changelog will get) and into the undo list, all three or none. But see writes.c.
- *  4. The first failure of a unit decides its fate, whatever callers further up return.
- *  5. A doomed transaction stays doomed: every later call answers the same until the caller has
- *     aborted.
+ *  4. The first failure of a work item decides its status, whatever callers further up return.
+ *  5. Once there is a reason to abort, every call returns it until the caller has aborted.
  *  6. Records and timers reach open instances only.
- *  7. An instance that wrote to a store in an undone unit has been initialised again (renew.c).
+ *  7. An instance that wrote to a store in an undone work item has been initialised again
+ *     (renew.c).
  */
 #ifndef LEAT_TASK_TASK_H
 #define LEAT_TASK_TASK_H
@@ -143,6 +143,26 @@ struct task_table {
     uint32_t format; /* as the operator declares it */
 };
 
+/** The record or timer that runs, or ran last. */
+struct task_work {
+    const leat_record *origin;      /* The record that was read from a topic; NULL for a timer. */
+    uint32_t pack_number;           /* Its number in its pack, or 0. The engine sets it. */
+    struct record_time record_time; /* At the node whose callback runs. */
+    bool assigned;                  /* A node has assigned time. */
+    struct leat_cursor *cursors;    /* Those that are open. */
+
+    struct bytes timer;            /* The identity of a timer, tick or release; else null. */
+    struct tick *tick;             /* The periodic timer, or NULL. */
+    struct instance *releasing;    /* Whose sorter releases a record, or NULL. */
+    struct sort_item *released;    /* That record, in the arena; or NULL. */
+    const struct instance *firing; /* Whose timer of stream time runs, or NULL. */
+    leat_record given;             /* For a timer: what the failing node was given, or the timer. */
+
+    bool failed;
+    struct error failure;
+    uint32_t failed_node;
+};
+
 struct task {
     const struct program *program;
     const struct graph_sub_topology *sub;
@@ -169,9 +189,7 @@ struct task {
     size_t indexed;   /* Operators write it: see record/extensions/write_buffer.h. */
 
     struct node_times *times;
-    struct record_time record_time; /* at the node whose callback runs */
-    bool assigned;                  /* the running unit has assigned time */
-    int64_t quiet_until_ms;         /* Nothing is due before this wall time: see task_reschedule. */
+    int64_t quiet_until_ms;    /* Nothing is due before this wall time: see task_reschedule. */
     struct instance *stepping; /* It holds a step in memory, or NULL. time/timer.c writes it. */
 
     bool closing; /* The input is complete, and windows are being closed. */
@@ -183,28 +201,15 @@ struct task {
     struct order *order;     /* Private to time/order.c. */
     struct sorting *sorting; /* Private to time/sorting.c. */
 
-    uint32_t pack_number; /* The engine sets it for each record: its number in its pack, or 0. */
-
-    /* The running unit. */
-    const void *thread; /* who runs it: the address of that thread's crash_task */
-    struct arena arena;
+    struct task_work work;
     struct undo *undo; /* The entries are private to writes.c. */
     size_t undo_count, undo_capacity;
+    const void *thread; /* who runs it: the address of that thread's crash_task */
+    struct arena arena; /* It is reset after each work item. */
     struct task_output *outputs, **outputs_tail;
-    const leat_record *origin;       /* NULL in a timer's unit */
     struct leat_shared_picks shared; /* Its `picks` are written by the operators. */
     int64_t wall_ms;
-    bool failed;
-    enum status doom; /* STATUS_OK, or what the transaction is doomed to */
-    struct error failure;
-    uint32_t failed_node;
-    struct bytes timer; /* identity of the timer or tick whose unit runs or ran; null: another */
-    struct tick *tick;  /* the periodic timer that runs or ran, or NULL */
-    struct instance *releasing;    /* whose sorter releases a record, or NULL */
-    struct sort_item *released;    /* that record, in the arena; or NULL */
-    const struct instance *firing; /* whose timer of stream time runs, or NULL */
-    leat_record given; /* in a timer's unit: what its failing node was given, or the timer */
-    struct leat_cursor *cursors;
+    enum status abort_reason; /* STATUS_OK, or why the transaction must abort */
     bool commit_requested;
 
     /* In a reader's task (reader.h), this takes what is forwarded. */
@@ -255,9 +260,9 @@ enum status task_open_instances(struct task *task, int64_t wall_ms, struct error
 void task_close_instances(struct task *task);
 
 /** Runs one record that came from `node`, a source or repartition. Timers that it makes due are the
- * caller's: task_run_timer.
- * STATUS_OK: clean, outputs staged. STATUS_BAD_RECORD: undone; error says why, task->failed_node
- * where. STATUS_RETRY, STATUS_FATAL: the transaction is doomed. */
+ *  caller's: task_run_timer. STATUS_OK: clean, outputs staged. STATUS_BAD_RECORD: undone; error
+ *  says why, task->work.failed_node where. STATUS_RETRY, STATUS_FATAL: the transaction must
+ *  abort. */
 enum status task_run_record(struct task *task, uint32_t node, const leat_record *record,
                             int64_t wall_ms, struct error *error);
 /** Fails a record from `node` before an operator sees it: STATUS_BAD_RECORD, as above. */
@@ -273,20 +278,21 @@ void task_take_time(struct task *task, uint32_t input, struct record_time time,
 enum status task_has_state(struct instance *instance, bool *has_state, struct error *error);
 
 /** Right before task_abort. If the store lags, it takes back what the running transaction wrote and
- * commits the former ones: their changelog may be what is lost. A doomed task keeps nothing. */
+ *  commits the former ones: their changelog may be what is lost. A task with a reason to abort
+ *  keeps nothing. */
 void task_keep_committed(struct task *task);
-/** Drops the store's open transaction and all that the running one did; the doom is over. Memory of
- * the instances is stale after: close them. */
+/** Drops the store's open transaction and all changes and outputs, and clears the reason to abort.
+ * The memory of the instances is stale afterwards, so close them. */
 void task_abort(struct task *task);
 
 /** Copies what a record carries: key, value, headers and timestamp. */
 leat_record task_copy_record(struct arena *arena, const leat_record *record);
 
-/* ---- Writes: also for the engine, between task_begin_unit and task_end_unit ---- */
+/* ---- Writes: also for the engine, between task_begin_work and task_end_work ---- */
 
-void task_begin_unit(struct task *task, int64_t wall_ms);
+void task_begin_work(struct task *task, int64_t wall_ms);
 /** Forgets the staged outputs and resets the arena. */
-void task_end_unit(struct task *task);
+void task_end_work(struct task *task);
 /** Opens the store's transaction unless it is open. */
 enum status task_begin_writing(struct task *task, struct error *error);
 /** Commits the store's transaction, and grows the map if it is nearly full. */
@@ -307,26 +313,27 @@ enum status task_put(struct task *task, uint32_t table, struct bytes key, struct
 /** Gives the store what waits in sorters and write buffers, a step, and the values that are in
  *  `changes` alone. It is due before each commit. */
 enum status task_write_deferred(struct task *task, struct error *error);
-/** Dooms the transaction with what the store said; returns the status it is doomed to. */
+/** Makes an error of the store the reason to abort, and returns that status. */
 enum status task_store_failed(struct task *task, const struct error *error);
 
-/* ---- For this room only ---- */
+/* ---- For task/ only ---- */
 
 /** Calls init of a closed instance. It stays closed if that fails: see task_open_instances. */
 enum status instance_open(struct instance *instance, struct error *error);
 void instance_close(struct instance *instance);
-/** renew.c. After an undo: closes and opens the instances that wrote. A failure dooms the task. */
+/** renew.c. After an undo: closes and opens the instances that wrote. A failure aborts the
+ *  transaction. */
 void task_renew_writers(struct task *task);
-/** Whether the running unit has written to the table. */
+/** Whether the running work item has written to the table. */
 bool task_has_written(const struct task *task, uint32_t table);
-/** Writes as task_put does, but no undo of the running unit takes it back. */
+/** Writes as task_put does, but no undo of the running work item takes it back. */
 enum status task_put_lasting(struct task *task, uint32_t table, struct bytes key,
                              struct bytes value, struct error *error);
-/** Lets an undone unit go on, so that it can remove the timer that has failed. */
+/** Lets an undone work item go on, so that it can remove the timer that has failed. */
 void task_clear_failure(struct task *task);
-/** Undoes the unit if it failed, and returns its status. */
-enum status task_finish_unit(struct task *task, struct error *error);
-/** Notes a failure of the running unit, the first one only; returns its status. */
+/** Undoes the work item if it failed, and returns its status. */
+enum status task_finish_work(struct task *task, struct error *error);
+/** Notes a failure of the running work item, the first one only; returns its status. */
 enum status task_fail(struct task *task, uint32_t node, enum status status, enum error_code code,
                       const char *format, ...) __attribute__((format(printf, 5, 6)));
 /** Notes whether a sink of a new task has a format or `topic_by`, and makes the codec. */
@@ -336,7 +343,7 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record);
 /** Hands a record to every reader of an output. */
 enum status task_deliver(struct task *task, const struct graph_output *output,
                          const leat_record *record);
-/** Calls `process` of an instance for a record of the running unit, past its sorter. */
+/** Calls `process` of an instance for a record of the running work item, past its sorter. */
 enum status task_process(struct instance *instance, const leat_record *record);
 /** Lets the scheduler search again, since a timer or a sorter's record may have become due. */
 static inline void task_reschedule(struct task *task)
@@ -354,7 +361,7 @@ static inline bool instance_sorts_input(const struct instance *instance,
 static inline int64_t task_stream_time(const struct task *task, uint32_t node)
 {
     int64_t fired = node_times_fired(task->times, node);
-    return fired > task->record_time.ms ? fired : task->record_time.ms;
+    return fired > task->work.record_time.ms ? fired : task->work.record_time.ms;
 }
 /** The stream time that an instance sees at a time of its node, which may be NO_TIME. */
 static inline int64_t instance_time(const struct instance *instance, int64_t time_ms)
@@ -370,7 +377,7 @@ static inline int64_t instance_run_time(const struct instance *instance, int64_t
     return lag_ms == 0 || due_ms >= INT64_MAX - lag_ms ? due_ms : due_ms + lag_ms;
 }
 /** Enters and leaves a callback of an instance, which handles something of that time (< 0 = none);
- * leave closes its cursors and judges what it returned. */
+ * leave closes its cursors and checks what it returned. */
 void task_enter(struct instance *instance, int64_t time_ms);
 enum status task_leave(struct instance *instance, leat_status returned);
 /** Closes the cursors of the callback that has returned, and ends its loans. */

@@ -31,8 +31,8 @@ void write_buffers_settle(struct task *task, bool succeeded)
     }
 }
 
-/* The task may still hold the failure of its last record, so task_leave cannot judge this callback.
-   And no undo of that record may take these writes back. */
+/* Lets one instance write its buffer. The task may still hold the failure of its last record, so
+   task_leave cannot check this callback. And no undo of that record may take these writes back. */
 static void flush_instance(struct instance *instance)
 {
     struct task *task = instance->task;
@@ -43,13 +43,13 @@ static void flush_instance(struct instance *instance)
     instance->phase = INSTANCE_IDLE;
     task_end_callback(instance);
     task->undo_count = undo_count;
-    if (returned != LEAT_OK && task->doom == STATUS_OK) {
-        task->failed = true;
-        task->doom = error_set(&task->failure, STATUS_FATAL, ERROR_OPERATOR,
-                               "node \"%s\" cannot write its state before the commit: %s",
-                               instance->graph_node->name, instance->fail_text);
+    if (returned != LEAT_OK && task->abort_reason == STATUS_OK) {
+        task->work.failed = true;
+        task->abort_reason = error_set(&task->work.failure, STATUS_FATAL, ERROR_OPERATOR,
+                                       "node \"%s\" cannot write its state before the commit: %s",
+                                       instance->graph_node->name, instance->fail_text);
     }
-    instance->buffer->settle(instance->self, task->doom == STATUS_OK);
+    instance->buffer->settle(instance->self, task->abort_reason == STATUS_OK);
 }
 
 enum status write_buffers_flush(struct task *task, struct error *error)
@@ -59,9 +59,9 @@ enum status write_buffers_flush(struct task *task, struct error *error)
             continue;
         }
         flush_instance(&task->instances[i]);
-        if (task->doom != STATUS_OK) {
-            *error = task->failure;
-            return task->doom;
+        if (task->abort_reason != STATUS_OK) {
+            *error = task->work.failure;
+            return task->abort_reason;
         }
     }
     return STATUS_OK;

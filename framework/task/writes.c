@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Writes: the frame of a unit in a task: how it begins, changes the stores, fails, is undone and
- * ends (task.h, invariants 1, 3 and 4).
+ * Writes: the frame of a work item in a task: how it begins, changes the stores, fails, is undone
+ * and ends (task.h, invariants 1, 3 and 4).
  *
  * Invariant: a write is in the store's open transaction, in `changes` and in the undo list, or in
  * none of them; an undo restores all that a reader, the changelog or a later undo could see.
@@ -42,16 +42,16 @@ enum status task_store_failed(struct task *task, const struct error *error)
     task_note_store_error(task, error->code);
     /* Whatever the store says, the transaction cannot go on. */
     enum status status = error->status == STATUS_FATAL ? STATUS_FATAL : STATUS_RETRY;
-    if (task->doom == STATUS_OK) { /* also over a bad record: its undo could not be done */
-        task->failure = *error;
-        task->failure.status = status;
-        task->failed = true;
+    if (task->abort_reason == STATUS_OK) { /* also over a bad record: its undo could not be done */
+        task->work.failure = *error;
+        task->work.failure.status = status;
+        task->work.failed = true;
     }
-    task->doom = status;
+    task->abort_reason = status;
     return status;
 }
 
-/* What the key holds now, copied into the arena. */
+/* Copies what the key holds now into the arena. */
 static enum status task_old_value(struct task *task, const struct change *change, struct bytes *old,
                                   struct error *error)
 {
@@ -127,8 +127,8 @@ enum status task_write(struct task *task, uint32_t table, struct bytes key, stru
     ensure(value.data != NULL || value.size == 0);
     ensure(task->stateful && table < task->table_count);
     struct error error;
-    if (task->doom != STATUS_OK) {
-        return task->doom;
+    if (task->abort_reason != STATUS_OK) {
+        return task->abort_reason;
     }
     if (task_begin_writing(task, &error) != STATUS_OK) {
         return task_store_failed(task, &error);
@@ -182,7 +182,7 @@ enum status task_put(struct task *task, uint32_t table, struct bytes key, struct
 {
     enum status status = task_write(task, table, key, value);
     if (status != STATUS_OK) {
-        *error = task->failure;
+        *error = task->work.failure;
     }
     return status;
 }
@@ -207,7 +207,7 @@ bool task_has_written(const struct task *task, uint32_t table)
 
 void task_clear_failure(struct task *task)
 {
-    task->failed = false;
+    task->work.failed = false;
     task->undo_count = 0;
 }
 
@@ -217,11 +217,11 @@ static void drop_outputs(struct task *task)
     task->outputs_tail = &task->outputs;
 }
 
-/* Undoes the unit's writes, newest first. The entries of `changes` keep their place. */
-static void undo_unit(struct task *task)
+/* Undoes the work item's writes, newest first. The entries of `changes` keep their place. */
+static void undo_work(struct task *task)
 {
-    ensure(task->failed);
-    for (size_t i = task->undo_count; i > 0 && task->doom == STATUS_OK; i--) {
+    ensure(task->work.failed);
+    for (size_t i = task->undo_count; i > 0 && task->abort_reason == STATUS_OK; i--) {
         const struct undo *undo = &task->undo[i - 1];
         struct change *change = &task->changes.items[undo->change];
         struct error error;
@@ -236,46 +236,47 @@ static void undo_unit(struct task *task)
     drop_outputs(task);
 }
 
-/* ---- The frame of a unit ---- */
+/* ---- The frame of a work item ---- */
 
-void task_end_unit(struct task *task)
+void task_end_work(struct task *task)
 {
-    ensure(task->cursors == NULL);
+    ensure(task->work.cursors == NULL);
     drop_outputs(task);
     task->undo_count = 0;
-    task->failed = false;
-    task->origin = NULL;
-    task->timer = (struct bytes){0};
-    task->tick = NULL;
-    task->releasing = NULL;
-    task->released = NULL;
+    task->work.failed = false;
+    task->work.origin = NULL;
+    task->work.timer = (struct bytes){0};
+    task->work.tick = NULL;
+    task->work.releasing = NULL;
+    task->work.released = NULL;
     arena_reset(&task->arena);
     store_end_views(task->store);
 }
 
-void task_begin_unit(struct task *task, int64_t wall_ms)
+void task_begin_work(struct task *task, int64_t wall_ms)
 {
-    task_end_unit(task);
+    task_end_work(task);
     task->wall_ms = wall_ms;
     crash_task = task;
     task->thread = (const void *)&crash_task;
 }
 
-/* A value of more than 2,000 bytes counts as several changes, since it has pages of its own. */
-static size_t weigh(const struct changes *changes)
+/* Counts the changes towards the store's limit. A value of more than 2,000 bytes counts as several
+   changes, since it has pages of its own. */
+static size_t change_count(const struct changes *changes)
 {
     return changes->count + changes->arena.total / 2000;
 }
 
 bool task_is_full(const struct task *task)
 {
-    return task->unflushed + weigh(&task->changes) >= STORE_CHANGES_LIMIT;
+    return task->unflushed + change_count(&task->changes) >= STORE_CHANGES_LIMIT;
 }
 
 void task_committed(struct task *task)
 {
     ensure(task->changes.deferred_count == 0);
-    task->unflushed += 1 + weigh(&task->changes); /* the position has changed in any case */
+    task->unflushed += 1 + change_count(&task->changes); /* the position has changed in any case */
     changes_reset(&task->changes);
     combiner_clear(task->combiner);
     task->commit_requested = false;
@@ -283,7 +284,7 @@ void task_committed(struct task *task)
 
 void task_keep_committed(struct task *task)
 {
-    if (!task->writing || task->unflushed == 0 || task->doom != STATUS_OK) {
+    if (!task->writing || task->unflushed == 0 || task->abort_reason != STATUS_OK) {
         return;
     }
     struct error error;
@@ -300,10 +301,10 @@ void task_keep_committed(struct task *task)
     task->writing = false;
 }
 
-enum status task_finish_unit(struct task *task, struct error *error)
+enum status task_finish_work(struct task *task, struct error *error)
 {
-    ensure(!task->failed || task->failure.status != STATUS_OK);
-    bool clean = !task->failed && task->doom == STATUS_OK;
+    ensure(!task->work.failed || task->work.failure.status != STATUS_OK);
+    bool clean = !task->work.failed && task->abort_reason == STATUS_OK;
     meters_end_unit(task->meters, clean);
     if (task->order != NULL) {
         task_finish_sorting(task, clean);
@@ -311,8 +312,8 @@ enum status task_finish_unit(struct task *task, struct error *error)
     if (task->has_buffers) {
         write_buffers_settle(task, clean);
     }
-    if (task->assigned) {
-        task->assigned = false;
+    if (task->work.assigned) {
+        task->work.assigned = false;
         node_times_end_assign(task->times, clean);
         task_update_time(task);
     }
@@ -320,14 +321,14 @@ enum status task_finish_unit(struct task *task, struct error *error)
     if (clean) {
         return STATUS_OK;
     }
-    if (task->doom == STATUS_OK) {
-        undo_unit(task);
+    if (task->abort_reason == STATUS_OK) {
+        undo_work(task);
     }
-    if (task->doom == STATUS_OK && task->undo_count > 0) {
+    if (task->abort_reason == STATUS_OK && task->undo_count > 0) {
         task_renew_writers(task);
     }
-    *error = task->failure;
-    return task->doom != STATUS_OK ? task->doom : STATUS_BAD_RECORD;
+    *error = task->work.failure;
+    return task->abort_reason != STATUS_OK ? task->abort_reason : STATUS_BAD_RECORD;
 }
 
 enum status task_fail(struct task *task, uint32_t node, enum status status, enum error_code code,
@@ -335,20 +336,20 @@ enum status task_fail(struct task *task, uint32_t node, enum status status, enum
 {
     ensure(node < task->program->graph->node_count);
     ensure(status != STATUS_OK && status != STATUS_NOT_FOUND);
-    if (task->failed || task->doom != STATUS_OK) {
-        return task->doom != STATUS_OK ? task->doom : task->failure.status;
+    if (task->work.failed || task->abort_reason != STATUS_OK) {
+        return task->abort_reason != STATUS_OK ? task->abort_reason : task->work.failure.status;
     }
-    char text[sizeof task->failure.text];
+    char text[sizeof task->work.failure.text];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     const char *name = task->program->graph->nodes[node].name;
-    error_set(&task->failure, status, code, "node \"%s\": %s", name, text);
-    task->failed = true;
-    task->failed_node = task->program->graph->nodes[node].owner;
+    error_set(&task->work.failure, status, code, "node \"%s\": %s", name, text);
+    task->work.failed = true;
+    task->work.failed_node = task->program->graph->nodes[node].owner;
     if (status != STATUS_BAD_RECORD) {
-        task->doom = status;
+        task->abort_reason = status;
     }
     return status;
 }
@@ -365,7 +366,7 @@ void task_enter(struct instance *instance, int64_t time_ms)
 void task_end_callback(struct instance *instance)
 {
     ensure(instance->phase != INSTANCE_CLOSED);
-    struct leat_cursor **link = &instance->task->cursors;
+    struct leat_cursor **link = &instance->task->work.cursors;
     while (*link != NULL) {
         struct leat_cursor *cursor = *link;
         if (cursor->instance == instance) {
@@ -387,11 +388,11 @@ enum status task_leave(struct instance *instance, leat_status returned)
     if (instance->loans.any) {
         task_end_callback(instance);
     }
-    if (task->doom != STATUS_OK) {
-        return task->doom;
+    if (task->abort_reason != STATUS_OK) {
+        return task->abort_reason;
     }
-    if (task->failed) {
-        return task->failure.status;
+    if (task->work.failed) {
+        return task->work.failure.status;
     }
     const char *why = instance->fail_text[0] != 0 ? instance->fail_text : "it gave no reason";
     switch (returned) {

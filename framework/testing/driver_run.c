@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/try.h"
-#include "task/letter.h"
+#include "task/dead_letters.h"
 #include "task/time/closing.h"
 #include "task/time/scheduler.h"
 #include "task/write_buffer.h"
@@ -110,7 +110,7 @@ static enum status settle(leat_driver *driver, struct task *task, enum status st
     } else if (status == STATUS_OK) {
         keep_task_outputs(driver, task->outputs);
     }
-    task_end_unit(task);
+    task_end_work(task);
     if (status == STATUS_OK || status == STATUS_BAD_RECORD) {
         enum status committed = !driver->twin          ? commit(task, &error)
                                 : driver->buffers_last ? STATUS_OK
@@ -147,7 +147,7 @@ static bool may_go_on(enum status status)
 static bool may_retry(const struct task *task, enum status status, int attempts)
 {
     const struct config_operator *failed =
-        status == STATUS_BAD_RECORD ? letter_operator(task) : NULL;
+        status == STATUS_BAD_RECORD ? task_failed_operator(task) : NULL;
     return failed != NULL && attempts <= failed->retries;
 }
 
@@ -156,13 +156,13 @@ static bool may_retry(const struct task *task, enum status status, int attempts)
 static enum status judge(leat_driver *driver, struct task *task, const leat_record *record,
                          int attempts, const struct error *why)
 {
-    ensure(task->failed);
-    const struct config_operator *failed = letter_operator(task);
+    ensure(task->work.failed);
+    const struct config_operator *failed = task_failed_operator(task);
     enum config_on_error on_error = failed == NULL ? driver->config->on_error : failed->on_error;
     if (on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
-        const struct letter letter = {
-            .record = record, .node = task->failed_node, .why = why, .attempts = attempts};
-        letter_stage(task, &letter);
+        const struct failed_work letter = {
+            .record = record, .node = task->work.failed_node, .why = why, .attempts = attempts};
+        task_stage_dead_letter(task, &letter);
     } else if (on_error == CONFIG_ON_ERROR_SKIP) {
         driver->skipped = *why;
     }
@@ -185,7 +185,7 @@ static enum status run_timers(leat_driver *driver, struct task *task)
         }
         if (status == STATUS_BAD_RECORD) {
             status = judge(driver, task, NULL, attempts, &error);
-            status = letter_drop_timer(task, &error) == STATUS_OK ? status : STATUS_FATAL;
+            status = task_drop_failed_timer(task, &error) == STATUS_OK ? status : STATUS_FATAL;
         }
         attempts = 0;
         (void)tell(driver, status, &error);
@@ -272,8 +272,8 @@ static enum status run_record(leat_driver *driver, uint32_t index, const leat_re
     }
     (void)tell(driver, status, &error);
     status = settle(driver, task, status);
-    if (failed && status == STATUS_OK && letter_keeps_record(task, topic->node)) {
-        status = letter_keep_record(task, topic->node, &record, &error);
+    if (failed && status == STATUS_OK && task_keeps_failed_record(task, topic->node)) {
+        status = task_keep_failed_record(task, topic->node, &record, &error);
         status = settle(driver, task, tell(driver, status, &error));
     }
     first = first_failure(first, status);

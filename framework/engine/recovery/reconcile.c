@@ -446,7 +446,7 @@ static enum status try_operators(struct reconciler *reconciler, struct error *er
     if (changes_signature) {
         TRY(task_open_instances(task, env_wall_ms(reconciler->env), error));
         task_close_instances(task);
-        task_begin_unit(task, env_wall_ms(reconciler->env));
+        task_begin_work(task, env_wall_ms(reconciler->env));
     }
     return STATUS_OK;
 }
@@ -485,9 +485,9 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
 enum status reconciler_prepare_claim(struct reconciler *reconciler, bool started, bool full,
                                      struct error *error)
 {
-    task_begin_unit(reconciler->assigned->task, env_wall_ms(reconciler->env));
+    task_begin_work(reconciler->assigned->task, env_wall_ms(reconciler->env));
     enum status status = write_claim(reconciler, started, full, error);
-    task_end_unit(reconciler->assigned->task);
+    task_end_work(reconciler->assigned->task);
     return status;
 }
 

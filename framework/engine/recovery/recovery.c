@@ -336,7 +336,7 @@ static enum status after_restore(struct recovery *recovery, struct assigned_task
                                    restore_contradiction(own->restore), recovery->started, error));
         list_store(recovery, assigned);
         restore_report(own->restore);
-        task_end_unit(assigned->task);
+        task_end_work(assigned->task);
         end_restore(assigned);
         set_state_and_reassign(recovery, assigned, TASK_READY);
         break;

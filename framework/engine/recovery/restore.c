@@ -283,7 +283,7 @@ static void list_copy(struct restore *restore)
         open_stores_note(restore->env->options.stores, assigned->task,
                          checkpoint_sequence(assigned->checkpoint), restore->listed);
     }
-    task_end_unit(assigned->task);
+    task_end_work(assigned->task);
 }
 
 static enum status finish(struct restore *restore, struct error *error)
@@ -533,7 +533,7 @@ static enum status replay(struct restore *restore, const struct broker_record *r
         return replay_change(restore, record, error);
     }
     enum status status = replay_marker(restore, record, error);
-    task_end_unit(restore->assigned->task);
+    task_end_work(restore->assigned->task);
     return status;
 }
 

@@ -121,7 +121,7 @@ struct fetch fetch_begin(struct fetch_history *all)
         .all = all,
         .graph = all->graph,
         .topics = memory_allocate(all->graph->topic_count * sizeof(struct seen_topic)),
-        .nodes = memory_allocate(all->graph->node_count * sizeof(struct found)),
+        .nodes = memory_allocate(all->graph->node_count * sizeof(struct node_progress)),
     };
 }
 
@@ -198,7 +198,8 @@ static bool is_silent(const struct fetch *fetch, uint32_t topic, int32_t partiti
             fetch->asked_us - silence->since_us >= larger(idle_us, IDLE_US));
 }
 
-/* Without a recent end to compare with, all that is unread counts. */
+/* Whether a partition is not committed up to where it ended 2 s ago. Without a recent end to
+   compare with, all that is unread counts. */
 static bool has_backlog(const struct fetch *fetch, uint32_t topic, int32_t partition)
 {
     struct silence *ends = &fetch->all->topics[topic].silences[partition];
@@ -246,12 +247,12 @@ enum status fetch_ask(struct fetch *fetch, struct error *error)
 /* ---- How far the tasks of a node are ---- */
 
 /* One task of a node, as its committed offsets show it. */
-struct progress {
+struct task_progress {
     bool present;      /* it has an input that the node follows */
     bool silent;       /* these inputs are, and so is everything above them */
-    bool closed;       /* it has the mark */
-    bool backlog;      /* one of these inputs has */
-    bool waiting;      /* T8 */
+    bool closed;       /* --close-windows has closed the node */
+    bool backlog;      /* one of these inputs has a backlog */
+    bool waiting;      /* a sorter at the node or upstream has records to release (T8) */
     bool overrun;      /* it has read a source beyond the end that until_end waits for */
     int64_t published; /* the node's fired time */
     int64_t reachable; /* the watermark of the node once all inputs are idle */
@@ -290,12 +291,12 @@ static int64_t clock_time(const void *opaque, const struct graph_follow *follow)
                    parsed->record_time);
 }
 
-static struct progress find_progress(struct fetch *fetch, const struct graph_node *node,
-                                     int32_t partition)
+static struct task_progress find_progress(struct fetch *fetch, const struct graph_node *node,
+                                          int32_t partition)
 {
     const struct graph *graph = fetch->graph;
     const struct fetched_task task = {fetch, node, partition};
-    struct progress progress = {.silent = true, .published = NO_TIME, .reachable = NO_TIME};
+    struct task_progress progress = {.silent = true, .published = NO_TIME, .reachable = NO_TIME};
     for (uint32_t i = 0; i < node->follow_count; i++) {
         uint32_t topic = followed_topic(graph, node, i);
         if (partition >= fetch_partitions(fetch, topic)) {
@@ -328,9 +329,9 @@ static struct progress find_progress(struct fetch *fetch, const struct graph_nod
     return progress;
 }
 
-/* A task is idle when it has nothing to read and has published all that it knows, so that no timer
-   is due. Only the end of a run waits for an operator, and not for what came after its start. */
-static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct progress progress)
+/* Whether a task has nothing to read and has published all that it knows, so that no timer is due.
+   Only the end of a run waits for an operator, and not for what came after its start. */
+static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct task_progress progress)
 {
     bool overrun = progress.overrun && fetch->graph->nodes[node].kind == GRAPH_OPERATOR;
     bool open = fetch->all->options->close_windows && !progress.closed &&
@@ -339,9 +340,10 @@ static bool is_task_idle(const struct fetch *fetch, uint32_t node, struct progre
            (progress.published >= progress.reachable || overrun);
 }
 
-/* A table moves a join with `wait` forward, but not the repartition behind it, whose own times
-   therefore cannot show that the join still has records to release. Only a run to the end commits
-   the fired times of operators as soon as they move. */
+/* Whether the timed operators upstream of a node in its task are idle too. A table moves a join
+   with `wait` forward, but not the repartition behind it, whose own times therefore cannot show
+   that the join still has records to release. Only a run to the end commits the fired times of
+   operators as soon as they move. */
 static bool is_idle_above(struct fetch *fetch, uint32_t node, int32_t partition)
 {
     const struct graph *graph = fetch->graph;
@@ -353,7 +355,7 @@ static bool is_idle_above(struct fetch *fetch, uint32_t node, int32_t partition)
         const struct graph_node *above = &graph->nodes[n];
         if (n != node && above->timed && above->kind == GRAPH_OPERATOR &&
             graph_reaches(graph, n, node, GRAPH_IN_TASK)) {
-            struct progress progress = find_progress(fetch, above, partition);
+            struct task_progress progress = find_progress(fetch, above, partition);
             if (progress.present && !is_task_idle(fetch, n, progress)) {
                 return false;
             }
@@ -362,16 +364,16 @@ static bool is_idle_above(struct fetch *fetch, uint32_t node, int32_t partition)
     return true;
 }
 
-const struct found *fetch_time(struct fetch *fetch, uint32_t node)
+const struct node_progress *fetch_time(struct fetch *fetch, uint32_t node)
 {
-    struct found *found = &fetch->nodes[node];
+    struct node_progress *found = &fetch->nodes[node];
     if (found->known) {
         return found;
     }
     int64_t least = INT64_MAX;
-    *found = (struct found){.known = true, .idle = true, .most = NO_TIME};
+    *found = (struct node_progress){.known = true, .idle = true, .most = NO_TIME};
     for (int32_t p = 0;; p++) {
-        struct progress progress = find_progress(fetch, &fetch->graph->nodes[node], p);
+        struct task_progress progress = find_progress(fetch, &fetch->graph->nodes[node], p);
         if (!progress.present) {
             break;
         }
@@ -394,7 +396,7 @@ int64_t fetch_unread(const struct fetch *fetch, size_t at)
     return fetch->partitions[at].end - larger(fetch->offsets[at].offset, 0);
 }
 
-size_t fetch_laggard(struct fetch *fetch, uint32_t node)
+size_t fetch_awaited_partition(struct fetch *fetch, uint32_t node)
 {
     const struct graph *graph = fetch->graph;
     int32_t partition = fetch_time(fetch, node)->last;
@@ -412,8 +414,9 @@ size_t fetch_laggard(struct fetch *fetch, uint32_t node)
         }
     }
     ensure(most != SIZE_MAX);
-    return fetch_unread(fetch, most) == 0 && waited != GRAPH_NONE ? fetch_laggard(fetch, waited)
-                                                                  : most;
+    return fetch_unread(fetch, most) == 0 && waited != GRAPH_NONE
+               ? fetch_awaited_partition(fetch, waited)
+               : most;
 }
 
 struct slowest fetch_slowest(struct fetch *fetch, uint32_t node)
@@ -425,7 +428,7 @@ struct slowest fetch_slowest(struct fetch *fetch, uint32_t node)
         bool counts = n == node || (above->kind == GRAPH_REPARTITION &&
                                     graph_reaches(graph, n, node, GRAPH_IN_TIME));
         for (int32_t p = 0; counts; p++) {
-            struct progress progress = find_progress(fetch, above, p);
+            struct task_progress progress = find_progress(fetch, above, p);
             if (progress.backlog && progress.published < slowest.time) {
                 slowest = (struct slowest){progress.published, above->sub_topology, p};
             }

@@ -35,7 +35,7 @@ struct seen_partition {
 };
 
 /* How far all tasks of a timed node are, or all that write to a timed repartition. */
-struct found {
+struct node_progress {
     bool known;
     bool idle;    /* all of them are */
     int64_t time; /* the smallest time of those that are not; else `most` */
@@ -57,8 +57,8 @@ struct fetch {
     struct broker_offset *offsets;
     struct seen_partition *partitions; /* as offsets */
     size_t count;
-    struct seen_topic *topics; /* by index of graph->topics */
-    struct found *nodes;       /* by index of graph->nodes */
+    struct seen_topic *topics;   /* by index of graph->topics */
+    struct node_progress *nodes; /* by index of graph->nodes */
 };
 
 /** What stands for a clock in the metadata of its input. */
@@ -89,10 +89,10 @@ int64_t fetch_log_end(const struct fetch *fetch, uint32_t topic, int32_t partiti
 enum status fetch_ask(struct fetch *fetch, struct error *error);
 
 /** Nodes form no cycle, so this ends also where a task reads what it writes. */
-const struct found *fetch_time(struct fetch *fetch, uint32_t node);
+const struct node_progress *fetch_time(struct fetch *fetch, uint32_t node);
 int64_t fetch_unread(const struct fetch *fetch, size_t at);
 /** Where the task that is waited for has most to read. If it has read all, it waits itself. */
-size_t fetch_laggard(struct fetch *fetch, uint32_t node);
+size_t fetch_awaited_partition(struct fetch *fetch, uint32_t node);
 /** Among the tasks of a timed node, and those that write the repartitions above it. */
 struct slowest fetch_slowest(struct fetch *fetch, uint32_t node);
 bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node);

@@ -25,8 +25,9 @@ struct sort_limits {
     struct waiting waiting[]; /* By instance. */
 };
 
-/* The readers of a table that is read first take nothing else until its writers are done. They
-   would be the slowest tasks for ever. */
+/* Whether a task may pause for a sorter: it reads one source, and feeds no table that is read
+   first. The readers of a table that is read first take nothing else until its writers are done.
+   They would be the slowest tasks for ever. */
 static bool may_pause(const struct graph *graph, const struct graph_sub_topology *sub)
 {
     const struct graph_topic *input = &graph->topics[sub->inputs[0]];
@@ -172,7 +173,8 @@ static void limit_wait(struct sort_limits *limits, const struct fetch *fetch, si
 
 /* ---- A fetch ---- */
 
-/* A writer asks from half of the limit on, so that it need not pause for the answer. */
+/* Adds the topics upstream of each sorter that may be near a limit. A writer asks from half of the
+   limit on, so that it need not pause for the answer. */
 bool sort_limits_ask(struct sort_limits *limits, struct fetch *fetch)
 {
     const struct task *task = limits->task;

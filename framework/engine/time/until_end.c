@@ -27,7 +27,8 @@ static enum status check_topic(const struct environment *env, struct consumer *c
     return STATUS_OK;
 }
 
-/* A task that was revoked at the very end still counts. */
+/* Counts the timers and sorted records that a task leaves, for the warnings at the end. A task that
+   was revoked at the very end still counts. */
 static enum status count_open_timers(const struct environment *env, struct assigned_task *assigned,
                                      struct error *error)
 {
@@ -59,8 +60,9 @@ enum status until_end_count_timers(const struct environment *env,
     return STATUS_OK;
 }
 
-/* The graph lists sources first, and then repartitions from the top down. So the end of a
-   repartition is asked for only after all its writers are done. */
+/* Checks the watermarks, and then the committed offsets of each input. The graph lists sources
+   first, and then repartitions from the top down. So the end of a repartition is asked for only
+   after all its writers are done. */
 enum status until_end_check(const struct environment *env, const struct assignment *assignment,
                             struct watermarks *watermarks, bool *done, struct error *error)
 {

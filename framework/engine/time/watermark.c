@@ -131,7 +131,8 @@ void watermark_destroy(struct watermark *watermark)
 
 /* ---- The time of a task's inputs ---- */
 
-/* A record that is about to run is still to be read. */
+/* Whether an input has nothing to read, and so holds no watermark back. A record that is about to
+   run is still to be read. */
 static bool is_idle(const struct input *input)
 {
     const struct worker_options *options = input->assigned->watermark->all->options;
@@ -158,7 +159,7 @@ static void note_idle(const struct assigned_task *assigned)
 }
 
 /* Ends the idleness of an input (T4). */
-static void wake(struct input_watch *watch)
+static void mark_busy(struct input_watch *watch)
 {
     watch->idle = false;
     for (size_t i = 0; i < watch->pending_count; i++) {
@@ -166,20 +167,22 @@ static void wake(struct input_watch *watch)
     }
 }
 
-/* The record of a source may be on its way to another input of the same task. */
-static void wake_below(const struct input *source)
+/* Marks the task's inputs downstream of a source as busy. The record of a source may be on its way
+   to another input of the same task. */
+static void mark_busy_downstream(const struct input *source)
 {
     struct assigned_task *assigned = source->assigned;
     const struct graph *graph = assigned->watermark->all->graph;
     for (size_t i = 0; i < assigned->input_count; i++) {
         if (graph_reaches(graph, source->node, assigned->inputs[i].node, GRAPH_WAITED_FOR)) {
-            wake(watch_of(&assigned->inputs[i]));
+            mark_busy(watch_of(&assigned->inputs[i]));
         }
     }
 }
 
-/* The readers of a timed repartition decide by the record time whether a record is late. A record
-   without a timestamp gets one from the broker, which is no record time either. */
+/* Adds the sort key, and the record time where it is not the timestamp. The readers of a timed
+   repartition decide by the record time whether a record is late. A record without a timestamp gets
+   one from the broker, which is no record time either. */
 void watermark_add_header(const struct assigned_task *assigned, struct task_output *output)
 {
     struct task *task = assigned->task;
@@ -251,7 +254,7 @@ void watermark_take_record(const struct input *input, leat_record *record)
     }
     if (assigned->input_count > 1) {
         if (assigned->task->sub->looped && !watch->repartition) {
-            wake_below(input);
+            mark_busy_downstream(input);
         }
         note_idle(assigned);
     }
@@ -265,7 +268,8 @@ int64_t watermark_record_time(const struct input *input)
                         : node_times_clock(input->assigned->task->times, input->position);
 }
 
-/* T1: takes the watermarks whose records have all been read. */
+/* Takes each fetched watermark whose records have all been read, so that none of them is late
+   (T1). */
 static void take_pending(const struct input *input)
 {
     struct input_watch *watch = watch_of(input);
@@ -283,7 +287,8 @@ static void take_pending(const struct input *input)
     }
 }
 
-/* `idle_advance`. A repartition does not go on by the clock: its readers do. */
+/* Moves the watermarks of quiet operators by the wall clock, for `idle_advance`. A repartition is
+   left alone, since its readers move themselves. */
 static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
 {
     struct watermark *watermark = assigned->watermark;
@@ -308,8 +313,9 @@ static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
     }
 }
 
-/* A task that reads a source sees only its own partitions. While these are quiet its windows stay
-   open, which no default can cure without a loss. */
+/* Warns if a quiet partition has kept a result back for a minute. A task that reads a source sees
+   only its own partitions. While these are quiet its windows stay open, which no default can change
+   without a loss. */
 static void look_for_kept_timers(const struct assigned_task *assigned)
 {
     struct watermark *watermark = assigned->watermark;
@@ -391,11 +397,12 @@ void watermark_prepare_commit(struct assigned_task *assigned)
     if (assigned->state == TASK_RUNNING) {
         task_update_time(assigned->task);
     }
-    task_note_fired(assigned->task); /* T2 */
+    task_note_fired(assigned->task); /* Published times stay behind due timers (T2). */
     node_times_committing(assigned->task->times);
 }
 
-/* The smallest published watermark. It stands for each node without an entry of its own. */
+/* Returns the smallest fired time of the task. It stands for each node without an entry of its
+   own. */
 static int64_t least_fired(const struct task *task)
 {
     int64_t least = INT64_MAX;
@@ -415,7 +422,8 @@ static bool is_closed(struct assigned_task *assigned, uint32_t node)
            task_is_closed(assigned->task, node, env_wall_ms(all->env));
 }
 
-/* A fired time that equals `implied` needs no entry. */
+/* Adds a node's fired time and whether it is closed, and returns whether they fit. A fired time
+   that equals `implied` needs no entry. */
 static bool publish_node(struct assigned_task *assigned, uint32_t node, int64_t implied,
                          char *metadata)
 {
@@ -448,10 +456,10 @@ static bool publish_clocks(const struct input *input, const int64_t *summaries, 
     return fits;
 }
 
-/* Kafka takes 4,096 bytes of metadata, which is about 150 entries. Beyond that, the nodes that
-   follow a clock share one time, the smallest of theirs. That is safe, because a lower watermark
-   promises less. Once the task is idle, none of them is behind the clock, so readers still see it
-   idle.
+/* Publishes one time for each clock, in place of one for each node. Kafka takes 4,096 bytes of
+   metadata, which is about 150 entries. Beyond that, the nodes that follow a clock share one time,
+   the smallest of theirs. That is safe, because a lower watermark promises less. Once the task is
+   idle, none of them is behind the clock, so readers still see it idle.
 
    Repartitions keep their own entries while there is room, and then the operators of a task that
    reads what it writes: a shared time could make such a task wait for itself. Whatever finds no
@@ -495,7 +503,8 @@ static void publish_summary(const struct input *input, int64_t least, char *meta
     (void)publish_clocks(input, summaries, least, metadata);
 }
 
-/* T8. If there is little room, one entry stands for all sorters. */
+/* Adds an entry for each sorter whose records idle inputs would release, so that its node does not
+   count as idle (T8). If there is little room, one entry stands for all. */
 static bool publish_waiting(const struct task *task, char *metadata)
 {
     for (size_t i = 0; task->order != NULL && i < task->instance_count; i++) {
@@ -599,12 +608,12 @@ enum status watermarks_done(struct watermarks *all, bool *done, struct error *er
 
 /* ---- Who holds the others up ---- */
 
-/* One line a minute while a watermark stands and other writers are ahead. */
+/* Logs one line a minute while a watermark stands still and other writers are ahead. */
 static void warn_stalled(struct fetch *fetch, const struct input *input)
 {
     const struct watermarks *all = input->assigned->watermark->all;
     struct topic_watch *topic = &all->topics[input->index];
-    const struct found *found = fetch_time(fetch, input->node);
+    const struct node_progress *found = fetch_time(fetch, input->node);
     int64_t now_us = all->env->now_us;
     if (found->most - STALLED_MS <= found->time || topic->stalled_time != found->time) {
         topic->stalled_time = found->time;
@@ -614,7 +623,7 @@ static void warn_stalled(struct fetch *fetch, const struct input *input)
         return;
     }
     topic->stalled_us = now_us;
-    size_t at = fetch_laggard(fetch, input->node);
+    size_t at = fetch_awaited_partition(fetch, input->node);
     char time[24] = "-"; /* some task has none yet */
     if (found->time != NO_TIME) {
         (void)snprintf(time, sizeof time, "%" PRId64, found->time);
@@ -697,7 +706,8 @@ static enum status note_first_end(const struct input *input, struct bytes key, s
                     error);
 }
 
-/* The topic may have been recreated since: then nothing may ever lie where the old one ended. */
+/* Reads the stored end of a table that is read first, and cuts it to the present end. The topic may
+   have been recreated since: then nothing may ever lie where the old one ended. */
 static enum status load_first_end(const struct input *input, struct bytes key, struct error *error)
 {
     struct bytes value;
@@ -713,7 +723,7 @@ static enum status load_first_end(const struct input *input, struct bytes key, s
     return status;
 }
 
-/* The ends are stored in the claim, so that a crash does not move them (T6). */
+/* Stores the ends in the claim's transaction, so that a crash does not move them (T6). */
 enum status watermark_claim_first(struct assigned_task *assigned, struct error *error)
 {
     const struct watermarks *all = assigned->watermark->all;
@@ -753,7 +763,8 @@ static bool needs_fetch(const struct input *input)
     return (watch->timed || input->first_end == FIRST_END_UNKNOWN) && needs_time(input->assigned);
 }
 
-/* Only a task with several inputs waits for one of them, and a sorter for its only one. */
+/* Whether to ask the broker if an input is idle. Only a task with several inputs waits for one of
+   them, and a sorter for its only one. */
 static bool seems_silent(const struct input *input)
 {
     struct assigned_task *assigned = input->assigned;
@@ -765,7 +776,7 @@ static bool seems_silent(const struct input *input)
            needs_time(assigned);
 }
 
-/* Applies T3 to the inputs that take their time from their records. */
+/* Marks a source as idle if the broker confirms that it still ends where it was read (T3). */
 static enum status find_idle_sources(struct watermarks *all, struct error *error)
 {
     AUTO_FREE struct broker_partition *partitions = NULL;
@@ -798,7 +809,7 @@ static void note_pending(const struct input *input, struct pending fresh)
 {
     struct input_watch *watch = watch_of(input);
     if (!fresh.idle) {
-        wake(watch);
+        mark_busy(watch);
     }
     struct pending last =
         watch->pending_count > 0
@@ -831,13 +842,14 @@ static void take_found(struct fetch *fetch, const struct input *input)
     const struct watermarks *all = input->assigned->watermark->all;
     const struct topic_watch *topic = &all->topics[input->index];
     if (watch->timed) {
-        const struct found *found = fetch_time(fetch, input->node);
+        const struct node_progress *found = fetch_time(fetch, input->node);
         int64_t end = fetch->partitions[fetch_place(fetch, input->index, input->partition)].end;
         note_pending(input, (struct pending){end, found->time, found->idle});
         watch->quiet_us = fetch_quiet_since(fetch, input->node);
         warn_stalled(fetch, input);
         if (fetch->graph->topics[input->index].awaited &&
-            table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) { /* T7 */
+            table_wait_of(input->assigned) != TABLE_NOT_WAITED_FOR) {
+            /* Only a waiting record gets a newer time, or its end could run away (T7). */
             inputs_set_table_time(input, found->idle ? INT64_MAX : found->time, end);
         }
     }
@@ -849,8 +861,9 @@ static void take_found(struct fetch *fetch, const struct input *input)
     }
 }
 
-/* These ends were asked for together with those of the tables' sources, in no known order. So they
-   are noted last, and count from the next fetch on. */
+/* Gives the task's inputs the ends of their logs. These ends were asked for together with those of
+   the tables' sources, in no known order. So they are noted last, and count from the next fetch
+   on. */
 static void note_log_ends(const struct fetch *fetch, const struct assigned_task *assigned)
 {
     FOR_EACH_INPUT (input, assigned) {
@@ -861,7 +874,8 @@ static void note_log_ends(const struct fetch *fetch, const struct assigned_task 
     }
 }
 
-/* Every worker asks for all partitions above its own, so many workers each ask more seldom. */
+/* Runs one fetch for all tasks, and sets the pause before the next. Every worker asks for all
+   partitions above its own, so many workers each ask more seldom. */
 static enum status fetch_for(const struct watermarks *all, struct fetch *fetch, int64_t *wait_ms,
                              struct error *error)
 {
@@ -904,8 +918,9 @@ static enum status fetch_for(const struct watermarks *all, struct fetch *fetch, 
     return STATUS_OK;
 }
 
-/* A fetch blocks the worker for two round trips, and librdkafka 2.0 cannot ask where logs end
-   without waiting. So a worker that has records to process asks a distant broker less often. */
+/* Returns when the next fetch is due. A fetch blocks the worker for two round trips, and librdkafka
+   2.0 cannot ask where logs end without waiting. So a worker that has records to process asks a
+   distant broker less often. */
 static int64_t next_fetch_us(const struct watermarks *all, bool drained)
 {
     int64_t next_us = drained ? all->next_us : larger(all->next_us, all->busy_us);

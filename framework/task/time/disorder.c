@@ -35,7 +35,7 @@ struct disorder *disorder_create(const struct graph *graph, uint32_t node,
     return disorder;
 }
 
-/* The record may have waited while the file lost a source. */
+/* Returns the name of a source, or "?". The record may have waited while the file lost a source. */
 static const char *source_name(const struct graph *graph, struct sort_source source)
 {
     bool known =

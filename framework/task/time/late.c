@@ -63,7 +63,8 @@ static bool feeds_timed_repartition(const struct graph *graph, uint32_t node)
     return feeds;
 }
 
-/* A plugin that declares nothing may be followed by windows that do not report late records. */
+/* Warns once if older timestamps may be late after a repartition. A plugin that declares nothing
+   may be followed by windows that do not report late records. */
 void late_note_backdating(struct late *late, uint32_t node)
 {
     const struct graph *graph = late->graph;
@@ -113,8 +114,9 @@ void late_warn_delay(struct late *late, struct warnings *warnings, uint32_t node
     }
 }
 
-/* After a repartition, lateness goes by the record time, but timers fire by the watermark. That
-   lags under a backlog, so such a record may still find a window that live input has closed. */
+/* Warns once that a backlog and live input can differ. After a repartition, lateness goes by the
+   record time, but timers fire by the watermark. That lags under a backlog, so such a record may
+   still find a window that live input has closed. */
 void late_warn_backlog(struct late *late, struct warnings *warnings, uint32_t node,
                        int64_t grace_ms)
 {
@@ -170,7 +172,8 @@ void late_note_disorder(struct late *late, uint32_t node, int64_t order_ms, bool
     }
 }
 
-/* The sorter's own warning knows only the first record that was out of order. */
+/* Names the duration that would have sorted all records of the run. The sorter's own warning knows
+   only the first record that was out of order. */
 static void warn_of_disorder(struct late *late, uint32_t node)
 {
     const struct graph_node *own = &late->graph->nodes[node];

@@ -134,7 +134,8 @@ static const struct time_input *input_of(const struct node_times *times, uint32_
     return &times->inputs[times->sub->clocks[clock].input];
 }
 
-/* An assigned time is never ahead of its source: a due date must not close windows. */
+/* Cuts a time to that of the clock's input. An assigned time is never ahead of its source: a due
+   date must not close windows. */
 static int64_t limited(const struct node_times *times, uint32_t clock, int64_t time)
 {
     uint32_t input = times->sub->clocks[clock].input;
@@ -166,7 +167,8 @@ bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool 
     return changes;
 }
 
-/* Without `tables`, the node's lookup tables only hold the time back. */
+/* Computes a node's watermark from the clocks that it follows. Without `tables`, the node's lookup
+   tables only hold the time back. */
 static inline int64_t time_of_clocks(const struct node_times *times, const struct graph_node *node,
                                      bool tables)
 {
@@ -239,7 +241,8 @@ void node_times_update(struct node_times *times)
     }
 }
 
-/* This is no reason for a commit, so it leaves `moved` alone. */
+/* Adds the wall time that has passed to the watermark. This is no reason for a commit, so it leaves
+   `moved` alone. */
 void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t now_ms,
                               int64_t wait_ms)
 {
@@ -259,14 +262,16 @@ void node_times_advance_quiet(struct node_times *times, uint32_t node, int64_t n
 
 /* Raises the nodes downstream that need order and have no sorter. Their earlier timers must fire
    before they get the results of this time, and only a sorter would see to that itself. */
-static void close_ordered_readers(struct node_times *times, const struct graph_node *node, int64_t time)
+static void close_ordered_readers(struct node_times *times, const struct graph_node *node,
+                                  int64_t time)
 {
     for (uint32_t o = 0; o < node->output_count; o++) {
         for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
             const struct graph_edge *edge = &node->outputs[o].edges[e];
             const struct graph_node *reader = &times->graph->nodes[edge->node];
             bool releases = reader->time_use.releases;
-            if (edge->lookup || !reader->has_ordered_input || reader->waiting.sorter || (releases && !reader->needs_order)) {
+            if (edge->lookup || !reader->has_ordered_input || reader->waiting.sorter ||
+                (releases && !reader->needs_order)) {
                 continue;
             }
             if (releases) {
@@ -341,7 +346,8 @@ void node_times_set_input(struct node_times *times, uint32_t input)
     times->taken_input = input;
 }
 
-/* What a timer forwards counts for the partition of the last record. */
+/* Raises the clock after the node. What a timer forwards counts for the partition of the last
+   record. */
 struct record_time node_times_assign(struct node_times *times, uint32_t node, int64_t timestamp_ms,
                                      struct record_time before)
 {
@@ -372,8 +378,9 @@ enum node_times_moved node_times_moved(const struct node_times *times)
     return times->moved;
 }
 
-/* A timer that holds a fired time back may never run, since the commit lets an operator's write
-   buffer put it off. So what is not published now asks for another commit by itself. */
+/* Resets `moved`, unless a fired time is still behind its watermark. A timer that holds a fired
+   time back may never run, since the commit lets an operator's write buffer put it off. So what is
+   not published now asks for another commit by itself. */
 void node_times_committing(struct node_times *times)
 {
     times->moved = MOVED_NOTHING;

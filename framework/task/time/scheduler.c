@@ -177,19 +177,19 @@ void task_note_fired(struct task *task)
 
 /* ---- Running it ---- */
 
-/* Whether the timer whose unit begins is barred. Then the unit has failed. */
-static bool is_barred(struct task *task, const struct task_barred *barred)
+/* Whether the running timer is known to fail. It then fails again without a call. */
+static bool fails_again(struct task *task, const struct failed_timer *failed_timers)
 {
-    ensure(!task->failed);
-    while (barred != NULL && !bytes_equal(barred->timer, task->timer)) {
-        barred = barred->next;
+    ensure(!task->work.failed);
+    while (failed_timers != NULL && !bytes_equal(failed_timers->timer, task->work.timer)) {
+        failed_timers = failed_timers->next;
     }
-    if (barred == NULL) {
+    if (failed_timers == NULL) {
         return false;
     }
-    task->failure = *barred->why;
-    task->failure.status = STATUS_BAD_RECORD;
-    task->failed = true;
+    task->work.failure = *failed_timers->why;
+    task->work.failure.status = STATUS_BAD_RECORD;
+    task->work.failed = true;
     return true;
 }
 
@@ -214,86 +214,86 @@ static void move_to_timer(const struct due *due, const leat_timer *timer)
     if (!immediate) {
         node_times_fire_until(task->times, stream ? due->time_ms : INT64_MAX);
     }
-    task->record_time = (struct record_time){due_ms > 0 ? due_ms - 1 : NO_TIME, true};
-    task->firing = stream ? instance : NULL;
+    task->work.record_time = (struct record_time){due_ms > 0 ? due_ms - 1 : NO_TIME, true};
+    task->work.firing = stream ? instance : NULL;
 }
 
-/* Calls the operator, and ends the unit. A timer for time 0 gives its results no timestamp, since
-   they are not from 1970. */
+/* Calls the operator, and ends the work item. A timer for time 0 gives its results no timestamp,
+   since they are not from 1970. */
 static enum status call_timer(const struct due *due, const leat_timer *timer,
-                              const struct task_barred *barred, struct error *error)
+                              const struct failed_timer *failed_timers, struct error *error)
 {
     struct instance *instance = due->instance;
     struct task *task = instance->task;
-    task->given = (leat_record){.key = timer->key,
-                                .timestamp_ms = timer->time_ms > 0 ? timer->time_ms : NO_TIME};
-    if (!is_barred(task, barred)) {
+    task->work.given = (leat_record){.key = timer->key,
+                                     .timestamp_ms = timer->time_ms > 0 ? timer->time_ms : NO_TIME};
+    if (!fails_again(task, failed_timers)) {
         move_to_timer(due, timer);
-        task_enter(instance, task->given.timestamp_ms);
+        task_enter(instance, task->work.given.timestamp_ms);
         leat_status returned =
             instance->plugin->descriptor.timer(instance->self, &instance->context, timer);
-        task->firing = NULL;
+        task->work.firing = NULL;
         (void)task_leave(instance, returned);
     }
-    return task_finish_unit(task, error);
+    return task_finish_work(task, error);
 }
 
 static enum status run_tick(const struct due *due, leat_time_kind kind,
-                            const struct task_barred *barred, struct error *error)
+                            const struct failed_timer *failed_timers, struct error *error)
 {
     struct task *task = due->instance->task;
     const leat_timer timer =
         tick_begin(due->tick, present_time(due->instance, kind, task->wall_ms));
-    task->timer = timer_tick_identity(due->instance, &timer);
-    task->tick = due->tick;
-    TRY(call_timer(due, &timer, barred, error));
+    task->work.timer = timer_tick_identity(due->instance, &timer);
+    task->work.tick = due->tick;
+    TRY(call_timer(due, &timer, failed_timers, error));
     tick_pass(due->tick);
     return STATUS_OK;
 }
 
 static enum status run_durable(const struct due *due, leat_time_kind kind,
-                               const struct task_barred *barred, struct error *error)
+                               const struct failed_timer *failed_timers, struct error *error)
 {
     leat_timer timer;
     TRY(timer_take(due->instance, kind, &timer, error));
-    enum status status = call_timer(due, &timer, barred, error);
+    enum status status = call_timer(due, &timer, failed_timers, error);
     TRY(status == STATUS_BAD_RECORD ? timer_put_back(due->instance->task, error) : STATUS_OK);
     return status;
 }
 
-static enum status run_release(struct instance *instance, const struct task_barred *barred,
+static enum status run_release(struct instance *instance, const struct failed_timer *failed_timers,
                                struct error *error)
 {
     struct task *task = instance->task;
     if (task_begin_release(instance, error) != STATUS_OK) {
         return task_store_failed(task, error);
     }
-    if (!is_barred(task, barred)) {
+    if (!fails_again(task, failed_timers)) {
         (void)task_release(task, 0);
     }
-    return task_finish_unit(task, error);
+    return task_finish_work(task, error);
 }
 
-enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task_barred *barred,
-                           struct error *error)
+enum status task_run_timer(struct task *task, int64_t wall_ms,
+                           const struct failed_timer *failed_timers, struct error *error)
 {
-    ensure(task->doom == STATUS_OK);
-    task_begin_unit(task, wall_ms);
+    ensure(task->abort_reason == STATUS_OK);
+    task_begin_work(task, wall_ms);
     struct due due;
     if (find_immediate(task, &due)) {
-        return run_durable(&due, LEAT_WALL_TIME, barred, error);
+        return run_durable(&due, LEAT_WALL_TIME, failed_timers, error);
     }
     for (leat_time_kind kind = LEAT_STREAM_TIME; kind <= LEAT_WALL_TIME; kind++) {
         if (find_due(task, kind, wall_ms, &due, error) != STATUS_OK) {
             return task_store_failed(task, error);
         }
         if (due.what == DUE_TIMER) {
-            return run_durable(&due, kind, barred, error);
+            return run_durable(&due, kind, failed_timers, error);
         }
         TRY(task_save_step(task, error));
         if (due.what != DUE_NOTHING) {
-            return due.what == DUE_TICK ? run_tick(&due, kind, barred, error)
-                                        : run_release(due.instance, barred, error);
+            return due.what == DUE_TICK ? run_tick(&due, kind, failed_timers, error)
+                                        : run_release(due.instance, failed_timers, error);
         }
     }
     return STATUS_NOT_FOUND;
@@ -301,17 +301,17 @@ enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task
 
 enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error)
 {
-    ensure(task->failed && task->doom == STATUS_OK);
-    ensure(task->timer.data != NULL);
-    if (task->tick != NULL) {
-        tick_pass(task->tick);
+    ensure(task->work.failed && task->abort_reason == STATUS_OK);
+    ensure(task->work.timer.data != NULL);
+    if (task->work.tick != NULL) {
+        tick_pass(task->work.tick);
         return STATUS_OK;
     }
     task_clear_failure(task);
-    if (task->releasing == NULL) {
+    if (task->work.releasing == NULL) {
         timer_drop(task);
     } else if (flags != 0) {
         (void)task_release(task, flags);
     }
-    return task_finish_unit(task, error);
+    return task_finish_work(task, error);
 }

@@ -12,20 +12,20 @@
 
 #include "task/task.h"
 
-/** A timer that is not to be called any more, and why. */
-struct task_barred {
-    struct bytes timer; /* as task->timer */
+/** A timer that has failed before and is not to be called again, and why. */
+struct failed_timer {
+    struct bytes timer; /* as task->work.timer */
     const struct error *why;
-    const struct task_barred *next;
+    const struct failed_timer *next;
 };
 
 /** Moves the watermarks after the inputs were changed in `times`. Timers may be due then. */
 void task_update_time(struct task *task);
 /** Runs the earliest due timer or tick. STATUS_NOT_FOUND: none is due. Else as task_run_record, but
- * a bad one stays due. One that is in the list `barred` (may be NULL) is bad for the reason given
- * there, and is not called. */
-enum status task_run_timer(struct task *task, int64_t wall_ms, const struct task_barred *barred,
-                           struct error *error);
+ *  a bad one stays due. One that is in the list `failed_timers` (may be NULL) is bad for the reason
+ *  given there, and is not called. */
+enum status task_run_timer(struct task *task, int64_t wall_ms,
+                           const struct failed_timer *failed_timers, struct error *error);
 /** Removes a timer that was a bad record and is skipped, so that it does not fire again. A released
  * record leaves its sorter; with `flags` (record/extensions/flags.h) it is processed once more. */
 enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error);

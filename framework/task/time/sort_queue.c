@@ -180,7 +180,8 @@ static bool is_head(const uint8_t *item, size_t left)
     return left > AT_ORIGIN && item[AT_ORIGIN_SIZE] <= SORT_ORIGIN_LIMIT && head_size(item) <= left;
 }
 
-/* LMDB keeps no checksums, so the sizes in a block are not trusted. */
+/* Whether a value is a sequence of whole items. LMDB keeps no checksums, so the sizes in a block
+   are not trusted. */
 static bool is_block(struct bytes value)
 {
     const uint8_t *item = value.data;
@@ -387,7 +388,7 @@ enum status sort_queue_peek(struct sort_queue *queue, struct store_table *table,
     return decode_item(next_item(run), arena, item) ? STATUS_OK : report_damage(queue, error);
 }
 
-/* It merges copies of the runs, which share their items with the originals. */
+/* Merges copies of the runs, which share their items with the originals. */
 enum status sort_queue_peek_many(struct sort_queue *queue, struct store_table *table,
                                  struct arena *arena, struct sort_peek *peek, struct error *error)
 {

@@ -24,7 +24,7 @@ struct sorter {
     int64_t reported; /* What the metric sort_waiting has of this sorter. */
 };
 
-/* A record that joins its sorter if the running unit ends clean. */
+/* A record that joins its sorter if the running work item ends clean. */
 struct admitted {
     struct sorter *sorter;
     struct bytes item;
@@ -44,7 +44,8 @@ static int64_t plus(int64_t time_ms, int64_t ms)
 
 /* ---- Opening and closing ---- */
 
-/* A part has the name of its node, and the node may have a sorter too. */
+/* Makes the name of a sorter's entries. A part has the name of its node, and the node may have a
+   sorter too. */
 static char *sorter_name(const struct instance *instance)
 {
     return memory_format("%s%s", instance->graph_node->name,
@@ -88,7 +89,8 @@ static void report_waiting(struct task *task, struct sorter *sorter, int64_t cou
     sorter->reported = count;
 }
 
-/* A node that the plan no longer sorts gets a sorter for the records that still wait. */
+/* Finds the instance whose sorter has this name, or NULL. A node that the plan no longer sorts gets
+   a sorter for the records that still wait. */
 static struct instance *find_owner(struct task *task, const char *name)
 {
     for (size_t i = 0; i < task->instance_count; i++) {
@@ -102,7 +104,8 @@ static struct instance *find_owner(struct task *task, const char *name)
     return NULL;
 }
 
-/* A sorter's entries begin with its name and 00. The one that has no more comes first. */
+/* Loads one entry of ORDER_TABLE. A sorter's entries begin with its name and 00. The first has no
+   more in its key, and sets `*owner` for the blocks that follow. */
 static enum status load_entry(struct task *task, struct bytes key, struct bytes value,
                               struct instance **owner, struct error *error)
 {
@@ -176,7 +179,7 @@ enum status task_open_sorters(struct task *task, struct error *error)
         }
     }
     if (task->store != NULL && load_sorters(task, error) != STATUS_OK) {
-        return error->status = task->doom;
+        return error->status = task->abort_reason;
     }
     for (size_t i = 0; i < task->instance_count; i++) {
         struct sorter *sorter = task->instances[i].sorter;
@@ -281,7 +284,7 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     const struct sort_key *key = order_key(task->order);
     if (passes(instance)) {
         if (instance->graph_node->disorder.in_partition) {
-            watch_order(instance, record, key, task->record_time.ms, -1);
+            watch_order(instance, record, key, task->work.record_time.ms, -1);
         }
         return SORT_IN_TURN;
     }
@@ -289,12 +292,14 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     if (record->value.data != NULL && record->timestamp_ms >= 0 && record->timestamp_ms < time_ms) {
         time_ms = larger(record->timestamp_ms, time_ms - sorter->order_ms);
     }
-    struct sort_item item = {
-        .time_ms = task->record_time.ms, .counts = task->record_time.counts, .record = *record};
+    struct sort_item item = {.time_ms = task->work.record_time.ms,
+                             .counts = task->work.record_time.counts,
+                             .record = *record};
     sort_key_at(&item.key, key, time_ms);
-    if (task->origin != NULL) {
+    if (task->work.origin != NULL) {
         item.topic_hash = sorting->topic_hashes[node_times_input(task->times)];
-        item.pack_number = task->releasing != NULL ? task_released_number(task) : task->pack_number;
+        item.pack_number =
+            task->work.releasing != NULL ? task_released_number(task) : task->work.pack_number;
     }
     struct bytes encoded = {0};
     if (time_ms >= 0 && !sort_queue_has_passed(sorter->queue, &item.key)) {
@@ -316,11 +321,11 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
 
 void task_finish_sorting(struct task *task, bool clean)
 {
-    if (clean && task->releasing != NULL) {
-        struct sorter *sorter = task->releasing->sorter;
+    if (clean && task->work.releasing != NULL) {
+        struct sorter *sorter = task->work.releasing->sorter;
         sort_queue_pop(sorter->queue);
         sorter->draining = sorter->draining && sort_queue_count(sorter->queue) > 0;
-        task->releasing = NULL;
+        task->work.releasing = NULL;
     }
     for (; task->sorting->admitted != NULL;
          task->sorting->admitted = task->sorting->admitted->next) {
@@ -347,8 +352,9 @@ bool task_waits_for_table(const struct instance *instance)
                node_times_watermark(instance->task->times, instance->node);
 }
 
-/* Idle inputs must release, because their last records lie at the watermark. Results of closed
-   windows even lie beyond it, and the watermark follows them, so that earlier timers fire first. */
+/* Whether the watermark has passed the first record, or all inputs are idle. Idle inputs must
+   release, because their last records lie at the watermark. Results of closed windows even lie
+   beyond it, and the watermark follows them, so that earlier timers fire first. */
 bool task_release_is_due(struct instance *instance, bool above_may_send)
 {
     const struct sorter *sorter = instance->sorter;
@@ -369,7 +375,8 @@ bool task_release_is_due(struct instance *instance, bool above_may_send)
     return true;
 }
 
-/* The position is that of the file when the record came, so the hash decides. A timer has none. */
+/* Finds the input that an item came by. It goes by the topic's hash, since the file may have
+   changed meanwhile. The result of a timer has none. */
 static uint32_t find_input(const struct task *task, const struct sort_item *item)
 {
     for (uint32_t i = 0; item->topic_hash != 0 && i < task->sub->input_count; i++) {
@@ -405,32 +412,34 @@ enum status task_begin_release(struct instance *instance, struct error *error)
 {
     struct task *task = instance->task;
     struct sorter *sorter = instance->sorter;
-    struct sort_item *item = task->released = arena_take(&task->arena, sizeof *item);
+    struct sort_item *item = task->work.released = arena_take(&task->arena, sizeof *item);
     TRY(sort_queue_peek(sorter->queue, task->tables[ORDER_TABLE].table, &task->arena, item, error));
     complete_item(task, item);
-    task->releasing = instance;
-    task->timer = identify(instance, item);
-    task->given = item->record;
+    task->work.releasing = instance;
+    task->work.timer = identify(instance, item);
+    task->work.given = item->record;
     return STATUS_OK;
 }
 
 const leat_record *task_released_record(const struct task *task)
 {
-    return task->released != NULL && task->released->record.topic != NULL ? &task->released->record
-                                                                          : NULL;
+    return task->work.released != NULL && task->work.released->record.topic != NULL
+               ? &task->work.released->record
+               : NULL;
 }
 
 uint32_t task_released_number(const struct task *task)
 {
-    return task->released->pack_number;
+    return task->work.released->pack_number;
 }
 
-/* The results take the time of the release, or they would be late for the next sorter. A record
-   that was processed at once upstream has a later sort time than record time, and keeps that. */
+/* Processes the released record. The results take the time of the release, or they would be late
+   for the next sorter. A record that was processed at once upstream has a later sort time than
+   record time, and keeps that. */
 enum status task_release(struct task *task, uint32_t flags)
 {
-    struct instance *instance = task->releasing;
-    const struct sort_item *item = task->released;
+    struct instance *instance = task->work.releasing;
+    const struct sort_item *item = task->work.released;
     int64_t order_ms = instance->sorter->order_ms;
     leat_record record = item->record;
     record.flags |= flags;
@@ -441,18 +450,18 @@ enum status task_release(struct task *task, uint32_t flags)
     int64_t time_ms = plus(item->key.time_ms, order_ms);
     node_times_fire_until(task->times, instance_run_time(instance, task_next_release(instance)));
     order_begin_release(task->order, &item->key, time_ms);
-    task->record_time.ms =
+    task->work.record_time.ms =
         item->time_ms < 0 ? NO_TIME : smaller(time_ms, plus(item->time_ms, order_ms));
-    task->record_time.counts = item->counts;
+    task->work.record_time.counts = item->counts;
     watch_order(instance, &record, &item->key, item->time_ms, -1);
 
     uint32_t taken = node_times_input(task->times);
     node_times_set_input(task->times, item->input == SORT_NO_INPUT ? taken : item->input);
-    task->origin = task_released_record(task);
+    task->work.origin = task_released_record(task);
     task->shared.value = record.value;
     task->shared.picks.scanned = NULL;
     enum status status = task_process(instance, &record);
-    task->origin = NULL;
+    task->work.origin = NULL;
     task->shared.value = (leat_bytes){0};
     node_times_set_input(task->times, taken);
     return status;
@@ -460,7 +469,7 @@ enum status task_release(struct task *task, uint32_t flags)
 
 /* ---- For looking ahead ---- */
 
-/* The records up to this sort time will be released before any other comes. Unlike
+/* Returns the sort time up to which records will be released before any other comes. Unlike
    task_release_is_due, this moves no time. */
 static int64_t due_until(const struct instance *instance)
 {

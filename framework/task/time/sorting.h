@@ -6,12 +6,12 @@
  *   sorter   stands in front of a node for which the plan has decided so, and keeps each record
  *            until no earlier one can come. Its records are in a queue (sort_queue.h).
  *   D        the disorder within a partition that the sorter also repairs; usually 0
- *   release  a record leaves the sorter. That is a unit of its own, which scheduler.c runs like a
- * timer
- *            that is due at the record's sort time + D + 1.
+ *   release  a record leaves the sorter. That is a work item of its own, which scheduler.c runs
+ *            like a timer that is due at the record's sort time + D + 1.
  *
  * Invariants
- *  - A sorter's records change only when a unit ends clean, so a failed unit has nothing to undo.
+ *  - A sorter's records change only when a work item ends clean, so a failed work item has nothing
+ *    to undo.
  *  - Its changes reach the store before each commit. After an abort it is loaded again.
  *  - It drops nothing. A record that comes too late for its place is processed at once.
  */
@@ -50,7 +50,7 @@ bool task_sorter_takes(const struct instance *instance, const struct graph_edge 
 /** Whether the first record in the sorter is due or about to be, and its number. */
 bool task_first_due_release(const struct instance *instance, uint64_t *arrival);
 struct sort_peek;
-/** Reads such records into the running unit's arena. A failure is that of the store. */
+/** Reads such records into the running work item's arena. A failure is that of the store. */
 enum status task_peek_releases(struct instance *instance, struct sort_peek *peek,
                                struct error *error);
 enum sort_outcome {
@@ -60,13 +60,13 @@ enum sort_outcome {
 };
 /** Offers the sorter a record of an input that is sorted. */
 enum sort_outcome task_sort_record(struct instance *instance, const leat_record *record);
-/** Ends the running unit for the sorters. */
+/** Ends the running work item for the sorters. */
 void task_finish_sorting(struct task *task, bool clean);
 /** The due time of the first record in the sorter of an instance; INT64_MAX: there is none. */
 int64_t task_next_release(const struct instance *instance);
 /** Whether that record is due. It may raise the watermark of the node. */
 bool task_release_is_due(struct instance *instance, bool above_may_send);
-/** Makes that record the subject of the running unit. A failure is that of the store. */
+/** Makes that record the subject of the running work item. A failure is that of the store. */
 enum status task_begin_release(struct instance *instance, struct error *error);
 /** Processes it, with these further flags (record/extensions/flags.h). */
 enum status task_release(struct task *task, uint32_t flags);

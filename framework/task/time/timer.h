@@ -4,12 +4,12 @@
  *
  * Invariants
  *  - A timer is an entry of the table TIMER_TABLE. It is changelogged, undone and restored like any
- *    other write, and is removed in the unit that runs its callback.
+ *    other write, and is removed in the work item that runs its callback.
  *  - Its key is its *identity*, and sorts in the order of firing within a node:
  *      kind, time, node, NUL, id, null mark, key
  *    The sign bit of the time is flipped, so that byte order is numeric order.
  *  - A *step* (record/extensions/timer_roles.h) stays in memory if it fires next. It is written
- *    before any other unit runs, when its own unit fails, and before a commit.
+ *    before any other work item runs, when its own work item fails, and before a commit.
  *  - A timer of a node that the topology no longer has, or that takes no timers, stays where it is.
  */
 #ifndef LEAT_TASK_TIMER_H
@@ -51,13 +51,13 @@ enum status timer_find_any(struct instance *instance, leat_time_kind kind, bool 
 /** The watermark at which a timer of stream time is due: its time plus the node's extra grace. */
 int64_t timer_due_time(const struct instance *instance, int64_t time_ms);
 
-/** Takes the timer that timer_search has found, for the running unit to call. Its identity becomes
- *  task->timer. After a failure the transaction must abort. */
+/** Takes the timer that timer_search has found, for the running work item to call. Its identity
+ *  becomes task->work.timer. After a failure the transaction must abort. */
 enum status timer_take(struct instance *instance, leat_time_kind kind, leat_timer *timer,
                        struct error *error);
-/** Keeps that timer due after its unit was undone. */
+/** Keeps that timer due after its work item was undone. */
 enum status timer_put_back(struct task *task, struct error *error);
-/** Removes that timer after its unit was undone. */
+/** Removes that timer after its work item was undone. */
 void timer_drop(struct task *task);
 /** Makes the identity of a periodic timer, which no stored timer has, in the arena. */
 struct bytes timer_tick_identity(struct instance *instance, const leat_timer *tick);

@@ -311,7 +311,8 @@ static void derive_node(struct planning *planning, uint32_t index)
             looks_up = true;
         }
     }
-    planning->graph->nodes[index].has_ordered_input = own->kind == GRAPH_OPERATOR && node->sorted.order == PLAN_ORDERED;
+    planning->graph->nodes[index].has_ordered_input =
+        own->kind == GRAPH_OPERATOR && node->sorted.order == PLAN_ORDERED;
     if (planning_is_operator(planning, index)) {
         choose_sorter(planning, index);
         choose_extra_grace(planning, index);

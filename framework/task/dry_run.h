@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Trial: calls init and close of one operator on empty stores, as if it were the whole topology.
+ * Dry run: calls init and close of one operator on empty stores, as if it were the whole topology.
  * That is how a program learns what the operator declares, and what it refuses of its parameters.
  */
-#ifndef LEAT_TASK_TRIAL_H
-#define LEAT_TASK_TRIAL_H
+#ifndef LEAT_TASK_DRY_RUN_H
+#define LEAT_TASK_DRY_RUN_H
 
 #include "task/task.h"
 
@@ -12,18 +12,18 @@
    report a failed init as STATUS_BAD_CONFIG, at its place in the file. */
 
 /** The operator's log lines and warnings are written. */
-enum status trial_check(const struct program *program, size_t index, struct error *error);
+enum status dry_run_check(const struct program *program, size_t index, struct error *error);
 /** Fills `declared` anew, also after a failure, and drops what the operator logs or warns of. A
  *  plugin of an ABI without declarations is not called. */
-enum status trial_learn(const struct program *program, size_t index, struct declared *declared,
-                        struct error *error);
+enum status dry_run_learn(const struct program *program, size_t index, struct declared *declared,
+                          struct error *error);
 /** Fills `declared` anew with what the descriptor alone says. */
-void trial_describe(const struct program *program, size_t index, struct declared *declared);
+void dry_run_describe(const struct program *program, size_t index, struct declared *declared);
 /** Frees what these two have made. Takes a zeroed struct. */
-void trial_forget(struct declared *declared);
+void dry_run_forget(struct declared *declared);
 
 /** A task that has the operator as its node 0, and no store. It must not be moved. */
-struct trial {
+struct dry_run {
     struct task *task;
     struct graph_node node;
     struct graph_sub_topology sub;
@@ -36,8 +36,8 @@ struct trial {
 };
 
 /** `declared` becomes program->declaring of the task, and may be NULL. No instance is open yet. */
-void trial_init(struct trial *trial, const struct program *program, size_t index,
-                struct declared *declared);
-void trial_finish(struct trial *trial);
+void dry_run_init(struct dry_run *dry_run, const struct program *program, size_t index,
+                  struct declared *declared);
+void dry_run_finish(struct dry_run *dry_run);
 
 #endif

@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "task/letter.h"
+#include "task/dead_letters.h"
 
 #include "record/extensions/flags.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
 
-const struct config_operator *letter_operator(const struct task *task)
+const struct config_operator *task_failed_operator(const struct task *task)
 {
     const struct program *program = task->program;
-    ensure(task->failed_node < program->graph->node_count);
-    const struct graph_node *node = &program->graph->nodes[task->failed_node];
+    ensure(task->work.failed_node < program->graph->node_count);
+    const struct graph_node *node = &program->graph->nodes[task->work.failed_node];
     return node->kind == GRAPH_OPERATOR ? &program->config->operators[node->config_index] : NULL;
 }
 
-void letter_stage(struct task *task, const struct letter *letter)
+void task_stage_dead_letter(struct task *task, const struct failed_work *letter)
 {
     const struct program *program = task->program;
     ensure(task->outputs == NULL && program->graph->dead_letter != GRAPH_NONE);
     const leat_record *read = letter->record != NULL ? letter->record : task_released_record(task);
     struct dead_letter dead = {
-        .record = read == NULL ? &task->given : read,
+        .record = read == NULL ? &task->work.given : read,
         .from_topic = read != NULL,
         .why = letter->why->text,
         .application = program->config->application,
@@ -27,7 +27,8 @@ void letter_stage(struct task *task, const struct letter *letter)
         .omit = letter->omit,
     };
     if (read != NULL) {
-        dead.pack_number = letter->record != NULL ? task->pack_number : task_released_number(task);
+        dead.pack_number =
+            letter->record != NULL ? task->work.pack_number : task_released_number(task);
     }
     if (letter->node != GRAPH_NONE) {
         const struct graph_node *node = &program->graph->nodes[letter->node];
@@ -40,7 +41,7 @@ void letter_stage(struct task *task, const struct letter *letter)
     task_stage(task, program->graph->dead_letter, &record);
 }
 
-bool letter_keeps_record(const struct task *task, uint32_t node)
+bool task_keeps_failed_record(const struct task *task, uint32_t node)
 {
     const struct program *program = task->program;
     const struct graph_node *from = &program->graph->nodes[node];
@@ -63,18 +64,18 @@ static enum status require_change(enum status status, struct error *error)
                      why.text);
 }
 
-enum status letter_keep_record(struct task *task, uint32_t node, const leat_record *record,
-                               struct error *error)
+enum status task_keep_failed_record(struct task *task, uint32_t node, const leat_record *record,
+                                    struct error *error)
 {
     leat_record change = *record;
     change.flags = RECORD_WITHOUT_RESULT;
     return require_change(task_run_record(task, node, &change, task->wall_ms, error), error);
 }
 
-enum status letter_drop_timer(struct task *task, struct error *error)
+enum status task_drop_failed_timer(struct task *task, struct error *error)
 {
-    bool keeps = task->releasing != NULL && task->releasing->config->owner == NULL &&
-                 task->releasing->config->inputs[0].rows != NULL;
+    bool keeps = task->work.releasing != NULL && task->work.releasing->config->owner == NULL &&
+                 task->work.releasing->config->inputs[0].rows != NULL;
     return keeps ? require_change(task_drop_timer(task, RECORD_WITHOUT_RESULT, error), error)
                  : task_drop_timer(task, 0, error);
 }

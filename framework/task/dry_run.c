@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "task/trial.h"
+#include "task/dry_run.h"
 
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -10,8 +10,10 @@
 
 enum { DECLARES_SINCE = 3 }; /* The ABI that has leat_declare_time. */
 
-/* A failure that begins with "NAME: " is reported at the parameter or clause of that name. */
-static enum status blame(const struct config_operator *node, const char *why, struct error *error)
+/* Gives a failure of init its place in the file. A failure that begins with "NAME: " is reported at
+   the parameter or clause of that name. */
+static enum status locate_failure(const struct config_operator *node, const char *why,
+                                  struct error *error)
 {
     for (size_t i = 0; i < node->param_count; i++) {
         const struct named_value *param = &node->params[i];
@@ -36,65 +38,65 @@ static struct graph_time_use time_use_of(const struct instance *instance)
     return use;
 }
 
-void trial_init(struct trial *trial, const struct program *program, size_t index,
-                struct declared *declared)
+void dry_run_init(struct dry_run *dry_run, const struct program *program, size_t index,
+                  struct declared *declared)
 {
     const char *name = program->config->operators[index].name;
-    *trial = (struct trial){
+    *dry_run = (struct dry_run){
         .node = {.kind = GRAPH_OPERATOR, .name = name, .config_index = (uint32_t)index},
-        .sub = {.name = name, .nodes = &trial->first, .node_count = 1},
-        .graph = {.nodes = &trial->node,
+        .sub = {.name = name, .nodes = &dry_run->first, .node_count = 1},
+        .graph = {.nodes = &dry_run->node,
                   .node_count = 1,
-                  .sub_topologies = &trial->sub,
+                  .sub_topologies = &dry_run->sub,
                   .sub_topology_count = 1},
         .program = *program};
-    trial->program.graph = &trial->graph;
-    trial->program.time_planned = false;
-    trial->program.declaring = declared;
-    random_init(&trial->random, 1);
-    meters_init(&trial->meters, 1);
-    trial->task =
-        task_create(&trial->program, 0, 0, &trial->partitions, &trial->random, &trial->meters);
-    ensure(trial->task->store == NULL); /* Reads of its tables find nothing. */
+    dry_run->program.graph = &dry_run->graph;
+    dry_run->program.time_planned = false;
+    dry_run->program.declaring = declared;
+    random_init(&dry_run->random, 1);
+    meters_init(&dry_run->meters, 1);
+    dry_run->task = task_create(&dry_run->program, 0, 0, &dry_run->partitions, &dry_run->random,
+                                &dry_run->meters);
+    ensure(dry_run->task->store == NULL); /* Reads of its tables find nothing. */
 }
 
-void trial_finish(struct trial *trial)
+void dry_run_finish(struct dry_run *dry_run)
 {
-    task_destroy(trial->task);
-    meters_finish(&trial->meters);
+    task_destroy(dry_run->task);
+    meters_finish(&dry_run->meters);
 }
 
-static enum status run_trial(const struct program *program, size_t index, struct declared *declared,
-                             struct error *error)
+static enum status run_dry_run(const struct program *program, size_t index,
+                               struct declared *declared, struct error *error)
 {
     const struct config_operator *node = &program->config->operators[index];
-    struct trial trial;
-    trial_init(&trial, program, index, declared);
-    struct task *task = trial.task;
+    struct dry_run dry_run;
+    dry_run_init(&dry_run, program, index, declared);
+    struct task *task = dry_run.task;
     enum status status = task_open_instances(task, clock_wall_ms(clock_system()), error);
     if (declared != NULL) {
         declared->time_use = time_use_of(&task->instances[0]);
     }
     if (declared != NULL && program->shared != NULL) {
-        shared_note_trial(program->shared, index, task->instances[0].declarations,
-                          status == STATUS_OK ? NULL : task->instances[0].fail_text);
+        shared_note_dry_run(program->shared, index, task->instances[0].declarations,
+                            status == STATUS_OK ? NULL : task->instances[0].fail_text);
     }
     if (status != STATUS_OK) {
-        status = blame(node, task->instances[0].fail_text, error);
+        status = locate_failure(node, task->instances[0].fail_text, error);
     }
-    trial_finish(&trial);
+    dry_run_finish(&dry_run);
     return status;
 }
 
-enum status trial_check(const struct program *program, size_t index, struct error *error)
+enum status dry_run_check(const struct program *program, size_t index, struct error *error)
 {
-    return run_trial(program, index, NULL, error);
+    return run_dry_run(program, index, NULL, error);
 }
 
-void trial_describe(const struct program *program, size_t index, struct declared *declared)
+void dry_run_describe(const struct program *program, size_t index, struct declared *declared)
 {
     const struct plugin *plugin = program->plugins[index];
-    trial_forget(declared);
+    dry_run_forget(declared);
     declared->descriptor = &plugin->descriptor;
     declared->param_count = plugin->param_count;
     declared->input_count = plugin->input_count;
@@ -106,18 +108,18 @@ void trial_describe(const struct program *program, size_t index, struct declared
     }
 }
 
-enum status trial_learn(const struct program *program, size_t index, struct declared *declared,
-                        struct error *error)
+enum status dry_run_learn(const struct program *program, size_t index, struct declared *declared,
+                          struct error *error)
 {
-    trial_describe(program, index, declared);
+    dry_run_describe(program, index, declared);
     enum status status = program->plugins[index]->descriptor.abi_version < DECLARES_SINCE
                              ? STATUS_OK
-                             : run_trial(program, index, declared, error);
+                             : run_dry_run(program, index, declared, error);
     plan_complete(&program->config->operators[index], declared);
     return status;
 }
 
-void trial_forget(struct declared *declared)
+void dry_run_forget(struct declared *declared)
 {
     free(declared->inputs);
     free(declared->outputs);
