@@ -129,7 +129,7 @@ class Application:
 
     def reset(self, nodes):
         """Only the changelogs that the new file uses are emptied."""
-        self.program.call("reset", "--execute")
+        self.program.call("reset", "--to", "beginning", "--execute")
         self.forget_removed({})
         self.states = {name: [[]] for name in nodes}
         for topic in topics_of(nodes):
