@@ -67,6 +67,8 @@ CASES = [
     setting("unstable_updates", '"order": "time" on "t"', {"t": count("b", by="x"), "j": lookup("t", HISTORY)}, "t", order="time"),
     Case("scattered_rows", '"by" and latest(x)', {"sources": UPDATES, **REKEYED, "s": sql("k", by="key")}, {"n": count("s", params=LATEST, by="key")}),
     Case("merged_rows", "with latest(x)", {"sources": UPDATES, "s": sql(["a", "b"])}, {"n": count("s", params=LATEST)}),
+    setting("unknown_result_field", "the fields there are: x", {"n": count("a", params=LATEST, select="y")}, "n", select="x"),
+    setting("unknown_field", "the fields there are: x", {"n": count("a", params=LATEST), "s": sql("n", where="y")}, "s", where="x"),
     setting("drops_rows", '"table": true, or false', {"s": sql("b", "SELECT * FROM record WHERE x"), "j": lookup("s", HISTORY)}, "s", table=True),
 ]
 
@@ -90,7 +92,8 @@ class Advice(PlanCase):
 
     def test_each_message_of_the_plan_has_a_case(self):
         code = "".join(file.read_text() for file in (harness.ROOT / "framework" / "topology" / "plan").glob("*.c"))
-        self.assertEqual(set(re.findall(r'findings_add\(\s*planning,[^";]*"(\w+)"', code)), {case.id for case in CASES})
+        calls = re.findall(r'findings_add\(\s*planning,[^";]*"(\w+)"(?: : "(\w+)")?', code)
+        self.assertEqual({name for names in calls for name in names if name}, {case.id for case in CASES})
 
 
 if __name__ == "__main__":
