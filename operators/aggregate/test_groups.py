@@ -12,7 +12,8 @@ T = 1714554000000
 class Groups(harness.TestCase):
     def start(self, columns, values, partitions=2, by="shop", **params):
         """`values` are pairs of seconds and value. Returns the log of a run."""
-        node = {"use": "aggregate", "from": "in", "by": by, "params": {"columns": columns, "window": "tumbling", "size": "10s", **params}}
+        node = {"use": "aggregate", "from": "in", "by": by,
+                "params": {"columns": columns, "window": "tumbling", "size": "10s", **params}}
         self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "operators": {"n": node},
                         "sinks": {"out": {"topic": "out", "from": "n"}}})
         self.job.create_topics(partitions=partitions)
@@ -30,11 +31,13 @@ class Groups(harness.TestCase):
     def test_a_field_that_differs_within_its_group_warns_unless_it_is_first(self):
         for column, other, warns in ("who", 2, True), ("who", 1.0, False), ("first(who) AS who", 2, False):
             with self.subTest(column=column, other=other), harness.Job() as self.job:
-                log = self.start([column, "row_number(x, 2) AS x"], [(0, {"shop": 1, "who": 1, "x": 1}), (1, {"shop": 1, "who": other, "x": 2})])
+                log = self.start([column, "row_number(x, 2) AS x"],
+                                 [(0, {"shop": 1, "who": 1, "x": 1}), (1, {"shop": 1, "who": other, "x": 2})])
                 self.assertEqual('"who" differs within a group' in log, warns, log)
 
     def test_equal_timestamps_warn_if_partitions_decide_between_two_values(self):
-        for function, partitions, other, warns in ("first", 2, 2, True), ("last", 2, 2, True), ("last", 1, 2, False), ("last", 2, 1, False):
+        for function, partitions, other, warns in ("first", 2, 2, True), ("last", 2, 2, True), ("last", 1, 2, False), ("last", 2,
+                                                                                                                       1, False):
             with self.subTest(function, partitions=partitions, other=other), harness.Job() as self.job:
                 log = self.start([f"{function}(x) AS x"], [(0, {"shop": 1, "x": 1}), (0, {"shop": 1, "x": other})], partitions)
                 self.assertEqual(f"have the timestamp {T}" in log, warns, log)

@@ -73,7 +73,8 @@ class Lookups(harness.TestCase):
         self.define({"ttl": "8s"}, ["left"])
         self.run_with([0], [])
         # Whichever partition is read first, it has a late event of a key whose early event lies elsewhere.
-        self.job.produce("events", [record | {"partition": (KEYS.index(record["key"]) + record["value"]["at"]) % 3} for record in records([1, 20, 21])])
+        self.job.produce("events", [record | {"partition": (KEYS.index(record["key"]) + record["value"]["at"]) % 3}
+                                    for record in records([1, 20, 21])])
         self.job.run()
         self.expect({1: 0, 20: None, 21: None})
 

@@ -311,7 +311,8 @@ class Timers(Runs):
     def test_a_timer_does_not_overtake_what_an_upstream_timer_of_its_time_has_caused(self):
         """`count` numbers its results. Its key sorts before, between and after the keys of the upstream timers."""
         alarm = {"state": "timestamp", "select": "", "until": "state + 60000", "end": "SELECT 1 AS v FROM record"}
-        count = {"state": "json_object('v', coalesce(state.v, 0) + 1, 'at', coalesce(state.at, timestamp))", "until": "state.at + 60001",
+        count = {"state": "json_object('v', coalesce(state.v, 0) + 1, 'at', coalesce(state.at, timestamp))",
+                 "until": "state.at + 60001",
                  "select": "SELECT state.v AS v FROM record", "end": "SELECT state.v + 1 AS v FROM record"}
         for key in "amz":
             with self.subTest(key), harness.Job() as self.job:
@@ -325,14 +326,16 @@ class Timers(Runs):
 
     def test_closing_fires_the_timers_of_a_chain_in_order_of_time(self):
         def alarm(ms):
-            return {"state": "timestamp", "select": "SELECT 0 AS v FROM record", "until": f"state + {ms}", "end": "SELECT 0 AS v FROM record"}
+            return {"state": "timestamp", "select": "SELECT 0 AS v FROM record", "until": f"state + {ms}",
+                    "end": "SELECT 0 AS v FROM record"}
 
         self.write({"slow": {"use": "sql_keyed", "from": "in", "by": "key", "params": alarm(9000)},
                     "fast": {"use": "sql_keyed", "from": "slow", "params": alarm(2000)}})
         self.job.create_topics()
         self.job.produce("in", [{**reading(seconds, 0), "key": key} for seconds, key in enumerate("ab")])
         self.job.run("--close-windows")
-        self.assertEqual([(record["timestamp_ms"] - T) // SECOND for record in self.job.consume("out")], [0, 1, 2, 3, 9, 10, 11, 12])
+        self.assertEqual([(record["timestamp_ms"] - T) // SECOND for record in self.job.consume("out")],
+                         [0, 1, 2, 3, 9, 10, 11, 12])
 
 
 class Delay(Runs):

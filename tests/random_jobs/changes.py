@@ -17,8 +17,10 @@ from verdict import Failure
 NAMES, TOPICS, KEYS = ("one", "two", "three"), ("orders", "users", "web"), ("a", "b", "A", "B")
 # What each kind of node may have. The first input of a join is its stream.
 CHOICES = {
-    "aggregate": {"from": (["orders"], ["orders"], ["web"], ["orders", "web"]), "by": (None, "key", "upper(key)"), "function": ("sum", "min")},
-    "join_table": {"from": (["orders", "users"], ["orders", "users"], ["web", "users"], ["orders", "users", "web"]), "by": (None, "key", "upper(key)")},
+    "aggregate": {"from": (["orders"], ["orders"], ["web"], ["orders", "web"]), "by": (None, "key", "upper(key)"),
+                  "function": ("sum", "min")},
+    "join_table": {"from": (["orders", "users"], ["orders", "users"], ["web", "users"], ["orders", "users", "web"]),
+                   "by": (None, "key", "upper(key)")},
     "sql": {"from": (["orders"], ["web"], ["users"])},
 }
 
@@ -43,7 +45,8 @@ def draw_changes(seed):
         steps.append({"edits": edits, "reset": chance.random() < 0.15, "lose_disk": chance.random() < 0.3})
     for number, step in enumerate(steps):
         keys = {"users": chance.sample(KEYS[:2], 1 if number else 2), "orders": KEYS, "web": KEYS}
-        step["records"] = [[topic, key, 100 * number + 10 * i + k] for i, topic in enumerate(keys) for k, key in enumerate(keys[topic])]
+        step["records"] = [[topic, key, 100 * number + 10 * i + k] for i, topic in enumerate(keys) for k,
+                           key in enumerate(keys[topic])]
     return {"steps": steps, "partitions": chance.choice((1, 2))}
 
 
@@ -57,13 +60,15 @@ def operator_of(name, node):
     if node["use"] == "aggregate":
         return {"use": "aggregate", "from": node["from"], "params": {"columns": [f"{node['function']}(n) AS n"]},
                 "select": f"'{name}' AS node, n", **({"by": node["by"]} if node["by"] else {})}
-    return {"use": "join_table", "from": {"left": node["from"][0], "right": node["from"][1:]}, "params": {"history": "1h", "type": "left"},
+    return {"use": "join_table", "from": {"left": node["from"][0], "right": node["from"][1:]},
+            "params": {"history": "1h", "type": "left"},
             "select": f"'{name}' AS node, right.n AS n", **({"by": {"right": node["by"]}} if node["by"] else {})}
 
 
 def file_of(nodes):
     """A reset waits for static members, so these are dynamic."""
-    return {"application": "job", "broker": {"kind": "local", "directory": "data", "membership": "dynamic"}, "state": {"directory": "state"},
+    return {"application": "job", "broker": {"kind": "local", "directory": "data", "membership": "dynamic"},
+            "state": {"directory": "state"},
             "sources": {topic: {"topic": topic} for topic in topics_of(nodes)},
             "operators": {name: operator_of(name, node) for name, node in nodes.items()},
             "sinks": {f"to_{name}": {"topic": "out", "from": name} for name in nodes}}

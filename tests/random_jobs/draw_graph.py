@@ -95,7 +95,8 @@ class Graph:
                   "select": "SELECT g, state.n AS n FROM record" if passes else "",
                   "until": f"state.at + {self.random.choice((1, 2, 3, 5)) * self.unit_ms}",
                   "end": "SELECT state.g AS g, state.n + 1 AS n FROM record"}
-        return self.keyed("sql_keyed", feed, params, **self.order()), Output(name, frozenset([name, *(feed.causes if passes else ())]))
+        node = self.keyed("sql_keyed", feed, params, **self.order())
+        return node, Output(name, frozenset([name, *(feed.causes if passes else ())]))
 
     def distinct(self, _):
         feed = self.events()
@@ -108,7 +109,8 @@ class Graph:
         return node, Output(name, feed.causes | {name}, is_table=True, deletes=expires)
 
     def window(self, name):
-        kind = self.random.choice(({"window": "tumbling", "size": self.duration(2, 5)}, {"window": "session", "gap": self.duration(2)},
+        kind = self.random.choice(({"window": "tumbling", "size": self.duration(2, 5)},
+                                   {"window": "session", "gap": self.duration(2)},
                                    {"window": "hopping", "size": self.duration(6), "advance": self.duration(3)},
                                    {"window": "sliding", "size": self.duration(6)}))
         slides = kind["window"] == "sliding"
@@ -119,12 +121,14 @@ class Graph:
     def lookup(self, _):
         left = self.events(needs_order=False) if self.random.random() < 0.5 else self.outputs[0]
         right = self.pick(lambda output: not output.has_ties)
-        return self.join("join_table", left, right, {"history": self.duration(4, 200), "type": "left"}, ("g", "g", "key", None)), left
+        return self.join("join_table", left, right, {"history": self.duration(4, 200), "type": "left"},
+                         ("g", "g", "key", None)), left
 
     def join_streams(self, name):
         left, right = self.events(needs_order=False), self.events(needs_order=False)
         params = {"type": self.random.choice(("inner", "left")), "before": self.duration(0, 2), "after": self.duration(1, 3)}
-        return self.join("join_streams", left, right, params, ("g", "key")), Output(name, left.causes | right.causes, has_ties=True)
+        node = self.join("join_streams", left, right, params, ("g", "key"))
+        return node, Output(name, left.causes | right.causes, has_ties=True)
 
     def join_tables(self, name):
         left, right = (self.pick(lambda output: not output.has_ties) for _ in "12")
@@ -133,7 +137,8 @@ class Graph:
 
     def sum_of_rows(self, name):
         feed = self.pick(lambda output: not output.has_ties)
-        node = {"use": "aggregate", "from": feed.name, "by": "g", "table": True, "order": "time", "params": {"columns": ["g", "sum(n) AS n"]}}
+        node = {"use": "aggregate", "from": feed.name, "by": "g", "table": True, "order": "time",
+                "params": {"columns": ["g", "sum(n) AS n"]}}
         return node, Output(name, feed.causes, True, True, has_ties=True)
 
     # ---- The graph ----

@@ -71,7 +71,8 @@ class Trial:
         has_python = (harness.BUILD / "operators" / "python_keyed.so").exists()
         feeds = json.dumps([node["from"] for kind in ("operators", "repartitions") for node in self.topology[kind].values()])
         return {name: ported(node) if has_python and "end" in node["params"] and node["params"]["until"].startswith("state + ")
-                and name[-1] in "13579" and f'"{name}"' not in feeds else node for name, node in self.topology["operators"].items()}
+                and name[-1] in "13579" and f'"{name}"' not in feeds
+                else node for name, node in self.topology["operators"].items()}
 
     def has_sorter(self):
         parts = json.loads(self.program.call("describe", "--json").stdout)["sub_topologies"]
