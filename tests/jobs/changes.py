@@ -107,6 +107,9 @@ CHANGES = [
     refused("the partitioner is changed", recipe(), recipe(partitioner="crc32"), "keys would move away", 1, KEPT, True),
     Change("a node with by is renamed", job(by="customer"), job(by="customer", name="sums"), {"sums": "new", None: "unused"}, 1,
            "-changelog, which stays unused"),
+    refused("by is changed, and the node reads a new source", job(by="customer"),
+            job(by="amount", beside=COPY["operators"]["copy"], **{"from": "users"})
+            | {"sources": {"orders": {"topic": "orders"}, "users": {"topic": "people"}}}, '"by" or "table" was added', 1),
 ]
 
 

@@ -95,6 +95,24 @@ static bool may_have_run_since(const struct graph *graph, const struct graph_nod
     return found;
 }
 
+/* Returns whether the sources that once fed the node name only other groupings for it. They decide
+   if all of its present sources are new, and so have no offsets. */
+static bool differs_on_former_sources(const struct graph_node *node,
+                                      const struct broker_offset *offsets, size_t count)
+{
+    bool differs = false;
+    for (size_t i = 0; i < count; i++) {
+        const char *text = offsets[i].metadata;
+        int64_t removed = metadata_find(text, METADATA_REMOVED, node->name_hash, -1);
+        int64_t grouping = metadata_find(text, METADATA_GROUPING, node->name_hash, removed);
+        if (grouping == node->grouping) {
+            return false;
+        }
+        differs |= grouping >= 0;
+    }
+    return differs;
+}
+
 /* Returns whether the node's grouping differs from the committed one. One offset that agrees is
    enough: the run that wrote it has passed this check, and may have ended before it had written the
    others. But a node without grouping has no entry, and neither has a source that never fed it. */
@@ -125,7 +143,7 @@ static bool has_changed(const struct graph *graph, uint32_t index,
     if (differs && agrees) {
         return node->grouping == 0 && !may_have_run_since(graph, node, latest, offsets, count);
     }
-    return differs;
+    return differs || (!agrees && differs_on_former_sources(node, offsets, count));
 }
 
 /* ---- The search for state ---- */
