@@ -31,6 +31,7 @@ class Output:
 class Graph:
     def __init__(self, seed):
         self.random = random.Random(f"graph {seed}")
+        self.is_chain = seed % 6 == 0
         self.unit_ms = self.random.choice((1, 1000))
         self.topology = {"sources": {}, "repartitions": {}, "operators": {}, "sinks": {}}
         self.job = {"topology": self.topology, "records": {}}
@@ -58,7 +59,7 @@ class Graph:
     def pick(self, fits=lambda _: True):
         """Prefers the newest output, so that graphs grow deep."""
         outputs = list(filter(fits, self.outputs))
-        return outputs[-1] if self.random.random() < 0.6 else self.random.choice(outputs)
+        return outputs[-1] if self.is_chain or self.random.random() < 0.6 else self.random.choice(outputs)
 
     def events(self, needs_order=True):
         """One output without tombstones, or two that are merged."""
@@ -148,11 +149,11 @@ class Graph:
         read = {feed for node in operators.values() for feed in feeds_of(node)}
         return prune(self.job, [name for name in operators if name not in read])
 
-    def try_node(self):
+    def try_node(self, draw=None):
         """Adds a node, unless `check --strict` objects. Names are in no relation to the order of the graph."""
         operators = self.topology["operators"]
         name = f"{self.random.choice('bnx')}{len(operators)}"
-        (draw,) = self.random.choices(list(WEIGHTS), WEIGHTS.values())
+        draw = draw or self.random.choices(list(WEIGHTS), WEIGHTS.values())[0]
         operators[name], output = draw(self, name)
         with Trial(self.with_sinks()) as trial:
             accepted = trial.program.call("check", "--strict", code=None).returncode == 0
@@ -164,12 +165,16 @@ class Graph:
 
 WEIGHTS = {Graph.checksum: 4, Graph.timer: 7, Graph.distinct: 1, Graph.running_total: 2, Graph.window: 3, Graph.lookup: 5,
            Graph.join_streams: 1, Graph.join_tables: 1, Graph.sum_of_rows: 0.5}
+# Some graphs begin so, since chance seldom gives timers of equal times in two nodes and then a node that shows their order.
+CHAIN = Graph.timer, Graph.timer, Graph.checksum
 
 
 def draw_graph(seed):
     """A job as draw.py gives it. It also lists the nodes whose outputs are "tables"."""
     graph = Graph(seed)
     count = graph.random.choice((2, 3, 3, 4, 4, 5))
+    while graph.is_chain and len(graph.topology["operators"]) < len(CHAIN):
+        graph.try_node(CHAIN[len(graph.topology["operators"])])
     while len(graph.topology["operators"]) < count:
         graph.try_node()
     return graph.with_sinks() | {"tables": [output.name for output in graph.outputs if output.is_table]}
