@@ -1,10 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Evaluates the SQL of a drawn job with Python's SQLite. Keywords must be in upper case, and names in lower case."""
+"""Evaluates the SQL of a drawn job with Python's SQLite. Keywords must be in upper case, and names in lower case.
+
+Comparisons and arithmetic follow docs/sql.md instead: operations.py turns them into calls of its own functions.
+"""
 import functools
 import json
 import re
 import sqlite3
 from decimal import Decimal
+
+import operations
 
 NAME = re.compile(r"[a-z_][\w.]*")
 TOKEN = re.compile(r"'[^']*'|\b[a-z_][\w.]*\(?")
@@ -13,7 +18,9 @@ STATEMENT = re.compile(r"SELECT (.*) FROM record(?: WHERE (.*))?")
 
 @functools.cache
 def database():
-    return sqlite3.connect(":memory:")
+    connection = sqlite3.connect(":memory:")
+    operations.register(connection)
+    return connection
 
 
 def parse(text):
@@ -42,9 +49,9 @@ def prepare(expression):
         if not NAME.fullmatch(match[0]):
             return match[0]
         names.append(match[0])
-        return "?"
+        return f"?{len(names)}"
 
-    return "SELECT " + TOKEN.sub(replace, expression), names
+    return "SELECT " + operations.rewrite(TOKEN.sub(replace, expression)), names
 
 
 def look_up(name, record, variables):
