@@ -8,6 +8,7 @@ that release's bytes as a value and as a key, and none newly fails, except in th
 Expressions grow in rounds: the operands of one round are expressions of earlier ones on which both builds agree. So a
 difference belongs to the outermost operation, and the values of its operands decide whether it is a listed correction.
 """
+
 import collections
 import json
 import math
@@ -18,36 +19,189 @@ import sys
 
 from harness import BUILD
 
-FIELDS = ["0", "1", "7", "-3", "100", "2", "9223372036854775807", "-9223372036854775808", "9007199254740993", "1714550400250",
-          "1714550400", "19.99", "100.10", "0.1", "-2.5", "5.0", "0.0", "52.520008", "1e3", "1e308", "0.30000000000000004",
-          "12345678901234567890", "true", "false", "null", '""', '"NA"', '"abc"', '"Abc"', '"MÜNCHEN"', '" a b "', '"a%"',
-          r'"\u00e4\n"', '"7"', '"007"', '" 5 "', '"5.10"', '"250.00"', '"1e3"', '"1,234"', '"12abc"', '"-"', '"true"', '"FALSE"',
-          '"2024-05-01"', '"2024-05-01T08:15:30Z"', '"2024-05-01 12:00:00"', '"2024-05-01T10:00:00.250+02:00"', '"12:30"',
-          "[1, 2]", '{"a": 1, "b": "x"}', r'"{\"a\":2.50}"']
+FIELDS = [
+    "0",
+    "1",
+    "7",
+    "-3",
+    "100",
+    "2",
+    "9223372036854775807",
+    "-9223372036854775808",
+    "9007199254740993",
+    "1714550400250",
+    "1714550400",
+    "19.99",
+    "100.10",
+    "0.1",
+    "-2.5",
+    "5.0",
+    "0.0",
+    "52.520008",
+    "1e3",
+    "1e308",
+    "0.30000000000000004",
+    "12345678901234567890",
+    "true",
+    "false",
+    "null",
+    '""',
+    '"NA"',
+    '"abc"',
+    '"Abc"',
+    '"MÜNCHEN"',
+    '" a b "',
+    '"a%"',
+    r'"\u00e4\n"',
+    '"7"',
+    '"007"',
+    '" 5 "',
+    '"5.10"',
+    '"250.00"',
+    '"1e3"',
+    '"1,234"',
+    '"12abc"',
+    '"-"',
+    '"true"',
+    '"FALSE"',
+    '"2024-05-01"',
+    '"2024-05-01T08:15:30Z"',
+    '"2024-05-01 12:00:00"',
+    '"2024-05-01T10:00:00.250+02:00"',
+    '"12:30"',
+    "[1, 2]",
+    '{"a": 1, "b": "x"}',
+    r'"{\"a\":2.50}"',
+]
 RECORD = "{" + ", ".join(f'"f{i}": {text}' for i, text in enumerate(FIELDS)) + "}"
-LEAVES = [*(f"f{i}" for i in range(len(FIELDS))), *(f"value->>'f{i}'" for i in range(0, len(FIELDS), 3)), "value->'f2'", "value->'f27'",
-          "absent", "key", "timestamp", "topic", "offset", "NULL", "true", "0", "1", "2", "-1", "0x10", "0.5", "52.520008", "'a'", "'7'"]
+LEAVES = [
+    *(f"f{i}" for i in range(len(FIELDS))),
+    *(f"value->>'f{i}'" for i in range(0, len(FIELDS), 3)),
+    "value->'f2'",
+    "value->'f27'",
+    "absent",
+    "key",
+    "timestamp",
+    "topic",
+    "offset",
+    "NULL",
+    "true",
+    "0",
+    "1",
+    "2",
+    "-1",
+    "0x10",
+    "0.5",
+    "52.520008",
+    "'a'",
+    "'7'",
+]
 BLOB = "x'37'"
 
 # In a form, "@" stands for an operand.
-COMPARISONS = [*(f"@ {sign} @" for sign in ("=", "<>", "<", "<=", ">", ">=", "IS", "IS NOT", "IS DISTINCT FROM")), "@ IN (@, @)",
-               "@ NOT IN (@, @)", "@ BETWEEN @ AND @", "@ NOT BETWEEN @ AND @", "CASE @ WHEN @ THEN 'a' WHEN @ THEN 2 ELSE 3 END",
-               "nullif(@, @)", "max(@, @)", "min(@, @, @)"]
+COMPARISONS = [
+    *(f"@ {sign} @" for sign in ("=", "<>", "<", "<=", ">", ">=", "IS", "IS NOT", "IS DISTINCT FROM")),
+    "@ IN (@, @)",
+    "@ NOT IN (@, @)",
+    "@ BETWEEN @ AND @",
+    "@ NOT BETWEEN @ AND @",
+    "CASE @ WHEN @ THEN 'a' WHEN @ THEN 2 ELSE 3 END",
+    "nullif(@, @)",
+    "max(@, @)",
+    "min(@, @, @)",
+]
 ARITHMETIC = [f"@ {sign} @" for sign in "+-*/%"] * 3
 CONDITIONS = ["NOT @", "@ AND @", "@ OR @", "@ IS TRUE", "@ IS NOT FALSE", "CASE WHEN @ THEN @ ELSE @ END", "iif(@, @, @)"]
 ROUNDINGS = ["round(@)", "round(@, 1)", "round(@, 2)", "mod(@, @)"]
 WHOLE = ["CAST(@ AS INTEGER)", "@ & @", "@ | @", "@ << @", "@ >> @", "~@", "substr(@, @)", "substr(@, @, @)"]
-DATES = ["date(@)", "datetime(@)", "time(@)", "unixepoch(@)", "julianday(@)", "strftime('%Y-%m %H:%M:%f %j %s', @)", "date(@, '+1 day')"]
-OTHERS = ["@ || @", "- @", "+@", "@ IS NULL", "@ NOT NULL", "coalesce(@, @)", "ifnull(@, @)", "@ LIKE @", "@ NOT GLOB @", "@ REGEXP '^[a7]'",
-          *(f"CAST(@ AS {name})" for name in ("REAL", "TEXT", "NUMERIC", "VARCHAR(2)", "POINT")), "hex(CAST(@ AS BLOB))",
-          *(f"{name}(@)" for name in ("abs", "floor", "ceil", "trunc", "sign", "sqrt", "ln", "length", "lower", "upper", "trim", "hash", "hex",
-                                      "typeof", "unicode", "json_quote", "json_valid", "json_array")),
-          *(f"{name}(@, @)" for name in ("instr", "ltrim", "rtrim", "power")), "replace(@, @, @)", "split_part(@, @, 1)",
-          "regexp_extract(@, '([0-9]+)', 1)", "printf('%s %d', @, @)", "json_object('a', @)", "@ -> 'a'", "@ ->> 0", "date(@, 'unixepoch')",
-          "datetime(@, 'unixepoch')", "@ = @ COLLATE NOCASE", "(@, @) < (@, @)", "@ IN (SELECT @)", "@ IN ()", "(SELECT x FROM (SELECT @ AS x))"]
+DATES = [
+    "date(@)",
+    "datetime(@)",
+    "time(@)",
+    "unixepoch(@)",
+    "julianday(@)",
+    "strftime('%Y-%m %H:%M:%f %j %s', @)",
+    "date(@, '+1 day')",
+]
+OTHERS = [
+    "@ || @",
+    "- @",
+    "+@",
+    "@ IS NULL",
+    "@ NOT NULL",
+    "coalesce(@, @)",
+    "ifnull(@, @)",
+    "@ LIKE @",
+    "@ NOT GLOB @",
+    "@ REGEXP '^[a7]'",
+    *(f"CAST(@ AS {name})" for name in ("REAL", "TEXT", "NUMERIC", "VARCHAR(2)", "POINT")),
+    "hex(CAST(@ AS BLOB))",
+    *(
+        f"{name}(@)"
+        for name in (
+            "abs",
+            "floor",
+            "ceil",
+            "trunc",
+            "sign",
+            "sqrt",
+            "ln",
+            "length",
+            "lower",
+            "upper",
+            "trim",
+            "hash",
+            "hex",
+            "typeof",
+            "unicode",
+            "json_quote",
+            "json_valid",
+            "json_array",
+        )
+    ),
+    *(f"{name}(@, @)" for name in ("instr", "ltrim", "rtrim", "power")),
+    "replace(@, @, @)",
+    "split_part(@, @, 1)",
+    "regexp_extract(@, '([0-9]+)', 1)",
+    "printf('%s %d', @, @)",
+    "json_object('a', @)",
+    "@ -> 'a'",
+    "@ ->> 0",
+    "date(@, 'unixepoch')",
+    "datetime(@, 'unixepoch')",
+    "@ = @ COLLATE NOCASE",
+    "(@, @) < (@, @)",
+    "@ IN (SELECT @)",
+    "@ IN ()",
+    "(SELECT x FROM (SELECT @ AS x))",
+]
 FORMS = COMPARISONS + ARITHMETIC + CONDITIONS + ROUNDINGS + WHOLE + DATES + OTHERS
-INFIXES = ["OR", "AND", "AND NOT", "IS", "IS NOT", "=", "<>", "<", ">=", "+", "-", "*", "/", "%", "&", "|", "<<", "BETWEEN 1 AND", "IN (1, 7) +",
-           "NOT IN (0) *", "ISNULL <", "- NOT", "* ~", "LIKE"]
+INFIXES = [
+    "OR",
+    "AND",
+    "AND NOT",
+    "IS",
+    "IS NOT",
+    "=",
+    "<>",
+    "<",
+    ">=",
+    "+",
+    "-",
+    "*",
+    "/",
+    "%",
+    "&",
+    "|",
+    "<<",
+    "BETWEEN 1 AND",
+    "IN (1, 7) +",
+    "NOT IN (0) *",
+    "ISNULL <",
+    "- NOT",
+    "* ~",
+    "LIKE",
+]
 
 Operand = collections.namedtuple("Operand", "sql value")
 
@@ -66,7 +220,9 @@ def correction(form, operands, old, new):
     """Returns the listed correction that explains a difference, or None."""
     kinds = [kind_of(operand.value) for operand in operands]
     # `->` and json_quote give the text of a number or boolean, which the result shows without quotes.
-    is_json = any(kind == "number" and re.search(r"->[^>]|json_quote", operand.sql) for kind, operand in zip(kinds, operands, strict=True))
+    is_json = any(
+        kind == "number" and re.search(r"->[^>]|json_quote", operand.sql) for kind, operand in zip(kinds, operands, strict=True)
+    )
     converts = is_json or bool({"number in text", "time", "boolean in text"} & set(kinds))
     numbers = [float(operand.value) for kind, operand in zip(kinds, operands, strict=True) if kind.startswith("number")]
     if form in COMPARISONS and (converts and "number" in kinds or kinds.count("time") > 1):
@@ -75,7 +231,9 @@ def correction(form, operands, old, new):
         return "true and false convert"
     if form in ("@ + @", "@ - @") and "time" in kinds:
         return "arithmetic on times"
-    if form in [*WHOLE, "@ % @"] and any(kind == "number in text" and "e" in o.value.lower() for kind, o in zip(kinds, operands, strict=True)):
+    if form in [*WHOLE, "@ % @"] and any(
+        kind == "number in text" and "e" in o.value.lower() for kind, o in zip(kinds, operands, strict=True)
+    ):
         return "a whole number with an exponent"
     if form in DATES and old is None and (numbers or "time" in kinds):
         return "dates of milliseconds"
@@ -90,10 +248,16 @@ def correction(form, operands, old, new):
 
 
 def probe(plugin, statements):
-    done = subprocess.run([BUILD / "tests" / "test_probe", plugin, "31", RECORD], input="".join(f"{line}\n" for line in statements),
-                          capture_output=True, encoding="utf-8", errors="replace", check=False)
+    done = subprocess.run(
+        [BUILD / "tests" / "test_probe", plugin, "31", RECORD],
+        input="".join(f"{line}\n" for line in statements),
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
+        check=False,
+    )
     lines = [line.split("\t") for line in done.stdout.splitlines()]
-    assert done.returncode == 0 and len(lines) == len(statements), (statements[len(lines):][:1], done.stderr[-1000:])
+    assert done.returncode == 0 and len(lines) == len(statements), (statements[len(lines) :][:1], done.stderr[-1000:])
     return lines
 
 
@@ -121,7 +285,9 @@ def run_round(cases, old_plugin, counts):
     new, inside = (probe(BUILD / "operators" / "sql.so", statements) for statements in (alone, nested))
     old = probe(old_plugin, alone) if old_plugin else new
     agreed = []
-    for case, text, (warnings, result), (inner_warnings, inner), (_, released) in zip(cases, texts, new, inside, old, strict=True):
+    for case, text, (warnings, result), (inner_warnings, inner), (_, released) in zip(
+        cases, texts, new, inside, old, strict=True
+    ):
         stops = result in ("refused", "failed")
         verdict = "equal"
         if result != inner or (warnings == "0") != (inner_warnings == "0"):
@@ -129,7 +295,9 @@ def run_round(cases, old_plugin, counts):
         elif result == "refused":
             verdict = "WRONG: refused"
         elif result != released:
-            verdict = "failed before" if released == "failed" else not stops and correction(*case, value_of(released), value_of(result))
+            verdict = (
+                "failed before" if released == "failed" else not stops and correction(*case, value_of(released), value_of(result))
+            )
         elif not stops and len(text) < 200 and "COLLATE" not in text:
             agreed.append(Operand(text, value_of(result)))
         verdict = verdict or f"WRONG: released was {shown(released)}"

@@ -1,15 +1,19 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The warnings on SQL reach the user once, wherever SQL stands. test_pitfalls.c has their rules."""
+
 import unittest
 
 import harness
 
 
 def job_of(**operators):
-    return {"application": "t", "sources": {"in": {"topic": "in"}},
-            "operators": {name: {"from": "in", **node} for name, node in operators.items()},
-            "sinks": {"out": {"topic": "out", "from": list(operators)}}}
+    return {
+        "application": "t",
+        "sources": {"in": {"topic": "in"}},
+        "operators": {name: {"from": "in", **node} for name, node in operators.items()},
+        "sinks": {"out": {"topic": "out", "from": list(operators)}},
+    }
 
 
 def aggregate(*columns, **keys):
@@ -41,8 +45,13 @@ class Warnings(harness.TestCase):
         self.job.write(job_of(**nodes))
         self.assertNotIn("warn", self.job.check())
         self.job.create_topics(partitions=4)
-        self.job.produce("in", [{"key": key, "partition": partition, "value": {"a": a, "b": 1}}
-                                for key, partition, a in (("ann", 0, first), ("bob", 1, second)) * 2])
+        self.job.produce(
+            "in",
+            [
+                {"key": key, "partition": partition, "value": {"a": a, "b": 1}}
+                for key, partition, a in (("ann", 0, first), ("bob", 1, second)) * 2
+            ],
+        )
         return self.job.run()
 
     def test_check_warns_of_a_division(self):
@@ -61,7 +70,9 @@ class Warnings(harness.TestCase):
 
     def test_a_run_warns_of_a_mismatch_with_its_sql_value_and_fix(self):
         nodes = places("a * 2")
-        self.expect_once_each(self.run_on_two_partitions(nodes, "NA", "NA"), nodes, "is not a number", "in a * 2", '"NA"', "TRY_CAST")
+        self.expect_once_each(
+            self.run_on_two_partitions(nodes, "NA", "NA"), nodes, "is not a number", "in a * 2", '"NA"', "TRY_CAST"
+        )
 
     def test_check_warns_of_an_aggregate_function_as_state(self):
         self.job.write(job_of(total={"use": "sql_keyed", "params": {"state": "sum(a)"}}))

@@ -1,20 +1,29 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`select` and `having` see the items of `by`, and `check` knows the fields that a node gives."""
+
 import json
 import unittest
 
 import harness
 
-SALES = [{"shop": "Ulm@1#2", "zip": "10115", "price": 2.5, "paid": True, "at": "2024-05-01T10:00:00Z"},
-         {"shop": "Ulm@1#2", "zip": "10115", "price": 4, "paid": True, "at": "2024-05-01T12:00:00Z"},
-         {"shop": 'K"ln', "zip": "01067", "price": 1, "at": "2024-05-02T10:00:00Z"}]
+SALES = [
+    {"shop": "Ulm@1#2", "zip": "10115", "price": 2.5, "paid": True, "at": "2024-05-01T10:00:00Z"},
+    {"shop": "Ulm@1#2", "zip": "10115", "price": 4, "paid": True, "at": "2024-05-01T12:00:00Z"},
+    {"shop": 'K"ln', "zip": "01067", "price": 1, "at": "2024-05-02T10:00:00Z"},
+]
 ULM, KOLN = SALES[0]["shop"], SALES[2]["shop"]
 DAYS = {"window": "tumbling", "size": "1d"}
 
 
 def aggregate(by, *columns, params=None, **keys):
-    return {"use": "aggregate", "from": "in", "by": by, "params": {"columns": list(columns or ["count(*) AS n"]), **(params or {})}, **keys}
+    return {
+        "use": "aggregate",
+        "from": "in",
+        "by": by,
+        "params": {"columns": list(columns or ["count(*) AS n"]), **(params or {})},
+        **keys,
+    }
 
 
 def sql(source, select):
@@ -23,23 +32,45 @@ def sql(source, select):
 
 class Names(harness.TestCase):
     def write(self, nodes):
-        self.job.write({"application": "t", "sources": {"in": {"topic": "in", "timestamp": "at"}}, "operators": nodes,
-                        "sinks": {f"{name}_out": {"topic": name, "from": name} for name in nodes}})
+        self.job.write(
+            {
+                "application": "t",
+                "sources": {"in": {"topic": "in", "timestamp": "at"}},
+                "operators": nodes,
+                "sinks": {f"{name}_out": {"topic": name, "from": name} for name in nodes},
+            }
+        )
 
     def test_items_of_by_and_columns_are_read_by_their_sql(self):
         cases = {
             "plain": (aggregate("shop", select="shop, n"), [{"shop": ULM, "n": 2}, {"shop": KOLN, "n": 1}]),
             "tested": (aggregate("shop", having="shop LIKE 'U%' AND COUNT(*) > 1"), [{"n": 2}]),
-            "listed": (aggregate(["zip", "paid"], select="zip, paid, count(*)"),
-                       [{"zip": "10115", "paid": True, "n": 2}, {"zip": "01067", "paid": None, "n": 1}]),
-            "single": (aggregate("zip", select="zip, zip::text AS t"), [{"zip": 10115, "t": "10115"}, {"zip": "01067", "t": "01067"}]),
-            "computed": (aggregate("CAST(at AS DATE)", "sum(price) AS s", select="cast(at as date) + 1 AS d, sum(price) * 2 AS s"),
-                         [{"d": "2024-05-02", "s": 13}, {"d": "2024-05-03", "s": 2}]),
+            "listed": (
+                aggregate(["zip", "paid"], select="zip, paid, count(*)"),
+                [{"zip": "10115", "paid": True, "n": 2}, {"zip": "01067", "paid": None, "n": 1}],
+            ),
+            "single": (
+                aggregate("zip", select="zip, zip::text AS t"),
+                [{"zip": 10115, "t": "10115"}, {"zip": "01067", "t": "01067"}],
+            ),
+            "computed": (
+                aggregate("CAST(at AS DATE)", "sum(price) AS s", select="cast(at as date) + 1 AS d, sum(price) * 2 AS s"),
+                [{"d": "2024-05-02", "s": 13}, {"d": "2024-05-03", "s": 2}],
+            ),
             "shadowed": (aggregate("shop", "count(*) AS shop", select="shop"), [{"shop": 2}, {"shop": 1}]),
-            "windowed": (aggregate("shop", params={**DAYS, "window_key": True}, having=f"shop = '{ULM}'",
-                                   select="shop, date(window_start) AS day"), [{"shop": ULM, "day": "2024-05-01"}]),
-            "ranked": (aggregate("shop", "row_number(price, 1) AS top", select="shop, rank, top"),
-                       [{"shop": ULM, "rank": 1, "top": 4}, {"shop": KOLN, "rank": 1, "top": 1}]),
+            "windowed": (
+                aggregate(
+                    "shop",
+                    params={**DAYS, "window_key": True},
+                    having=f"shop = '{ULM}'",
+                    select="shop, date(window_start) AS day",
+                ),
+                [{"shop": ULM, "day": "2024-05-01"}],
+            ),
+            "ranked": (
+                aggregate("shop", "row_number(price, 1) AS top", select="shop, rank, top"),
+                [{"shop": ULM, "rank": 1, "top": 4}, {"shop": KOLN, "rank": 1, "top": 1}],
+            ),
             "nested": (aggregate("shop", select="json_object('s', shop) AS o"), [{"o": {"s": ULM}}, {"o": {"s": KOLN}}]),
         }
         self.write({name: node for name, (node, _) in cases.items()})
