@@ -160,7 +160,7 @@ Test(windows, refuse_parameters_that_contradict_each_other)
         /* the text, then parameters */
         {"function \"sum\"", "function", "sum", "columns", "count() AS n"},
         {"function \"sum\"", "function", "sum", "window", "tumbling", "size", "1s"},
-        {"is no column", "columns", "count()"},
+        {"has no name", "columns", "count()"},
         {"is no column", "columns", "sum() AS total"},
         {"is no column", "columns", "mode(a) AS m"},
         {"is no column", "columns", "sum(a) AS "},
