@@ -3,6 +3,9 @@
 add_library(leat_simulation STATIC sim.c sim_stack.c sim_log.c sim_transaction.c sim_group.c
     sim_member.c sim_consumer.c sim_producer.c sim_producer_end.c sim_broker.c sim_rows.c sim_disk.c sim_store.c
     sim_outlet.c world.c ../../operators/join_streams/blocks.c ../../operators/join_streams/index.c)
+# The join's files are those of a plugin, so base/ must name the operators' folder, not the framework's.
+set_source_files_properties(../../operators/join_streams/blocks.c ../../operators/join_streams/index.c
+    PROPERTIES INCLUDE_DIRECTORIES "${PROJECT_SOURCE_DIR}/operators")
 # Jumps between stacks look like an overflow to the checks of FORTIFY.
 set_source_files_properties(sim_stack.c PROPERTIES COMPILE_OPTIONS -U_FORTIFY_SOURCE)
 target_include_directories(leat_simulation PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}"
