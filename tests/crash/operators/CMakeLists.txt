@@ -34,7 +34,7 @@ function(leat_add_wrong_outlet outlet file right wrong)
     list(REMOVE_ITEM sources "${file}")
     add_library(${outlet}_not_compared MODULE "${copy}")
     leat_add_sources(${outlet}_not_compared ${sources})
-    target_include_directories(${outlet}_not_compared PRIVATE "${folder}")
+    target_include_directories(${outlet}_not_compared PRIVATE "${folder}" "${PROJECT_SOURCE_DIR}/operators")
     target_link_libraries(${outlet}_not_compared PRIVATE ${libraries})
     set_target_properties(${outlet}_not_compared PROPERTIES PREFIX "" SUFFIX ".so" C_VISIBILITY_PRESET hidden
         LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests/crash_operators")
