@@ -6,6 +6,10 @@
 #include "record/print.h"
 #include "record/utf8.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
 /* Controls could drive the terminal, and separators would break the line apart. */
 static bool printable(uint32_t point)
 {
@@ -48,4 +52,30 @@ void text_print_field(struct buffer *out, const char *name, struct bytes bytes)
     const leat_bytes value = {bytes.data, bytes.size};
     char *to = text_room(out, leat_print_field_room(name, value));
     text_end(out, leat_print_field(to, name, value));
+}
+
+void text_print_count(struct buffer *out, int64_t count)
+{
+    char digits[24];
+    int size = snprintf(digits, sizeof digits, "%" PRId64, count);
+    int first = count < 0 ? 1 : 0;
+    for (int i = 0; i < size; i++) {
+        buffer_append_text(out, i > first && (size - i) % 3 == 0 ? "," : "");
+        buffer_append(out, &digits[i], 1);
+    }
+}
+
+void text_print_time(struct buffer *out, int64_t time_ms)
+{
+    int64_t fraction = (time_ms % 1000 + 1000) % 1000;
+    time_t seconds = (time_t)(time_ms / 1000 - (time_ms % 1000 < 0 ? 1 : 0));
+    struct tm utc;
+    char text[48];
+    ensure(gmtime_r(&seconds, &utc) != NULL);
+    ensure(strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &utc) > 0);
+    buffer_append_text(out, text);
+    if (fraction != 0) {
+        buffer_format(out, ".%03" PRId64, fraction);
+    }
+    buffer_append_text(out, "Z");
 }

@@ -21,6 +21,10 @@ void text_print(struct buffer *out, struct bytes bytes);
 void text_print_json(struct buffer *out, struct bytes bytes);
 /** `"NAME":"..."`; `"NAME_base64":"..."` for bytes that are not UTF-8; `"NAME":null`. */
 void text_print_field(struct buffer *out, const char *name, struct bytes bytes);
+/** A number with a comma between thousands, such as 12,345. */
+void text_print_count(struct buffer *out, int64_t count);
+/** A time in ISO 8601 and UTC, with milliseconds only if it has some. */
+void text_print_time(struct buffer *out, int64_t time_ms);
 /** Valid JSON without the white space between its parts. */
 void text_compact_json(struct buffer *out, struct bytes json);
 

@@ -43,6 +43,7 @@ struct worker_options {
     uint32_t index; /* of this worker in its process */
     bool until_end;
     bool close_windows; /* with until_end: the input is complete */
+    bool shows_timers;  /* It counts the open timers during the run too, for the metrics. */
     enum continue_from continue_from;
     atomic_int *stop;                 /* 0: run, 1: commit and stop, 2: stop at once */
     const struct topic_facts *topics; /* by index of graph->topics */

@@ -6,6 +6,7 @@
 #include "engine/open_stores.h"
 #include "engine/recovery/follower.h"
 #include "engine/recovery/standby.h"
+#include "metrics/no_output.h"
 #include "state/directory.h"
 #include "task/crash.h"
 
@@ -19,6 +20,7 @@
 #include <unistd.h>
 
 enum { RUNTIME_WAIT_MS = 100, RUNTIME_LOCK_WAIT_MS = 1000, RUNTIME_LIST_MS = 30000 };
+enum { RUNTIME_OUTPUT_MS = 1000 };
 
 /* A thread. */
 struct thread {
@@ -136,7 +138,8 @@ static void print_count(void *line, const char *node, const char *name, int64_t 
     buffer_format(line, " %s%s%s=%" PRId64, node, *node == 0 ? "" : ".", name, sum);
 }
 
-static void print_statistics(const struct metrics *metrics, long long lag)
+static void print_statistics(const struct metrics *metrics, const struct node_report *report,
+                             long long lag)
 {
     struct metrics_totals sums = metrics_totals(metrics);
     AUTO(buffer_finish) struct buffer rest = {0};
@@ -147,8 +150,18 @@ static void print_statistics(const struct metrics *metrics, long long lag)
     log_info("statistics",
              "records_in=%" PRId64 " records_out=%" PRId64 " commits=%" PRId64 " aborts=%" PRId64
              " restores=%" PRId64 " skipped=%" PRId64 " dead_letters=%" PRId64 "%s",
-             sums.records_in, sums.records_out, sums.commits, sums.counters[COUNTER_ABORTS],
+             report->read, report->written, sums.commits, sums.counters[COUNTER_ABORTS],
              sums.counters[COUNTER_RESTORES], sums.skipped, sums.dead_letters, buffer_text(&rest));
+}
+
+static void print_running_statistics(const struct metrics *metrics,
+                                     const struct worker_options *worker)
+{
+    const struct graph *graph = worker->program->graph;
+    long long lag = find_lag(worker->broker, graph, worker->topics);
+    AUTO(node_report_finish) struct node_report report = {0};
+    node_report_take(&report, metrics, graph, COUNTED_NOW);
+    print_statistics(metrics, &report, lag);
 }
 
 static void warn_late(const struct program *program, const struct metrics *metrics, bool end)
@@ -160,16 +173,47 @@ static void warn_late(const struct program *program, const struct metrics *metri
     }
 }
 
-static void warn_open_windows(const struct program *program, const struct metrics *metrics)
+static void warn_open_windows(const struct program *program, const struct node_report *report)
 {
     const struct graph *graph = program->graph;
     for (uint32_t node = 0; node < graph->node_count; node++) {
+        const struct open_timers *timers = &report->nodes[node].timers;
         late_warn_waiting(program->late, node);
         if (late_wants_timers(&graph->nodes[node])) {
-            late_warn_open(&graph->nodes[node],
-                           metrics_open_timers(metrics, node, LEAT_STREAM_TIME),
-                           metrics_open_timers(metrics, node, LEAT_WALL_TIME));
+            late_warn_open(&graph->nodes[node], timers->event_time, timers->wall_time);
         }
+    }
+}
+
+/* The line that says why a job writes nothing. It is logged at most once. */
+struct no_output_line {
+    int64_t first_read_ms; /* When a record was first seen to be read (monotonic), or 0. */
+    bool settled;          /* It was logged, or the job has written a record. */
+};
+
+static void explain_no_output(struct no_output_line *line, const struct node_report *report)
+{
+    AUTO(buffer_finish) struct buffer text = {0};
+    line->settled = line->settled || report->written > 0;
+    if (!line->settled && no_output_explain(report, &text)) {
+        log_info("progress", "%s", buffer_text(&text));
+        line->settled = true;
+    }
+}
+
+static void watch_for_output(struct no_output_line *line, const struct graph *graph,
+                             const struct metrics *metrics, int64_t now_ms)
+{
+    if (line->settled) {
+        return;
+    }
+    AUTO(node_report_finish) struct node_report report = {0};
+    node_report_take(&report, metrics, graph, COUNTED_NOW);
+    if (line->first_read_ms == 0 && report.read > 0) {
+        line->first_read_ms = now_ms;
+    }
+    if (line->first_read_ms != 0 && now_ms - line->first_read_ms >= NO_OUTPUT_AFTER_MS) {
+        explain_no_output(line, &report);
     }
 }
 
@@ -184,13 +228,14 @@ static bool all_ended(struct thread *threads, size_t count)
     return true;
 }
 
-/* What ends a run from outside. */
+/* What the main thread watches, above all what ends a run from outside. */
 struct watch {
     const struct program *program;
     struct broker *broker;
     const struct runtime_options *options;
     sigset_t signals;
     bool signalled, outdated;
+    struct no_output_line no_output;
 };
 
 static bool await_signal(struct watch *watch, int64_t ms)
@@ -219,6 +264,7 @@ static void supervise(struct thread *threads, size_t count, size_t workers, stru
     struct clock *clock = clock_system();
     int64_t printed_ms = clock_monotonic_ms(clock);
     int64_t listed_ms = printed_ms;
+    int64_t watched_ms = printed_ms;
     int64_t wait_ms = 5; /* short runs end at once */
     for (; !all_ended(threads, count);
          wait_ms = smaller(2 * wait_ms, options->until_end ? 20 : RUNTIME_WAIT_MS)) {
@@ -237,10 +283,13 @@ static void supervise(struct thread *threads, size_t count, size_t workers, stru
                 atomic_store(stop, 1);
             }
         }
+        if (now_ms - watched_ms >= RUNTIME_OUTPUT_MS && atomic_load(stop) == 0) {
+            watched_ms = now_ms;
+            watch_for_output(&watch->no_output, worker->program->graph, options->metrics, now_ms);
+        }
         if (options->stats_interval_ms > 0 && now_ms - printed_ms >= options->stats_interval_ms) {
             printed_ms = now_ms;
-            print_statistics(options->metrics,
-                             find_lag(worker->broker, worker->program->graph, worker->topics));
+            print_running_statistics(options->metrics, worker);
         }
     }
 }
@@ -271,6 +320,22 @@ static enum status join_threads(struct thread *threads, size_t count, struct err
     return status;
 }
 
+/* Logs what the run has done. `complete`: it has reached the end of its input without an error. */
+static void report_end(struct watch *watch, bool complete)
+{
+    const struct program *program = watch->program;
+    const struct metrics *metrics = watch->options->metrics;
+    AUTO(node_report_finish) struct node_report report = {0};
+    node_report_take(&report, metrics, program->graph, COUNTED_AT_END);
+    if (complete) {
+        warn_open_windows(program, &report);
+        warnings_end(program->warnings);
+        explain_no_output(&watch->no_output, &report);
+    }
+    node_report_log(&report);
+    print_statistics(metrics, &report, -1);
+}
+
 static enum status run_threads(struct watch *watch, const struct prepared_topics *topics,
                                struct error *error)
 {
@@ -296,6 +361,7 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
         .clock = clock_system(),
         .until_end = options->until_end,
         .close_windows = options->close_windows,
+        .shows_timers = true,
         .continue_from = options->continue_from,
         .stop = &stop,
         .ended = &ended,
@@ -326,11 +392,7 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
     if (status == STATUS_OK) {
         status = key_guard_finish(worker.key_guard, complete, error);
     }
-    if (status == STATUS_OK && complete) {
-        warn_open_windows(program, options->metrics);
-        warnings_end(program->warnings);
-    }
-    print_statistics(options->metrics, -1);
+    report_end(watch, status == STATUS_OK && complete);
     key_guard_destroy(worker.key_guard);
     standby_destroy(worker.standby);
     return status;

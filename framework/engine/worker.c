@@ -13,6 +13,7 @@
 #include "engine/process.h"
 #include "engine/recovery/recovery.h"
 #include "engine/recovery/warm_up.h"
+#include "engine/time/open_timers.h"
 #include "engine/time/until_end.h"
 #include "task/time/scheduler.h"
 
@@ -52,7 +53,8 @@ struct worker {
     bool drained;    /* the last poll has found nothing */
     bool done;       /* with until_end: the group has reached the end */
     int64_t advanced_us, purged_us, end_checked_us, warned_us;
-    size_t purge_next; /* see inputs_purge */
+    int64_t count_timers_us; /* when the open timers are to be counted again */
+    size_t purge_next;       /* see inputs_purge */
 
     uint64_t work_commits; /* transaction_work_commits at the last failure */
     int64_t backoff_ms;
@@ -218,7 +220,7 @@ static enum status on_idle(struct worker *worker, struct error *error)
     if (env->options.ended != NULL && atomic_load(env->options.ended) &&
         assignment_membership(worker->assignment) == MEMBERSHIP_NONE) {
         worker->done = true;
-        return until_end_count_timers(env, worker->assignment, error);
+        return open_timers_count_last(env, worker->assignment, true, error);
     }
     if (assignment_needs_recovery(worker->assignment) || transaction_is_open(worker->transaction)) {
         return STATUS_OK;
@@ -258,6 +260,9 @@ static enum status turn(struct worker *worker, struct error *error)
         worker->purge_next = inputs_purge(worker->inputs, worker->purge_next);
     }
     TRY(status);
+    if (env->options.shows_timers && env->now_us >= worker->count_timers_us) {
+        TRY(open_timers_refresh(env, worker->assignment, &worker->count_timers_us, error));
+    }
     return idle ? on_idle(worker, error) : STATUS_OK;
 }
 
@@ -456,6 +461,10 @@ enum status worker_run(const struct worker_options *options, struct error *error
     struct error last;
     if (status == STATUS_OK && commit_last(&worker, &last) != STATUS_OK) {
         log_warn("worker", "the last transaction is dropped, it will be done again: %s", last.text);
+    }
+    if (status == STATUS_OK && !worker.done && options->shows_timers && env_stop(env) < 2 &&
+        open_timers_count_last(env, worker.assignment, false, &last) != STATUS_OK) {
+        log_warn("worker", "the open windows cannot be counted: %s", last.text);
     }
     if (worker.done) { /* whoever reads after --until-end should find all results */
         transaction_await_visibility(worker.transaction);

@@ -25,7 +25,22 @@ enum meter {
     METER_LATE_FORWARDED, /* late records that another node took */
     METER_LATE_DROPPED,   /* late records that no node took */
     METER_LATE_PARTIAL,   /* records that were late for some of their windows */
+    METER_FILTERED,       /* records that a condition, a join or `distinct` has dropped */
+    /* Records for a further output that no node reads. A task does not count them in METER_OUT,
+       and node_report.h adds them to it. */
+    METER_UNREAD,
     METER_COUNT
+};
+
+/** The named counter of the records that wait in a node's sorter. */
+#define METER_SORT_WAITING "sort_waiting"
+
+/** The timers that a node has set, without those that only remove state. */
+struct open_timers {
+    int64_t event_time, wall_time; /* A timer for many windows counts once for each. */
+    int64_t next_ms;      /* The watermark at which the first of event time fires, or INT64_MAX. */
+    int64_t watermark_ms; /* Of the task that has this timer; < 0: it has none. */
+    bool incomplete;      /* The count has stopped at a limit, so there may be more. */
 };
 
 enum { METER_NAMES = 256, METER_NAME_SIZE = 128 };

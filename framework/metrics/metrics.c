@@ -20,10 +20,10 @@ struct samples {
 
 struct task_row {
     struct task_metrics shown; /* first, so that both have one address */
-    const struct recorder *recorder;
+    struct recorder *recorder;
     struct task_row *next;
-    int64_t *open_timers; /* by node, then by kind */
-    int timers_rank;      /* 0: not counted, 1: counted while suspended, 2: while running */
+    struct open_timers *open_timers; /* by node; under the recorder's lock, as is the next */
+    enum timers_rank timers_rank;
 };
 
 struct partition_row {
@@ -262,7 +262,7 @@ struct task_metrics *recorder_task(struct recorder *recorder, uint32_t sub_topol
                       .current_us = COPY_NEVER_CURRENT},
             .recorder = recorder,
             .next = recorder->tasks,
-            .open_timers = memory_allocate(2 * sizeof(int64_t) * nodes),
+            .open_timers = memory_allocate(nodes * sizeof(struct open_timers)),
         };
         recorder->tasks = row;
     }
@@ -320,11 +320,14 @@ bool partition_get_wait(const struct partition_metrics *shown, char awaited[WAIT
     return waits;
 }
 
-void recorder_open_timers(struct task_metrics *task, const int64_t *counts, bool running)
+void recorder_open_timers(struct task_metrics *task, const struct open_timers *counts,
+                          enum timers_rank rank)
 {
     struct task_row *row = (struct task_row *)task;
-    memcpy(row->open_timers, counts, 2 * sizeof *counts * row->recorder->graph->node_count);
-    row->timers_rank = running ? 2 : 1;
+    ensure(pthread_mutex_lock(&row->recorder->lock) == 0);
+    memcpy(row->open_timers, counts, row->recorder->graph->node_count * sizeof *counts);
+    row->timers_rank = rank;
+    ensure(pthread_mutex_unlock(&row->recorder->lock) == 0);
 }
 
 int64_t partition_lag(const struct partition_metrics *row)
@@ -617,21 +620,69 @@ int64_t metrics_watermark(const struct metrics *metrics, uint32_t node)
     return least == INT64_MAX ? -1 : least;
 }
 
-/* A worker that ends leaves its tasks to the others, which may count the same timers again. So
-   only the best row of each task counts. */
-int64_t metrics_open_timers(const struct metrics *metrics, uint32_t node, uint32_t kind)
+int64_t metrics_named_count(const struct metrics *metrics, uint32_t node, const char *name)
 {
     int64_t sum = 0;
-    for (const struct task_row *row = NULL; (row = next_task_row(metrics, row));) {
-        const struct task_row *best = NULL;
-        for (const struct task_row *other = NULL; (other = next_task_row(metrics, other));) {
-            if (other->shown.sub_topology == row->shown.sub_topology &&
-                other->shown.partition == row->shown.partition &&
-                (best == NULL || other->timers_rank > best->timers_rank)) {
-                best = other;
-            }
+    for (uint32_t t = 0; t < metrics->thread_count; t++) {
+        const struct meters *meters = &metrics->recorders[t]->meters;
+        uint32_t slot = meters_find(meters, node, name);
+        sum += slot == UINT32_MAX ? 0 : meters_read(meters, slot);
+    }
+    return sum;
+}
+
+bool metrics_has_run(const struct metrics *metrics, uint32_t sub_topology)
+{
+    const struct task_row *row = next_task_row(metrics, NULL);
+    while (row != NULL && row->shown.sub_topology != sub_topology) {
+        row = next_task_row(metrics, row);
+    }
+    return row != NULL;
+}
+
+/* Whether the row has the last count of its task. A worker that ends leaves its tasks to the
+   others, which may count the same timers again. */
+static bool has_last_count(const struct metrics *metrics, const struct task_row *row)
+{
+    const struct task_row *best = NULL;
+    for (const struct task_row *other = NULL; (other = next_task_row(metrics, other));) {
+        if (other->shown.sub_topology == row->shown.sub_topology &&
+            other->shown.partition == row->shown.partition &&
+            (best == NULL || other->timers_rank > best->timers_rank)) {
+            best = other;
         }
-        sum += best == row ? row->open_timers[2 * node + kind] : 0;
+    }
+    return best == row && row->timers_rank > TIMERS_DURING_RUN;
+}
+
+static void add_timers(struct open_timers *sum, const struct task_row *row, uint32_t node)
+{
+    ensure(pthread_mutex_lock(&row->recorder->lock) == 0);
+    const struct open_timers *own = &row->open_timers[node];
+    if (row->timers_rank != TIMERS_UNCOUNTED) {
+        sum->event_time += own->event_time;
+        sum->wall_time += own->wall_time;
+        sum->incomplete = sum->incomplete || own->incomplete;
+        if (own->next_ms < sum->next_ms) {
+            sum->next_ms = own->next_ms;
+            sum->watermark_ms = own->watermark_ms;
+        }
+    }
+    ensure(pthread_mutex_unlock(&row->recorder->lock) == 0);
+}
+
+struct open_timers metrics_open_timers(const struct metrics *metrics, uint32_t node,
+                                       enum counted_when when)
+{
+    const struct graph_node *planned = &metrics->graph->nodes[node];
+    struct open_timers sum = {.next_ms = INT64_MAX, .watermark_ms = -1};
+    for (const struct task_row *row = NULL;
+         planned->has_timers && (row = next_task_row(metrics, row));) {
+        if (row->shown.sub_topology == planned->sub_topology &&
+            (when == COUNTED_NOW ? row->shown.phase == PHASE_RUNNING
+                                 : has_last_count(metrics, row))) {
+            add_timers(&sum, row, node);
+        }
     }
     return sum;
 }

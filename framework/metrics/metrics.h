@@ -8,7 +8,7 @@
  *             recorder, so readers walk the rows without a lock.
  *
  * Counts of records cover committed work only (meters.h). A writing thread can wait for a reader
- * only when it records an error or a new state.
+ * only when it records an error, a new state or its open timers.
  */
 #ifndef LEAT_METRICS_METRICS_H
 #define LEAT_METRICS_METRICS_H
@@ -153,8 +153,16 @@ struct task_metrics *recorder_task(struct recorder *recorder, uint32_t sub_topol
 struct partition_metrics *recorder_partition(struct recorder *recorder, uint32_t node,
                                              const char *topic, int32_t partition,
                                              const struct task_metrics *task);
-/** Notes the timers that a task has left at the end of --until-end: see task_count_timers. */
-void recorder_open_timers(struct task_metrics *task, const int64_t *counts, bool running);
+/** When the timers of a task were counted. At the end, the highest rank among its rows holds. */
+enum timers_rank {
+    TIMERS_UNCOUNTED,
+    TIMERS_DURING_RUN,
+    TIMERS_LAST_SUSPENDED,
+    TIMERS_LAST_RUNNING
+};
+/** Notes the timers of a task. `counts` is by node. */
+void recorder_open_timers(struct task_metrics *task, const struct open_timers *counts,
+                          enum timers_rank rank);
 
 /* ---- The process ---- */
 
@@ -212,7 +220,7 @@ struct histogram_sum {
     double sum_us;
 };
 
-/** Sums over all threads since the start. */
+/** Sums over all threads since the start. The records include those of internal topics. */
 struct metrics_totals {
     int64_t records_in, records_out, skipped, dead_letters, commits;
     int64_t counters[COUNTER_COUNT];
@@ -226,8 +234,17 @@ int64_t metrics_meter(const struct metrics *metrics, uint32_t node, enum meter m
 struct histogram_sum metrics_latency(const struct metrics *metrics, uint32_t node);
 /** The smallest watermark of a node in the running tasks; < 0 if one of them has none. */
 int64_t metrics_watermark(const struct metrics *metrics, uint32_t node);
-/** The sum of recorder_open_timers. The workers must have ended. */
-int64_t metrics_open_timers(const struct metrics *metrics, uint32_t node, uint32_t kind);
+/** What an operator or the task has counted for a node under this name. */
+int64_t metrics_named_count(const struct metrics *metrics, uint32_t node, const char *name);
+/** Whether a task of the sub-topology is or was assigned to this process. */
+bool metrics_has_run(const struct metrics *metrics, uint32_t sub_topology);
+enum counted_when {
+    COUNTED_NOW,   /* in the tasks that are running */
+    COUNTED_AT_END /* in those that the workers had last; they must have ended */
+};
+/** The sum of recorder_open_timers. */
+struct open_timers metrics_open_timers(const struct metrics *metrics, uint32_t node,
+                                       enum counted_when when);
 /** The errors of all threads, newest first. Returns their number. */
 size_t metrics_errors(const struct metrics *metrics, struct recent_error errors[RECENT_LIMIT]);
 /** Calls `visit` once for each name that operators count, and with `sinks` for those of sink

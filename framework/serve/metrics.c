@@ -69,13 +69,17 @@ static void print_counters(struct page *page)
                                 "Late records that no node took."},
         [METER_LATE_PARTIAL] = {"leat_late_partial_records_total",
                                 "Records that were late for some of their hopping windows."},
+        [METER_FILTERED] = {"leat_filtered_records_total",
+                            "Records that a condition, a join or distinct has dropped."},
+        [METER_UNREAD] = {"leat_unread_records_total",
+                          "Records for a further output that no node reads."},
     };
     const struct graph *graph = page->view->program->graph;
     for (int m = 0; m < METER_COUNT; m++) {
         family(page, meters[m].name, "counter", meters[m].help);
         for (uint32_t n = 0; n < graph->node_count; n++) {
             if (!graph_is_part(graph, n)) {
-                integer(page, "node", graph->nodes[n].name, page->view->nodes[n].counts[m]);
+                integer(page, "node", graph->nodes[n].name, page->view->report.nodes[n].counts[m]);
             }
         }
     }
@@ -93,6 +97,27 @@ static void print_counters(struct page *page)
     for (uint32_t n = 0; n < graph->node_count; n++) {
         if (!graph_is_part(graph, n)) {
             seconds(page, "node", graph->nodes[n].name, page->view->nodes[n].spent_us);
+        }
+    }
+}
+
+static void print_windows(struct page *page)
+{
+    const struct graph *graph = page->view->program->graph;
+    const struct node_figures *nodes = page->view->report.nodes;
+    family(page, "leat_open_windows", "gauge",
+           "Windows of a node that are open in the tasks here.");
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (node_has_windows(&graph->nodes[n])) {
+            integer(page, "node", graph->nodes[n].name, nodes[n].timers.event_time);
+        }
+    }
+    family(page, "leat_next_close_seconds", "gauge",
+           "Watermark at which the first open window of a node closes, as Unix time.");
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (node_has_windows(&graph->nodes[n]) && nodes[n].timers.next_ms != INT64_MAX) {
+            series(page, "", "node", graph->nodes[n].name);
+            buffer_format(page->out, "} %.3f\n", (double)nodes[n].timers.next_ms / 1000);
         }
     }
 }
@@ -350,6 +375,7 @@ void answer_metrics(const struct view *view, struct buffer *out)
            "Instances with another version of the file that this one waits for.");
     integer(&page, NULL, NULL, view->process.waiting_for);
     print_counters(&page);
+    print_windows(&page);
     print_warnings(&page);
     family(&page, "leat_operator_total", "counter", "What operators count themselves.");
     metrics_each_count(view->metrics, true, print_count, &page);

@@ -102,7 +102,7 @@ static void put_parts(struct buffer *out, const struct config_operator *node)
 static void put_event_time(struct buffer *out, const struct view *view, uint32_t index)
 {
     const struct graph_node *node = &view->program->graph->nodes[index];
-    const int64_t *counts = view->nodes[index].counts;
+    const int64_t *counts = view->report.nodes[index].counts;
     int64_t watermark_ms = metrics_watermark(view->metrics, index);
     if (node->kind != GRAPH_OPERATOR || !node->timed) {
         return;
@@ -115,6 +115,26 @@ static void put_event_time(struct buffer *out, const struct view *view, uint32_t
         buffer_append_text(out, ",\"watermark_ms\":null");
     } else {
         buffer_format(out, ",\"watermark_ms\":%" PRId64, watermark_ms);
+    }
+}
+
+static void put_counts(struct buffer *out, const int64_t *counts)
+{
+    buffer_format(out,
+                  ",\"records_in\":%" PRId64 ",\"records_out\":%" PRId64 ",\"unread\":%" PRId64
+                  ",\"filtered\":%" PRId64 ",\"skipped\":%" PRId64 ",\"dead_letters\":%" PRId64,
+                  counts[METER_IN], counts[METER_OUT], counts[METER_UNREAD], counts[METER_FILTERED],
+                  counts[METER_SKIPPED], counts[METER_LETTERS]);
+}
+
+static void put_windows(struct buffer *out, const struct open_timers *timers)
+{
+    buffer_format(out, ",\"open_windows\":%" PRId64 ",\"more_windows\":%s", timers->event_time,
+                  timers->incomplete ? "true" : "false");
+    if (timers->next_ms == INT64_MAX) {
+        buffer_append_text(out, ",\"next_close_ms\":null");
+    } else {
+        buffer_format(out, ",\"next_close_ms\":%" PRId64, timers->next_ms);
     }
 }
 
@@ -137,11 +157,11 @@ static void put_nodes(struct buffer *out, const struct view *view)
         if (node->threads > 0) {
             buffer_format(out, ",\"stopped_ms\":%" PRId64, node->stopped_ms);
         }
-        buffer_format(out,
-                      ",\"records_in\":%" PRId64 ",\"records_out\":%" PRId64 ",\"skipped\":%" PRId64
-                      ",\"dead_letters\":%" PRId64 ",\"busy\":%.3f",
-                      node->counts[METER_IN], node->counts[METER_OUT], node->counts[METER_SKIPPED],
-                      node->counts[METER_LETTERS], node->busy);
+        put_counts(out, view->report.nodes[graph->order[i]].counts);
+        buffer_format(out, ",\"busy\":%.3f", node->busy);
+        if (node_has_windows(planned)) {
+            put_windows(out, &view->report.nodes[graph->order[i]].timers);
+        }
         put_event_time(out, view, graph->order[i]);
         if (node->reads) {
             buffer_format(out, ",\"lag\":%" PRId64 ",\"lag_ms\":%" PRId64, node->lag, node->lag_ms);
@@ -278,16 +298,18 @@ static void put_warnings(struct buffer *out, const struct view *view)
 
 static void put_history(struct buffer *out, const struct view *view)
 {
-    static const char *const names[] = {"records_in",     "records_out", "lag",   "latency_p50_ms",
-                                        "latency_p99_ms", "commits",     "aborts"};
+    static const char *const names[] = {"records_in",     "records_out",    "lag",
+                                        "latency_p50_ms", "latency_p99_ms", "commits",
+                                        "aborts",         "records_read",   "records_written"};
     buffer_format(out, ",\"history\":{\"interval_ms\":%d", WATCH_INTERVAL_MS);
     for (size_t n = 0; n < sizeof names / sizeof *names; n++) {
         buffer_format(out, ",\"%s\":[", names[n]);
         for (size_t i = 0; i < view->point_count; i++) {
             const struct watch_point *point = &view->points[i];
             const double values[] = {
-                point->records_in, point->records_out,     (double)point->lag,   point->p50_ms,
-                point->p99_ms,     (double)point->commits, (double)point->aborts};
+                point->records_in,     point->records_out, (double)point->lag,
+                point->p50_ms,         point->p99_ms,      (double)point->commits,
+                (double)point->aborts, point->read,        point->written};
             comma(out, i == 0);
             if (n == 3 || n == 4) {
                 put_time(out, values[n]);
@@ -306,8 +328,8 @@ void answer_status(const struct view *view, struct buffer *out)
     int64_t skipped = 0;
     int64_t letters = 0;
     for (uint32_t n = 0; n < view->program->graph->node_count; n++) {
-        skipped += view->nodes[n].counts[METER_SKIPPED];
-        letters += view->nodes[n].counts[METER_LETTERS];
+        skipped += view->report.nodes[n].counts[METER_SKIPPED];
+        letters += view->report.nodes[n].counts[METER_LETTERS];
     }
     buffer_format(out, "{\"format\":1,\"time_ms\":%" PRId64 ",\"started_ms\":%" PRId64 ",",
                   view->wall_ms, view->process.started_ms);
@@ -324,6 +346,14 @@ void answer_status(const struct view *view, struct buffer *out)
                   view->process.task_total, skipped, letters);
     put_time(out, view->commit_p99_ms);
     buffer_format(out, ",\"registry_waiting\":%" PRId64, view->registry_waiting);
+    buffer_format(out,
+                  ",\"records_read\":%" PRId64 ",\"records_written\":%" PRId64 ",\"no_output\":",
+                  view->report.read, view->report.written);
+    if (view->no_output.size == 0) {
+        buffer_append_text(out, "null");
+    } else {
+        text_print_json(out, (struct bytes){view->no_output.data, view->no_output.size});
+    }
     put_nodes(out, view);
     put_tasks(out, view);
     put_standbys(out, view);

@@ -149,7 +149,7 @@ static void say_late(struct view *view)
     }
     const struct graph *graph = view->program->graph;
     for (uint32_t n = 0; n < graph->node_count; n++) {
-        const int64_t *counts = view->nodes[n].counts;
+        const int64_t *counts = view->report.nodes[n].counts;
         if (counts[METER_LATE_DROPPED] * 100 > counts[METER_IN]) {
             say(view, " Node %s has dropped %.0f %% of its records as late.", graph->nodes[n].name,
                 100 * (double)counts[METER_LATE_DROPPED] / (double)counts[METER_IN]);
@@ -218,6 +218,9 @@ void view_sum_up(struct view *view)
     case VIEW_RUNNING:
         say_running(view);
         say_late(view);
+        if (view->no_output.size > 0) {
+            say(view, " %s.", buffer_text(&view->no_output));
+        }
         break;
     }
 }

@@ -3,6 +3,7 @@
 
 #include "base/bounds.h"
 #include "base/clock.h"
+#include "metrics/no_output.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -122,41 +123,12 @@ static void take_thread(struct view *view, const struct thread_status *thread)
 static void take_nodes(struct view *view)
 {
     const struct graph *graph = view->program->graph;
+    node_report_take(&view->report, view->metrics, graph, COUNTED_NOW);
     for (uint32_t n = 0; n < graph->node_count; n++) {
-        struct view_node *node = &view->nodes[n];
-        enum graph_kind kind = graph->nodes[n].kind;
-        node->reads = node->threads > 0 || ((kind == GRAPH_SOURCE || kind == GRAPH_REPARTITION) &&
-                                            graph->nodes[n].sub_topology != GRAPH_NONE);
-        for (int m = 0; m < METER_COUNT; m++) {
-            node->counts[m] = metrics_meter(view->metrics, n, (enum meter)m);
-        }
-        if (kind == GRAPH_SINK && node->threads == 0) {
-            node->counts[METER_OUT] = node->counts[METER_IN];
-        }
-    }
-    /* Tasks count for a node what its operator parts do. Its repartitions have their own counts. */
-    for (uint32_t n = 0; n < graph->node_count; n++) {
-        struct view_node *part = &view->nodes[n];
-        struct view_node *owner = &view->nodes[graph->nodes[n].owner];
-        if (part != owner) {
-            owner->reads = owner->reads || part->reads;
-            owner->counts[METER_SKIPPED] += part->counts[METER_SKIPPED];
-            owner->counts[METER_LETTERS] += part->counts[METER_LETTERS];
-            *part = (struct view_node){0};
-        }
-    }
-    /* No task counts for a sink that reads a source itself, nor for a source that only sinks read.
-       Such a source gets the figures of the sink that is furthest. */
-    for (uint32_t i = 0; i < graph->outlet_count; i++) {
-        const struct graph_outlet *outlet = &graph->outlets[i];
-        int64_t *sink = view->nodes[outlet->node].counts;
-        if (graph->nodes[outlet->node].sub_topology == GRAPH_NONE) {
-            sink[METER_IN] = sink[METER_OUT] + sink[METER_SKIPPED] + sink[METER_LETTERS];
-        }
-        if (outlet->source != GRAPH_NONE &&
-            graph->nodes[outlet->source].sub_topology == GRAPH_NONE) {
-            int64_t *source = view->nodes[outlet->source].counts;
-            source[METER_IN] = source[METER_OUT] = larger(source[METER_IN], sink[METER_IN]);
+        const struct graph_node *node = &graph->nodes[n];
+        bool has_topic = node->kind == GRAPH_SOURCE || node->kind == GRAPH_REPARTITION;
+        if (view->nodes[n].threads > 0 || (has_topic && node->sub_topology != GRAPH_NONE)) {
+            view->nodes[node->owner].reads = true;
         }
     }
 }
@@ -266,12 +238,19 @@ void view_take(struct view *view, struct watch *watch)
     view->unassigned = watch->unassigned;
     view->lag_unknown = view->lag_unknown || !watch->group_known;
     view->rest_ms = (now_us - watch->record_us) / 1000;
+    bool had_time = watch->first_record_us != 0 &&
+                    now_us - watch->first_record_us >= NO_OUTPUT_AFTER_MS * INT64_C(1000);
     ensure(pthread_mutex_unlock(&watch->lock) == 0);
+    if (had_time) {
+        (void)no_output_explain(&view->report, &view->no_output);
+    }
     view_sum_up(view);
 }
 
 void view_finish(struct view *view)
 {
+    node_report_finish(&view->report);
+    buffer_finish(&view->no_output);
     free(view->nodes);
     free(view->tasks);
     free(view->copies);

@@ -5,6 +5,7 @@
 #ifndef LEAT_SERVE_VIEW_H
 #define LEAT_SERVE_VIEW_H
 
+#include "metrics/node_report.h"
 #include "serve/watch.h"
 
 enum view_state {
@@ -17,9 +18,8 @@ enum view_state {
 };
 
 struct view_node {
-    int64_t counts[METER_COUNT];
-    double
-        busy; /* share of all workers' time in the last seconds, of a sink: of its own threads' */
+    /* Its share of all workers' time in the last seconds; of a sink: of its own threads' time. */
+    double busy;
     int64_t spent_us;
     bool reads; /* a topic */
     int64_t lag, lag_ms;
@@ -65,6 +65,8 @@ struct view {
     bool lag_unknown;       /* The end or the reader of some input is not known yet. */
     int64_t rest_ms;        /* no record came for so long */
 
+    struct node_report report;
+    struct buffer no_output; /* Why nothing is written, or empty. */
     struct view_node *nodes;
     struct view_task *tasks;
     size_t task_count;
@@ -93,7 +95,7 @@ struct view {
     char awaited[WAIT_TEXT_SIZE];
 
     enum view_state state;
-    char summary[640];
+    char summary[1280];
 };
 
 /** Finish it. Any thread. */

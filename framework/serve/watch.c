@@ -2,6 +2,7 @@
 #include "serve/watch.h"
 
 #include "base/clock.h"
+#include "metrics/node_report.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -248,7 +249,11 @@ static void add_point(struct watch *watch, const struct metrics_totals *now, int
 {
     const struct metrics_totals *then = &watch->then;
     double seconds = (double)(now_us - watch->point_us) / 1e6;
+    struct node_report report;
+    node_report_take(&report, watch->metrics, watch->program->graph, COUNTED_NOW);
     struct watch_point point = {
+        .read = (double)(report.read - watch->read_then) / seconds,
+        .written = (double)(report.written - watch->written_then) / seconds,
         .records_in = (double)(now->records_in - then->records_in) / seconds,
         .records_out = (double)(now->records_out - then->records_out) / seconds,
         .commits = now->commits - then->commits,
@@ -263,6 +268,9 @@ static void add_point(struct watch *watch, const struct metrics_totals *now, int
     }
     watch->points[watch->point_count++ % WATCH_POINTS] = point;
     watch->then = *now;
+    watch->read_then = report.read;
+    watch->written_then = report.written;
+    node_report_finish(&report);
     watch->point_us = now_us;
 }
 
@@ -299,6 +307,7 @@ void watch_step(struct watch *watch, struct broker *broker)
     now_us = clock_monotonic_us(clock_system());
     ensure(pthread_mutex_lock(&watch->lock) == 0);
     if (totals.records_in > watch->records) {
+        watch->first_record_us = watch->records == 0 ? now_us : watch->first_record_us;
         watch->records = totals.records_in;
         watch->record_us = now_us;
     }

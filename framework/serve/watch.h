@@ -28,6 +28,7 @@ enum activity { ACTIVITY_OPERATORS, ACTIVITY_COMMIT, ACTIVITY_RESTORE, ACTIVITY_
 /** What happened in an interval. A time is NAN when nothing had one. */
 struct watch_point {
     double records_in, records_out; /* a second */
+    double read, written;           /* The same without internal topics. */
     int64_t lag, commits, aborts;
     double p50_ms, p99_ms, commit_p99_ms;
 };
@@ -51,7 +52,9 @@ struct watch {
     struct watch_point points[WATCH_POINTS]; /* a ring */
     uint64_t point_count;                    /* ever */
     struct metrics_totals then;              /* at the last point */
+    int64_t read_then, written_then;         /* by sources and sinks, at the last point */
     int64_t point_us;
+    int64_t first_record_us;    /* when the first record was seen; 0: not yet */
     int64_t records, record_us; /* how many there were, and when the last was seen */
 
     size_t ask_next;        /* which input is asked for first */

@@ -277,6 +277,19 @@ static leat_status forward_outside_callback(struct instance *instance, uint32_t 
     return LEAT_ERR_FATAL;
 }
 
+static inline void count_forward(struct instance *instance, const struct graph_output *port,
+                                 uint32_t output)
+{
+    enum meter meter = METER_UNREAD;
+    if (output == 0 || port->edge_count > 0) {
+        instance->filters_record = false;
+        meter = METER_OUT;
+    }
+    if (!port->inner) {
+        meters_add(instance->task->meters, meter_slot(instance->graph_node->owner, meter), 1);
+    }
+}
+
 static leat_status host_forward(leat_context *context, uint32_t output, const leat_record *record)
 {
     struct instance *instance = instance_of(context);
@@ -295,9 +308,7 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
                                 instance->graph_node->output_count));
     }
     const struct graph_output *port = &instance->graph_node->outputs[output];
-    if (!port->inner) {
-        meters_add(task->meters, meter_slot(instance->graph_node->owner, METER_OUT), 1);
-    }
+    count_forward(instance, port, output);
     if (port->edge_count == 0 && !port->assigns && record->timestamp_ms >= 0) {
         return LEAT_OK; /* This is where a filter sends most records. */
     }

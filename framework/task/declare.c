@@ -191,7 +191,15 @@ static bool is_mixed(leat_context *context)
            !graph_has_one_path(task->program->graph, instance->node, task->partitions);
 }
 
-const struct leat_parts declare_parts = {ask_for_parts, advise, is_mixed};
+static void count_filtered(leat_context *context)
+{
+    const struct instance *instance = context->instance;
+    if (instance->phase == INSTANCE_CALLBACK) {
+        meters_add(instance->task->meters, meter_slot(instance->node, METER_FILTERED), 1);
+    }
+}
+
+const struct leat_parts declare_parts = {ask_for_parts, advise, is_mixed, count_filtered};
 
 static void keep_timer_roles(leat_context *context, const struct leat_timer_roles *roles)
 {

@@ -254,12 +254,16 @@ static inline enum status call_process(struct instance *instance, const leat_rec
 {
     struct task *task = instance->task;
     instance->input = record->input;
+    instance->filters_record = instance->keeps_nothing;
     task_enter(instance, record->timestamp_ms);
     leat_status returned = lookup ? process_row(instance, record)
                            : record->value.data == NULL
                                ? process_null(instance, record)
                                : instance->process(instance->self, &instance->context, record);
     enum status status = task_leave(instance, returned);
+    if (instance->filters_record) {
+        meters_add(task->meters, meter_slot(instance->node, METER_FILTERED), 1);
+    }
     if (status != STATUS_OK && task->work.origin == NULL &&
         task->work.failed_node == instance->graph_node->owner) {
         task->work.given = task_copy_record(&task->arena, record);

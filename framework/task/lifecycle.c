@@ -16,6 +16,14 @@ enum { TASK_ARENA_KEEP = 1 << 20 };
 
 /* ---- Making ---- */
 
+/* Whether a node can only forward a record or drop it. The half of a node passes its records on
+   later. */
+static bool keeps_nothing(const struct graph_node *node, const struct config_operator *config)
+{
+    return node->output_count > 0 && !node->has_store && !node->has_timers &&
+           !config_part_is_half(config->part);
+}
+
 static void task_make_instances(struct task *task)
 {
     const struct program *program = task->program;
@@ -38,6 +46,7 @@ static void task_make_instances(struct task *task)
             .plugin = program->plugins[index],
             .parameters = program->parameters[index],
             .timers = timers_create(),
+            .keeps_nothing = keeps_nothing(&graph->nodes[node], &program->config->operators[index]),
             .extra_grace_ms = graph->nodes[graph->nodes[node].owner].waiting.extra_grace_ms,
         };
         uint32_t store_count = instance->plugin->store_count;

@@ -130,6 +130,8 @@ struct instance {
     int64_t extra_grace_ms;         /* A part has that of its node. */
     int64_t least_time_ms;          /* Its stream time is never earlier. grace.c writes it. */
     struct graph_time_use time_use; /* as init has declared it */
+    bool keeps_nothing;             /* A record that it does not forward counts as filtered. */
+    bool filters_record;            /* So far that holds for the record that it handles. */
     bool forwarded_tombstone;       /* It has forwarded one towards a table: see passes_rows_to. */
     bool lost_tombstone;            /* It has warned that it did not. */
     char fail_text[512];            /* of leat_fail in the running callback; "" = none */

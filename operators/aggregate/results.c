@@ -4,6 +4,7 @@
 #include "base/decimal.h"
 #include "base/stored.h"
 #include "parameters.h"
+#include "record/extensions/parts.h"
 #include "result_fields.h"
 #include "sql_base/expressions.h"
 
@@ -120,8 +121,12 @@ static leat_status forward_having(const struct results *results, leat_context *c
     if (status == LEAT_OK && results->entries != NULL) {
         status = remember(results->entries, failed_key(ctx, key, start), fails, &failed);
     }
-    if (status != LEAT_OK || (fails && (failed || first))) {
+    if (status != LEAT_OK) {
         return status;
+    }
+    if (fails && (failed || first)) {
+        leat_count_filtered(ctx);
+        return LEAT_OK;
     }
     out.value = fails ? (leat_bytes){0} : out.value;
     return leat_forward(ctx, 0, &out);

@@ -9,6 +9,7 @@
 #include "base/stored.h"
 #include "base/try.h"
 #include "record/extensions/fields.h"
+#include "record/extensions/parts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -174,6 +175,7 @@ static leat_status pass_recent(struct distinct *distinct, leat_context *ctx,
     memcpy(key + TIME_SIZE, identity.data, identity.size);
     TRY(find_recent(distinct, bucket, now, key, size, &found));
     if (found) {
+        leat_count_filtered(ctx);
         return LEAT_OK;
     }
     stored_put(key, bucket, TIME_SIZE);
@@ -218,6 +220,9 @@ static leat_status distinct_process(void *self, leat_context *ctx, const leat_re
         return pass_recent(distinct, ctx, record, identity);
     }
     leat_status status = leat_get(distinct->seen, identity, &before);
+    if (status == LEAT_OK) {
+        leat_count_filtered(ctx);
+    }
     if (status != LEAT_NOT_FOUND) {
         return status;
     }

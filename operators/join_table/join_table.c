@@ -2,6 +2,7 @@
 /* join_table: joins each record of a stream with a row of a table. See README.md. */
 #include "base/expiry.h"
 #include "base/joined.h"
+#include "record/extensions/parts.h"
 #include "versions.h"
 
 #include <stdlib.h>
@@ -247,6 +248,7 @@ static leat_status join_row(struct join_table *join, leat_context *ctx, const le
     }
     if (row.data == NULL && join->inner) {
         leat_count(ctx, "unmatched", 1);
+        leat_count_filtered(ctx);
         if (key.size == 0 && join->key[0] == 0) {
             joined_warn_keyless(ctx);
         }

@@ -96,7 +96,7 @@ def visit(browser, run):
 
 
 def check_running(browser, run):
-    look(browser, "running", "good", r"Running\. All is read", "64 of 64 running here", "3 records skipped, 2 put aside since the start",
+    look(browser, "running", "good", r"Running\. All is read", "64 of 64 running here", "3 records skipped, 2 dead-lettered since the start",
          re.escape(MARKUP.replace(" ", "/")))
     expect(browser.value("document.images.length") == 0, "markup of a record became part of the page")
     run.wait(lambda: sum(node["records_in"] for node in run.status()["nodes"] if node["kind"] == "sink") == 9 * 500, "all results")

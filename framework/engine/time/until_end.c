@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/time/until_end.h"
 
-#include "task/time/sorting.h"
-#include "task/time/timer.h"
+#include "engine/time/open_timers.h"
 
 static enum status check_topic(const struct environment *env, struct consumer *consumer,
                                uint32_t index, bool *done, struct error *error)
@@ -27,39 +26,6 @@ static enum status check_topic(const struct environment *env, struct consumer *c
     return STATUS_OK;
 }
 
-/* Counts the timers and sorted records that a task leaves, for the warnings at the end. A task that
-   was revoked at the very end still counts. */
-static enum status count_open_timers(const struct environment *env, struct assigned_task *assigned,
-                                     struct error *error)
-{
-    struct task *task = assigned->task;
-    bool wanted = false;
-    for (size_t i = 0; i < task->instance_count; i++) {
-        wanted = wanted || late_wants_timers(task->instances[i].graph_node);
-        if (assigned->state == TASK_RUNNING && !env->options.close_windows) {
-            late_note_waiting(task->program->late, task->instances[i].graph_node->owner,
-                              task_view_sorter(&task->instances[i]).count);
-        }
-    }
-    if (!wanted || task->store == NULL) {
-        return STATUS_OK;
-    }
-    AUTO_FREE int64_t *counts =
-        memory_allocate(2 * sizeof *counts * task->program->graph->node_count);
-    enum status status = task_count_timers(task, counts, error);
-    recorder_open_timers(assigned->metrics, counts, assigned->state == TASK_RUNNING);
-    return status;
-}
-
-enum status until_end_count_timers(const struct environment *env,
-                                   const struct assignment *assignment, struct error *error)
-{
-    FOR_EACH_TASK (assigned, assignment) {
-        TRY(count_open_timers(env, assigned, error));
-    }
-    return STATUS_OK;
-}
-
 /* Checks the watermarks, and then the committed offsets of each input. The graph lists sources
    first, and then repartitions from the top down. So the end of a repartition is asked for only
    after all its writers are done. */
@@ -73,7 +39,7 @@ enum status until_end_check(const struct environment *env, const struct assignme
             TRY(check_topic(env, assignment_consumer(assignment), t, &reached, error));
         }
     }
-    TRY(reached ? until_end_count_timers(env, assignment, error) : STATUS_OK);
+    TRY(reached ? open_timers_count_last(env, assignment, true, error) : STATUS_OK);
     *done = reached;
     return STATUS_OK;
 }

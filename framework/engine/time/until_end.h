@@ -12,9 +12,6 @@
 
 #include "engine/time/watermark.h"
 
-/** Notes the timers that the tasks have left, for the warning on open windows. */
-enum status until_end_count_timers(const struct environment *env,
-                                   const struct assignment *assignment, struct error *error);
 /** Sets `done`. If so, it counts the timers too. */
 enum status until_end_check(const struct environment *env, const struct assignment *assignment,
                             struct watermarks *watermarks, bool *done, struct error *error);

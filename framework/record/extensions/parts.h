@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Parts: what shipped operators ask of the plan (topology/plan.h) beyond the declarations of
- * leat/operator.h. It is an extension, and no part of the ABI: raise the number when it changes.
+ * leat/operator.h. It is an extension, and no part of the ABI: raise the number unless it only
+ * grows at its end.
  *
  * The plan first calls init with the parameters of the file. If it then hands over `by` or
  * `having`, it calls init again, and the second declarations count. So an operator must declare
@@ -36,6 +37,7 @@ struct leat_parts {
     void (*declare)(leat_context *, uint32_t flags, int64_t order_ms);
     void (*advise)(leat_context *, const char *text);
     bool (*is_mixed)(leat_context *);
+    void (*count_filtered)(leat_context *);
 };
 
 /** In init, and by the parameters alone. `order_ms` is for LEAT_PARTS_SORTER, and else 0. */
@@ -61,6 +63,16 @@ static inline bool leat_input_is_mixed(leat_context *ctx)
 {
     const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
     return parts != NULL && parts->is_mixed(ctx);
+}
+
+/** In a callback of an operator with state. Counts a record or result that it drops by design, such
+ *  as a duplicate. For an operator without state the host sees that by itself. */
+static inline void leat_count_filtered(leat_context *ctx)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    if (parts != NULL) {
+        parts->count_filtered(ctx);
+    }
 }
 
 #endif

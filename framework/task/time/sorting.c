@@ -78,7 +78,7 @@ static void open_sorter(struct instance *instance)
     sorter->order_ms = node->waiting.order_ms;
     sorter->passes = !node->waiting.sorter ||
                      graph_sorter_passes(task->program->graph, instance->node, task->partitions);
-    sorter->waiting_slot = meters_name(task->meters, node->owner, "sort_waiting");
+    sorter->waiting_slot = meters_name(task->meters, node->owner, METER_SORT_WAITING);
     sorter->disorder_slot = meters_name(task->meters, node->owner, "out_of_order");
     open_sorting(task);
 }

@@ -336,29 +336,58 @@ static enum status count_windows(const struct instance *instance, int64_t *count
     return STATUS_OK;
 }
 
-enum status task_count_timers(struct task *task, int64_t *counts, struct error *error)
+/* Adds a stored timer to the count of its node. Returns that node if the timer is one that its
+   windows share, and else GRAPH_NONE. */
+static uint32_t count_timer(struct task *task, struct bytes key, struct open_timers *counts)
+{
+    leat_timer timer;
+    const struct instance *owner = timer_parse(task, key, &timer);
+    if (owner == NULL || is_expiry(owner, &timer)) {
+        return GRAPH_NONE;
+    }
+    struct open_timers *count = &counts[owner->node];
+    if (timer.kind == LEAT_WALL_TIME) {
+        count->wall_time += 1;
+        return GRAPH_NONE;
+    }
+    count->next_ms = smaller(count->next_ms, timer_due_time(owner, timer.time_ms));
+    if (has_role(timer.id, roles_of(owner)->windows_id)) {
+        return owner->node;
+    }
+    count->event_time += 1;
+    return GRAPH_NONE;
+}
+
+enum status task_count_timers(struct task *task, struct open_timers *counts, int64_t *budget,
+                              struct error *error)
 {
     uint8_t end = LEAT_WALL_TIME + 1; /* A key begins with its kind. */
     AUTO_FREE bool *shares = memory_allocate(task->program->graph->node_count * sizeof *shares);
     struct store_cursor *cursor = NULL;
     struct bytes key;
     struct bytes value;
+    for (uint32_t node = 0; node < task->program->graph->node_count; node++) {
+        counts[node].next_ms = INT64_MAX;
+    }
     enum status status = store_scan(task->tables[TIMER_TABLE].table, (struct bytes){0},
                                     (struct bytes){&end, 1}, 0, &cursor, error);
-    while (status == STATUS_OK && (status = store_next(cursor, &key, &value, error)) == STATUS_OK) {
-        leat_timer timer;
-        const struct instance *owner = timer_parse(task, key, &timer);
-        if (owner != NULL && has_role(timer.id, roles_of(owner)->windows_id)) {
-            shares[owner->node] = true;
-        } else if (owner != NULL && !is_expiry(owner, &timer)) {
-            counts[2 * owner->node + (timer.kind == LEAT_WALL_TIME)] += 1;
+    while (status == STATUS_OK && (status = store_next(cursor, &key, &value, error)) == STATUS_OK &&
+           *budget > 0) {
+        uint32_t sharing = count_timer(task, key, counts);
+        if (sharing != GRAPH_NONE) {
+            shares[sharing] = true;
         }
+        *budget -= 1;
     }
     store_cursor_close(cursor);
     TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
     for (size_t i = 0; i < task->instance_count; i++) {
         const struct instance *instance = &task->instances[i];
-        TRY(shares[instance->node] ? count_windows(instance, &counts[2 * instance->node], error)
+        struct open_timers *count = &counts[instance->node];
+        count->incomplete = status == STATUS_OK && !shares[instance->node];
+        count->watermark_ms =
+            instance->graph_node->timed ? node_times_watermark(task->times, instance->node) : -1;
+        TRY(shares[instance->node] ? count_windows(instance, &count->event_time, error)
                                    : STATUS_OK);
     }
     return STATUS_OK;

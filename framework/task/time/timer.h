@@ -19,8 +19,10 @@
 
 /** Finds the instance that an identity belongs to, or NULL. Fills `timer` with views. */
 struct instance *timer_parse(struct task *task, struct bytes stored, leat_timer *timer);
-/** Adds the durable timers to `counts`, which has two for each node of the graph: by kind. */
-enum status task_count_timers(struct task *task, int64_t *counts, struct error *error);
+/** Fills `counts`, which is by node of the graph and zeroed. It reads at most `*budget` timers, and
+ *  takes their number off it. */
+enum status task_count_timers(struct task *task, struct open_timers *counts, int64_t *budget,
+                              struct error *error);
 
 /* ---- For task/ only ---- */
 
