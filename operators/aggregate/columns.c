@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 enum { ARGUMENTS_OF_COLUMN = 3 /* x, y and the filter */ };
 
@@ -30,17 +31,21 @@ static leat_status refuse_form(leat_context *ctx, const char *text)
         "Each column is an item of its own, and \"select\" beside \"use\" computes with them");
 }
 
-/* A call that is a column once it has a name only lacks that name. */
+/* A call that is a column once it has a name only lacks that name, or the AS before it. */
 static leat_status refuse_syntax(leat_context *ctx, const char *text)
 {
+    const char *close = strrchr(text, ')'), *end = close != NULL ? close + 1 : strchr(text, 0);
+    const char *name = end + strspn(end, " ");
+    int size = (int)(end - text);
     char named[512];
     struct syntax syntax;
-    (void)snprintf(named, sizeof named, "%s AS n", text);
-    if (syntax_read(named, &syntax) && syntax.function != NULL && strcmp(syntax.name, "n") == 0 &&
+    (void)snprintf(named, sizeof named, "%.*s AS n", size, text);
+    if ((*name == 0 || (name > end && syntax_is_name(name))) && syntax_read(named, &syntax) &&
+        syntax.function != NULL && strcmp(syntax.name, "n") == 0 &&
         functions_find(syntax.function) != NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "columns: \"%s\" has no name; add AS and a name, as in \"%s AS n\"", text,
-                         text);
+                         "columns: \"%s\" has no name; add AS and a name, as in \"%.*s AS %s\"",
+                         text, size, text, *name == 0 || strcasecmp(name, "as") == 0 ? "n" : name);
     }
     return refuse_form(ctx, text);
 }

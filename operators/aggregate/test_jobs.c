@@ -254,6 +254,8 @@ Test(columns, with_a_mistake_are_refused)
         {"", "'columns':['sum((a = \\'paid\\')) AS x']", "a text is written"},
         {"'by':'a, b',", "", "are a list"},
         {"", "'columns':['items[0]']", "add AS"},
+        {"", "'columns':['count(*)']", "as in \"count(*) AS n\""},
+        {"", "'columns':['sum(a) total']", "as in \"sum(a) AS total\""},
         {"", "'columns':['a.id','b.id']", "two are called 'id'"},
         {"", "'columns':['sum(DISTINCT(a)) AS x']", "only count takes"},
         {"", "'columns':['count(DISTINCT a, b) AS x']", "more than one argument"},

@@ -341,8 +341,13 @@ static enum status refuse_key(const struct config_reader *reader, const struct c
     size_t count = config_key_names(keys, names, CONFIG_KEYS_MAX);
     config_key_list(keys, listed, sizeof listed);
     ensure(node->key != NULL);
+    struct value_hint hint = value_hint(node->key, names, count);
+    if (hint.text[0] == 0 && config_key_find(keys, "use") != NULL &&
+        config_key_find(keys, "params") != NULL) {
+        hint = (struct value_hint){"; if it is a parameter, move it into \"params\""};
+    }
     return config_node_error(reader, node, error, "expected %s, found an unknown key%s", listed,
-                             value_hint(node->key, names, count).text);
+                             hint.text);
 }
 
 enum status config_read_keys(const struct config_reader *reader, const struct config_node *node,

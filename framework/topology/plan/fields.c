@@ -63,8 +63,9 @@ static void warn(struct planning *planning, uint32_t node, const char *name,
     }
     findings_add(
         planning, PLAN_WARNING, node, of_results ? "unknown_result_field" : "unknown_field",
-        "the field \"%.200s\" is always NULL in the node's %s; the fields there are: %s", name,
-        of_results ? "results, which \"having\" and \"select\" read" : "input", list);
+        "the field \"%.200s\" is always NULL in the node's %s; the fields there are: %s%s", name,
+        of_results ? "results, which \"having\" and \"select\" read" : "input", list,
+        of_results ? "; an aggregate also has the items of \"by\", spelled as they are there" : "");
 }
 
 static void check_reads(struct planning *planning, uint32_t node, const struct names *input)
