@@ -89,6 +89,27 @@ Test(sql_kinds, a_mismatch_in_an_operation_of_sqlite_keeps_its_result_and_counts
     }
 }
 
+Test(sql_kinds, a_value_of_the_record_keeps_its_kind_in_sqlite)
+{
+    expect_result("value->>'paid'", "1", 1);
+    expect_result("json_extract(value, '$.paid')", "1", 1);
+    expect_result("coalesce(value->>'paid', 0)", "1", 1);
+    expect_result("json_object('a', value->>'paid', 'b', paid, 'c', value->>'code') || ''",
+                  "\"{\\\"a\\\":1,\\\"b\\\":1,\\\"c\\\":404}\"", 2);
+    expect_result("iif(code = 1, json_array(paid, value->>'paid'), 0)", "0", 0);
+    expect_result("(value->>'paid')::boolean", "true", 0);
+    expect_result("concat(value->>'paid', value->'items'->0->>'n' - 1)", "\"true1\"", 0);
+    expect_result("(value->>'paid' IN ('x', 'true') AND value->>'code' <> 'NA')::int", "1", 0);
+    expect_result("(SELECT ARRAY[paid, tags, count(*) OVER ()] FROM json_each(items))",
+                  "[true,[\"a\",\"b\"],1]", 0);
+    expect_row("SELECT ARRAY[p, t] AS r FROM (SELECT paid AS p, tags AS t FROM record LIMIT 1), "
+               "(SELECT 1)",
+               SALE, "k1", "{\"r\":[true,[\"a\",\"b\"]]}");
+    expect_row("SELECT ARRAY[text::json->>'a', text->>'b', list->>1] AS r FROM record",
+               "{\"text\":\"{\\\"a\\\":false,\\\"b\\\":0}\",\"list\":[1,true]}", "k1",
+               "{\"r\":[false,0,true]}");
+}
+
 Test(sql_kinds, a_mismatch_in_another_operation_fails_the_record_or_the_job)
 {
     expect_bad("SELECT na::int AS r FROM record", SALE,
@@ -99,7 +120,7 @@ Test(sql_kinds, a_mismatch_in_another_operation_fails_the_record_or_the_job)
     expect_wrong("SELECT DATE '2024-02-30' AS r", "not an ISO 8601 time");
     expect_wrong("SELECT a::point AS r FROM record",
                  "unknown type \"point\", at line 1, column 11");
-    expect_wrong("SELECT a::date * 2 AS r FROM record", "in a::date * 2");
+    expect_wrong("SELECT a::date * 2 AS r FROM record", "in a::date * 2, a::date cannot be");
     expect_wrong("SELECT cardinality(a > 1) AS r FROM record", "a > 1 is not");
     expect_wrong("SELECT a +, b FROM record", "SELECT a +^, b FROM record");
 }

@@ -173,6 +173,8 @@ OTHERS = [
     "(@, @) < (@, @)",
     "@ IN (SELECT @)",
     "@ IN ()",
+    "@ = 'abc'",
+    "@ NOT IN ('NA', 'Abc')",
     "(SELECT x FROM (SELECT @ AS x))",
 ]
 FORMS = COMPARISONS + ARITHMETIC + CONDITIONS + ROUNDINGS + WHOLE + DATES + OTHERS
@@ -269,6 +271,13 @@ def value_of(result):
     return json.loads(shown(result)[1])["r"]
 
 
+def is_too_large_for_key(case, text, released):
+    """Returns whether a listed correction gives a REAL of 2^63 or more, which has never been a valid key."""
+    ((_, result),) = probe(BUILD / "operators" / "sql.so", [f"SELECT ({text}) AS r FROM record"])
+    value = None if result == "failed" else value_of(result)
+    return isinstance(value, float) and abs(value) >= 2**63 and correction(*case, value_of(released), value) is not None
+
+
 def draw(dice, pools):
     """Returns a form and its operands. One in ten has only small integers and no brackets, to test the precedence."""
     if dice.random() < 0.1:
@@ -294,10 +303,12 @@ def run_round(cases, old_plugin, counts):
             verdict = f"WRONG in a subquery: {shown(inner)} with {inner_warnings} warnings, not {warnings}"
         elif result == "refused":
             verdict = "WRONG: refused"
+        elif result != released and released == "failed":
+            verdict = "failed before"
+        elif result != released and stops:
+            verdict = is_too_large_for_key(case, text, released) and "corrected, and too large for a key"
         elif result != released:
-            verdict = (
-                "failed before" if released == "failed" else not stops and correction(*case, value_of(released), value_of(result))
-            )
+            verdict = correction(*case, value_of(released), value_of(result))
         elif not stops and len(text) < 200 and "COLLATE" not in text:
             agreed.append(Operand(text, value_of(result)))
         verdict = verdict or f"WRONG: released was {shown(released)}"

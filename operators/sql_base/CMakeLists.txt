@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # What the operators with SQL share.
 add_library(operators_sql STATIC
-    checks.c database.c escapes.c evaluate.c expressions.c gaps.c group.c json_text.c leat_eval.c record_fields.c
-    record_table.c rows.c spread.c statement.c
+    checks.c database.c escapes.c evaluate.c expressions.c gaps.c group.c json_text.c leat_eval.c lost_kinds.c
+    record_fields.c record_table.c rows.c spread.c statement.c
     compile/columns.c compile/constants.c compile/kinds.c compile/names.c compile/plan.c compile/prepare.c
     compile/print.c compile/reads.c compile/resolve.c compile/scopes.c compile/warnings.c
     functions/aggregates.c functions/arguments.c functions/arithmetic.c functions/cache.c functions/call.c

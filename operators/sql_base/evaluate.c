@@ -6,6 +6,7 @@
 #include "functions/arithmetic.h"
 #include "functions/compare.h"
 #include "functions/table.h"
+#include "lost_kinds.h"
 #include "values/sqlite_values.h"
 #include "values/times.h"
 
@@ -91,6 +92,9 @@ bool evaluate_from_sqlite(const struct node *node, struct database *database, sq
     if (node->is_strict && value->kind == KIND_TEXT &&
         (node->kinds & (KINDS_TEXT | KINDS_JSON)) == KINDS_JSON) {
         value->kind = KIND_JSON;
+    }
+    if (lost_kinds_doubt(node, value)) {
+        lost_kinds_restore(node, database, value);
     }
     return read;
 }
@@ -185,7 +189,9 @@ static bool evaluate_arithmetic(struct node *node, struct database *database,
         value->kind = KIND_INTEGER;
         return true;
     }
-    return compute_any_kinds(node, database, value);
+    return (sql_is(&a->value, KINDS_NUMBER) && sql_is(&b->value, KINDS_NUMBER) &&
+            sql_arithmetic_of_decimals(node->operation, &a->value, &b->value, value)) ||
+           compute_any_kinds(node, database, value);
 }
 
 /* ---- Comparisons. The outcome is one of enum outcome, 0 if an operand is NULL, or FAILED. ---- */
@@ -459,6 +465,7 @@ void evaluate_prepare(struct tree *tree, struct node *node)
     };
     if (node->in_sqlite) {
         node->evaluate = evaluate_parameter;
+        lost_kinds_prepare(node);
         return;
     }
     node->evaluate =

@@ -56,8 +56,14 @@ leat_status statement_next(struct statement *statement)
     }
     database_free_values(database);
     int code = sqlite3_step(statement->running);
-    if (code == SQLITE_DONE || (code == SQLITE_ROW && database->gaps.deferred == NULL)) {
-        return code == SQLITE_DONE ? LEAT_NOT_FOUND : LEAT_OK;
+    if (code == SQLITE_DONE) {
+        return LEAT_NOT_FOUND;
+    }
+    if (code == SQLITE_ROW && database->gaps.deferred == NULL) {
+        if (statement->row_checks != NULL) {
+            checks_examine_row(statement->row_checks, database);
+        }
+        return LEAT_OK;
     }
     if (code == SQLITE_ROW) {
         (void)sql_fail(&database->context, "%s", database->gaps.deferred);

@@ -47,6 +47,7 @@ struct statement {
     bool *reads_field;            /* The index is the number of a field. */
     struct gap_path *paths;       /* SQLite reads these fields by itself. */
     struct node *filter;          /* Leat tests this WHERE before SQLite is started. */
+    struct node *row_checks;      /* See checks_examine_row. */
     sqlite3_stmt *plain;          /* It is NULL if the statement needs no SQLite. */
     sqlite3_stmt *unescaping;     /* This variant (escapes.c) is prepared when a row needs it. */
     const char *unescaping_sql, *literals;

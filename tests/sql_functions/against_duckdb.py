@@ -48,8 +48,7 @@ FORMS = {
         "monthname(<time>)", ("date_format(<time>, 'EEE d MMM yy hh:mm a SSS')", "strftime({}, '%a %-d %b %y %I:%M %p %g')"),
         ("to_char(<time>, 'IYYY/IW FMMonth DDD HH24:MI:SS.US')", "strftime({}, '%G/%V %B %j %H:%M:%S.%f')"),
         ("format_timestamp(<instant>, 'dd.MM. HH:mm', <zone>)", "strftime({} AT TIME ZONE {}, '%d.%m. %H:%M')"),
-        # With the pattern first this is SQLite's function, which rounds to milliseconds.
-        "strftime('%Y/%m/%d %H', date_trunc('millisecond', <time>))",
+        "strftime('%Y/%m/%d %H:%M:%S', <time>)", ("datetime(<time>)", "strftime({}, '%Y-%m-%d %H:%M:%S')"),
         "json_extract_string(json_object('a', <text>), '$.a')"],
     "bool": [
         *(f"<{kind}> <order> <{kind}>" for kind in ("int", "money", "date", "timestamp", "instant")),

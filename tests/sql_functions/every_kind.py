@@ -77,8 +77,7 @@ def spell(row, name, arguments):
     if not name.isidentifier():
         return f" {name} ".join(arguments if len(arguments) > 1 else ["", *arguments])
     call = f"{name}({', '.join(arguments)})"
-    call += " OVER ()" if "OVER" in row.usage else ""
-    return f"(SELECT {call} FROM json_each('[1]'))" if row.group.startswith("Aggregates") else call
+    return f"(SELECT {call} OVER () FROM json_each('[1]'))" if row.group.startswith("Aggregates") else call
 
 
 def function_cases():

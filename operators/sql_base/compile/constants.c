@@ -69,22 +69,42 @@ static bool takes_samples(struct sql_call *call, const struct node *node)
                : sql_compare(call, &call->given[0], &call->given[1], 0, &order);
 }
 
+/* The user has never seen a sample, so the error names its operand instead. */
+static void replace_sample(struct sql_context *context, const struct node *operand,
+                           const struct sql_value *sample)
+{
+    struct sql_description shown = sql_describe(sample);
+    char error[sizeof context->error];
+    memcpy(error, context->error, sizeof error);
+    const char *at = node_is_constant(operand) ? NULL : strstr(error, shown.text);
+    if (at != NULL) {
+        (void)sql_fail(context, "%.*s%s%s", (int)(at - error), error, sql_quote(operand->text).text,
+                       at + strlen(shown.text));
+    }
+}
+
 static void check_operands(struct tree *tree, struct sql_context *context, struct node *node,
                            const struct node *second)
 {
-    struct sql_value samples[2], result;
+    struct sql_value samples[2], tried[2] = {0}, result;
     struct sql_call call = {context, &node->site, 2, samples, samples, &result};
     if (!has_samples(node->children[0]) || !has_samples(second)) {
         return;
     }
     for (enum value_kind a = KIND_INTEGER; a <= KIND_INTERVAL; a++) {
         for (enum value_kind b = KIND_INTEGER; b <= KIND_INTERVAL; b++) {
-            if (find_sample(node->children[0], a, &samples[0]) &&
-                find_sample(second, b, &samples[1]) && takes_samples(&call, node)) {
+            if (!find_sample(node->children[0], a, &samples[0]) ||
+                !find_sample(second, b, &samples[1])) {
+                continue;
+            }
+            memcpy(tried, samples, sizeof tried);
+            if (takes_samples(&call, node)) {
                 return;
             }
         }
     }
+    replace_sample(context, node->children[0], &tried[0]);
+    replace_sample(context, second, &tried[1]);
     refuse(tree, context, node);
 }
 

@@ -5,6 +5,8 @@
 #include "sql_base/evaluate.h"
 #include "sql_base/functions/table.h"
 
+#include <string.h>
+
 /* A function of SQLite takes 127 arguments, and the first of leat_eval is a number. */
 enum { PARAMETER_LIMIT = 126 };
 
@@ -63,6 +65,32 @@ static bool is_table_argument(const struct node *node)
            step_is(token_last_step(node->token), "json root");
 }
 
+/* No number and no time begins with a letter. */
+static bool is_word(const struct node *node)
+{
+    const leat_bytes text = node->value.text;
+    return node->type == NODE_LITERAL && node->value.kind == KIND_TEXT && text.size > 0 &&
+           *(const unsigned char *)text.data > '9' && strcasestr(text.data, "true") == NULL &&
+           strcasestr(text.data, "false") == NULL;
+}
+
+/* A word equals only the same text, without a mismatch, so SQLite can test its own value. */
+static bool tests_for_words(const struct node *node)
+{
+    const struct node *tested = node->children[0];
+    bool is_equality =
+        node->type == NODE_COMPARE &&
+        (node->operation == OUTCOME_EQUAL || node->operation == (OUTCOME_LESS | OUTCOME_GREATER));
+    bool found = (is_equality || node->type == NODE_IN) &&
+                 (node_calls(tested, "->> json_extract") ||
+                  (tested->type == NODE_COLUMN && tested->table != NULL &&
+                   tested->table->operation == TABLE_EACH));
+    for (int i = 1; found && i < node->count; i++) {
+        found = is_word(node->children[i]);
+    }
+    return found;
+}
+
 static bool compares_in_sqlite(const struct node *node)
 {
     bool found = node->collated || node->parameter_count > PARAMETER_LIMIT;
@@ -85,7 +113,7 @@ static bool belongs_to_sqlite(const struct node *node, struct position position)
     case NODE_BETWEEN:
     case NODE_IN:
     case NODE_MATCH:
-        return compares_in_sqlite(node);
+        return compares_in_sqlite(node) || tests_for_words(node);
     case NODE_IS_NULL:
     case NODE_NOT:
         return node->children[0]->in_sqlite;

@@ -4,6 +4,7 @@
 #include "sql_base/checks.h"
 #include "sql_base/functions/arguments.h"
 #include "sql_base/functions/table.h"
+#include "sql_base/lost_kinds.h"
 
 #include <string.h>
 
@@ -171,16 +172,41 @@ static bool goes_to_output(const struct tree *tree, const struct node *node)
     return tree->form == TREE_SELECT || tree->form == TREE_COLUMNS;
 }
 
-/* Leat cannot convert the arguments of a function that SQLite computes, so it only checks them. */
-static void check_arguments(struct tree *tree, struct node *call)
+static bool is_in_each_row(const struct tree *tree, const struct node *node)
 {
+    while (node->type == NODE_CALL && !node_has_trait(node, FUNCTION_AGGREGATE)) {
+        node = node->parent;
+    }
+    return node->type == NODE_RESULT && node->parent == tree->select &&
+           node_count(tree->query, NODE_SELECT) == 1;
+}
+
+static void check_written(struct statement *statement, struct node *argument)
+{
+    struct tree *tree = statement->tree;
+    bool has_path = lost_kinds_has_path(argument);
+    if ((has_path || argument->type == NODE_FIELD) && is_in_each_row(tree, argument->parent)) {
+        struct node *check = tree_node(tree, NODE_CHECK, argument->parent->text);
+        check->operation = CHECK_BOOLEAN_AS_NUMBER;
+        check->watched = argument;
+        check->next_check = statement->row_checks;
+        statement->row_checks = check;
+    } else if (has_path || (argument->kinds & KINDS_BOOLEAN) != 0) {
+        (void)add_check(tree, argument,
+                        node_origin(argument)->cast != NULL ? CHECK_BOOLEAN_AS_WORD
+                                                            : CHECK_BOOLEAN_AS_NUMBER);
+    }
+}
+
+/* Leat cannot convert the arguments of a function that SQLite computes, so it only checks them. */
+static void check_arguments(struct statement *statement, struct node *call)
+{
+    struct tree *tree = statement->tree;
     for (int i = 0; i < call->count && call->children[i]->type != NODE_CLAUSE; i++) {
         struct node *argument = call->children[i];
         char letter = sql_function_argument(call->site.function, i);
-        if (letter == 'e' && (argument->kinds & KINDS_BOOLEAN) != 0 && goes_to_output(tree, call)) {
-            (void)add_check(tree, argument,
-                            node_origin(argument)->cast != NULL ? CHECK_BOOLEAN_AS_WORD
-                                                                : CHECK_BOOLEAN_AS_NUMBER);
+        if (letter == 'e' && goes_to_output(tree, call)) {
+            check_written(statement, argument);
         } else if ((argument->kinds & ~sql_argument_safe_kinds(letter)) != 0 &&
                    !argument->collated) {
             add_check(tree, argument, CHECK_ARGUMENT)->letter = letter;
@@ -200,8 +226,9 @@ static bool has_index_zero(const struct node *node)
     return has_index(node, true);
 }
 
-static void check_call(struct tree *tree, leat_context *ctx, struct node *call)
+static void check_call(struct statement *statement, leat_context *ctx, struct node *call)
 {
+    struct tree *tree = statement->tree;
     if (call->site.function == NULL) {
         struct node *check = add_check(tree, call, CHECK_UNKNOWN_FUNCTION);
         check->site.text = call->text;
@@ -221,19 +248,20 @@ static void check_call(struct tree *tree, leat_context *ctx, struct node *call)
         (void)add_check(tree, call->children[1], CHECK_INDEX);
     }
     if (call->site.function->compute == NULL) {
-        check_arguments(tree, call);
+        check_arguments(statement, call);
     }
 }
 
-static void check_node(struct tree *tree, leat_context *ctx, struct node *node)
+static void check_node(struct statement *statement, leat_context *ctx, struct node *node)
 {
+    struct tree *tree = statement->tree;
     for (int i = 0; i < node->count; i++) {
-        check_node(tree, ctx, node->children[i]);
+        check_node(statement, ctx, node->children[i]);
     }
     if (node->type == NODE_ARITHMETIC && node->operation == '/') {
         check_division(tree, ctx, node);
     } else if (node->type == NODE_CALL) {
-        check_call(tree, ctx, node);
+        check_call(statement, ctx, node);
     } else if (node->type == NODE_SELECT) {
         check_select(tree, ctx, node);
     } else if (node->type == NODE_IN_QUERY) {
@@ -246,5 +274,5 @@ static void check_node(struct tree *tree, leat_context *ctx, struct node *node)
 
 void sql_warnings_add(struct statement *statement, leat_context *ctx)
 {
-    check_node(statement->tree, ctx, statement->tree->query);
+    check_node(statement, ctx, statement->tree->query);
 }

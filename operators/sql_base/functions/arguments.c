@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "arguments.h"
 
+#include "sql_base/values/calendar.h"
 #include "sql_base/values/times.h"
 
 #include <math.h>
@@ -112,6 +113,31 @@ static bool make_json(struct sql_context *context, struct sql_value *value)
     return compact != NULL;
 }
 
+/* Returns whether a number reads as 20240501 or 20240501103000. As epoch ms, those lie in the first
+ * hours of 1970 or after the year 2500. */
+static bool has_digits_of_date(int64_t number)
+{
+    int64_t date = number >= INT64_C(10000000000000) ? number / 1000000 : number;
+    return date >= 19000101 && date < 22000101 &&
+           sql_date_exists((int)(date / 10000), (int)(date / 100 % 100), (int)(date % 100));
+}
+
+static bool make_time(struct sql_call *call, struct sql_value *value)
+{
+    if (value->kind == KIND_TEXT) {
+        /* Fewer digits are more likely a date such as 20240501 than milliseconds. */
+        return sql_parse_text(call->context, value, KINDS_TIME) ||
+               (sql_parse_text(call->context, value, KINDS_NUMBER) && sql_double(value) >= 1e12 &&
+                sql_double(value) < 1e13 && sql_time_of_ms(value, value));
+    }
+    if (value->kind == KIND_INTEGER && has_digits_of_date(value->integer)) {
+        sql_call_warn(call, value,
+                      "is read as milliseconds since 1970; if these are the digits of a date, "
+                      "write strptime(x, '%Y%m%d'), and else epoch_ms(x)");
+    }
+    return sql_time_of_ms(value, value);
+}
+
 /* The value has one of the possible kinds. */
 static bool convert(struct sql_call *call, char letter, struct sql_value *value)
 {
@@ -128,12 +154,7 @@ static bool convert(struct sql_call *call, char letter, struct sql_value *value)
         *value = sql_boolean(sql_double(value) != 0);
         return true;
     case 'd':
-        if (value->kind == KIND_TEXT && !sql_parse_text(context, value, KINDS_TIME)) {
-            /* Fewer digits are more likely a date such as 20240501 than milliseconds. */
-            return sql_parse_text(context, value, KINDS_NUMBER) && sql_double(value) >= 1e12 &&
-                   sql_double(value) < 1e13 && sql_time_of_ms(value, value);
-        }
-        return sql_is(value, KINDS_TIME) || sql_time_of_ms(value, value);
+        return make_time(call, value);
     case 'v':
         return sql_parse_text(context, value, KINDS_INTERVAL);
     case 'j':

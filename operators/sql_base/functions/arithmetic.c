@@ -60,18 +60,11 @@ static inline struct sql_value of_numbers(struct sql_call *call, int symbol,
         sql_arithmetic_of_integers(symbol, a->integer, b->integer, &integer)) {
         return sql_integer(integer);
     }
-    switch (symbol) {
-    case '+':
-        return sql_real(sql_decimal_add(sql_double(a), sql_double(b)));
-    case '-':
-        return sql_real(sql_decimal_add(sql_double(a), -sql_double(b)));
-    case '*':
-        return sql_real(sql_decimal_multiply(sql_double(a), sql_double(b)));
-    case '%':
-        return remainder_of(call, a, b);
-    default:
-        return quotient_of(symbol, a, b);
+    struct sql_value result;
+    if (sql_arithmetic_of_decimals(symbol, a, b, &result)) {
+        return result;
     }
+    return symbol == '%' ? remainder_of(call, a, b) : quotient_of(symbol, a, b);
 }
 
 /* ---- Times. These functions replace `a` by the result, or return false for a mismatch. ---- */

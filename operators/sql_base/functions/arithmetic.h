@@ -4,6 +4,7 @@
 #define LEAT_SQL_ARITHMETIC_H
 
 #include "call.h"
+#include "sql_base/values/decimals.h"
 
 /** This stands for a `/` that keeps the fraction of whole numbers. */
 enum { ARITHMETIC_EXACT_DIVISION = ':' };
@@ -25,6 +26,19 @@ static inline bool sql_arithmetic_of_integers(int symbol, int64_t a, int64_t b, 
         *result = symbol == '%' ? a % b : a / b;
         return symbol != ARITHMETIC_EXACT_DIVISION || a % b == 0;
     }
+}
+
+/** Computes `+`, `-` or `*` of two numbers as decimals. Returns false for another symbol. */
+static inline bool sql_arithmetic_of_decimals(int symbol, const struct sql_value *a,
+                                              const struct sql_value *b, struct sql_value *result)
+{
+    double x = sql_double(a), y = sql_double(b);
+    if (symbol != '+' && symbol != '-' && symbol != '*') {
+        return false;
+    }
+    *result = sql_real(symbol == '*' ? sql_decimal_multiply(x, y)
+                                     : sql_decimal_add(x, symbol == '-' ? -y : y));
+    return true;
 }
 
 /** Computes any case for the two values of `call->given`, which are not NULL. */

@@ -161,6 +161,52 @@ static bool check_conversions(struct sql_call *call, const char *format)
     return next == call->count;
 }
 
+/* Adds a value if its conversion is a plain %s of a text, or a %d or %f of such a number. `flags`
+ * stand between the percent sign and the letter. */
+static bool add_usual(struct sql_call *call, leat_bytes flags, char letter,
+                      const struct sql_value *value)
+{
+    enum { FLAGS_LIMIT = 4 };
+    char form[FLAGS_LIMIT + sizeof "%lld"] = "%", text[64];
+    if (letter == 's' && flags.size == 0 && value->kind == KIND_TEXT) {
+        sql_build(call, value->text.data, strnlen(value->text.data, value->text.size));
+        return true;
+    }
+    if (flags.size > FLAGS_LIMIT) {
+        return false;
+    }
+    char *end = mempcpy(form + 1, flags.data, flags.size);
+    if (letter == 'd' && value->kind == KIND_INTEGER) {
+        memcpy(end, "lld", sizeof "lld");
+        (void)sqlite3_snprintf(sizeof text, text, form, (sqlite3_int64)value->integer);
+    } else if (letter == 'f' && sql_is(value, KINDS_NUMBER)) {
+        *end = 'f';
+        (void)sqlite3_snprintf(sizeof text, text, form, sql_double(value));
+    } else {
+        return false;
+    }
+    size_t size = strlen(text);
+    sql_build(call, text, size);
+    return size < sizeof text - 1;
+}
+
+/* Builds the text if each conversion is a usual one, which spares a statement of SQLite. */
+static bool build_usual(struct sql_call *call, const char *format)
+{
+    int next = 1;
+    sql_build_begin(call);
+    for (const char *at; (at = strchr(format, '%')) != NULL;) {
+        leat_bytes flags = {at + 1, strspn(at + 1, "-+.0123456789")};
+        sql_build(call, format, (size_t)(at - format));
+        format = at + flags.size + 2;
+        if (next == call->count || !add_usual(call, flags, format[-1], &call->given[next++])) {
+            return false;
+        }
+    }
+    sql_build(call, format, strlen(format));
+    return next == call->count && call->context->builder.size > 0;
+}
+
 static bool call_printf(struct sql_call *call)
 {
     struct sql_value format;
@@ -169,6 +215,9 @@ static bool call_printf(struct sql_call *call)
     }
     if (!sql_copy(call->context, KIND_TEXT, call->arguments[0].text, &format)) {
         return false;
+    }
+    if (build_usual(call, format.text.data)) {
+        return sql_return_built(call, KIND_TEXT);
     }
     if (!check_conversions(call, format.text.data)) {
         sql_call_warn(

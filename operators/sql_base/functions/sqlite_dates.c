@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * SQLite's date functions, which give texts and numbers. Leat computes their usual forms, and
- * leaves Julian days and modifiers to SQLite. They also take times that SQLite cannot read: epoch
- * ms, and offsets such as +0200. In each function, `first` is the index of the time, and the
- * modifiers follow it.
+ * leaves Julian days and the rarer modifiers to SQLite. They also take times that SQLite cannot
+ * read: epoch ms, and offsets such as +0200. In each function, `first` is the index of the time,
+ * and the modifiers follow it.
  */
 #include "arguments.h"
 #include "groups.h"
 #include "record/sql_lexer.h"
+#include "record/time_text.h"
 #include "results.h"
 #include "time_pattern.h"
 #include "zones.h"
@@ -17,6 +18,7 @@
 #define JULIAN_DAY_OF_YEAR_0 1721059.5
 #define JULIAN_DAY_OF_YEAR_10000 5373484.5
 #define JULIAN_MS_OF_1970 INT64_C(210866760000000)
+#define FIRST_USUAL_US (calendar_day(1000, 1, 1) * SQL_DAY_US)
 
 static bool read_number(struct sql_call *call, struct sql_value *value)
 {
@@ -38,6 +40,21 @@ static bool read_time(struct sql_call *call, struct sql_value *value, bool has_j
     return !is_julian_day && sql_argument_convert(call, 'd', value);
 }
 
+/* SQLite before 3.46 rounds 23:59:59.9999 up, even to the next day. Later ones stop at 59.999. */
+static void keep_second(struct sql_call *call, int first)
+{
+    if (first >= call->count) {
+        return;
+    }
+    struct sql_value time = call->arguments[first];
+    if (!sql_is(&time, KINDS_NUMBER) && read_time(call, &time, true)) {
+        int64_t last_us = calendar_divide(time.time_us, SQL_SECOND_US) * SQL_SECOND_US + 999000;
+        if (time.time_us > last_us) {
+            call->arguments[first] = (struct sql_value){time.kind, .time_us = last_us};
+        }
+    }
+}
+
 /* SQLite rounds microseconds in ways of its own, and its early centuries differ by version. */
 static bool read_unmodified_time(struct sql_call *call, int first, int64_t *time_us)
 {
@@ -51,23 +68,7 @@ static bool read_unmodified_time(struct sql_call *call, int first, int64_t *time
         return false;
     }
     *time_us = time.time_us;
-    return time.time_us % 1000 == 0 && time.time_us >= calendar_day(1000, 1, 1) * SQL_DAY_US;
-}
-
-static inline bool read_usual_time(struct sql_call *call, int first, int64_t *time_us)
-{
-    static const char unixepoch[] = "unixepoch";
-    if (call->count != first + 2) {
-        return call->count < first + 2 && read_unmodified_time(call, first, time_us);
-    }
-    const struct sql_value *time = &call->arguments[first], *modifier = time + 1;
-    if (time->kind != KIND_INTEGER || time->integer < 0 ||
-        time->integer >= calendar_day(10000, 1, 1) * CALENDAR_DAY_S) {
-        return false;
-    }
-    *time_us = time->integer * SQL_SECOND_US;
-    return modifier->kind == KIND_TEXT && modifier->text.size == sizeof unixepoch - 1 &&
-           memcmp(modifier->text.data, unixepoch, sizeof unixepoch - 1) == 0;
+    return time.time_us % 1000 == 0 && time.time_us >= FIRST_USUAL_US;
 }
 
 static bool has_unit_modifier(const struct sql_call *call, int first)
@@ -75,6 +76,68 @@ static bool has_unit_modifier(const struct sql_call *call, int first)
     const struct sql_value *modifier = &call->arguments[first + 1];
     return first + 1 < call->count && modifier->kind == KIND_TEXT &&
            leat_sql_is_one_of(modifier->text.data, modifier->text.size, "unixepoch auto julianday");
+}
+
+static inline bool is_modifier(const struct sql_value *value, const char *modifier)
+{
+    return value->kind == KIND_TEXT && value->text.size == strlen(modifier) &&
+           memcmp(value->text.data, modifier, value->text.size) == 0;
+}
+
+/* Applies a modifier such as '+90 minutes'. Returns false if it has another form. */
+static bool apply_shift(leat_bytes modifier, int64_t *time_us)
+{
+    static const struct {
+        const char *names;
+        int64_t us;
+    } units[] = {{"day days", SQL_DAY_US},
+                 {"hour hours", SQL_HOUR_US},
+                 {"minute minutes", SQL_MINUTE_US},
+                 {"second seconds", SQL_SECOND_US}};
+    struct time_text rest = {modifier.data, (const char *)modifier.data + modifier.size};
+    bool negative = !text_take(&rest, '+') && text_take(&rest, '-');
+    int count = 0;
+    if (!text_take_digits(&rest, 1, 6, &count) || !text_take(&rest, ' ')) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+        if (leat_sql_is_one_of(rest.at, (size_t)(rest.end - rest.at), units[i].names)) {
+            *time_us += (negative ? -count : count) * units[i].us;
+            return *time_us >= FIRST_USUAL_US && sql_time_in_range(*time_us);
+        }
+    }
+    return false;
+}
+
+static bool apply_modifier(const struct sql_value *modifier, int64_t *time_us)
+{
+    bool to_month = is_modifier(modifier, "start of month");
+    if (!to_month && !is_modifier(modifier, "start of day")) {
+        return modifier->kind == KIND_TEXT && apply_shift(modifier->text, time_us);
+    }
+    struct sql_date date = sql_date_of(*time_us);
+    *time_us = (date.epoch_day - (to_month ? date.day - 1 : 0)) * SQL_DAY_US;
+    return true;
+}
+
+static inline bool read_usual_time(struct sql_call *call, int first, int64_t *time_us)
+{
+    const struct sql_value *time = &call->arguments[first];
+    int next = first + 1;
+    if (next < call->count && is_modifier(&call->arguments[next], "unixepoch")) {
+        if (time->kind != KIND_INTEGER || time->integer < 0 ||
+            time->integer >= calendar_day(10000, 1, 1) * CALENDAR_DAY_S) {
+            return false;
+        }
+        *time_us = time->integer * SQL_SECOND_US;
+        next++;
+    } else if (has_unit_modifier(call, first) || !read_unmodified_time(call, first, time_us)) {
+        return false;
+    }
+    while (next < call->count && apply_modifier(&call->arguments[next], time_us)) {
+        next++;
+    }
+    return next >= call->count;
 }
 
 /* Returns NULL, or what is doubtful in a time that SQLite has computed the result of. */
@@ -135,6 +198,7 @@ static inline bool write_part(struct sql_call *call, enum value_kind kind, size_
 {
     struct sql_value time = {kind};
     if (!read_usual_time(call, 0, &time.time_us)) {
+        keep_second(call, 0);
         return compute_in_sqlite(call, 0);
     }
     char *text = sql_allocate(call->context, SQL_TIME_SIZE);
@@ -164,9 +228,11 @@ static bool call_datetime(struct sql_call *call)
 static bool call_unixepoch(struct sql_call *call)
 {
     int64_t time_us = 0;
-    return read_usual_time(call, 0, &time_us)
-               ? sql_return(call, sql_integer(calendar_divide(time_us, SQL_SECOND_US)))
-               : compute_in_sqlite(call, 0);
+    if (read_usual_time(call, 0, &time_us)) {
+        return sql_return(call, sql_integer(calendar_divide(time_us, SQL_SECOND_US)));
+    }
+    keep_second(call, 0);
+    return compute_in_sqlite(call, 0);
 }
 
 static bool call_julianday(struct sql_call *call)
@@ -228,7 +294,8 @@ static bool call_strftime(struct sql_call *call)
     if (pattern != NULL && pattern->problem[0] == 0 && read_usual_time(call, 1, &time_us)) {
         return sql_time_pattern_write(call, pattern->translation.data, time_us, 0);
     }
-    if (pattern == NULL || !sql_return_from_sqlite(call)) {
+    keep_second(call, 1);
+    if (pattern == NULL || !sql_call_sqlite(call, NULL, arguments)) {
         return false;
     }
     if (call->result->kind != KIND_NULL && has_percent(&arguments[0])) {

@@ -13,14 +13,32 @@
 
 /* ---- Translating ---- */
 
-/* Each list has pairs of a word and its translation. */
-static const char java_words[] =
-    "yyyy=%Y|uuuu=%Y|y=%-Y|yy=%y|uu=%y|Q=%q|M=%-m|MM=%m|MMM=%b|MMMM=%B|d=%-d|dd=%d|D=%-j|DDD=%j|"
-    "E=%a|EE=%a|EEE=%a|EEEE=%A|H=%-H|HH=%H|h=%-I|hh=%I|a=%p|m=%-M|mm=%M|s=%-S|ss=%S|S=%1f|SS=%2f|"
-    "SSS=%3f|SSSS=%4f|SSSSS=%5f|SSSSSS=%6f|SSSSSSS=%7f|SSSSSSSS=%8f|SSSSSSSSS=%9f|Z=%z|ZZ=%z|"
-    "ZZZ=%z|ZZZZZ=%:Ez|X=%-Ez|XX=%Ez|XX"
-    "X=%:Ez|x=%-z|xx=%z|xxx=%:z|z=%Z|zz=%Z|zzz=%Z|";
-/* A word without a translation is refused, so that it is not read as two shorter ones. */
+/* In Java's notation, the number of times that a letter is repeated chooses its translation. */
+static const struct {
+    char letter;
+    const char *by_count[9];
+} java_letters[] = {
+    {'y', {"%-Y", "%y", NULL, "%Y"}},
+    {'u', {NULL, "%y", NULL, "%Y"}},
+    {'Q', {"%q"}},
+    {'M', {"%-m", "%m", "%b", "%B"}},
+    {'d', {"%-d", "%d"}},
+    {'D', {"%-j", NULL, "%j"}},
+    {'E', {"%a", "%a", "%a", "%A"}},
+    {'H', {"%-H", "%H"}},
+    {'h', {"%-I", "%I"}},
+    {'a', {"%p"}},
+    {'m', {"%-M", "%M"}},
+    {'s', {"%-S", "%S"}},
+    {'S', {"%1f", "%2f", "%3f", "%4f", "%5f", "%6f", "%7f", "%8f", "%9f"}},
+    {'Z', {"%z", "%z", "%z", NULL, "%:Ez"}},
+    {'X', {"%-Ez", "%Ez", "%:Ez"}},
+    {'x', {"%-z", "%z", "%:z"}},
+    {'z', {"%Z", "%Z", "%Z"}},
+};
+
+/* Each list has pairs of a word and its translation. A word without a translation is refused, so
+ * that it is not read as two shorter ones. */
 static const char postgresql_words[] =
     "YYYY=%Y|YY=%y|IYYY=%G|IW=%V|IDDD=|ID=%u|Q=%q|MM=%m|MONTH=%^EB|Month=%EB|month=%#EB|MON=%^b|"
     "Mon=%b|mon=%#b|DAY=%^EA|Day=%EA|day=%#EA|DY=%^a|Dy=%a|dy=%#a|DDD=%j|DD=%d|HH24=%H|HH12=%I|"
@@ -81,8 +99,16 @@ static const char *take_java(struct sql_time_pattern *pattern, const char *at)
         add_literal(pattern, *at);
         return at + (*at == '\'' ? 2 : 1);
     }
-    size_t size = strspn(at, (char[]){*at, 0});
-    return add_conversion(pattern, look_up(java_words, at, size, strncmp), at + size);
+    size_t count = strspn(at, (char[]){*at, 0});
+    const char *found = NULL;
+    for (size_t i = 0; i < sizeof java_letters / sizeof *java_letters; i++) {
+        if (java_letters[i].letter == *at &&
+            count <= sizeof java_letters->by_count / sizeof found) {
+            found = java_letters[i].by_count[count - 1];
+        }
+    }
+    return found == NULL ? NULL
+                         : add_conversion(pattern, (leat_bytes){found, strlen(found)}, at + count);
 }
 
 static const char *take_postgresql(struct sql_time_pattern *pattern, const char *at)

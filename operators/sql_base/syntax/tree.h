@@ -144,7 +144,10 @@ struct node {
     /* These belong to checks.h. */
     unsigned checked_kinds, seen;
     uint64_t seen_in_run;
-    struct node *partner; /* This node collects what several checks have seen. */
+    struct node *partner;              /* This node collects what several checks have seen. */
+    struct node *watched, *next_check; /* A check of each row has these in place of a child. */
+
+    unsigned doubtful_kinds; /* SQLite gives these for other kinds too (lost_kinds.h). */
 
     /* print.c writes these. */
     int parameter, printed_at;

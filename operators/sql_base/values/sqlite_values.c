@@ -3,6 +3,8 @@
 
 #include "decimals.h"
 
+#include <string.h>
+
 bool sql_value_from_sqlite(struct sql_context *context, sqlite3_value *from, unsigned kinds,
                            struct sql_value *value)
 {
@@ -24,7 +26,8 @@ bool sql_value_from_sqlite(struct sql_context *context, sqlite3_value *from, uns
         return true;
     }
     unsigned subtype = sqlite3_value_subtype(from);
-    const void *data = type == SQLITE_TEXT ? sqlite3_value_text(from) : sqlite3_value_blob(from);
+    /* sqlite3_value_text would copy a text to end it with a NUL. */
+    const void *data = sqlite3_value_blob(from);
     *value = sql_text(data == NULL ? "" : data, (size_t)sqlite3_value_bytes(from));
     if (data == NULL && value->text.size > 0) {
         return sql_fail_for_memory(context);
@@ -37,6 +40,18 @@ bool sql_value_from_sqlite(struct sql_context *context, sqlite3_value *from, uns
         (void)sql_parse_text(context, value, kinds & (KINDS_TIME | KINDS_INTERVAL));
     }
     return true;
+}
+
+/* A function of SQLite reallocates a text unless SQLite itself has found its closing NUL. */
+__attribute__((noinline)) static void result_text(sqlite3_context *to, leat_bytes text)
+{
+    char ended[256];
+    if (text.size >= sizeof ended || memchr(text.data, 0, text.size) != NULL) {
+        sqlite3_result_text64(to, text.data, text.size, SQLITE_TRANSIENT, SQLITE_UTF8);
+        return;
+    }
+    *(char *)mempcpy(ended, text.data, text.size) = 0;
+    sqlite3_result_text(to, ended, -1, SQLITE_TRANSIENT);
 }
 
 bool sql_value_to_sqlite(struct sql_context *context, struct sql_value *value, sqlite3_context *to)
@@ -68,7 +83,7 @@ bool sql_value_to_sqlite(struct sql_context *context, struct sql_value *value, s
             return false;
         }
     }
-    sqlite3_result_text64(to, value->text.data, value->text.size, SQLITE_TRANSIENT, SQLITE_UTF8);
+    result_text(to, value->text);
     if (subtype != 0) {
         sqlite3_result_subtype(to, subtype);
     }
