@@ -121,7 +121,7 @@ static void open_task(struct bench *bench, const char *file, const char *directo
 static void settle(struct bench *bench)
 {
     struct task *task = bench->task;
-    bench->writes += task->undo_count;
+    bench->writes += task_write_count(task);
     for (const struct task_output *o = task->outputs; o != NULL; o = o->next) {
         bench->results += 1;
         if (o->next == NULL && o->record.value.data != NULL) {

@@ -24,7 +24,7 @@ struct origin {
     struct assigned_task *assigned;
     const struct input *input; /* NULL for a timer */
     int64_t offset;            /* of a record */
-    struct bytes timer;        /* as task->work.timer */
+    struct bytes timer;        /* as task_last_timer gives it */
     uint32_t number;           /* of a record in its pack, or 0 */
 };
 

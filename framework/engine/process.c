@@ -77,8 +77,8 @@ static enum status prepare_retry(struct process *process, const struct task *tas
                          "stopped before a failed record was tried for the last time");
     }
     process->retries += 1;
-    recorder_count(env->recorder, task->work.failed_node, METER_RETRIES, 1);
-    recorder_error(env->recorder, RECENT_RETRIED, task->work.failed_node, env_wall_ms(env),
+    recorder_count(env->recorder, task_failed_node(task), METER_RETRIES, 1);
+    recorder_error(env->recorder, RECENT_RETRIED, task_failed_node(task), env_wall_ms(env),
                    error->text);
     log_info("task", "retry %d of %" PRId64 ": %s", process->retries, failed->retries, error->text);
     enum status status = commit_work(process, error);
@@ -128,13 +128,13 @@ static enum status apply_error_policy(struct process *process, const struct orig
             other_policy(env->config, failed));
     }
     const struct input *input = origin->input != NULL ? origin->input : origin->assigned->inputs;
-    error_policy_report(process->policy, on_error, refused ? input->node : task->work.failed_node,
+    error_policy_report(process->policy, on_error, refused ? input->node : task_failed_node(task),
                         place, error->text, env->now_us, env_wall_ms(env));
     if (on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
         const struct failure *failure = failures_find(process->failures, origin);
         const struct failed_work letter = {
             .record = record,
-            .node = refused ? GRAPH_NONE : task->work.failed_node,
+            .node = refused ? GRAPH_NONE : task_failed_node(task),
             .why = error,
             .attempts = refused ? (int)larger(failure->timeouts, 1) : process->retries + 1,
             .omit = failure == NULL ? 0 : failure->omit,
@@ -166,7 +166,7 @@ static enum status check_unusual(struct process *process, const struct origin *o
                  origin_place(origin, place), took_ms, config->broker.transaction_timeout_ms);
     }
     if (known || slow || later) {
-        failures_note_attempt(process->failures, origin, slow && task->work.tick != NULL);
+        failures_note_attempt(process->failures, origin, slow && task_last_timer(task).is_tick);
         transaction_end_soon(process->transaction);
     }
     if (status == STATUS_OK) {
@@ -249,7 +249,7 @@ static enum status run_timer(struct process *process, struct assigned_task *assi
     if (status == STATUS_NOT_FOUND) {
         return status;
     }
-    const struct origin origin = {assigned, NULL, 0, task->work.timer};
+    const struct origin origin = {assigned, NULL, 0, task_last_timer(task).identity};
     const struct failure *failure = failures_find(process->failures, &origin);
     bool refused = failure != NULL && failure->refused;
     if (failure != NULL && !refused && has_work) {
@@ -379,7 +379,7 @@ static enum status run_record(struct process *process, const struct input *input
     const struct origin origin = {assigned, input, read->offset, {0}, read->number};
     ensure(assigned->state == TASK_RUNNING && read->offset >= input->next);
     (void)meters_turn_to(env->meters, (int)input->node);
-    assigned->task->work.pack_number = read->number;
+    assigned->task->pack_number = read->number;
     leat_record record = record_view(read, input->topic, input->partition);
     struct error invalid;
     bool valid = decode(process, input, schemas, &record, &invalid) &&

@@ -45,6 +45,7 @@
 #include "engine/packer.h"
 #include "engine/partitioners.h"
 #include "engine/time/watermark.h"
+#include "task/time/scheduler.h"
 #include "task/time/timer.h"
 
 #include <inttypes.h>
@@ -482,7 +483,7 @@ static void note_first(struct transaction *transaction, const struct origin *ori
     transaction->large = origin->input == NULL ? transaction->timers[0] : *origin;
     size_t used = strlen(origin_place(origin, transaction->large_place));
     leat_timer timer;
-    const struct instance *owner = origin->input == NULL && task->work.releasing == NULL
+    const struct instance *owner = origin->input == NULL && !task_last_timer(task).is_release
                                        ? timer_parse(task, origin->timer, &timer)
                                        : NULL;
     if (owner != NULL) {

@@ -3,6 +3,7 @@
 
 #include "record/utf8.h"
 #include "task/time/sort_queue.h"
+#include "task/work.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -102,16 +103,15 @@ static const leat_answer *take_answer(const struct batch *batch, struct place_in
 static const leat_answer *find_answer(const struct instance *instance, const leat_record *record)
 {
     const struct task *task = instance->task;
-    bool released = task->work.releasing == instance;
-    if (!released && (task->work.releasing != NULL || task->work.origin == NULL)) {
+    bool released = task->work->releasing == instance;
+    if (!released && (task->work->releasing != NULL || task->work->origin == NULL)) {
         return NULL;
     }
     struct batch *batch =
         batch_of(instance, released ? answers_sorter_lane(task) : node_times_input(task->times));
     return take_answer(batch, &batch->next,
-                       released
-                           ? (int64_t)task->work.released->arrival
-                           : answers_turn_id(task->work.origin->offset, task->work.pack_number),
+                       released ? (int64_t)task->work->released->arrival
+                                : answers_turn_id(task->work->origin->offset, task->pack_number),
                        record);
 }
 
@@ -167,7 +167,7 @@ static leat_status process_prepared(void *self, leat_context *context, const lea
     }
     leat_answer alone;
     leat_status returned = call_prepare(instance, record, &alone, 1);
-    if (returned != LEAT_OK || task->work.failed || task->abort_reason != STATUS_OK) {
+    if (returned != LEAT_OK || task->work->failed || task->abort_reason != STATUS_OK) {
         return returned;
     }
     alone.bytes = copy_answer(&task->arena, alone.bytes);
@@ -354,7 +354,7 @@ enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most,
     task_begin_work(task, wall_ms);
     task_enter(instance, records[0].timestamp_ms);
     leat_status returned = call_prepare(instance, records, answers, count);
-    returned = task->work.failed && task->abort_reason == STATUS_OK ? LEAT_ERR_RECORD : returned;
+    returned = task->work->failed && task->abort_reason == STATUS_OK ? LEAT_ERR_RECORD : returned;
     if (returned != LEAT_OK) {
         overrule_answers(instance, batch, count, returned);
     }
@@ -365,7 +365,7 @@ enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most,
     bool goes_on = returned == LEAT_OK || returned == LEAT_ERR_RECORD;
     batch->asked = goes_on ? batch->asked + count : batch->count;
     if (task->abort_reason != STATUS_OK) {
-        *error = task->work.failure;
+        *error = task->work->failure;
     }
     task_end_work(task);
     return task->abort_reason;

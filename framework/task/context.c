@@ -13,6 +13,7 @@
 #include "task/time/order.h"
 #include "task/time/ticks.h"
 #include "task/time/timer.h"
+#include "task/work.h"
 #include "task/write_buffer.h"
 
 #include <inttypes.h>
@@ -50,7 +51,7 @@ static leat_status answer(enum status status)
    it may never call the operator again. */
 static inline void require_thread(const struct instance *instance, const char *call)
 {
-    if (instance->task->thread != (const void *)&crash_task) {
+    if (instance->task->work->thread != (const void *)&crash_task) {
         crash_foreign_thread(instance->graph_node->name, call);
     }
 }
@@ -140,7 +141,7 @@ static const char *host_param_path(leat_context *context, const char *name)
 static leat_status host_fail(leat_context *context, leat_status status, const char *text)
 {
     struct instance *instance = instance_of(context);
-    if (!instance->task->work.failed || instance->fail_text[0] == 0) {
+    if (!instance->task->work->failed || instance->fail_text[0] == 0) {
         char clean[1024];
         (void)snprintf(clean, sizeof clean, "%s", text);
         log_clean(clean);
@@ -153,7 +154,7 @@ static void host_reject(leat_context *context, leat_status status, const char *t
 {
     struct instance *instance = instance_of(context);
     require_thread(instance, "leat_reject");
-    if (instance->task->work.failed) {
+    if (instance->task->work->failed) {
         return;
     }
     if (text != NULL) {
@@ -235,15 +236,15 @@ static enum status deliver_assigned(struct instance *instance, const struct grap
                                     const leat_record *record)
 {
     struct task *task = instance->task;
-    struct record_time before = task->work.record_time;
-    task->work.record_time =
+    struct record_time before = task->work->record_time;
+    task->work->record_time =
         node_times_assign(task->times, instance->node, record->timestamp_ms, before);
-    task->work.assigned = true;
+    task->work->assigned = true;
     const struct sort_key *outer =
         task->order == NULL ? NULL
-                            : order_assign(task->order, instance->node, task->work.record_time.ms);
+                            : order_assign(task->order, instance->node, task->work->record_time.ms);
     enum status status = task_deliver(task, output, record);
-    task->work.record_time = before;
+    task->work->record_time = before;
     if (outer != NULL) {
         order_leave(task->order, outer);
     }
@@ -298,9 +299,9 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
     if (instance->phase != INSTANCE_CALLBACK) {
         return forward_outside_callback(instance, output, record);
     }
-    if (task->abort_reason != STATUS_OK || task->work.failed) {
+    if (task->abort_reason != STATUS_OK || task->work->failed) {
         return answer(task->abort_reason != STATUS_OK ? task->abort_reason
-                                                      : task->work.failure.status);
+                                                      : task->work->failure.status);
     }
     if (output >= instance->graph_node->output_count) {
         return answer(task_fail(task, instance->node, STATUS_FATAL, ERROR_OPERATOR,
@@ -325,15 +326,15 @@ static leat_status host_forward(leat_context *context, uint32_t output, const le
     passed.topic = NULL;
     passed.partition = task->partition;
     passed.offset = -1;
-    if (task->work.origin != NULL) {
-        passed.topic = task->work.origin->topic;
-        passed.offset = task->work.origin->offset;
+    if (task->work->origin != NULL) {
+        passed.topic = task->work->origin->topic;
+        passed.offset = task->work->origin->offset;
         if (passed.timestamp_ms < instance->time_ms && passed.timestamp_ms >= 0 &&
             !instance->graph_node->time_use.declared) {
             late_note_backdating(task->program->late, instance->node);
         }
     }
-    if (task->work.firing == instance) {
+    if (task->work->firing == instance) {
         note_timer_result(instance, port, passed.timestamp_ms);
     }
     if (passed.value.data == NULL && port->to_table) {
@@ -484,8 +485,8 @@ static leat_status host_scan(leat_store *store, leat_bytes from, leat_bytes to, 
             return answer(task_store_failed(task, &error));
         }
     }
-    made->next = task->work.cursors;
-    task->work.cursors = made;
+    made->next = task->work->cursors;
+    task->work->cursors = made;
     *cursor = made;
     return LEAT_OK;
 }
@@ -525,7 +526,7 @@ static void host_cursor_close(leat_cursor *cursor)
 {
     ensure(cursor->host == &context_host);
     require_thread(cursor->instance, "leat_cursor_close");
-    for (struct leat_cursor **link = &cursor->task->work.cursors; *link != NULL;
+    for (struct leat_cursor **link = &cursor->task->work->cursors; *link != NULL;
          link = &(*link)->next) {
         if (*link == cursor) {
             *link = cursor->next;
@@ -586,7 +587,7 @@ static int64_t host_stream_time(leat_context *context)
         int64_t watermark = node_times_watermark(instance->task->times, instance->node);
         time = watermark > time ? watermark : time;
     }
-    time = time == NO_TIME && instance->task->work.origin != NULL ? instance->time_ms : time;
+    time = time == NO_TIME && instance->task->work->origin != NULL ? instance->time_ms : time;
     return time < 0 ? INT64_MIN : instance_time(instance, time);
 }
 static int64_t host_wall_time(leat_context *context)

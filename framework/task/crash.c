@@ -6,6 +6,7 @@
 #include "leat/version.h"
 #include "task/task.h"
 #include "task/time/sorting.h"
+#include "task/work.h"
 
 #include <signal.h>
 #include <stdatomic.h>
@@ -72,14 +73,14 @@ static void add_signal(struct line *line, int number)
 static void add_record(struct line *line, const struct task *task)
 {
     add(line, " at topic ");
-    add(line, task->work.origin->topic);
+    add(line, task->work->origin->topic);
     add(line, " partition ");
     add_number(line, task->partition);
     add(line, " offset ");
-    add_number(line, task->work.origin->offset);
+    add_number(line, task->work->origin->offset);
     uint32_t number =
-        task->work.releasing != NULL ? task_released_number(task) : task->work.pack_number;
-    if (number > 0 && task->look == NULL) {
+        task->work->releasing != NULL ? task_released_number(task) : task->pack_number;
+    if (number > 0 && task->work->look == NULL) {
         add(line, " record ");
         add_number(line, number);
     }
@@ -102,7 +103,7 @@ static bool add_operator(struct line *line, int number)
         return false;
     }
     bool in_callback = called->phase == INSTANCE_CALLBACK;
-    bool timer = in_callback && depth == 1 && task->work.origin == NULL;
+    bool timer = in_callback && depth == 1 && task->work->origin == NULL;
     add(line, "topology: ");
     add(line, timer ? "timer" : callbacks[called->phase]);
     add(line, " of node \"");
@@ -111,7 +112,7 @@ static bool add_operator(struct line *line, int number)
     add(line, called->plugin->descriptor.name);
     add(line, ")");
     add_signal(line, number);
-    if (task->work.origin != NULL) {
+    if (task->work->origin != NULL) {
         add_record(line, task);
     }
     add(line, in_callback ? "; nothing of the open transaction was committed, and its records are "

@@ -4,12 +4,13 @@
 #include "record/extensions/flags.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
+#include "task/work.h"
 
 const struct config_operator *task_failed_operator(const struct task *task)
 {
     const struct program *program = task->program;
-    ensure(task->work.failed_node < program->graph->node_count);
-    const struct graph_node *node = &program->graph->nodes[task->work.failed_node];
+    ensure(task->work->failed_node < program->graph->node_count);
+    const struct graph_node *node = &program->graph->nodes[task->work->failed_node];
     return node->kind == GRAPH_OPERATOR ? &program->config->operators[node->config_index] : NULL;
 }
 
@@ -19,7 +20,7 @@ void task_stage_dead_letter(struct task *task, const struct failed_work *letter)
     ensure(task->outputs == NULL && program->graph->dead_letter != GRAPH_NONE);
     const leat_record *read = letter->record != NULL ? letter->record : task_released_record(task);
     struct dead_letter dead = {
-        .record = read == NULL ? &task->work.given : read,
+        .record = read == NULL ? &task->work->given : read,
         .from_topic = read != NULL,
         .why = letter->why->text,
         .application = program->config->application,
@@ -27,8 +28,7 @@ void task_stage_dead_letter(struct task *task, const struct failed_work *letter)
         .omit = letter->omit,
     };
     if (read != NULL) {
-        dead.pack_number =
-            letter->record != NULL ? task->work.pack_number : task_released_number(task);
+        dead.pack_number = letter->record != NULL ? task->pack_number : task_released_number(task);
     }
     if (letter->node != GRAPH_NONE) {
         const struct graph_node *node = &program->graph->nodes[letter->node];
@@ -74,8 +74,8 @@ enum status task_keep_failed_record(struct task *task, uint32_t node, const leat
 
 enum status task_drop_failed_timer(struct task *task, struct error *error)
 {
-    bool keeps = task->work.releasing != NULL && task->work.releasing->config->owner == NULL &&
-                 task->work.releasing->config->inputs[0].rows != NULL;
+    bool keeps = task->work->releasing != NULL && task->work->releasing->config->owner == NULL &&
+                 task->work->releasing->config->inputs[0].rows != NULL;
     return keeps ? require_change(task_drop_timer(task, RECORD_WITHOUT_RESULT, error), error)
                  : task_drop_timer(task, 0, error);
 }

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "record/extensions/notes.h"
 #include "task/task.h"
+#include "task/work.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -11,6 +11,7 @@
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
 #include "task/time/timer.h"
+#include "task/work.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -34,16 +35,16 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
     ensure(task->abort_reason == STATUS_OK);
     TRY(task_save_step(task, error));
     task_begin_work(task, wall_ms);
-    task->work.record_time = node_times_begin_record(task->times);
+    task->work->record_time = node_times_begin_record(task->times);
     if (task->order != NULL) {
-        order_begin_record(task->order, node_times_input(task->times), task->work.record_time.ms,
+        order_begin_record(task->order, node_times_input(task->times), task->work->record_time.ms,
                            record->offset);
     }
-    task->work.origin = record;
+    task->work->origin = record;
     task->shared.value = record->value;
     task->shared.picks.scanned = NULL;
     (void)task_deliver(task, &task->program->graph->nodes[node].outputs[0], record);
-    task->work.origin = NULL; /* its views end here; failures have been noted in text */
+    task->work->origin = NULL; /* its views end here; failures have been noted in text */
     task->shared.value = (leat_bytes){0};
     return task_finish_work(task, error);
 }
@@ -133,8 +134,8 @@ static inline struct task_output *add_output(struct task *task, uint32_t topic, 
     output->partition = partition;
     output->route = NULL;
     output->next = NULL;
-    *task->outputs_tail = output;
-    task->outputs_tail = &output->next;
+    *task->work->outputs_tail = output;
+    task->work->outputs_tail = &output->next;
     return output;
 }
 
@@ -209,8 +210,8 @@ static enum status stage_special(struct task *task, uint32_t node, const leat_re
     if (status == STATUS_OK) {
         return STATUS_OK;
     }
-    if (task->work.origin == NULL && !task->work.failed) {
-        task->work.given = task_copy_record(&task->arena, &plain);
+    if (task->work->origin == NULL && !task->work->failed) {
+        task->work->given = task_copy_record(&task->arena, &plain);
     }
     return task_fail(task, node, status, error.code, "%s", error.text);
 }
@@ -222,10 +223,10 @@ static enum status stage_special(struct task *task, uint32_t node, const leat_re
 static leat_status process_row(struct instance *instance, const leat_record *row)
 {
     struct task *task = instance->task;
-    struct record_time before = task->work.record_time;
-    task->work.record_time = (struct record_time){NO_TIME, false};
+    struct record_time before = task->work->record_time;
+    task->work->record_time = (struct record_time){NO_TIME, false};
     leat_status returned = instance->process(instance->self, &instance->context, row);
-    task->work.record_time = before;
+    task->work->record_time = before;
     return returned;
 }
 
@@ -264,9 +265,9 @@ static inline enum status call_process(struct instance *instance, const leat_rec
     if (instance->filters_record) {
         meters_add(task->meters, meter_slot(instance->node, METER_FILTERED), 1);
     }
-    if (status != STATUS_OK && task->work.origin == NULL &&
-        task->work.failed_node == instance->graph_node->owner) {
-        task->work.given = task_copy_record(&task->arena, record);
+    if (status != STATUS_OK && task->work->origin == NULL &&
+        task->work->failed_node == instance->graph_node->owner) {
+        task->work->given = task_copy_record(&task->arena, record);
     }
     return status;
 }
@@ -310,7 +311,7 @@ enum status task_deliver(struct task *task, const struct graph_output *output,
                 task_stage(task, task->program->graph->nodes[node].topic, record);
             } else if (stage_special(task, node, record) != STATUS_OK) {
                 return task->abort_reason != STATUS_OK ? task->abort_reason
-                                                       : task->work.failure.status;
+                                                       : task->work->failure.status;
             }
             continue;
         }

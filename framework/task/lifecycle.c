@@ -6,6 +6,7 @@
 #include "task/task.h"
 #include "task/time/sorting.h"
 #include "task/time/timer.h"
+#include "task/work.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -81,7 +82,7 @@ struct task *task_create(const struct program *program, uint32_t sub_topology, i
     (void)snprintf(task->name, sizeof task->name, "%s-%" PRId32, task->sub->name, partition);
     arena_init(&task->arena, TASK_ARENA_KEEP);
     changes_init(&task->changes);
-    task->outputs_tail = &task->outputs;
+    task_create_work(task);
     task->times = node_times_create(program->graph, sub_topology);
     task->combiner = combiner_create(program->graph, sub_topology);
     task->tables = memory_allocate(OWN_TABLES * sizeof *task->tables);
@@ -118,7 +119,7 @@ void task_destroy(struct task *task)
     free(task->tables);
     free(task->instances);
     free(task->by_node);
-    free(task->undo);
+    task_destroy_work(task);
     combiner_destroy(task->combiner);
     codec_destroy(task->codec);
     node_times_destroy(task->times);
@@ -235,10 +236,10 @@ enum status instance_open(struct instance *instance, struct error *error)
         returned = instance->plugin->descriptor.init(&instance->context, &instance->self);
         task_end_callback(instance);
     }
-    if (returned == LEAT_OK && task->abort_reason == STATUS_OK && !task->work.failed) {
+    if (returned == LEAT_OK && task->abort_reason == STATUS_OK && !task->work->failed) {
         instance->phase = INSTANCE_IDLE;
         require_planned(instance);
-        if (!task->work.failed) {
+        if (!task->work->failed) {
             return STATUS_OK;
         }
         instance_close(instance);
@@ -248,12 +249,12 @@ enum status instance_open(struct instance *instance, struct error *error)
     free(instance->ticks);
     instance->ticks = NULL;
     loans_close(instance);
-    if (task->abort_reason != STATUS_OK && task->work.failure.code != ERROR_OPERATOR) {
-        *error = task->work.failure; /* the store's failure keeps its code: recovery repairs it */
+    if (task->abort_reason != STATUS_OK && task->work->failure.code != ERROR_OPERATOR) {
+        *error = task->work->failure; /* the store's failure keeps its code: recovery repairs it */
         return task->abort_reason;
     }
     const char *why = instance->fail_text[0] != 0 ? instance->fail_text
-                      : task->work.failed         ? task->work.failure.text
+                      : task->work->failed        ? task->work->failure.text
                                                   : "it gave no reason";
     return error_set(error, returned == LEAT_ERR_RETRY ? STATUS_RETRY : STATUS_BAD_CONFIG,
                      ERROR_OPERATOR, "init of node \"%s\" (operator %s) failed: %s",
@@ -265,7 +266,7 @@ enum status task_open_instances(struct task *task, int64_t wall_ms, struct error
     ensure(!task->writing || task->stateful);
     task_begin_work(task, wall_ms);
     task->abort_reason = STATUS_OK;
-    task->work.record_time = (struct record_time){NO_TIME, true};
+    task->work->record_time = (struct record_time){NO_TIME, true};
     task_reschedule(task);
     enum status status = STATUS_OK;
     for (size_t i = 0; i < task->instance_count && status == STATUS_OK; i++) {
@@ -296,7 +297,7 @@ void instance_close(struct instance *instance)
 
 void task_close_instances(struct task *task)
 {
-    ensure(task->work.cursors == NULL);
+    ensure(task->work->cursors == NULL);
     crash_task = task;
     for (size_t i = task->instance_count; i > 0; i--) {
         task_close_answers(&task->instances[i - 1]);
@@ -311,7 +312,7 @@ void task_close_instances(struct task *task)
 
 void task_abort(struct task *task)
 {
-    ensure(task->work.cursors == NULL);
+    ensure(task->work->cursors == NULL);
     if (task->store != NULL) {
         store_abort(task->store);
     }

@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "task/time/sort_queue.h"
 #include "task/time/sorting.h"
+#include "task/work.h"
 
 /* The turn that is being looked at. */
 struct look {
@@ -55,7 +56,7 @@ bool look_ahead_leads_to(struct instance *target, uint32_t input)
 
 static void run_pure(struct instance *instance, const leat_record *record)
 {
-    struct look *look = instance->task->look;
+    struct look *look = instance->task->work->look;
     leat_status returned = LEAT_OK;
     instance->input = record->input;
     task_enter(instance, record->timestamp_ms);
@@ -71,15 +72,15 @@ static void run_pure(struct instance *instance, const leat_record *record)
 
 static void deliver(struct task *task, const struct graph_output *output, const leat_record *record)
 {
-    struct instance *target = task->look->target;
-    for (uint32_t e = 0; e < output->edge_count && !task->work.failed && !task->look->blocked;
-         e++) {
+    struct instance *target = task->work->look->target;
+    for (uint32_t e = 0;
+         e < output->edge_count && !task->work->failed && !task->work->look->blocked; e++) {
         const struct graph_edge *edge = &output->edges[e];
         struct instance *next = task->by_node[edge->node];
         leat_record given = *record;
         given.input = edge->input;
         if (is_entry(target, edge)) {
-            answers_add(target, task->look->turn.lane, &given);
+            answers_add(target, task->work->look->turn.lane, &given);
         } else if (next != target && is_on_the_way(next, target)) {
             run_pure(next, &given);
         }
@@ -96,11 +97,11 @@ leat_status look_ahead_forward(struct instance *instance, uint32_t output,
     leat_record passed = *record;
     passed.timestamp_ms = record->timestamp_ms == 0 ? instance->time_ms : record->timestamp_ms;
     passed.flags = 0;
-    passed.topic = task->work.origin->topic;
+    passed.topic = task->work->origin->topic;
     passed.partition = task->partition;
-    passed.offset = task->work.origin->offset;
+    passed.offset = task->work->origin->offset;
     deliver(task, &instance->graph_node->outputs[output], &passed);
-    return task->work.failed ? LEAT_ERR_RECORD : LEAT_OK;
+    return task->work->failed ? LEAT_ERR_RECORD : LEAT_OK;
 }
 
 void look_ahead_begin(struct instance *target, uint32_t input)
@@ -119,15 +120,15 @@ static void run_record(struct task *task, struct look *look, const leat_record *
 {
     ensure(task->abort_reason == STATUS_OK);
     task_begin_work(task, task->wall_ms);
-    task->look = look;
-    task->work.origin = record;
+    task->work->look = look;
+    task->work->origin = record;
     task->shared.value = record->value;
     task->shared.picks.scanned = NULL;
     deliver(task, &reader_of(task, look->turn.lane)->outputs[0], record);
     task->shared.value = (leat_bytes){0};
-    task->look = NULL;
+    task->work->look = NULL;
     meters_end_unit(task->meters, false);
-    if (task->work.failed || look->blocked) {
+    if (task->work->failed || look->blocked) {
         answers_take_back(look->target, look->turn.lane);
     }
     task->abort_reason = STATUS_OK;

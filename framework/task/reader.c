@@ -6,6 +6,7 @@
 #include "task/crash.h"
 #include "task/dry_run.h"
 #include "task/store_format.h"
+#include "task/work.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -119,7 +120,7 @@ static enum status call_read(struct reader *reader, struct error *error)
     instance->phase = INSTANCE_CALLBACK;
     enum status status = task_leave(instance, reader->ended ? LEAT_OK : returned);
     if (status != STATUS_OK) {
-        *error = task->work.failure;
+        *error = task->work->failure;
         task_close_instances(task); /* Its memory may be half updated. */
     }
     task_end_work(task);

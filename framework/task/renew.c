@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "task/shared.h"
 #include "task/task.h"
+#include "task/work.h"
 
 #include <stdlib.h>
 
@@ -24,7 +25,7 @@ static bool has_written(const struct instance *instance)
 
 /* Closes an instance and initialises it again. The periodic timers are not replaced by those of the
    new init: they would count anew, so frequent failures would keep them from ever firing.
-   task->work.tick also points at one. */
+   task->work->tick also points at one. */
 static enum status renew(struct instance *instance, struct error *error)
 {
     struct ticks *ticks = instance->ticks;
@@ -34,7 +35,7 @@ static enum status renew(struct instance *instance, struct error *error)
     enum status status = instance_open(instance, error);
     if (status != STATUS_OK) {
         free(ticks);
-        instance->task->work.tick = NULL;
+        instance->task->work->tick = NULL;
         return status;
     }
     free(instance->ticks);
@@ -63,7 +64,7 @@ static void note_time(const struct instance *instance, int64_t took_us)
 
 void task_renew_writers(struct task *task)
 {
-    ensure(task->work.failed && task->abort_reason == STATUS_OK);
+    ensure(task->work->failed && task->abort_reason == STATUS_OK);
     for (size_t i = 0; i < task->instance_count && task->abort_reason == STATUS_OK; i++) {
         struct instance *instance = &task->instances[i];
         if ((instance->flags & LEAT_NODE_NO_CACHE) != 0 ||
@@ -72,14 +73,14 @@ void task_renew_writers(struct task *task)
         }
         struct error error;
         int64_t began_us = clock_monotonic_us(clock_system());
-        task->work.failed =
+        task->work->failed =
             false; /* An init that succeeds leaves the work item's failure as it is. */
         enum status status = renew(instance, &error);
-        task->work.failed = true;
+        task->work->failed = true;
         note_time(instance, clock_monotonic_us(clock_system()) - began_us);
         if (status != STATUS_OK) {
-            task->work.failure = error;
-            task->work.failure.status = task->abort_reason =
+            task->work->failure = error;
+            task->work->failure.status = task->abort_reason =
                 status == STATUS_RETRY ? status : STATUS_FATAL;
         }
     }

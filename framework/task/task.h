@@ -145,26 +145,6 @@ struct task_table {
     uint32_t format; /* as the operator declares it */
 };
 
-/** The record or timer that runs, or ran last. */
-struct task_work {
-    const leat_record *origin;      /* The record that was read from a topic; NULL for a timer. */
-    uint32_t pack_number;           /* Its number in its pack, or 0. The engine sets it. */
-    struct record_time record_time; /* At the node whose callback runs. */
-    bool assigned;                  /* A node has assigned time. */
-    struct leat_cursor *cursors;    /* Those that are open. */
-
-    struct bytes timer;            /* The identity of a timer, tick or release; else null. */
-    struct tick *tick;             /* The periodic timer, or NULL. */
-    struct instance *releasing;    /* Whose sorter releases a record, or NULL. */
-    struct sort_item *released;    /* That record, in the arena; or NULL. */
-    const struct instance *firing; /* Whose timer of stream time runs, or NULL. */
-    leat_record given;             /* For a timer: what the failing node was given, or the timer. */
-
-    bool failed;
-    struct error failure;
-    uint32_t failed_node;
-};
-
 struct task {
     const struct program *program;
     const struct graph_sub_topology *sub;
@@ -196,19 +176,16 @@ struct task {
 
     bool closing; /* The input is complete, and windows are being closed. */
 
-    bool prepares;     /* An instance has called leat_prepare. */
-    struct look *look; /* look_ahead.c has it while it runs pure nodes. */
+    bool prepares; /* An instance has called leat_prepare. */
 
     /* Both are NULL in a task that has no sorter and feeds none. */
     struct order *order;     /* Private to time/order.c. */
     struct sorting *sorting; /* Private to time/sorting.c. */
 
-    struct task_work work;
-    struct undo *undo; /* The entries are private to writes.c. */
-    size_t undo_count, undo_capacity;
-    const void *thread; /* who runs it: the address of that thread's crash_task */
-    struct arena arena; /* It is reset after each work item. */
-    struct task_output *outputs, **outputs_tail;
+    struct work *work;    /* The running work item. Private to task/: see work.h. */
+    uint32_t pack_number; /* Of the next record in its pack, or 0. The engine sets it. */
+    struct arena arena;   /* It is reset after each work item. */
+    struct task_output *outputs;
     struct leat_shared_picks shared; /* Its `picks` are written by the operators. */
     int64_t wall_ms;
     enum status abort_reason; /* STATUS_OK, or why the transaction must abort */
@@ -263,13 +240,17 @@ void task_close_instances(struct task *task);
 
 /** Runs one record that came from `node`, a source or repartition. Timers that it makes due are the
  *  caller's: task_run_timer. STATUS_OK: clean, outputs staged. STATUS_BAD_RECORD: undone; error
- *  says why, task->work.failed_node where. STATUS_RETRY, STATUS_FATAL: the transaction must
+ *  says why, task_failed_node where. STATUS_RETRY, STATUS_FATAL: the transaction must
  *  abort. */
 enum status task_run_record(struct task *task, uint32_t node, const leat_record *record,
                             int64_t wall_ms, struct error *error);
 /** Fails a record from `node` before an operator sees it: STATUS_BAD_RECORD, as above. */
 enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms,
                                const struct error *why, struct error *error);
+/** The node of the file in which the last work item has failed. */
+uint32_t task_failed_node(const struct task *task);
+/** How many writes the last work item has made. */
+size_t task_write_count(const struct task *task);
 /** Takes the time of the next record, before its timers and the record itself run. `input` is a
  * position among the inputs of the sub-topology. `sort_key` is what a repartition has carried, or
  * null; the view must last until the record has run. */
@@ -326,18 +307,6 @@ void instance_close(struct instance *instance);
 /** renew.c. After an undo: closes and opens the instances that wrote. A failure aborts the
  *  transaction. */
 void task_renew_writers(struct task *task);
-/** Whether the running work item has written to the table. */
-bool task_has_written(const struct task *task, uint32_t table);
-/** Writes as task_put does, but no undo of the running work item takes it back. */
-enum status task_put_lasting(struct task *task, uint32_t table, struct bytes key,
-                             struct bytes value, struct error *error);
-/** Lets an undone work item go on, so that it can remove the timer that has failed. */
-void task_clear_failure(struct task *task);
-/** Undoes the work item if it failed, and returns its status. */
-enum status task_finish_work(struct task *task, struct error *error);
-/** Notes a failure of the running work item, the first one only; returns its status. */
-enum status task_fail(struct task *task, uint32_t node, enum status status, enum error_code code,
-                      const char *format, ...) __attribute__((format(printf, 5, 6)));
 /** Notes whether a sink of a new task has a format or `topic_by`, and makes the codec. */
 void task_prepare_sinks(struct task *task);
 /** Stages a copy of a record for a topic of the graph. */
@@ -359,12 +328,6 @@ static inline bool instance_sorts_input(const struct instance *instance,
 {
     return !edge->lookup && !instance->plugin->inputs[edge->input].first;
 }
-/** The time of a node before its extra grace is taken off, or NO_TIME. */
-static inline int64_t task_stream_time(const struct task *task, uint32_t node)
-{
-    int64_t fired = node_times_fired(task->times, node);
-    return fired > task->work.record_time.ms ? fired : task->work.record_time.ms;
-}
 /** The stream time that an instance sees at a time of its node, which may be NO_TIME. */
 static inline int64_t instance_time(const struct instance *instance, int64_t time_ms)
 {
@@ -378,12 +341,6 @@ static inline int64_t instance_run_time(const struct instance *instance, int64_t
     int64_t lag_ms = instance->graph_node->lag_ms;
     return lag_ms == 0 || due_ms >= INT64_MAX - lag_ms ? due_ms : due_ms + lag_ms;
 }
-/** Enters and leaves a callback of an instance, which handles something of that time (< 0 = none);
- * leave closes its cursors and checks what it returned. */
-void task_enter(struct instance *instance, int64_t time_ms);
-enum status task_leave(struct instance *instance, leat_status returned);
-/** Closes the cursors of the callback that has returned, and ends its loans. */
-void task_end_callback(struct instance *instance);
 
 /* answers.c. They outlast an instance that is only initialised again. */
 void task_close_answers(struct instance *instance);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/write_buffer.h"
+#include "task/work.h"
 
 static void declare_buffer(leat_context *context, const struct leat_write_buffer *buffer)
 {
@@ -36,16 +37,16 @@ void write_buffers_settle(struct task *task, bool succeeded)
 static void flush_instance(struct instance *instance)
 {
     struct task *task = instance->task;
-    size_t undo_count = task->undo_count;
+    size_t undo_count = task->work->undo_count;
     instance->phase = INSTANCE_CALLBACK;
     instance->fail_text[0] = 0;
     leat_status returned = instance->buffer->flush(instance->self, &instance->context);
     instance->phase = INSTANCE_IDLE;
     task_end_callback(instance);
-    task->undo_count = undo_count;
+    task->work->undo_count = undo_count;
     if (returned != LEAT_OK && task->abort_reason == STATUS_OK) {
-        task->work.failed = true;
-        task->abort_reason = error_set(&task->work.failure, STATUS_FATAL, ERROR_OPERATOR,
+        task->work->failed = true;
+        task->abort_reason = error_set(&task->work->failure, STATUS_FATAL, ERROR_OPERATOR,
                                        "node \"%s\" cannot write its state before the commit: %s",
                                        instance->graph_node->name, instance->fail_text);
     }
@@ -60,7 +61,7 @@ enum status write_buffers_flush(struct task *task, struct error *error)
         }
         flush_instance(&task->instances[i]);
         if (task->abort_reason != STATUS_OK) {
-            *error = task->work.failure;
+            *error = task->work->failure;
             return task->abort_reason;
         }
     }

@@ -17,11 +17,13 @@
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
 #include "task/time/timer.h"
+#include "task/work.h"
 #include "task/write_buffer.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 /* What a write has replaced. */
 struct undo {
@@ -43,9 +45,9 @@ enum status task_store_failed(struct task *task, const struct error *error)
     /* Whatever the store says, the transaction cannot go on. */
     enum status status = error->status == STATUS_FATAL ? STATUS_FATAL : STATUS_RETRY;
     if (task->abort_reason == STATUS_OK) { /* also over a bad record: its undo could not be done */
-        task->work.failure = *error;
-        task->work.failure.status = status;
-        task->work.failed = true;
+        task->work->failure = *error;
+        task->work->failure.status = status;
+        task->work->failed = true;
     }
     task->abort_reason = status;
     return status;
@@ -74,11 +76,13 @@ static enum status task_old_value(struct task *task, const struct change *change
 static void task_push_undo(struct task *task, struct undo undo)
 {
     ensure(undo.change < task->changes.count);
-    if (task->undo_count == task->undo_capacity) {
-        task->undo_capacity = task->undo_capacity == 0 ? 16 : task->undo_capacity * 2;
-        task->undo = memory_resize(task->undo, task->undo_capacity * sizeof *task->undo);
+    if (task->work->undo_count == task->work->undo_capacity) {
+        task->work->undo_capacity =
+            task->work->undo_capacity == 0 ? 16 : task->work->undo_capacity * 2;
+        task->work->undo =
+            memory_resize(task->work->undo, task->work->undo_capacity * sizeof *task->work->undo);
     }
-    task->undo[task->undo_count++] = undo;
+    task->work->undo[task->work->undo_count++] = undo;
 }
 
 enum status task_begin_writing(struct task *task, struct error *error)
@@ -182,7 +186,7 @@ enum status task_put(struct task *task, uint32_t table, struct bytes key, struct
 {
     enum status status = task_write(task, table, key, value);
     if (status != STATUS_OK) {
-        *error = task->work.failure;
+        *error = task->work->failure;
     }
     return status;
 }
@@ -190,39 +194,39 @@ enum status task_put(struct task *task, uint32_t table, struct bytes key, struct
 enum status task_put_lasting(struct task *task, uint32_t table, struct bytes key,
                              struct bytes value, struct error *error)
 {
-    size_t undo_count = task->undo_count;
+    size_t undo_count = task->work->undo_count;
     enum status status = task_put(task, table, key, value, error);
-    task->undo_count = undo_count;
+    task->work->undo_count = undo_count;
     return status;
 }
 
 bool task_has_written(const struct task *task, uint32_t table)
 {
     bool written = false;
-    for (size_t i = 0; i < task->undo_count && !written; i++) {
-        written = task->changes.items[task->undo[i].change].table == table;
+    for (size_t i = 0; i < task->work->undo_count && !written; i++) {
+        written = task->changes.items[task->work->undo[i].change].table == table;
     }
     return written;
 }
 
 void task_clear_failure(struct task *task)
 {
-    task->work.failed = false;
-    task->undo_count = 0;
+    task->work->failed = false;
+    task->work->undo_count = 0;
 }
 
 static void drop_outputs(struct task *task)
 {
     task->outputs = NULL;
-    task->outputs_tail = &task->outputs;
+    task->work->outputs_tail = &task->outputs;
 }
 
 /* Undoes the work item's writes, newest first. The entries of `changes` keep their place. */
 static void undo_work(struct task *task)
 {
-    ensure(task->work.failed);
-    for (size_t i = task->undo_count; i > 0 && task->abort_reason == STATUS_OK; i--) {
-        const struct undo *undo = &task->undo[i - 1];
+    ensure(task->work->failed);
+    for (size_t i = task->work->undo_count; i > 0 && task->abort_reason == STATUS_OK; i--) {
+        const struct undo *undo = &task->work->undo[i - 1];
         struct change *change = &task->changes.items[undo->change];
         struct error error;
         if (write_store(task, change, undo->old, &error) != STATUS_OK) {
@@ -238,17 +242,39 @@ static void undo_work(struct task *task)
 
 /* ---- The frame of a work item ---- */
 
+void task_create_work(struct task *task)
+{
+    task->work = memory_allocate(sizeof *task->work);
+    drop_outputs(task);
+}
+
+void task_destroy_work(struct task *task)
+{
+    free(task->work->undo);
+    free(task->work);
+}
+
+uint32_t task_failed_node(const struct task *task)
+{
+    return task->work->failed_node;
+}
+
+size_t task_write_count(const struct task *task)
+{
+    return task->work->undo_count;
+}
+
 void task_end_work(struct task *task)
 {
-    ensure(task->work.cursors == NULL);
+    ensure(task->work->cursors == NULL);
     drop_outputs(task);
-    task->undo_count = 0;
-    task->work.failed = false;
-    task->work.origin = NULL;
-    task->work.timer = (struct bytes){0};
-    task->work.tick = NULL;
-    task->work.releasing = NULL;
-    task->work.released = NULL;
+    task->work->undo_count = 0;
+    task->work->failed = false;
+    task->work->origin = NULL;
+    task->work->timer = (struct bytes){0};
+    task->work->tick = NULL;
+    task->work->releasing = NULL;
+    task->work->released = NULL;
     arena_reset(&task->arena);
     store_end_views(task->store);
 }
@@ -258,7 +284,7 @@ void task_begin_work(struct task *task, int64_t wall_ms)
     task_end_work(task);
     task->wall_ms = wall_ms;
     crash_task = task;
-    task->thread = (const void *)&crash_task;
+    task->work->thread = (const void *)&crash_task;
 }
 
 /* Counts the changes towards the store's limit. A value of more than 2,000 bytes counts as several
@@ -303,8 +329,8 @@ void task_keep_committed(struct task *task)
 
 enum status task_finish_work(struct task *task, struct error *error)
 {
-    ensure(!task->work.failed || task->work.failure.status != STATUS_OK);
-    bool clean = !task->work.failed && task->abort_reason == STATUS_OK;
+    ensure(!task->work->failed || task->work->failure.status != STATUS_OK);
+    bool clean = !task->work->failed && task->abort_reason == STATUS_OK;
     meters_end_unit(task->meters, clean);
     if (task->order != NULL) {
         task_finish_sorting(task, clean);
@@ -312,22 +338,23 @@ enum status task_finish_work(struct task *task, struct error *error)
     if (task->has_buffers) {
         write_buffers_settle(task, clean);
     }
-    if (task->work.assigned) {
-        task->work.assigned = false;
+    if (task->work->assigned) {
+        task->work->assigned = false;
         node_times_end_assign(task->times, clean);
         task_update_time(task);
     }
-    task->commit_requested = task->commit_requested || (task->undo_count > 0 && task_is_full(task));
+    task->commit_requested =
+        task->commit_requested || (task->work->undo_count > 0 && task_is_full(task));
     if (clean) {
         return STATUS_OK;
     }
     if (task->abort_reason == STATUS_OK) {
         undo_work(task);
     }
-    if (task->abort_reason == STATUS_OK && task->undo_count > 0) {
+    if (task->abort_reason == STATUS_OK && task->work->undo_count > 0) {
         task_renew_writers(task);
     }
-    *error = task->work.failure;
+    *error = task->work->failure;
     return task->abort_reason != STATUS_OK ? task->abort_reason : STATUS_BAD_RECORD;
 }
 
@@ -336,18 +363,18 @@ enum status task_fail(struct task *task, uint32_t node, enum status status, enum
 {
     ensure(node < task->program->graph->node_count);
     ensure(status != STATUS_OK && status != STATUS_NOT_FOUND);
-    if (task->work.failed || task->abort_reason != STATUS_OK) {
-        return task->abort_reason != STATUS_OK ? task->abort_reason : task->work.failure.status;
+    if (task->work->failed || task->abort_reason != STATUS_OK) {
+        return task->abort_reason != STATUS_OK ? task->abort_reason : task->work->failure.status;
     }
-    char text[sizeof task->work.failure.text];
+    char text[sizeof task->work->failure.text];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     const char *name = task->program->graph->nodes[node].name;
-    error_set(&task->work.failure, status, code, "node \"%s\": %s", name, text);
-    task->work.failed = true;
-    task->work.failed_node = task->program->graph->nodes[node].owner;
+    error_set(&task->work->failure, status, code, "node \"%s\": %s", name, text);
+    task->work->failed = true;
+    task->work->failed_node = task->program->graph->nodes[node].owner;
     if (status != STATUS_BAD_RECORD) {
         task->abort_reason = status;
     }
@@ -366,7 +393,7 @@ void task_enter(struct instance *instance, int64_t time_ms)
 void task_end_callback(struct instance *instance)
 {
     ensure(instance->phase != INSTANCE_CLOSED);
-    struct leat_cursor **link = &instance->task->work.cursors;
+    struct leat_cursor **link = &instance->task->work->cursors;
     while (*link != NULL) {
         struct leat_cursor *cursor = *link;
         if (cursor->instance == instance) {
@@ -391,8 +418,8 @@ enum status task_leave(struct instance *instance, leat_status returned)
     if (task->abort_reason != STATUS_OK) {
         return task->abort_reason;
     }
-    if (task->work.failed) {
-        return task->work.failure.status;
+    if (task->work->failed) {
+        return task->work->failure.status;
     }
     const char *why = instance->fail_text[0] != 0 ? instance->fail_text : "it gave no reason";
     switch (returned) {

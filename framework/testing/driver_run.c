@@ -156,12 +156,11 @@ static bool may_retry(const struct task *task, enum status status, int attempts)
 static enum status judge(leat_driver *driver, struct task *task, const leat_record *record,
                          int attempts, const struct error *why)
 {
-    ensure(task->work.failed);
     const struct config_operator *failed = task_failed_operator(task);
     enum config_on_error on_error = failed == NULL ? driver->config->on_error : failed->on_error;
     if (on_error == CONFIG_ON_ERROR_DEAD_LETTER) {
         const struct failed_work letter = {
-            .record = record, .node = task->work.failed_node, .why = why, .attempts = attempts};
+            .record = record, .node = task_failed_node(task), .why = why, .attempts = attempts};
         task_stage_dead_letter(task, &letter);
     } else if (on_error == CONFIG_ON_ERROR_SKIP) {
         driver->skipped = *why;

@@ -5,8 +5,7 @@
  *  1. A result has the key of the record or timer that caused it.
  *  2. A node that gets its records in order never goes back. Its callback takes the larger of that
  *     key and the node's *last key*. So the results of a late record, of a timer that was set in
- * the
- *     past, and of anything without a key follow the node's earlier results in every later sorter.
+ *     the past, and of anything without a key follow its earlier results in every later sorter.
  *
  * The records of any other node may be far ahead of its timers. There the last key is that of the
  * latest callback, and only a timer that was set in the past takes it.

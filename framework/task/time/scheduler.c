@@ -7,6 +7,7 @@
 #include "task/time/sorting.h"
 #include "task/time/ticks.h"
 #include "task/time/timer.h"
+#include "task/work.h"
 
 /* ---- What is due ---- */
 
@@ -180,16 +181,16 @@ void task_note_fired(struct task *task)
 /* Whether the running timer is known to fail. It then fails again without a call. */
 static bool fails_again(struct task *task, const struct failed_timer *failed_timers)
 {
-    ensure(!task->work.failed);
-    while (failed_timers != NULL && !bytes_equal(failed_timers->timer, task->work.timer)) {
+    ensure(!task->work->failed);
+    while (failed_timers != NULL && !bytes_equal(failed_timers->timer, task->work->timer)) {
         failed_timers = failed_timers->next;
     }
     if (failed_timers == NULL) {
         return false;
     }
-    task->work.failure = *failed_timers->why;
-    task->work.failure.status = STATUS_BAD_RECORD;
-    task->work.failed = true;
+    task->work->failure = *failed_timers->why;
+    task->work->failure.status = STATUS_BAD_RECORD;
+    task->work->failed = true;
     return true;
 }
 
@@ -214,8 +215,8 @@ static void move_to_timer(const struct due *due, const leat_timer *timer)
     if (!immediate) {
         node_times_fire_until(task->times, stream ? due->time_ms : INT64_MAX);
     }
-    task->work.record_time = (struct record_time){due_ms > 0 ? due_ms - 1 : NO_TIME, true};
-    task->work.firing = stream ? instance : NULL;
+    task->work->record_time = (struct record_time){due_ms > 0 ? due_ms - 1 : NO_TIME, true};
+    task->work->firing = stream ? instance : NULL;
 }
 
 /* Calls the operator, and ends the work item. A timer for time 0 gives its results no timestamp,
@@ -225,14 +226,14 @@ static enum status call_timer(const struct due *due, const leat_timer *timer,
 {
     struct instance *instance = due->instance;
     struct task *task = instance->task;
-    task->work.given = (leat_record){.key = timer->key,
-                                     .timestamp_ms = timer->time_ms > 0 ? timer->time_ms : NO_TIME};
+    task->work->given = (leat_record){
+        .key = timer->key, .timestamp_ms = timer->time_ms > 0 ? timer->time_ms : NO_TIME};
     if (!fails_again(task, failed_timers)) {
         move_to_timer(due, timer);
-        task_enter(instance, task->work.given.timestamp_ms);
+        task_enter(instance, task->work->given.timestamp_ms);
         leat_status returned =
             instance->plugin->descriptor.timer(instance->self, &instance->context, timer);
-        task->work.firing = NULL;
+        task->work->firing = NULL;
         (void)task_leave(instance, returned);
     }
     return task_finish_work(task, error);
@@ -244,8 +245,8 @@ static enum status run_tick(const struct due *due, leat_time_kind kind,
     struct task *task = due->instance->task;
     const leat_timer timer =
         tick_begin(due->tick, present_time(due->instance, kind, task->wall_ms));
-    task->work.timer = timer_tick_identity(due->instance, &timer);
-    task->work.tick = due->tick;
+    task->work->timer = timer_tick_identity(due->instance, &timer);
+    task->work->tick = due->tick;
     TRY(call_timer(due, &timer, failed_timers, error));
     tick_pass(due->tick);
     return STATUS_OK;
@@ -299,16 +300,23 @@ enum status task_run_timer(struct task *task, int64_t wall_ms,
     return STATUS_NOT_FOUND;
 }
 
+struct last_timer task_last_timer(const struct task *task)
+{
+    return (struct last_timer){.identity = task->work->timer,
+                               .is_tick = task->work->tick != NULL,
+                               .is_release = task->work->releasing != NULL};
+}
+
 enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error)
 {
-    ensure(task->work.failed && task->abort_reason == STATUS_OK);
-    ensure(task->work.timer.data != NULL);
-    if (task->work.tick != NULL) {
-        tick_pass(task->work.tick);
+    ensure(task->work->failed && task->abort_reason == STATUS_OK);
+    ensure(task->work->timer.data != NULL);
+    if (task->work->tick != NULL) {
+        tick_pass(task->work->tick);
         return STATUS_OK;
     }
     task_clear_failure(task);
-    if (task->work.releasing == NULL) {
+    if (task->work->releasing == NULL) {
         timer_drop(task);
     } else if (flags != 0) {
         (void)task_release(task, flags);

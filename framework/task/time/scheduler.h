@@ -14,7 +14,7 @@
 
 /** A timer that has failed before and is not to be called again, and why. */
 struct failed_timer {
-    struct bytes timer; /* as task->work.timer */
+    struct bytes timer; /* as task_last_timer gives it */
     const struct error *why;
     const struct failed_timer *next;
 };
@@ -39,5 +39,13 @@ bool task_waits_for_time(const struct task *task);
 void task_note_fired(struct task *task);
 /** Whether no timer is due, and no node of the task at or above this one has results to release. */
 bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
+
+/** What task_run_timer has run. It lasts until the next work item begins. */
+struct last_timer {
+    struct bytes identity; /* The same in each attempt. It is null after a record. */
+    bool is_tick;
+    bool is_release; /* It is the release of a record, which has failed. */
+};
+struct last_timer task_last_timer(const struct task *task);
 
 #endif

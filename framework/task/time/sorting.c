@@ -7,6 +7,7 @@
 #include "task/time/disorder.h"
 #include "task/time/order.h"
 #include "task/time/sort_queue.h"
+#include "task/work.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -284,7 +285,7 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     const struct sort_key *key = order_key(task->order);
     if (passes(instance)) {
         if (instance->graph_node->disorder.in_partition) {
-            watch_order(instance, record, key, task->work.record_time.ms, -1);
+            watch_order(instance, record, key, task->work->record_time.ms, -1);
         }
         return SORT_IN_TURN;
     }
@@ -292,14 +293,14 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
     if (record->value.data != NULL && record->timestamp_ms >= 0 && record->timestamp_ms < time_ms) {
         time_ms = larger(record->timestamp_ms, time_ms - sorter->order_ms);
     }
-    struct sort_item item = {.time_ms = task->work.record_time.ms,
-                             .counts = task->work.record_time.counts,
+    struct sort_item item = {.time_ms = task->work->record_time.ms,
+                             .counts = task->work->record_time.counts,
                              .record = *record};
     sort_key_at(&item.key, key, time_ms);
-    if (task->work.origin != NULL) {
+    if (task->work->origin != NULL) {
         item.topic_hash = sorting->topic_hashes[node_times_input(task->times)];
         item.pack_number =
-            task->work.releasing != NULL ? task_released_number(task) : task->work.pack_number;
+            task->work->releasing != NULL ? task_released_number(task) : task->pack_number;
     }
     struct bytes encoded = {0};
     if (time_ms >= 0 && !sort_queue_has_passed(sorter->queue, &item.key)) {
@@ -321,11 +322,11 @@ enum sort_outcome task_sort_record(struct instance *instance, const leat_record 
 
 void task_finish_sorting(struct task *task, bool clean)
 {
-    if (clean && task->work.releasing != NULL) {
-        struct sorter *sorter = task->work.releasing->sorter;
+    if (clean && task->work->releasing != NULL) {
+        struct sorter *sorter = task->work->releasing->sorter;
         sort_queue_pop(sorter->queue);
         sorter->draining = sorter->draining && sort_queue_count(sorter->queue) > 0;
-        task->work.releasing = NULL;
+        task->work->releasing = NULL;
     }
     for (; task->sorting->admitted != NULL;
          task->sorting->admitted = task->sorting->admitted->next) {
@@ -412,25 +413,25 @@ enum status task_begin_release(struct instance *instance, struct error *error)
 {
     struct task *task = instance->task;
     struct sorter *sorter = instance->sorter;
-    struct sort_item *item = task->work.released = arena_take(&task->arena, sizeof *item);
+    struct sort_item *item = task->work->released = arena_take(&task->arena, sizeof *item);
     TRY(sort_queue_peek(sorter->queue, task->tables[ORDER_TABLE].table, &task->arena, item, error));
     complete_item(task, item);
-    task->work.releasing = instance;
-    task->work.timer = identify(instance, item);
-    task->work.given = item->record;
+    task->work->releasing = instance;
+    task->work->timer = identify(instance, item);
+    task->work->given = item->record;
     return STATUS_OK;
 }
 
 const leat_record *task_released_record(const struct task *task)
 {
-    return task->work.released != NULL && task->work.released->record.topic != NULL
-               ? &task->work.released->record
+    return task->work->released != NULL && task->work->released->record.topic != NULL
+               ? &task->work->released->record
                : NULL;
 }
 
 uint32_t task_released_number(const struct task *task)
 {
-    return task->work.released->pack_number;
+    return task->work->released->pack_number;
 }
 
 /* Processes the released record. The results take the time of the release, or they would be late
@@ -438,8 +439,8 @@ uint32_t task_released_number(const struct task *task)
    record time, and keeps that. */
 enum status task_release(struct task *task, uint32_t flags)
 {
-    struct instance *instance = task->work.releasing;
-    const struct sort_item *item = task->work.released;
+    struct instance *instance = task->work->releasing;
+    const struct sort_item *item = task->work->released;
     int64_t order_ms = instance->sorter->order_ms;
     leat_record record = item->record;
     record.flags |= flags;
@@ -450,18 +451,18 @@ enum status task_release(struct task *task, uint32_t flags)
     int64_t time_ms = plus(item->key.time_ms, order_ms);
     node_times_fire_until(task->times, instance_run_time(instance, task_next_release(instance)));
     order_begin_release(task->order, &item->key, time_ms);
-    task->work.record_time.ms =
+    task->work->record_time.ms =
         item->time_ms < 0 ? NO_TIME : smaller(time_ms, plus(item->time_ms, order_ms));
-    task->work.record_time.counts = item->counts;
+    task->work->record_time.counts = item->counts;
     watch_order(instance, &record, &item->key, item->time_ms, -1);
 
     uint32_t taken = node_times_input(task->times);
     node_times_set_input(task->times, item->input == SORT_NO_INPUT ? taken : item->input);
-    task->work.origin = task_released_record(task);
+    task->work->origin = task_released_record(task);
     task->shared.value = record.value;
     task->shared.picks.scanned = NULL;
     enum status status = task_process(instance, &record);
-    task->work.origin = NULL;
+    task->work->origin = NULL;
     task->shared.value = (leat_bytes){0};
     node_times_set_input(task->times, taken);
     return status;

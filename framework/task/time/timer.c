@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/time/timer.h"
+#include "task/work.h"
 
 #include "base/try.h"
 
@@ -189,7 +190,7 @@ enum status timer_set(struct instance *instance, leat_time_kind kind, uint32_t i
                       leat_bytes key)
 {
     bool holds = has_role(id, roles_of(instance)->step_id) && kind == LEAT_STREAM_TIME &&
-                 instance->task->work.firing == instance && instance->task->stepping == NULL &&
+                 instance->task->work->firing == instance && instance->task->stepping == NULL &&
                  time_ms == instance->timers->next[kind].time_ms;
     TRY(holds ? hold_step(instance, time_ms, key)
               : timer_write(instance, kind, id, time_ms, key, empty));
@@ -418,33 +419,33 @@ enum status timer_take(struct instance *instance, leat_time_kind kind, leat_time
     if (task->stepping == instance && kind == LEAT_STREAM_TIME &&
         next->time_ms == timer_time(step->data)) {
         task->stepping = NULL;
-        task->work.timer =
+        task->work->timer =
             (struct bytes){arena_copy(&task->arena, step->data, step->size), step->size};
     } else {
         TRY(task_save_step(task, error));
-        if (timer_seek(instance, kind, next->time_ms, &task->work.timer, error) != STATUS_OK) {
+        if (timer_seek(instance, kind, next->time_ms, &task->work->timer, error) != STATUS_OK) {
             return task_store_failed(task, error);
         }
         ensure(next->exact);
         next->exact = false;
-        TRY(task_put(task, TIMER_TABLE, task->work.timer, (struct bytes){0}, error));
+        TRY(task_put(task, TIMER_TABLE, task->work->timer, (struct bytes){0}, error));
     }
-    (void)timer_parse(task, task->work.timer, timer);
+    (void)timer_parse(task, task->work->timer, timer);
     return STATUS_OK;
 }
 
 /* Writes the timer, because the undo does not bring back a step that was only in memory. */
 enum status timer_put_back(struct task *task, struct error *error)
 {
-    return task_put_lasting(task, TIMER_TABLE, task->work.timer, empty, error);
+    return task_put_lasting(task, TIMER_TABLE, task->work->timer, empty, error);
 }
 
 void timer_drop(struct task *task)
 {
     leat_timer timer;
-    struct instance *owner = timer_parse(task, task->work.timer, &timer);
+    struct instance *owner = timer_parse(task, task->work->timer, &timer);
     const struct leat_timer_roles *roles = roles_of(owner);
-    (void)task_write(task, TIMER_TABLE, task->work.timer, (struct bytes){0});
+    (void)task_write(task, TIMER_TABLE, task->work->timer, (struct bytes){0});
     if (has_role(timer.id, roles->step_id)) {
         (void)task_write(task, TIMER_TABLE,
                          timer_key(owner, timer.kind, roles->skip_id, timer.time_ms, timer.key),

@@ -54,7 +54,7 @@ enum status timer_find_any(struct instance *instance, leat_time_kind kind, bool 
 int64_t timer_due_time(const struct instance *instance, int64_t time_ms);
 
 /** Takes the timer that timer_search has found, for the running work item to call. Its identity
- *  becomes task->work.timer. After a failure the transaction must abort. */
+ *  becomes task->work->timer. After a failure the transaction must abort. */
 enum status timer_take(struct instance *instance, leat_time_kind kind, leat_timer *timer,
                        struct error *error);
 /** Keeps that timer due after its work item was undone. */

@@ -61,8 +61,7 @@ static bool is_read_first(const struct graph *graph, uint32_t source)
 }
 
 /* A node that picks rows by time also waits if its records may be ahead of the table. One that
- * takes
-   the newest row never waits for an idle table, whose times may be years from its own. */
+   takes the newest row never waits for an idle table, whose times may be years from its own. */
 struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_t index)
 {
     const struct graph *graph = planning->graph;
