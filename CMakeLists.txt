@@ -17,6 +17,7 @@ include(GNUInstallDirs)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME leat)
 include(LeatFlags)
 include(LeatOperator)
+include(LeatPackagedPlugins)
 include(LeatTest)
 
 find_package(Threads REQUIRED)

@@ -4,4 +4,4 @@ leat_room(plugin
     LINK leat_base ${CMAKE_DL_LIBS})
 # Where leat_add_operator installs to, seen from the folder of the binary (Debian: a multiarch folder).
 set_property(SOURCE catalogue.c APPEND PROPERTY COMPILE_DEFINITIONS
-    LEAT_LIBDIR="${CMAKE_INSTALL_LIBDIR}")
+    LEAT_LIBDIR="${CMAKE_INSTALL_LIBDIR}" "LEAT_PACKAGED_PLUGINS=${LEAT_PACKAGED_PLUGINS}")

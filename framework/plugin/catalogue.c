@@ -14,14 +14,10 @@
 
 static const char suffix[] = ".so";
 
-/* Plugins that need a large library, and so come in the package leat-PACKAGE. */
+/* Plugins that come in the package leat-PACKAGE, as cmake/LeatPackagedPlugins.cmake lists them. */
 static const struct {
     const char *name, *kind, *package;
-} packaged[] = {
-    {"mysql", "sink plugin", "mysql"}, {"postgresql", "sink plugin", "postgresql"},
-    {"python", "operator", "python"},  {"python_keyed", "operator", "python"},
-    {"redis", "sink plugin", "redis"},
-};
+} packaged[] = {LEAT_PACKAGED_PLUGINS};
 enum { PACKAGED_COUNT = sizeof packaged / sizeof *packaged };
 
 /* Plugins that loading puts around a node. No file names them, so no list shows them. */

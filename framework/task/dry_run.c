@@ -25,19 +25,6 @@ static enum status locate_failure(const struct config_operator *node, const char
     return place_error(node->place, error, "%s", error->text);
 }
 
-/* Returns what init has declared of time. ABI 0.4 had fixed ids in place of declared timer roles,
-   and a plugin that was built for it keeps them. */
-static struct graph_time_use time_use_of(const struct instance *instance)
-{
-    static const struct leat_timer_roles roles_of_abi_0_4 = {
-        .first_expiry_id = 0x7fff7e00, .step_id = 0x7fff7d00, .skip_id = 0x7fff7d01};
-    struct graph_time_use use = instance->time_use;
-    if (instance->plugin->descriptor.abi_version == 4 && use.timers.first_expiry_id == 0) {
-        use.timers = roles_of_abi_0_4;
-    }
-    return use;
-}
-
 void dry_run_init(struct dry_run *dry_run, const struct program *program, size_t index,
                   struct declared *declared)
 {
@@ -75,7 +62,7 @@ static enum status run_dry_run(const struct program *program, size_t index,
     struct task *task = dry_run.task;
     enum status status = task_open_instances(task, clock_wall_ms(clock_system()), error);
     if (declared != NULL) {
-        declared->time_use = time_use_of(&task->instances[0]);
+        declared->time_use = task->instances[0].time_use;
     }
     if (declared != NULL && program->shared != NULL) {
         shared_note_dry_run(program->shared, index, task->instances[0].declarations,
@@ -116,6 +103,7 @@ enum status dry_run_learn(const struct program *program, size_t index, struct de
                              ? STATUS_OK
                              : run_dry_run(program, index, declared, error);
     plan_complete(&program->config->operators[index], declared);
+    plan_complete_released(&program->config->operators[index], declared);
     return status;
 }
 

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Plan descriptors: the declarations that follow from a descriptor and the node's parameters. */
-#include "topology/plan.h"
+#include "topology/plan/descriptors.h"
 
 #include <string.h>
 
-enum { TABLES_SINCE = 3, PARTS_SINCE = 4 }; /* The ABIs that have table ports, and LEAT_PARTS. */
+enum { TABLES_SINCE = 3 }; /* The ABI that has table ports. */
 
-/* The value in effect, as text. NULL if the operator has no parameter of this name and type. */
-static const char *param_text(const struct config_operator *node, const struct declared *declared,
-                              const char *name, leat_param_type type)
+const char *descriptor_param(const struct config_operator *node, const struct declared *declared,
+                             const char *name, leat_param_type type)
 {
     const leat_param *param = NULL;
     for (uint32_t i = 0; i < declared->param_count; i++) {
@@ -24,8 +22,10 @@ static const char *param_text(const struct config_operator *node, const struct d
                                              : "false";
 }
 
-static bool is_text(const char *text, const char *expected)
+bool descriptor_param_is(const struct config_operator *node, const struct declared *declared,
+                         const char *name, leat_param_type type, const char *expected)
 {
+    const char *text = descriptor_param(node, declared, name, type);
     return text != NULL && strcmp(text, expected) == 0;
 }
 
@@ -34,29 +34,13 @@ static bool is_table(const leat_port *port)
     return port->summary != NULL && strncmp(port->summary, LEAT_TABLE, strlen(LEAT_TABLE)) == 0;
 }
 
-/* The aggregate of release 0.2.0 needs parts, and could not ask for them yet. */
-static void recognize_older_aggregate(const struct config_operator *node, struct declared *declared,
-                                      bool table)
-{
-    if (declared->descriptor->abi_version >= PARTS_SINCE || declared->output_count == 0 ||
-        strcmp(declared->descriptor->name, "aggregate") != 0 ||
-        param_text(node, declared, "by", LEAT_PARAM_LIST) == NULL ||
-        param_text(node, declared, "window_key", LEAT_PARAM_BOOL) == NULL) {
-        return;
-    }
-    bool updates = is_text(param_text(node, declared, "window", LEAT_PARAM_ENUM), "none") ||
-                   is_text(param_text(node, declared, "emit", LEAT_PARAM_ENUM), "update");
-    declared->parts = LEAT_PARTS_CLAUSES | (table ? LEAT_PARTS_ROWS : LEAT_PARTS_COMBINE);
-    declared->outputs[0].flags |= updates ? LEAT_PORT_TABLE : LEAT_PORT_AT_CLOSE;
-}
-
 void plan_complete(const struct config_operator *node, struct declared *declared)
 {
     const leat_operator *descriptor = declared->descriptor;
     if (descriptor->abi_version < TABLES_SINCE || node->owner != NULL) {
         return;
     }
-    bool table = is_text(param_text(node, declared, "table", LEAT_PARAM_BOOL), "true");
+    bool table = descriptor_param_is(node, declared, "table", LEAT_PARAM_BOOL, "true");
     for (uint32_t i = 0; i < declared->input_count; i++) {
         if (table || is_table(&descriptor->inputs[i])) {
             declared->inputs[i].flags |= LEAT_PORT_TABLE;
@@ -67,5 +51,4 @@ void plan_complete(const struct config_operator *node, struct declared *declared
             declared->outputs[i].flags |= LEAT_PORT_TABLE;
         }
     }
-    recognize_older_aggregate(node, declared, table);
 }
