@@ -77,7 +77,17 @@ static void print_json(json_t *object, const struct compatibility *compatibility
     command_print_json(object);
 }
 
-/* `warnings` has those of --online, and gets the others. Returns whether the job is repeatable. */
+/* Counts the messages that --strict lets pass, so that scripts for earlier releases go on. */
+static size_t count_passing(const struct plan *plan)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < plan->finding_count; i++) {
+        count += plan->findings[i].passes_strict;
+    }
+    return count;
+}
+
+/* `warnings` has those of --online, and gets the others. Returns whether these pass --strict. */
 static bool print_good(const struct command_line *line, const struct program *program,
                        json_t *warnings, const struct compatibility *compatibility)
 {
@@ -103,7 +113,8 @@ static bool print_good(const struct command_line *line, const struct program *pr
         print_lines("note: ", notes);
     }
     warnings_each(program->warnings, add_warning, warnings); /* The log has shown them as text. */
-    bool repeatable = json_array_size(warnings) == online_count && json_array_size(notes) == 0;
+    size_t messages = json_array_size(warnings) - online_count + json_array_size(notes);
+    bool repeatable = messages == 0, passes = messages == count_passing(program->plan);
     if (!command_json(line)) {
         json_decref(notes);
         (void)printf("%s: good: application %s, %zu nodes, %zu sub-topolog%s%s%s\n", config->file,
@@ -112,7 +123,7 @@ static bool print_good(const struct command_line *line, const struct program *pr
                      : outlets > 0 ? ", topics and databases as they must be"
                                    : ", topics as they must be");
         print_changes(compatibility, true);
-        return repeatable;
+        return passes;
     }
     print_json(json_pack("{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:O, s:o, s:b}", "file",
                          describe_text(config->file), "good", 1, "application", config->application,
@@ -120,7 +131,7 @@ static bool print_good(const struct command_line *line, const struct program *pr
                          (json_int_t)outlets, "online", (int)online, "warnings", warnings, "notes",
                          notes, "repeatable", (int)repeatable),
                compatibility);
-    return repeatable;
+    return passes;
 }
 
 /* One mistake and the line that it stands on. */
@@ -271,9 +282,9 @@ static int run_check(const struct command_line *line)
     } else if (status != STATUS_OK) {
         code = print_failure(line, &error, &compatibility);
     } else {
+        bool clean_online = json_array_size(warnings) == 0;
         (void)json_array_extend(warnings, hints);
-        bool clean = print_good(line, program, warnings, &compatibility) &&
-                     json_array_size(warnings) == json_array_size(hints);
+        bool clean = print_good(line, program, warnings, &compatibility) && clean_online;
         code = !clean && command_flag(line, "strict") ? EXIT_USAGE : EXIT_DONE;
     }
     compatibility_finish(&compatibility);

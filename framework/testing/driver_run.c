@@ -2,6 +2,7 @@
 #include "base/try.h"
 #include "task/dead_letters.h"
 #include "task/time/closing.h"
+#include "task/time/idle_tables.h"
 #include "task/time/scheduler.h"
 #include "task/write_buffer.h"
 #include "testing/driver.h"
@@ -355,9 +356,25 @@ static void wake_inputs(leat_driver *driver, uint32_t index)
 
 static enum status catch_up(leat_driver *driver, struct task *task, enum status first)
 {
-    task_update_time(task);
-    first = may_go_on(first) ? first_failure(first, run_timers(driver, task)) : first;
+    do {
+        task_update_time(task);
+        first = may_go_on(first) ? first_failure(first, run_timers(driver, task)) : first;
+    } while (driver->open && may_go_on(first) && task_pass_idle_tables(task));
     return deliver_repartitions(driver, first);
+}
+
+/* Returns when the first result for a lookup table is due in the tasks above a repartition. */
+static int64_t first_due_above(const leat_driver *driver, uint32_t node)
+{
+    const struct graph *graph = driver->program->graph;
+    int64_t due_ms = INT64_MAX;
+    for (uint32_t t = 0; graph->nodes[node].limits && t < graph->topic_count; t++) {
+        const struct graph_topic *topic = &graph->topics[t];
+        if (graph_is_input(topic) && graph_reaches(graph, topic->node, node, GRAPH_ANYWHERE)) {
+            due_ms = smaller(due_ms, task_first_due_for_tables(driver->tasks[topic->sub_topology]));
+        }
+    }
+    return due_ms;
 }
 
 /* The input has been read to its end. A timed repartition has come as far as its writer. */
@@ -371,6 +388,8 @@ static enum status end_input(leat_driver *driver, const struct graph_topic *topi
         task_note_fired(writer);
         node_times_raise_input(task->times, topic->position,
                                node_times_fired(writer->times, topic->node));
+        node_times_set_first_due(task->times, topic->position,
+                                 first_due_above(driver, topic->node));
     }
     node_times_set_idle(task->times, topic->position, true);
     return catch_up(driver, task, first);

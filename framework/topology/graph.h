@@ -125,7 +125,8 @@ struct graph_output {
 /** How the records in a node's sorter wait for its lookup tables (plan/lookups.c). */
 struct graph_table_wait {
     bool waits;
-    bool while_idle; /* Rows wait for event time upstream, so an idle table is not complete. */
+    bool while_idle; /* Rows wait for event time upstream, so an idle table may be open. */
+    bool delayed;    /* Rows come later than their timestamp. */
     int64_t lag_ms;  /* The tables must be so far past the time of a record. */
 };
 
@@ -173,6 +174,7 @@ struct graph_node {
     struct graph_follow *follows; /* of a repartition: where it is written */
     uint32_t follow_count;
     bool limited;   /* One of these clocks `limits`. */
+    bool limits;    /* It is upstream of a table that a lookup waits for while it is idle. */
     int64_t lag_ms; /* The largest of their lags. The task runs its timers so much later. */
     uint32_t releases_above; /* repartitions between it and the farthest node that releases to it */
     uint32_t name_hash;      /* stands for it where its times are committed */
@@ -263,11 +265,16 @@ static inline bool graph_releases(const struct graph_node *node)
     return node->time_use.releases || node->waiting.order_ms > 0 ||
            (node->limited && node->waiting.sorter);
 }
+/** Gives a time that belongs to a clock of one task. */
+typedef int64_t graph_clock_time(const void *opaque, const struct graph_follow *follow);
 /** How far the tables that `limits` let the watermark of a node go, or INT64_MAX. `time_of` gives
  *  the time of a clock; one below 0 sets no limit. */
-int64_t graph_table_limit(const struct graph_node *node,
-                          int64_t (*time_of)(const void *, const struct graph_follow *),
+int64_t graph_table_limit(const struct graph_node *node, graph_clock_time *time_of,
                           const void *opaque);
+/** The time that the idle tables of a join count as having reached, since no row is due before it.
+ *  `due_of` gives the first result that is due upstream of a table's clock, or INT64_MAX. */
+int64_t graph_idle_table_time(const struct graph_node *join, graph_clock_time *time_of,
+                              graph_clock_time *due_of, const void *opaque);
 /** Whether the node has some of its time from a repartition that its task reads. */
 bool graph_follows_repartition(const struct graph *graph, uint32_t node);
 /** Whether one way alone leads to the node, on which each topic has one partition. */

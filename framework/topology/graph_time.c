@@ -83,6 +83,7 @@ static void find_reach(struct graph *graph)
     for (uint32_t i = graph->node_count; i > 0; i--) {
         uint32_t index = graph->order[i - 1];
         struct graph_node *node = &graph->nodes[index];
+        node->limits = false;
         for (uint32_t o = 0; o < node->output_count; o++) {
             for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
                 struct graph_edge *edge = &node->outputs[o].edges[e];
@@ -91,6 +92,8 @@ static void find_reach(struct graph *graph)
                 bool releases = reader->time_use.releases || !reader->time_use.expires;
                 edge->counts = !edge->lookup || (reader->pulls && releases);
                 edge->awaited = edge->lookup && reader->waiting.table.waits;
+                node->limits |=
+                    reader->limits || (edge->awaited && reader->waiting.table.while_idle);
                 reach_through(graph, index, edge);
             }
         }
@@ -326,8 +329,7 @@ static void find_clocks(struct graph *graph)
 }
 
 /* Takes the latest clock of each table, since that is the watermark of a node with idle inputs. */
-int64_t graph_table_limit(const struct graph_node *node,
-                          int64_t (*time_of)(const void *, const struct graph_follow *),
+int64_t graph_table_limit(const struct graph_node *node, graph_clock_time *time_of,
                           const void *opaque)
 {
     int64_t limit = INT64_MAX;
@@ -342,6 +344,23 @@ int64_t graph_table_limit(const struct graph_node *node,
         limit = latest == INT64_MIN ? limit : smaller(limit, latest);
     }
     return limit;
+}
+
+/* Keeps a delayed table at the time of the join's records. Its source may resume that far behind
+   them, and its rows would then be late. */
+int64_t graph_idle_table_time(const struct graph_node *join, graph_clock_time *time_of,
+                              graph_clock_time *due_of, const void *opaque)
+{
+    int64_t due_ms = INT64_MAX, records_ms = -1;
+    for (uint32_t i = 0; i < join->follow_count; i++) {
+        const struct graph_follow *follow = &join->follows[i];
+        if (follow->limits) {
+            due_ms = smaller(due_ms, due_of(opaque, follow));
+        } else if (!follow->holds) {
+            records_ms = larger(records_ms, time_of(opaque, follow));
+        }
+    }
+    return smaller(larger(due_ms, 0) - 1, join->waiting.table.delayed ? records_ms : INT64_MAX);
 }
 
 bool graph_follows_repartition(const struct graph *graph, uint32_t index)

@@ -49,6 +49,7 @@ struct plan_finding {
     const char *id; /* It tells the warnings of a node apart. */
     char *text;
     bool needs_partitions; /* It does not apply if the node has one task. */
+    bool passes_strict;    /* The job may be right, and `check --strict` of a release passed it. */
 };
 
 struct plan {

@@ -15,7 +15,7 @@ enum {
     TAKES_ANY_NAME = 1 << 0, /* As in 0.1.0, all that stands in the brackets may name one member. */
     TAKES_STAR = 1 << 1,     /* With `*` or no argument it counts records. */
     TAKES_ONE = 1 << 2,      /* With the argument 1 it counts records. */
-    ADDS_UP = 1 << 3,        /* An update of a row does not replace what the row gave before. */
+    ADDS_UP = 1 << 3,        /* A record that comes twice counts twice. */
     NEEDS_ORDER = 1 << 4,    /* Its result depends on the order of the records. */
     BY_TIME = 1 << 5,        /* It needs the records' timestamps. */
     BY_ARRIVAL = 1 << 6,     /* It needs an order of arrival, which panes and sessions lose. */
@@ -26,7 +26,8 @@ enum {
     IN_ENTRIES = 1 << 11,    /* It always needs counted values (entries.h), not only to retract. */
     AT_CLOSE = 1 << 12,      /* It reads all values, which is too dear for each record. */
     RANKS = 1 << 13,         /* It gives one result for each item (ranks.h). */
-    TIES = 1 << 14           /* Equal numbers share a rank. */
+    TIES = 1 << 14,          /* Equal numbers share a rank. */
+    REMEMBERS = 1 << 15      /* A value counts once, but still after an update of its row. */
 };
 
 /** What a function works on. */

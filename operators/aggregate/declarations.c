@@ -26,7 +26,7 @@ static uint32_t input_flags(leat_context *ctx, const struct columns *columns)
     bool needs_order = leat_param_int(ctx, "ttl") > 0 || (columns->traits & NEEDS_ORDER) != 0 ||
                        parameters_window(ctx) == WINDOW_SLIDING;
     /* With "table": false, the file says that each update is meant to count. */
-    bool adds_up = (columns->count == 0 || (columns->traits & ADDS_UP) != 0) &&
+    bool adds_up = (columns->count == 0 || (columns->traits & (ADDS_UP | REMEMBERS)) != 0) &&
                    !leat_param_given(ctx, "table");
     return (needs_order ? LEAT_PORT_NEEDS_ORDER : 0) | (adds_up ? LEAT_PORT_ADDS_UP : 0);
 }
@@ -75,7 +75,10 @@ void declarations_make(leat_context *ctx, const struct columns *columns)
     leat_declare_passes_fields(ctx, LATE);
     leat_declare_output(ctx, LATE, LEAT_PORT_KEEPS_KEY, 0);
     uint32_t no_rows = would_take_table(ctx, columns) ? 0 : LEAT_PARTS_NO_ROWS;
-    leat_declare_parts(ctx, LEAT_PARTS_CLAUSES | no_rows | parts(ctx, columns), slides ? grace : 0);
+    uint32_t idempotent =
+        (columns->traits & (ADDS_UP | REMEMBERS)) == REMEMBERS ? LEAT_PARTS_IDEMPOTENT : 0;
+    leat_declare_parts(ctx, LEAT_PARTS_CLAUSES | no_rows | idempotent | parts(ctx, columns),
+                       slides ? grace : 0);
     if (kind == WINDOW_SESSION && updates && !window_key) {
         leat_advise(ctx, "with emit \"update\", nothing withdraws the results of a session whose "
                          "start moves or that merges into another; \"window_key\": true puts the "

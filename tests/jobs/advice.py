@@ -14,7 +14,7 @@ Case = collections.namedtuple("Case", "id advice job fix")
 UPDATES, IDLE = {"a": DEBEZIUM, "b": DEBEZIUM}, {"idle_advance": "1m"}
 HISTORY, TTL, LATEST = {"history": "1h"}, {"ttl": "1h"}, {"columns": ["latest(x) AS x"]}
 RANK, LOOKUP = {"columns": ["row_number(x, 2) AS x"]}, {"url": "http://127.0.0.1:1/{key}"}
-SCRIPT = DECLARING.with_name("script.so")
+SCRIPT, PREPARING = DECLARING.with_name("script.so"), DECLARING.with_name("preparing_keyed.so")
 
 
 def lookup(right="b", params=None, **keys):
@@ -51,6 +51,7 @@ CASES = [
     Case("lookup_repartition", 'replace it with "by"', {"top": {"repartitions": {"r": {"from": "b"}}}, "j": lookup("r", HISTORY)},
          {"top": None, "j": lookup("b", HISTORY, by={"right": "key"})}),
     setting("small_batches", '"by": "key" on "h"', {"k": keyed("a"), "h": node("http_lookup", "k", LOOKUP)}, "h", by="key"),
+    setting("small_batches", "its sorter releases", {"h": node(PREPARING, ["a", "b"], order="time")}, "h", by="key"),
     setting("looped_table", 'the other inputs "by"', {"j": lookup("a", HISTORY, by={"right": "key"})}, "j", by=BOTH),
     Case("idle_advance", '"idle_advance"', {"top": IDLE, "w": window("a", by="x")}, {"top": None}),
     setting("quiet_partition", '"by": "key" on "w"', {"w": window("a")}, "w", by="key"),
@@ -68,6 +69,9 @@ CASES = [
     *(updates('so write "table": false on "n"', params, False) for params in (RANK, TTL, {"window": "tumbling", "size": "1m"})),
     setting("adds_up_updates", '"table": true on "n"', {"sources": UPDATES, "j": lookup(), "n": count("j", by="x")}, "n",
             table=True),
+    Case("adds_up_updates", "the key of their row again",
+         {"sources": UPDATES, "j": lookup(params=HISTORY, by={"left": "x"}, select="left.id, left.x"), "n": count("j", by="x")},
+         {"j": lookup(params=HISTORY, by={"left": "x"}, select="left.id AS key, left.x"), "n": count("j", by="x", table=True)}),
     Case("adds_up_updates", '"emit": "close" on "w"', {"w": window("a", {"emit": "update"}, by="x"), "n": count("w")},
          {"w": window("a", by="x")}),
     setting("unstable_updates", '"order": "time" on "t"', {"t": count("b", by="x"), "j": lookup("t", HISTORY)}, "t",
@@ -99,6 +103,18 @@ class Advice(PlanCase):
                 # `idle_advance` trades repeatable results for timely ones, and says so.
                 self.assertEqual(len(left), case.fix.get("top") == IDLE, left)
                 self.assertFalse(left & advised)
+
+    def test_strict_passes_jobs_that_may_be_right_and_that_a_release_has_passed(self):
+        peak, also_adds = {"columns": ["max(count) AS peak"]}, {"columns": ["max(count) AS peak", "count(*) AS n"]}
+        jobs = [(0, {"t": count("a", by="x", order="time"), "n": count("t", params=peak, by="'all'")}),
+                (0, {"sources": UPDATES, "j": lookup(params=HISTORY), "n": count("j", by="left.x")}),
+                (0, {"n": count("a", params=TTL)}),
+                (2, {"t": count("a", by="x", order="time"), "n": count("t", params=also_adds)}),
+                (2, {"t": count("b", params=TTL), "j": lookup("t", HISTORY)})]
+        for code, job in jobs:
+            with self.subTest(job=job):
+                self.assertTrue(self.messages(job))
+                self.job.call("check", "--strict", code=code)
 
     def test_each_message_of_the_plan_has_a_case(self):
         code = "".join(file.read_text() for file in (harness.ROOT / "framework" / "topology" / "plan").glob("*.c"))

@@ -60,6 +60,33 @@ class Lookups(harness.TestCase):
         self.run_with([60], [])
         self.expect({50: 5})
 
+    def test_a_quiet_table_holds_records_only_from_its_first_open_window_on(self):
+        prompt = PEAK | {"params": PEAK["params"] | {"grace": "0s"}}
+        for by in [], ["left"], ["left", "right"]:
+            with self.subTest(by=by), harness.Job() as self.job:
+                self.define({"history": "1h"}, by, prompt)
+                self.run_with([5, 21], [12, 21, 28, 50])
+                self.expect({12: 5, 21: 5, 28: 5})
+                self.run_with([], [], "--close-windows")
+                self.assertNotIn("still wait", self.run_with([], [70, 90]))
+                self.expect({12: 5, 21: 5, 28: 5, 50: 21, 70: 21, 90: 21})
+
+    def test_a_quiet_table_without_open_windows_holds_records_only_for_its_grace(self):
+        self.define({"history": "1h"}, ["left", "right"], PEAK)
+        self.run_with([5], [], "--close-windows")
+        self.run_with([], [50, 60, 66])
+        self.expect({50: 5})
+        self.run_with([59], [80], "--close-windows")
+        self.expect({50: 5, 60: 59, 66: 59, 80: 59})
+
+    def test_a_wait_is_extended_to_the_delay_of_the_table(self):
+        for by in ["left"], ["left", "right"]:
+            with self.subTest(by=by), harness.Job() as self.job:
+                self.define({"history": "1h", "wait": "2s"}, by, PEAK)
+                self.run_with(range(25), range(25))
+                self.run_with(range(25, 33), range(25, 33), "--close-windows")
+                self.expect({at: at // 10 * 10 - 1 if at >= 10 else None for at in range(33)})
+
     def test_a_row_lives_for_the_ttl_after_its_own_timestamp(self):
         for by in [], ["left"]:
             with self.subTest(by=by), harness.Job() as self.job:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Draws any graph that `topology check --strict` accepts, without knowing its results.
+"""Draws any graph that `topology check` calls repeatable, without knowing its results.
 
 Every record has the fields `g` and `n`, so any node can read any other. All times and durations are multiples of one unit, so
 timers often coincide with records and with each other. Nodes that need order fold `n` into a checksum, which shows any swap.
@@ -150,14 +150,14 @@ class Graph:
         return prune(self.job, [name for name in operators if name not in read])
 
     def try_node(self, draw=None):
-        """Adds a node, unless `check --strict` objects. Names are in no relation to the order of the graph."""
+        """Adds a node, unless `check` objects. Names are in no relation to the order of the graph."""
         operators = self.topology["operators"]
         name = f"{self.random.choice('bnx')}{len(operators)}"
         draw = draw or self.random.choices(list(WEIGHTS), WEIGHTS.values())[0]
         operators[name], output = draw(self, name)
         with Trial(self.with_sinks()) as trial:
-            accepted = trial.program.call("check", "--strict", code=None).returncode == 0
-        if accepted:
+            report = json.loads(trial.program.call("check", "--json", code=None).stdout)
+        if report["good"] and report["repeatable"]:
             self.outputs.append(dataclasses.replace(output, name=name))
         else:
             del operators[name]

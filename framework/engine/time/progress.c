@@ -246,6 +246,26 @@ enum status fetch_ask(struct fetch *fetch, struct error *error)
 
 /* ---- How far the tasks of a node are ---- */
 
+static int64_t due_in(const struct fetch *fetch, uint32_t topic, int32_t partition)
+{
+    return metadata_find(fetch->offsets[fetch_place(fetch, topic, partition)].metadata,
+                         METADATA_DUE, 0, INT64_MAX);
+}
+
+int64_t fetch_first_due(const struct fetch *fetch, uint32_t node)
+{
+    const struct graph *graph = fetch->graph;
+    int64_t due_ms = INT64_MAX;
+    for (uint32_t t = 0; graph->nodes[node].limits && t < graph->topic_count; t++) {
+        bool above = graph_is_input(&graph->topics[t]) &&
+                     graph_reaches(graph, graph->topics[t].node, node, GRAPH_ANYWHERE);
+        for (int32_t p = 0; above && p < fetch_partitions(fetch, t); p++) {
+            due_ms = smaller(due_ms, due_in(fetch, t, p));
+        }
+    }
+    return due_ms;
+}
+
 /* One task of a node, as its committed offsets show it. */
 struct task_progress {
     bool present;      /* it has an input that the node follows */
@@ -291,6 +311,30 @@ static int64_t clock_time(const void *opaque, const struct graph_follow *follow)
                    parsed->record_time);
 }
 
+/* Returns the first result that is due upstream of a table's clock, in the task or above it. */
+static int64_t first_due_upstream(const void *opaque, const struct graph_follow *follow)
+{
+    const struct fetched_task *task = opaque;
+    struct fetch *fetch = task->fetch;
+    const struct graph_sub_topology *sub = &fetch->graph->sub_topologies[task->node->sub_topology];
+    uint32_t topic = sub->inputs[sub->clocks[follow->clock].input];
+    return task->partition >= fetch_partitions(fetch, topic)
+               ? INT64_MAX
+               : smaller(due_in(fetch, topic, task->partition),
+                         fetch_first_due(fetch, fetch->graph->topics[topic].node));
+}
+
+/* Returns the time that a table's clock counts as once all inputs are idle, or NO_TIME. */
+static int64_t table_time(const void *opaque, const struct graph_follow *follow)
+{
+    const struct fetched_task *task = opaque;
+    const struct graph_node *join = &task->fetch->graph->nodes[follow->join];
+    int64_t time = clock_time(task, follow);
+    return time == NO_TIME
+               ? NO_TIME
+               : larger(time, graph_idle_table_time(join, clock_time, first_due_upstream, task));
+}
+
 static struct task_progress find_progress(struct fetch *fetch, const struct graph_node *node,
                                           int32_t partition)
 {
@@ -324,7 +368,7 @@ static struct task_progress find_progress(struct fetch *fetch, const struct grap
     }
     if (node->limited && !fetch->all->options->close_windows) {
         progress.reachable =
-            smaller(progress.reachable, graph_table_limit(node, clock_time, &task));
+            smaller(progress.reachable, graph_table_limit(node, table_time, &task));
     }
     return progress;
 }

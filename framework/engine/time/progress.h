@@ -90,6 +90,8 @@ enum status fetch_ask(struct fetch *fetch, struct error *error);
 
 /** Nodes form no cycle, so this ends also where a task reads what it writes. */
 const struct node_progress *fetch_time(struct fetch *fetch, uint32_t node);
+/** When the first result for a lookup table is due in the tasks above the node, or INT64_MAX. */
+int64_t fetch_first_due(const struct fetch *fetch, uint32_t node);
 int64_t fetch_unread(const struct fetch *fetch, size_t at);
 /** Where the task that is waited for has most to read. If it has read all, it waits itself. */
 size_t fetch_awaited_partition(struct fetch *fetch, uint32_t node);

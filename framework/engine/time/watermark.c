@@ -7,6 +7,7 @@
 #include "engine/time/progress.h"
 #include "engine/time/sort_limits.h"
 #include "task/time/closing.h"
+#include "task/time/idle_tables.h"
 #include "task/time/scheduler.h"
 #include "task/time/sorting.h"
 #include "topology/source_time.h"
@@ -59,15 +60,17 @@ struct watermarks {
 struct pending {
     int64_t end, time;
     bool idle;
+    int64_t first_due_ms; /* as fetch_first_due gives it */
 };
 
 struct input_watch {
-    bool timed;          /* a timed repartition */
-    bool repartition;    /* its records may have TIME_HEADER */
-    bool idle;           /* of a timed repartition */
-    int64_t record_time; /* of a timed repartition: that of its last record */
-    int64_t quiet_us;    /* of a timed repartition: since when the sources above it stand still */
-    int64_t idle_end;    /* of another input: the end at which the broker found it idle, or -1 */
+    bool timed;           /* a timed repartition */
+    bool repartition;     /* its records may have TIME_HEADER */
+    bool idle;            /* of a timed repartition */
+    int64_t first_due_ms; /* of a timed repartition, as last taken */
+    int64_t record_time;  /* of a timed repartition: that of its last record */
+    int64_t quiet_us;     /* of a timed repartition: since when the sources above it stand still */
+    int64_t idle_end;     /* of another input: the end at which the broker found it idle, or -1 */
     struct pending pending[PENDING_LIMIT];
     size_t pending_count;
     struct removed_groupings removed;
@@ -278,6 +281,9 @@ static void take_pending(const struct input *input)
         node_times_raise_input(input->assigned->task->times, input->position,
                                watch->pending[taken].time);
         watch->idle = watch->pending[taken].idle;
+        watch->first_due_ms = watch->pending[taken].first_due_ms;
+        node_times_set_first_due(input->assigned->task->times, input->position,
+                                 watch->first_due_ms);
         taken += 1;
     }
     if (taken > 0) {
@@ -361,6 +367,7 @@ bool watermark_advance(struct assigned_task *assigned)
     if (options->program->config->idle_advance_ms > 0) {
         advance_quiet(assigned, options->program->config->idle_advance_ms);
     }
+    (void)task_pass_idle_tables(assigned->task);
     task_update_time(assigned->task);
     if (assigned->watermark->all->env->now_us - assigned->watermark->looked_us >= LOOK_US) {
         look_for_kept_timers(assigned);
@@ -521,6 +528,13 @@ static bool publish_waiting(const struct task *task, char *metadata)
     return true;
 }
 
+/* Adds when the task's first result for a lookup table is due, if there is one. */
+static bool publish_due(const struct assigned_task *assigned, char *metadata)
+{
+    int64_t due_ms = task_first_due_for_tables(assigned->task);
+    return due_ms == INT64_MAX || metadata_add(metadata, METADATA_DUE, 0, due_ms);
+}
+
 enum status watermark_publish(const struct input *input, int64_t sequence,
                               char metadata[BROKER_METADATA_SIZE], struct error *error)
 {
@@ -532,7 +546,7 @@ enum status watermark_publish(const struct input *input, int64_t sequence,
         ensure(metadata_add(metadata, METADATA_DONE, 0, input->done));
     }
     if (!groupings_write(env->graph, &env->graph->topics[input->index], metadata) ||
-        !publish_waiting(task, metadata)) {
+        !publish_due(input->assigned, metadata) || !publish_waiting(task, metadata)) {
         return error_set(
             error, STATUS_BAD_CONFIG, ERROR_CONFIG,
             "topic %s feeds too many nodes with \"by\" or \"table\": an offset takes %d "
@@ -817,8 +831,10 @@ static void note_pending(const struct input *input, struct pending fresh)
             : (struct pending){
                   .time = node_times_clock(input->assigned->task->times, input->position),
                   .idle = watch->idle,
+                  .first_due_ms = watch->first_due_ms,
               };
-    if (fresh.time <= last.time && fresh.idle == last.idle) {
+    if (fresh.time <= last.time && fresh.idle == last.idle &&
+        fresh.first_due_ms == last.first_due_ms) {
         return;
     }
     if (watch->pending_count == PENDING_LIMIT) {
@@ -844,7 +860,8 @@ static void take_found(struct fetch *fetch, const struct input *input)
     if (watch->timed) {
         const struct node_progress *found = fetch_time(fetch, input->node);
         int64_t end = fetch->partitions[fetch_place(fetch, input->index, input->partition)].end;
-        note_pending(input, (struct pending){end, found->time, found->idle});
+        int64_t due_ms = found->idle ? fetch_first_due(fetch, input->node) : NO_TIME;
+        note_pending(input, (struct pending){end, found->time, found->idle, due_ms});
         watch->quiet_us = fetch_quiet_since(fetch, input->node);
         warn_stalled(fetch, input);
         if (fetch->graph->topics[input->index].awaited &&

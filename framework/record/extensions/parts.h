@@ -30,7 +30,9 @@ enum {
     /* It forwards no tombstone for a row of a table that it drops. */
     LEAT_PARTS_DROPS_ROWS = 16,
     /* With its other parameters it would refuse "table": true, so no warning may advise that. */
-    LEAT_PARTS_NO_ROWS = 32
+    LEAT_PARTS_NO_ROWS = 32,
+    /* In spite of LEAT_PORT_ADDS_UP, a value that comes again changes no result. */
+    LEAT_PARTS_IDEMPOTENT = 64
 };
 
 struct leat_parts {

@@ -12,6 +12,7 @@ struct time_input {
     bool published; /* a timed repartition: its time comes from its writers, not from records */
     bool unlimited;
     int64_t quiet_since_ms;
+    int64_t first_due_ms; /* of the results upstream of an idle repartition, or INT64_MAX */
 };
 
 struct time_clock {
@@ -26,6 +27,7 @@ struct time_node {
     int64_t stream_pull; /* the same for the nodes above its inputs that are no lookup tables */
     int64_t advanced_ms; /* `idle_advance` has counted the wall clock up to here */
     int64_t lag_ms;      /* as in the graph */
+    int64_t idle_table_ms; /* of a join: see graph_idle_table_time */
     bool tables_closed;
 };
 
@@ -37,6 +39,7 @@ struct node_times {
     struct time_node *nodes;   /* by index in the graph */
     bool has_timed;            /* one of the operators is timed */
     bool lagging;              /* some fired time may be behind its watermark */
+    bool knows_idle_tables;    /* no record has come since node_times_pass_idle_tables */
     enum node_times_moved moved;
     uint32_t taken_input;
     struct record_time taken;
@@ -54,6 +57,7 @@ struct node_times *node_times_create(const struct graph *graph, uint32_t sub_top
     times->taken = (struct record_time){NO_TIME, true};
     for (uint32_t i = 0; i < sub->input_count; i++) {
         times->inputs[i].idle = true;
+        times->inputs[i].first_due_ms = INT64_MAX;
         times->inputs[i].published = graph->topics[sub->inputs[i]].timed;
     }
     for (uint32_t i = 0; i < sub->clock_count; i++) {
@@ -83,6 +87,7 @@ void node_times_copy(struct node_times *to, const struct node_times *from)
     memcpy(to->clocks, from->clocks, to->sub->clock_count * sizeof *to->clocks);
     memcpy(to->nodes, from->nodes, to->graph->node_count * sizeof *to->nodes);
     to->lagging = from->lagging;
+    to->knows_idle_tables = from->knows_idle_tables;
     to->moved = from->moved;
     to->taken_input = from->taken_input;
     to->taken = from->taken;
@@ -96,6 +101,7 @@ bool node_times_take_record(struct node_times *times, uint32_t input, struct rec
     times->inputs[input].idle = false;
     times->taken_input = input;
     times->taken = time;
+    times->knows_idle_tables = false;
     if (times->inputs[input].published) {
         return false;
     }
@@ -115,6 +121,12 @@ void node_times_raise_input(struct node_times *times, uint32_t input, int64_t ti
 void node_times_set_idle(struct node_times *times, uint32_t input, bool idle)
 {
     times->inputs[input].idle = idle;
+}
+
+void node_times_set_first_due(struct node_times *times, uint32_t input, int64_t due_ms)
+{
+    times->inputs[input].first_due_ms = due_ms;
+    times->knows_idle_tables = false;
 }
 
 void node_times_lift_limit(struct node_times *times, uint32_t input)
@@ -142,12 +154,42 @@ static int64_t limited(const struct node_times *times, uint32_t clock, int64_t t
     return times->inputs[input].unlimited ? time : smaller(time, times->clocks[input].time);
 }
 
+static int64_t clock_time(const void *opaque, const struct graph_follow *follow)
+{
+    const struct node_times *times = opaque;
+    return limited(times, follow->clock, times->clocks[follow->clock].time);
+}
+
+static int64_t first_due_upstream(const void *opaque, const struct graph_follow *follow)
+{
+    const struct time_input *input = input_of(opaque, follow->clock);
+    return input->idle ? input->first_due_ms : NO_TIME;
+}
+
+bool node_times_pass_idle_tables(struct node_times *times, int64_t first_due_ms)
+{
+    bool changes = !times->knows_idle_tables;
+    for (uint32_t i = 0; i < times->sub->node_count; i++) {
+        const struct graph_node *node = &times->graph->nodes[times->sub->nodes[i]];
+        struct time_node *own = &times->nodes[times->sub->nodes[i]];
+        if (node->limited) {
+            int64_t time =
+                smaller(larger(first_due_ms, 0) - 1,
+                        graph_idle_table_time(node, clock_time, first_due_upstream, times));
+            changes |= time != own->idle_table_ms;
+            own->idle_table_ms = time;
+        }
+    }
+    times->knows_idle_tables = true;
+    return changes;
+}
+
 static int64_t limiting_time(const void *opaque, const struct graph_follow *follow)
 {
     const struct node_times *times = opaque;
-    return times->nodes[follow->join].tables_closed
-               ? NO_TIME
-               : limited(times, follow->clock, times->clocks[follow->clock].time);
+    const struct time_node *join = &times->nodes[follow->join];
+    int64_t time = join->tables_closed ? NO_TIME : clock_time(times, follow);
+    return time != NO_TIME && times->knows_idle_tables ? larger(time, join->idle_table_ms) : time;
 }
 
 static int64_t table_limit(const struct node_times *times, const struct graph_node *node)
@@ -410,6 +452,7 @@ void node_times_restore_clock(struct node_times *times, uint32_t clock, int64_t 
 {
     struct time_input *input = &times->inputs[times->sub->clocks[clock].input];
     times->clocks[clock] = (struct time_clock){time, NO_TIME};
+    times->knows_idle_tables = false;
     input->present = true;
     input->idle = false;
 }

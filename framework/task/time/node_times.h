@@ -46,6 +46,8 @@ bool node_times_take_record(struct node_times *times, uint32_t input, struct rec
 /** Raises the time of a timed repartition to the watermark of its writers. */
 void node_times_raise_input(struct node_times *times, uint32_t input, int64_t time);
 void node_times_set_idle(struct node_times *times, uint32_t input, bool idle);
+/** When the first result is due upstream of an idle repartition, or INT64_MAX. */
+void node_times_set_first_due(struct node_times *times, uint32_t input, int64_t due_ms);
 /** From now on the time of this input does not limit the times that are assigned behind it. */
 void node_times_lift_limit(struct node_times *times, uint32_t input);
 /** For `idle_advance`: no record has come since then. INT64_MAX: records are coming. */
@@ -62,6 +64,9 @@ void node_times_close(struct node_times *times, uint32_t node, int64_t time);
 /** Lets the watermarks pass the idle tables that a node waits for, once these are closed; or ends
  *  that. Returns whether it was otherwise before. */
 bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool closed);
+/** Lets the watermarks pass idle tables up to the first result that is due upstream of them. It is
+ *  given for the task's own nodes. That holds until the next record. Returns whether it is news. */
+bool node_times_pass_idle_tables(struct node_times *times, int64_t first_due_ms);
 /** Whether an idle table may still have rows for the times beyond the node's watermark. */
 bool node_times_is_limited(const struct node_times *times, uint32_t node);
 /** Every timer has fired whose time plus the lag of its node is before `due`.

@@ -201,6 +201,10 @@ static void choose_extra_grace(struct planning *planning, uint32_t index)
         int64_t sorting = flow_is_sorted(planning, index, i) ? waiting->order_ms : 0;
         bool by_feed = grace >= 0 && flow->delay_ms > sorting;
         int64_t extra = (by_feed ? flow->delay_ms : sorting) - (grace < 0 ? 0 : grace);
+        if (flow_lags_behind_wait(planning, index, i)) {
+            by_feed = true;
+            extra = flow->delay_ms + 1 - planning->graph->nodes[index].outputs[0].delay_ms;
+        }
         if (extra > waiting->extra_grace_ms) {
             waiting->extra_grace_ms = extra;
             *delayed_by = by_feed ? flow->delayed_by : index;

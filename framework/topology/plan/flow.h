@@ -93,6 +93,9 @@ unsigned flow_sides(const struct planning *planning, uint32_t from, uint32_t to)
 bool flow_has_history(const struct planning *planning, uint32_t node);
 /** Whether the node's timers send tombstones for the rows of its table, as with `ttl`. */
 bool flow_expires_rows(const struct planning *planning, uint32_t node);
+/** Whether the input is a table whose rows come after the node's timers have released their
+ *  records. */
+bool flow_lags_behind_wait(const struct planning *planning, uint32_t node, uint32_t input);
 /** How an operator must wait for its lookup tables. The nodes upstream have their sorters. */
 struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_t index);
 

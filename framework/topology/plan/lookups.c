@@ -6,6 +6,9 @@
  * A task takes its inputs in order of time, which is enough for a table that comes straight from a
  * source (engine/inputs.h). Otherwise the node gets a sorter, and the table's clocks hold its
  * watermark back (graph_time.c). The records keep their time, so the wait adds no delay.
+ *
+ * A node that holds its records by timers, as `wait` does, follows the table's time already. It
+ * gets extra grace for the table's delay in place of a sorter.
  */
 #include "base/bounds.h"
 #include "topology/plan/flow.h"
@@ -46,6 +49,14 @@ bool flow_expires_rows(const struct planning *planning, uint32_t node)
            !planning->graph->nodes[node].time_use.releases &&
            (flow_output_flags(planning, node, 0) & LEAT_PORT_TABLE) != 0 &&
            planning_declared(planning, node)->inputs[0].grace_ms == INT64_MAX;
+}
+
+bool flow_lags_behind_wait(const struct planning *planning, uint32_t node, uint32_t input)
+{
+    const struct graph_node *own = &planning->graph->nodes[node];
+    int64_t wait_ms = own->output_count == 0 ? 0 : own->outputs[0].delay_ms;
+    return !flow_is_sorted(planning, node, input) && own->time_use.releases && wait_ms > 0 &&
+           planning->nodes[node].inputs[input].delay_ms >= wait_ms;
 }
 
 /* Whether a task reads records of the source first, and so ahead of their time. */
@@ -96,6 +107,7 @@ struct graph_table_wait flow_table_wait(const struct planning *planning, uint32_
             wait.lag_ms = larger(wait.lag_ms, planning->nodes[index].inputs[i].delay_ms);
         }
     }
+    wait.delayed = wait.lag_ms > 0;
     if (wait.while_idle && (from_windows || wait.lag_ms > 0)) {
         wait.lag_ms += 1; /* Idle inputs release records at the watermark, but not such rows. */
     }

@@ -83,6 +83,18 @@ static void append_cure(const struct planning *planning, uint32_t index, struct 
                   given->name);
 }
 
+/* Whether a quiet partition only puts off tombstones that no node with state reads. */
+static bool only_delays_expiry(const struct planning *planning, uint32_t index)
+{
+    const struct graph *graph = planning->graph;
+    bool only = !graph_releases(&graph->nodes[index]);
+    for (uint32_t i = 0; i < graph->node_count && only; i++) {
+        only = !graph->nodes[i].has_store || graph->nodes[i].owner == index ||
+               !graph_reaches(graph, index, i, GRAPH_ANYWHERE);
+    }
+    return only;
+}
+
 static void report_own_partition(struct planning *planning, uint32_t index, uint32_t follower)
 {
     const char *name = findings_name(planning, index);
@@ -92,7 +104,8 @@ static void report_own_partition(struct planning *planning, uint32_t index, uint
         findings_add(
             planning, PLAN_NOTE, index, "quiet_partition",
             "a quiet partition keeps its results back while other partitions go on; set %s",
-            buffer_text(&cure));
+            buffer_text(&cure))
+            ->passes_strict = only_delays_expiry(planning, index);
     } else {
         findings_add(planning, PLAN_WARNING, index, "quiet_partition",
                      "\"%s\" keeps the windows of a quiet partition open, and \"%s\" then drops "

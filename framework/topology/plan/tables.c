@@ -9,7 +9,8 @@
 #include <stdlib.h>
 
 /* Names only those fixes that the node accepts. After a lookup that has changed the key, the key
-   names no row any more. */
+   names no row any more. The job may be right if its rows never change before a lookup, or if it
+   asks for a peak. */
 static void warn_of_adding_up(struct planning *planning, uint32_t index, const struct flow *flow)
 {
     bool joined = flow->table_by == GRAPH_NONE;
@@ -34,7 +35,9 @@ static void warn_of_adding_up(struct planning *planning, uint32_t index, const s
     }
     findings_add(planning, PLAN_WARNING, index, "adds_up_updates",
                  "it reads the updates of rows from \"%s\", and every update counts again; %s",
-                 from, buffer_text(&fix));
+                 from, buffer_text(&fix))
+        ->passes_strict =
+        joined || (planning_declared(planning, index)->parts & LEAT_PARTS_IDEMPOTENT) != 0;
     buffer_finish(&fix);
 }
 
