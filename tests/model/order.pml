@@ -18,11 +18,21 @@
  *   NOGRACE   the window gets no extra grace
  *   NOBOUND   its stream time falls when it gets it
  *
- * LOOKUP: a join reads a table whose rows come LOOKUP ticks after their time. Each record must find
- * the row of its time.
+ * LOOKUP: a join reads a table whose rows come LOOKUP ticks after their time. The table's source may
+ * pause, and resume up to that delay behind the records, or end. No row may come after a record of
+ * its time, and no record may wait beyond the delay for a table that owes no row.
  *   NOLAG     the watermark of the join does not stay behind the table by that delay
  *   NOLIMIT   an idle table holds nothing back
  *   NOSHIFT   the join's records do not run later by that delay
+ *   NOPASS    an idle table holds records back although it owes no row
+ *   NOBEHIND  an idle table that owes no row is not awaited for its delay
+ *
+ * CHAIN: node A feeds node B in one task, which may die. Both have timers for two keys, and A also
+ * gets late records. The sort keys of B's results may never fall. A timer's result must have the
+ * timer's own key, or its place would depend on which keys share the task.
+ *   NORANK    a timer's sort key does not name its node
+ *   GOBACK    a node has no last key
+ *   FORGET    a restart forgets the last key
  */
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
@@ -175,42 +185,104 @@ end:
 
 #ifdef LOOKUP
 #define LAST 5
-byte left, table;  /* the clocks of both inputs; there is a record and a row for each time from 1 */
-bool table_idle, closed;
+byte left, table;  /* the clocks of both inputs; there is a record for each time from 1 */
+byte owed;         /* a bit for the time of each row that has not come yet */
+byte floor;        /* After a pause, the table's source has no row before this time. */
+bool table_idle, table_ended, closed;
 byte watermark;    /* of the join */
-byte rows, joined; /* The rows and the records up to these times are done. */
+byte joined;       /* The records up to this time are done. */
 
+#define FIRST (owed & 2 -> 1 : (owed & 4 -> 2 : (owed & 8 -> 3 : (owed & 16 -> 4 : (owed & 32 -> 5 : NEVER)))))
 #ifdef NOLAG
-#define HOLD table
+#define BEHIND(time) (time)
 #else
-#define HOLD (table > LOOKUP -> table - LOOKUP : 0)
+#define BEHIND(time) ((time) > LOOKUP -> (time) - LOOKUP : 0)
 #endif
-#ifdef NOLIMIT
-#define FREE table_idle
+/* The time that an idle table counts as having reached. */
+#if defined(NOLIMIT)
+#define IDLE_TIME left
+#elif defined(NOPASS)
+#define IDLE_TIME table
+#elif defined(NOBEHIND)
+#define IDLE_TIME (FIRST + LOOKUP)
 #else
-#define FREE (closed && rows == LAST)
+#define IDLE_TIME MIN(FIRST + LOOKUP, left)
 #endif
 #ifdef NOSHIFT
 #define SHIFT 0
 #else
 #define SHIFT LOOKUP
 #endif
-#define ROW_DUE (rows < table && (rows + 1 + LOOKUP < table || closed))
-#define TARGET (FREE -> left : MIN(left, HOLD))
+#define ROW_DUE (owed != 0 && (FIRST + LOOKUP < table || closed))
+#define HOLD BEHIND((table_idle -> MAX(table, IDLE_TIME) : table))
+#define TARGET (closed && owed == 0 -> left : MIN(left, HOLD))
 
 active proctype join()
 {
     do
     :: d_step { left <= LAST -> left++ }
-    :: d_step { table < LAST -> table++; table_idle = false }
+    :: atomic { !table_ended && table < LAST -> table++; table_idle = false;
+                if
+                :: table >= floor -> owed = owed | 1 << table
+                :: skip
+                fi }
     :: d_step { !table_idle -> table_idle = true }
-    :: d_step { table == LAST && left > LAST && !closed -> closed = true }
-    :: d_step { TARGET > watermark -> watermark = TARGET }
-    :: d_step { ROW_DUE -> rows++ }
+    :: d_step { table_idle && !table_ended -> table_ended = true }
+    :: d_step { table_ended && left > LAST && owed != 0 && !closed -> closed = true }
+    :: d_step { TARGET > watermark -> watermark = TARGET;
+                floor = (table_idle && left > LOOKUP -> left - LOOKUP : floor) }
+    :: d_step { ROW_DUE -> assert(FIRST > joined); owed = owed & ~(1 << FIRST) }
     /* The task runs what is due in order of time plus lag, and of equal times the table first. */
-    :: d_step { joined + 1 < watermark && !(ROW_DUE && rows + LOOKUP <= joined + SHIFT) ->
-                joined++; assert(rows >= joined) }
-    :: joined == LAST -> break
+    :: d_step { joined + 1 < watermark && !(ROW_DUE && FIRST + LOOKUP <= joined + 1 + SHIFT) ->
+                joined++ }
+    :: table_ended && owed == 0 && joined + LOOKUP >= LAST -> break
+    od
+}
+#endif
+
+#ifdef CHAIN
+/* A sort key is a time, then 0 for a record or 1 + the rank of a timer's node, then a key. */
+#define RECORD_KEY(time) ((time) * 8)
+#ifdef NORANK
+#define TIMER_KEY(timer) (now * 8 + 2 + (timer) % 2)
+#else
+#define TIMER_KEY(timer) (now * 8 + 2 + (timer))
+#endif
+#define NEXT_TIMER (timers & 1 -> 0 : (timers & 2 -> 1 : (timers & 4 -> 2 : 3)))
+
+byte now = 1, timers; /* Timer t is that of node t / 2 and key t % 2. They fire in this order. */
+byte last, sent;      /* the last key of B, and the key of its latest result */
+byte c_now = 1, c_timers, c_last, c_sent; /* as committed */
+bool crashed;
+
+inline result_of_b(own)
+{
+#ifdef GOBACK
+    last = own;
+#else
+    last = MAX(last, own);
+#endif
+    assert(last >= sent);
+    sent = last
+}
+
+active proctype chain()
+{
+end:
+    do
+    /* A record moves the time on, and sets any timers for just after it. */
+    :: atomic { timers == 0 && now < 3 -> now++; result_of_b(RECORD_KEY(now)); select (timers : 0 .. 15) }
+    :: d_step { timers == 0 -> result_of_b(RECORD_KEY(now - 1)) } /* a late record */
+    :: d_step { timers != 0 -> result_of_b(TIMER_KEY(NEXT_TIMER));
+                assert(sent == TIMER_KEY(NEXT_TIMER)); timers = timers & ~(1 << NEXT_TIMER) }
+    :: d_step { c_now = now; c_timers = timers; c_last = last; c_sent = sent }
+    :: d_step { !crashed -> crashed = true; now = c_now; timers = c_timers; sent = c_sent;
+#ifdef FORGET
+                last = 0
+#else
+                last = c_last
+#endif
+              }
     od
 }
 #endif

@@ -113,7 +113,7 @@ const leat_operator *front_operator(enum front front, bool combines)
     };
     ensure(front != FRONT_NONE);
     sends_partials = combines;
-    return &fronts[front];
+    return front == FRONT_LOOKUP ? lookup_join_operator() : &fronts[front];
 }
 
 static leat_status pass_row(void *self, leat_context *context, const leat_record *record)

@@ -122,8 +122,8 @@ static void write_stages(struct history_writer *writer)
 {
     /* The oracle judges diamonds, which reorder records, and tombstones and partials. */
     enum front front = writer->scenario->front;
-    bool copies =
-        front != FRONT_DIAMOND && front != FRONT_TOMBSTONES && !writer->scenario->combines;
+    bool copies = front != FRONT_DIAMOND && front != FRONT_TOMBSTONES && front != FRONT_LOOKUP &&
+                  !writer->scenario->combines;
     switch (writer->scenario->topology) {
     case TOPOLOGY_COPY:
         write_stage(writer, "copy", "\"in\"", "out", ",\"ignored\":[\"?\"]");

@@ -70,6 +70,11 @@ void judge_windows(struct judge *judge);
 /** Chains are those of one task that reads all partitions in order of time; state too. */
 void judge_order(struct judge *judge);
 
+/* ---- judge_lookup.c ---- */
+
+/** Each record that its table has passed is joined, and none twice. */
+void judge_lookup(struct judge *judge);
+
 /* ---- judge_state.c ---- */
 
 /** The changelog folds to the states of the lists; its last stamps say the committed offsets. */

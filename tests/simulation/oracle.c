@@ -237,7 +237,9 @@ void oracle_judge(struct scenario *scenario)
         check_copy(judge, "in", input);
     }
     if (scenario->topology == TOPOLOGY_WINDOWS) {
-        (scenario->sorts ? judge_order : judge_windows)(judge);
+        (scenario->front == FRONT_LOOKUP ? judge_lookup
+         : scenario->sorts               ? judge_order
+                                         : judge_windows)(judge);
         return;
     }
     struct judge_lists *lists = check_chains(judge, input, "out");

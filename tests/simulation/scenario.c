@@ -111,6 +111,9 @@ bool scenario_settled(struct world *world)
 /* All windows that the sources close are closed. */
 static bool all_closed(struct scenario *scenario)
 {
+    if (scenario->front == FRONT_LOOKUP) {
+        return scenario_settled(scenario->world) && scenario_looked_up(scenario);
+    }
     return scenario_settled(scenario->world) && read_to_end(scenario, "app-by_key-repartition") &&
            all_fired(scenario) &&
            (scenario->levels == 1 || read_to_end(scenario, "app-again-repartition"));
@@ -278,7 +281,8 @@ static void describe(struct scenario *scenario, struct verdict *verdict)
                                          " with a diamond",
                                          " with tombstones",
                                          " with assigned time",
-                                         " with a regrouped table"};
+                                         " with a regrouped table",
+                                         " as the table of a lookup"};
     const struct world_options *options = &scenario->world->options;
     const struct sim_faults *faults = &options->faults;
     snprintf(

@@ -35,7 +35,10 @@ enum front {
     FRONT_TOMBSTONES, /* the time is in a field, and tombstones are days ahead */
     FRONT_ASSIGNS,    /* records arrive hours after their time, which an operator assigns */
     FRONT_REGROUPED,  /* a lookup in a table that `by` regroups; no record may overtake its row */
-    FRONT_KINDS
+    FRONT_KINDS,
+    /* In place of windows, "chain" computes a table in which "front" looks up: chain_lookup.c. With
+       two levels they are in different tasks. */
+    FRONT_LOOKUP = FRONT_KINDS
 };
 enum { FRONT_ARRIVAL_MS = 5 * 3600000 };
 /** FRONT_REGROUPED: the records of "in" at multiples of this offset have a row with their value. */
@@ -46,7 +49,8 @@ const leat_operator *front_operator(enum front front, bool combines);
 const leat_operator *front_part_operator(void);
 static inline bool front_has_table(enum front front)
 {
-    return front == FRONT_TABLE || front == FRONT_WAIT || front == FRONT_REGROUPED;
+    return front == FRONT_TABLE || front == FRONT_WAIT || front == FRONT_REGROUPED ||
+           front == FRONT_LOOKUP;
 }
 
 enum { SCENARIO_TEXT_SIZE = 1024, SCENARIO_SESSION_MS = 3000, SCENARIO_CALLBACK_MS = 60000 };
@@ -105,13 +109,15 @@ struct scenario {
     bool joined;               /* "in2" is read with "in" */
     int32_t levels;            /* of windows, each behind a repartition */
     enum front front;
-    bool sorts;          /* in place of windows, each level is a chain after a sorter */
-    int64_t order_ms;    /* the `order` of the first, if that is a duration */
-    bool combines;       /* the first repartition takes partials */
-    bool closes;         /* its run with until_end closes the windows */
-    bool backlog;        /* all of it is there at the start */
-    int64_t latest_ms;   /* largest timestamp of all */
-    int64_t ends[3][16]; /* of the sources' partitions, for until_end */
+    bool sorts;            /* in place of windows, each level is a chain after a sorter */
+    int64_t order_ms;      /* the `order` of the first, if that is a duration */
+    bool combines;         /* the first repartition takes partials */
+    bool closes;           /* its run with until_end closes the windows */
+    bool backlog;          /* all of it is there at the start */
+    int64_t latest_ms;     /* largest timestamp of all */
+    bool table_ends;       /* FRONT_LOOKUP: the last records of "rows" release all rows */
+    int64_t latest_row_ms; /* FRONT_LOOKUP: the largest timestamp of a row */
+    int64_t ends[3][16];   /* of the sources' partitions, for until_end */
     const char *directory;
     struct world *world;
     struct process processes[WORLD_INSTANCE_LIMIT];
@@ -243,6 +249,15 @@ void epilogue_reset(struct scenario *scenario);
 /** Compares everything that is committed with a sequential recomputation; fills scenario->failure.
  */
 void oracle_judge(struct scenario *scenario);
+
+/* ---- chain_lookup.c, judge_lookup.c ---- */
+
+enum { LOOKUP_DELAY_MS = 5 * 3600000 };
+#define LOOKUP_NO_ROW '.' /* a value that ends so only moves the time of the table */
+const leat_operator *lookup_table_operator(void);
+const leat_operator *lookup_join_operator(void);
+/** Whether all records are joined that their table has passed. */
+bool scenario_looked_up(const struct scenario *scenario);
 
 /* ---- judge_outlets.c ---- */
 

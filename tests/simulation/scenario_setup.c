@@ -64,6 +64,20 @@ static void add_windows(const struct scenario *scenario, struct buffer *text)
                   two ? ", \"late2\": {\"topic\": \"late\", \"from\": [\"second.late\"]}" : "");
 }
 
+/* A lookup in a table that the job computes, in the same task or in another. */
+static void add_lookup(const struct scenario *scenario, struct buffer *text)
+{
+    bool two = scenario->levels == 2;
+    buffer_format(
+        text,
+        "\"repartitions\": {\"by_key\": {\"from\": \"rows\"}, %s"
+        "\"round\": {\"from\": \"in\"}}, "
+        "\"operators\": {\"chain\": {\"use\": \"chain\", \"from\": \"by_key\"}, "
+        "\"front\": {\"use\": \"front\", \"from\": {\"in\": \"round\", \"table\": \"%s\"}}}, "
+        "\"sinks\": {\"out\": {\"topic\": \"out\", \"from\": \"front\"}}}",
+        two ? "\"again\": {\"from\": \"chain\"}, " : "", two ? "again" : "chain");
+}
+
 static char *topology_text(struct scenario *scenario, const char *instance)
 {
     struct buffer text = {0};
@@ -91,7 +105,7 @@ static char *topology_text(struct scenario *scenario, const char *instance)
         front_has_table(scenario->front) ? ", \"rows\": {\"topic\": \"rows\"}" : "");
     const char *last = "in";
     if (scenario->topology == TOPOLOGY_WINDOWS) {
-        add_windows(scenario, &text);
+        (scenario->front == FRONT_LOOKUP ? add_lookup : add_windows)(scenario, &text);
         char *windows = memory_text(buffer_text(&text));
         buffer_finish(&text);
         return windows;
@@ -485,6 +499,9 @@ static void choose_shape(struct scenario *scenario)
 
 static const leat_operator *choose_operator(const struct scenario *scenario)
 {
+    if (scenario->front == FRONT_LOOKUP) {
+        return lookup_table_operator();
+    }
     if (scenario->sorts) {
         return order_chain_operator(scenario->levels == 2);
     }
@@ -534,7 +551,7 @@ static void make_topics(const struct scenario *scenario)
         sim_topic_make(cluster, "app-front_table-repartition", scenario->partitions, false);
         sim_topic_make(cluster, "app-front_table-changelog", scenario->partitions, true);
     }
-    if (scenario->front == FRONT_DIAMOND) {
+    if (scenario->front == FRONT_DIAMOND || scenario->front == FRONT_LOOKUP) {
         sim_topic_make(cluster, "app-round-repartition", scenario->partitions, false);
     }
     if (scenario->levels == 2) {

@@ -41,6 +41,12 @@ void scenario_choose_windows(struct scenario *scenario)
         scenario->combines = false;
         scenario->order_ms = scenario->closes && scenario->seed / 30 % 2 == 0 ? HOUR_MS : 0;
     }
+    if (scenario->seed % 40 == 37) {
+        scenario->front = FRONT_LOOKUP;
+        scenario->table_ends = scenario->seed / 40 % 2 == 0;
+        scenario->joined = scenario->sorts = false;
+        scenario->order_ms = 0;
+    }
     scenario->until_end = scenario->until_end || scenario->closes;
     if (scenario->front != FRONT_NONE || scenario->closes) {
         scenario->epilogue = EPILOGUE_NONE;
@@ -69,6 +75,24 @@ static void feed_row(struct scenario *scenario, int32_t partition, int64_t times
                                 scenario->partitions) != partition);
     (void)sim_append(scenario->world->cluster, "rows", (partition + 1) % scenario->partitions,
                      bytes_of(key), bytes_of(value), timestamp_ms);
+}
+
+/* Gives the table of a lookup a record with each of the first half of a partition's records. Its
+   source is then idle, and the last rows are still due unless the table ends. */
+static void feed_table(struct scenario *scenario, int32_t partition, int64_t timestamp_ms,
+                       const char *key)
+{
+    const struct share *share = &scenario->shares[0][partition];
+    struct sim_cluster *cluster = scenario->world->cluster;
+    if (share->fed <= share->records / 2) {
+        (void)sim_append(cluster, "rows", partition, bytes_of(key), bytes_of("row"), timestamp_ms);
+        scenario->latest_row_ms = larger(scenario->latest_row_ms, timestamp_ms);
+    }
+    if (share->fed == share->records / 2 && scenario->table_ends) {
+        (void)sim_append(cluster, "rows", partition, bytes_of(key),
+                         (struct bytes){&(char){LOOKUP_NO_ROW}, 1},
+                         timestamp_ms + 2 * (int64_t)LOOKUP_DELAY_MS);
+    }
 }
 
 static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition)
@@ -106,8 +130,10 @@ static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition
     if (share->fed % 16 == 1 && scenario->front == FRONT_TOMBSTONES) {
         (void)sim_append(cluster, name, partition, bytes_of(key), (struct bytes){0}, TODAY_MS);
     }
-    if (share->fed % 16 == 1 && front_has_table(scenario->front) &&
-        scenario->front != FRONT_REGROUPED) {
+    if (scenario->front == FRONT_LOOKUP) {
+        feed_table(scenario, partition, ordered_ms, key);
+    } else if (share->fed % 16 == 1 && front_has_table(scenario->front) &&
+               scenario->front != FRONT_REGROUPED) {
         (void)sim_append(cluster, "rows", partition, bytes_of(key), bytes_of("row"), TODAY_MS);
     }
     scenario->latest_ms = timestamp_ms > scenario->latest_ms ? timestamp_ms : scenario->latest_ms;
