@@ -371,7 +371,11 @@ static bool call_concat_ws(struct sql_call *call)
 
 static bool call_replace(struct sql_call *call)
 {
-    if (!sql_has_plain_texts(call) || call->arguments[1].text.size == 0) {
+    const struct sql_value *part = &call->arguments[1];
+    if (call->given[0].kind == KIND_JSON && part->kind == KIND_TEXT && part->text.size == 0) {
+        return sql_return(call, call->given[0]); /* In SQLite it stays JSON. */
+    }
+    if (!sql_has_plain_texts(call) || part->text.size == 0) {
         return sql_return_from_sqlite(call);
     }
     leat_bytes text = call->arguments[0].text, old = call->arguments[1].text;
