@@ -126,7 +126,7 @@ Test(intents, a_successor_repeats_the_open_batch_whatever_commit_says)
     leave_open();
     case_send(0, 3);
     change("", ",'commit':{'records':2}");
-    case_pass_ms(-3600000);
+    case_set_back_ms(3600000);
     case_run_well();
     expect_call(1, "0 1 2 3 4", 5, true);
     cr_assert_eq(calls[1].batch.version, calls[0].batch.version);
@@ -417,7 +417,7 @@ Test(intents, a_failed_lookup_of_the_position_does_not_change_the_batch)
 static leat_status set_the_clock_back(leat_context *ctx, leat_batch *batch)
 {
     batch->progress = 1;
-    case_pass_ms(call_count == 1 ? -3600000 : 3600000);
+    case_set_back_ms(call_count == 1 ? 3600000 : -3600000);
     return call_count == 1 ? leat_fail(ctx, LEAT_ERR_RETRY, "busy") : LEAT_OK;
 }
 

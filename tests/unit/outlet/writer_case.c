@@ -12,7 +12,7 @@
 #include <string.h>
 
 struct writer_case writer_case;
-static atomic_llong passed_us;
+static atomic_llong passed_us, set_back_ms;
 static struct buffer lines;
 
 /* ---- The clock ---- */
@@ -25,7 +25,8 @@ static int64_t shifted_us(struct clock *clock)
 static int64_t wall_ms(struct clock *clock)
 {
     (void)clock;
-    return clock_wall_ms(clock_system()) + atomic_load(&passed_us) / 1000;
+    return clock_wall_ms(clock_system()) + atomic_load(&passed_us) / 1000 -
+           atomic_load(&set_back_ms);
 }
 static void sleep_us(struct clock *clock, int64_t us)
 {
@@ -38,6 +39,11 @@ static struct clock shifted = {
 void case_pass_ms(int64_t ms)
 {
     atomic_fetch_add(&passed_us, ms * 1000);
+}
+
+void case_set_back_ms(int64_t ms)
+{
+    atomic_fetch_add(&set_back_ms, ms);
 }
 
 /* ---- Beginning and end ---- */

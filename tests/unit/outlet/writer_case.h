@@ -58,6 +58,8 @@ void case_expect_log(const char *part);
 int64_t case_committed(int32_t partition);
 /** Moves the clock that the writers see. */
 void case_pass_ms(int64_t ms);
+/** Sets their wall clock back. The monotonic one never goes back. */
+void case_set_back_ms(int64_t ms);
 
 /** A writer in a thread, until case_stop. */
 struct case_thread {
