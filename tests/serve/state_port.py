@@ -3,6 +3,7 @@
 import base64
 import http.client
 import json
+import select
 import urllib.parse
 
 import harness
@@ -42,6 +43,9 @@ class Port:
 
     def ask(self, target, token=TOKEN, **headers):
         """Returns the status and the body, parsed if it is JSON. The status is None if the port does not answer."""
+        # The port closes a connection that has been idle, which the client sees only when it is used again.
+        if self.connection.sock is not None and select.select([self.connection.sock], [], [], 0)[0]:
+            self.connection.close()
         try:
             self.connection.request("GET", target, headers={**({"Authorization": f"Bearer {token}"} if token else {}), **headers})
             answer = self.connection.getresponse()
