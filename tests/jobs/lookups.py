@@ -38,12 +38,21 @@ class Lookups(harness.TestCase):
         self.assertCountEqual(results, [(key, *pair) for key in KEYS for pair in found.items()])
 
     def test_a_second_run_waits_for_the_sorter_of_its_table(self):
-        for params, by in ({"history": "1h"}, ["left"]), ({"history": "1h"}, []), ({}, ["left"]):
+        for params, by in ({"history": "1h"}, ["left"]), ({"history": "1h"}, []):
             with self.subTest(params=params, by=by), harness.Job() as self.job:
                 self.define(params, by, LATEST)
                 self.run_with([0], [1])
                 self.assertNotIn("level=warn", self.run_with(range(2, 40, 2), range(2, 40)))
                 self.expect({at: at // 2 * 2 for at in range(1, 40)})
+
+    def test_without_history_a_record_may_get_a_later_row_but_no_older_one(self):
+        self.define({}, ["left"], LATEST)
+        self.assertIn("a record is joined with the row that has arrived by then", self.job.check())
+        self.run_with([0], [1])
+        self.assertNotIn("level=warn", self.run_with(range(2, 40, 2), range(2, 40)))
+        results = [(record["key"], json.loads(record["value"])) for record in self.job.consume("out")]
+        self.assertCountEqual([(key, row["event"]) for key, row in results], [(key, at) for key in KEYS for at in range(1, 40)])
+        self.assertEqual([row for _, row in results if row["found"] < row["event"] // 2 * 2], [])
 
     def test_records_wait_for_the_grace_of_a_window_in_any_task(self):
         for by in ["left"], ["left", "right"]:
