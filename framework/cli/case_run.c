@@ -356,11 +356,11 @@ void case_run(struct case_run *run)
             run->stopped = take_step(run, step.lines) != LEAT_OK;
         }
         collect(run->driver, before, &step);
-        if (run->stopped) {
-            tell_failure(run, &step);
-        } else {
+        if (!run->stopped) {
             compare_step(run, &step);
             bless(run, &step);
+        } else if (!run->silent) {
+            tell_failure(run, &step);
         }
         run->different = run->different || step.different;
         free(step.made);

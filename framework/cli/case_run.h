@@ -15,6 +15,7 @@ struct case_run {
     bool restart_between;  /* restart after each step */
     bool json;             /* print a difference as a JSON object */
     bool bless;            /* print none, but make `blessed` */
+    bool silent;           /* with `bless`: do not print a failure either */
     bool different;        /* out: a step made something else */
     bool stopped;          /* out: a step failed, so that a run would have ended there */
     struct buffer blessed; /* out: the file with what came instead; the caller frees it */

@@ -220,3 +220,12 @@ void case_steps_finish(struct case_steps *steps)
     free(steps->lines);
     arena_finish(&steps->arena);
 }
+
+enum status case_write(const char *name, const struct buffer *text, struct error *error)
+{
+    FILE *file = fopen(name, "we");
+    bool written = file != NULL && fwrite(text->data, 1, text->size, file) == text->size;
+    written = (file == NULL || fclose(file) == 0) && written;
+    return written ? STATUS_OK
+                   : error_set(error, STATUS_FATAL, ERROR_IO, "%s: %s", name, strerror(errno));
+}

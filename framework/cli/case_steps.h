@@ -37,5 +37,7 @@ struct case_steps {
  * and line. To be finished in any case. */
 enum status case_steps_read(const char *file, struct case_steps *steps, struct error *error);
 void case_steps_finish(struct case_steps *steps);
+/** Replaces the file of a case. */
+enum status case_write(const char *name, const struct buffer *text, struct error *error);
 
 #endif

@@ -47,9 +47,10 @@ struct command {
     const char *actions; /* "a,b,c" when the word behind FILE is one of these; or NULL */
 };
 
-extern const struct command command_run, command_check, command_describe, command_operators,
-    command_test, command_topics, command_produce, command_consume, command_state, command_lag,
-    command_reset, command_verify, command_new, command_schema, command_version;
+extern const struct command command_run, command_try, command_check, command_describe,
+    command_operators, command_test, command_topics, command_produce, command_consume,
+    command_state, command_lag, command_reset, command_verify, command_new, command_schema,
+    command_version;
 
 /** Positional argument, NULL beyond the last. */
 const char *command_argument(const struct command_line *line, size_t index);
@@ -73,6 +74,9 @@ enum status command_config(const struct command_line *line, size_t index, struct
 enum status command_config_mistakes(const struct command_line *line, size_t index,
                                     struct error_list *mistakes, struct config **config,
                                     struct error *error);
+/** Loads argument 0 for a trial run: see enum config_trial. */
+enum status command_config_trial(const struct command_line *line, struct config **config,
+                                 struct error *error);
 /** Opens the broker the config names (checks the Kafka properties with kafka_property_refusal). */
 enum status command_broker(const struct config *config, enum settings_use use,
                            struct broker **broker, struct error *error);

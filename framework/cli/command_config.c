@@ -8,15 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum status command_config(const struct command_line *line, size_t index, struct config **config,
-                           struct error *error)
-{
-    return command_config_mistakes(line, index, NULL, config, error);
-}
-
-enum status command_config_mistakes(const struct command_line *line, size_t index,
-                                    struct error_list *mistakes, struct config **config,
-                                    struct error *error)
+static enum status load(const struct command_line *line, size_t index, struct error_list *mistakes,
+                        enum config_trial trial, struct config **config, struct error *error)
 {
     const char *file = command_argument(line, index);
     const struct command *command = command_line_command(line);
@@ -38,9 +31,28 @@ enum status command_config_mistakes(const struct command_line *line, size_t inde
                                          .sets = sets,
                                          .set_count = count,
                                          .mistakes = mistakes};
-    enum status status = config_load(file, &overrides, config, error);
+    enum status status = config_load_trial(file, &overrides, trial, config, error);
     free(sets);
     return status;
+}
+
+enum status command_config(const struct command_line *line, size_t index, struct config **config,
+                           struct error *error)
+{
+    return load(line, index, NULL, TRIAL_NONE, config, error);
+}
+
+enum status command_config_mistakes(const struct command_line *line, size_t index,
+                                    struct error_list *mistakes, struct config **config,
+                                    struct error *error)
+{
+    return load(line, index, mistakes, TRIAL_NONE, config, error);
+}
+
+enum status command_config_trial(const struct command_line *line, struct config **config,
+                                 struct error *error)
+{
+    return load(line, 0, NULL, TRIAL_RUN, config, error);
 }
 
 enum status command_broker(const struct config *config, enum settings_use use,

@@ -356,7 +356,8 @@ static int run_consume(const struct command_line *line)
     if (code != EXIT_DONE) {
         return code;
     }
-    consume.csv = consume.format == RECORD_CSV ? csv_output_create(consume.topic) : NULL;
+    consume.csv =
+        consume.format == RECORD_CSV ? csv_output_create(consume.topic, CSV_OF_TOPIC) : NULL;
     stop_at_once(); /* a broker may be waited for */
     bool good = command_config(line, 0, &config, &error) == STATUS_OK &&
                 command_broker(config, SETTINGS_READ, &consume.broker, &error) == STATUS_OK;

@@ -13,7 +13,8 @@
 enum { OTHER_FIELDS_MOST = 20, NO_COLUMN = -1 };
 
 struct csv_output {
-    const char *topic;
+    const char *name;
+    bool of_node;
     json_t *indexes; /* the column of each name; NO_COLUMN for a name that was warned of */
     leat_json_field *cells;
     size_t column_count, other_count;
@@ -21,12 +22,31 @@ struct csv_output {
     struct buffer scratch;
 };
 
-struct csv_output *csv_output_create(const char *topic)
+struct csv_output *csv_output_create(const char *name, enum csv_rows rows)
 {
     struct csv_output *output = memory_allocate(sizeof *output);
-    output->topic = topic;
+    output->name = name;
+    output->of_node = rows == CSV_OF_NODE;
     output->indexes = json_object();
     return output;
+}
+
+static const char *command_of(const struct csv_output *output)
+{
+    return output->of_node ? "try" : "consume";
+}
+
+static const char *cure_of(const struct csv_output *output)
+{
+    return output->of_node ? "--output json" : "--format value";
+}
+
+/* Free it. */
+static char *place_of(const struct csv_output *output, int32_t partition, int64_t offset)
+{
+    return output->of_node
+               ? memory_format("%s, record %" PRId64, output->name, offset)
+               : memory_format("%s[%d] offset %" PRId64, output->name, (int)partition, offset);
 }
 
 void csv_output_destroy(struct csv_output *output)
@@ -35,8 +55,8 @@ void csv_output_destroy(struct csv_output *output)
         return;
     }
     if (output->skipped > 1) {
-        log_warn("consume", "%s: %" PRIu64 " records in all were left out of the CSV",
-                 output->topic, output->skipped);
+        log_warn(command_of(output), "%s: %" PRIu64 " records in all were left out of the CSV",
+                 output->name, output->skipped);
     }
     json_decref(output->indexes);
     free(output->cells);
@@ -87,9 +107,17 @@ static void append_cell(struct csv_output *output, const leat_json_field *field,
     buffer_append_text(text, quoted ? "\"" : "");
 }
 
-static void append_row(struct csv_output *output, struct buffer *text)
+static void append_row(struct csv_output *output, struct bytes key, struct buffer *text)
 {
     size_t begin = text->size;
+    if (output->of_node) {
+        const leat_bytes cell = {key.data, key.size};
+        leat_json_kind kind = key.size == 0               ? LEAT_JSON_NULL
+                              : leat_json_is_number(cell) ? LEAT_JSON_NUMBER
+                                                          : LEAT_JSON_STRING;
+        append_cell(output, &(leat_json_field){.kind = kind, .text = cell}, text);
+        buffer_append_text(text, ",");
+    }
     for (size_t i = 0; i < output->column_count; i++) {
         buffer_append_text(text, i == 0 ? "" : ",");
         append_cell(output, &output->cells[i], text);
@@ -129,10 +157,11 @@ static void warn_of_field(struct csv_output *output, int32_t partition, int64_t 
     }
     output->other_count++;
     set_index(output, name, NO_COLUMN);
-    log_warn("consume",
-             "%s[%d] offset %" PRId64 ": the field \"%s\" is left out, because the first object "
-             "gave the columns; --format value prints all fields%s",
-             output->topic, (int)partition, offset, leat_utf8_excerpt(name.data, name.size).text,
+    AUTO_FREE char *place = place_of(output, partition, offset);
+    log_warn(command_of(output),
+             "%s: the field \"%s\" is left out, because the first object "
+             "gave the columns; %s prints all fields%s",
+             place, leat_utf8_excerpt(name.data, name.size).text, cure_of(output),
              output->other_count == OTHER_FIELDS_MOST ? "; further fields are not named" : "");
 }
 
@@ -149,11 +178,11 @@ static void skip(struct csv_output *output, int32_t partition, const struct brok
         return;
     }
     struct bytes value = record->value.data == NULL ? bytes_of("null") : record->value;
-    log_warn("consume",
-             "%s[%d] offset %" PRId64 ": the record is left out, because its value is no JSON "
-             "object with fields; it begins with \"%s\"; --format value prints all values",
-             output->topic, (int)partition, record->offset,
-             leat_utf8_excerpt(value.data, value.size).text);
+    AUTO_FREE char *place = place_of(output, partition, record->offset);
+    log_warn(command_of(output),
+             "%s: the record is left out, because its value is no JSON "
+             "object with fields; it begins with \"%s\"; %s prints all values",
+             place, leat_utf8_excerpt(value.data, value.size).text, cure_of(output));
 }
 
 void csv_output_print(struct csv_output *output, int32_t partition,
@@ -165,7 +194,7 @@ void csv_output_print(struct csv_output *output, int32_t partition,
         take_columns(output, object);
         good = output->column_count > 0;
         if (good) {
-            append_row(output, text);
+            append_row(output, bytes_of("key"), text);
         }
     }
     if (!good) {
@@ -187,5 +216,5 @@ void csv_output_print(struct csv_output *output, int32_t partition,
             output->cells[index] = value;
         }
     }
-    append_row(output, text);
+    append_row(output, record->key, text);
 }

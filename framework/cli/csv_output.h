@@ -10,8 +10,11 @@
 
 struct csv_output;
 
-/** The name of the topic, for warnings, stays the caller's. */
-struct csv_output *csv_output_create(const char *topic);
+/** The rows of a node have a first column `key`, and the offsets of its records count from 1. */
+enum csv_rows { CSV_OF_TOPIC, CSV_OF_NODE };
+
+/** The name of the topic or node, for warnings, stays the caller's. */
+struct csv_output *csv_output_create(const char *name, enum csv_rows rows);
 /** Warns with the count of the records that were left out. Takes NULL. */
 void csv_output_destroy(struct csv_output *output);
 /** Appends the row of a record's value, and the header before the first row. */

@@ -6,17 +6,22 @@
  * Named files are read twice: the first pass checks all of them, so a mistake in the last line
  * leaves the topic untouched. Stdin is written as it comes, and what was read is acknowledged
  * whenever no more input waits. With --transactional, stdin gets the first pass too, because an
- * open transaction must not wait for its input.
+ * open transaction must not wait for its input. With --sort there is one pass, which checks the
+ * records and sorts them on disk.
  */
 #include "admin/topics.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "cli/cli.h"
+#include "cli/input_options.h"
 #include "cli/produce_input.h"
+#include "cli/progress.h"
 #include "cli/stop.h"
+#include "cli/time_sort.h"
 #include "cli/topic_format.h"
 #include "record/partitioner.h"
+#include "topology/patterns.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,6 +32,7 @@ enum {
     QUIET_MS = 5,
     WAIT_MS = 100,
     STOP_EVERY = 4096,
+    LINE_BITS = 40,  /* of the origin of a sorted record; its input has the others */
     FIRST_INPUT = 2, /* among the arguments */
     /* The most that either broker adds to a record that is alone in its batch, and to a header. */
     RECORD_OVERHEAD = 96,
@@ -34,21 +40,15 @@ enum {
 };
 
 static const struct option_spec options[] = {
-    {"format", "FORMAT",
-     "what the input is; by default .csv and .tsv are csv, .json, .jsonl and .ndjson are objects "
-     "(JSON in any layout), and all else is a value a line",
-     PRODUCE_FORMATS},
+    INPUT_FORMAT_OPTION,
     {"key", "FIELD", "take the key from this field of the value, as in id or user.id", NULL},
-    {"key-separator", "TEXT", "what is between key and value (default TAB)", NULL},
-    {"separator", "CHARACTER", "of csv, or the word tab (default: found among , ; tab and |)",
-     NULL},
-    {"encoding", "NAME", "of input without a byte order mark, as iconv names it (default UTF-8)",
-     NULL},
+    INPUT_LAYOUT_OPTIONS,
     {"raw", NULL,
      "keep all bytes of a line (byte order marks, carriage returns, blank lines), and do not apply "
      "the topic's format",
      NULL},
     {"partitioner", "HASH", "how a key chooses its partition", "murmur2,crc32,fnv1a"},
+    {"sort", NULL, "sort all records by the timestamp of the topic's source first", NULL},
     {"transactional", NULL, "all records or none", NULL},
     {0}};
 
@@ -60,7 +60,7 @@ struct input {
 
 struct produce {
     const char *topic_name;
-    bool transactional;
+    bool transactional, has_timestamps;
     enum leat_partitioner partitioner;
     struct input *inputs;
     size_t input_count;
@@ -73,92 +73,73 @@ struct produce {
     uint64_t sent, acknowledged;
     const struct config *config;
     struct topic_format *format; /* NULL with --raw */
+    struct time_sort *sort;      /* NULL without --sort, as is the next */
+    struct topic_format *decoder;
 };
 
 /* ---- Options ---- */
 
-static int parse_separator(const struct command_line *line, char *separator)
+static int parse_reading(const struct command_line *line, struct input_options *reading)
 {
-    const char *text = command_option(line, "separator");
-    if (text == NULL) {
-        return EXIT_DONE;
-    }
-    text = strcmp(text, "tab") == 0 || strcmp(text, "\\t") == 0 ? "\t" : text;
-    if (strlen(text) != 1 || (unsigned char)*text >= 0x80 || strchr("\"\r\n", *text) != NULL) {
-        return command_usage(line,
-                             "--separator expects tab, or one ASCII character that is no quote or "
-                             "line end, found \"%s\"",
-                             text);
-    }
-    *separator = *text;
-    return EXIT_DONE;
-}
-
-/* The options that all inputs share. */
-static int parse_reading(const struct command_line *line, struct reader_options *reading)
-{
-    int code = command_record_format(line, &reading->format, &reading->key_separator);
+    struct reader_options *shared = &reading->shared;
+    int code = command_record_format(line, &shared->format, &shared->key_separator);
     if (code != EXIT_DONE) {
         return code;
     }
-    const char *encoding = command_option(line, "encoding");
-    reading->key_field = command_option(line, "key");
-    reading->stream.encoding = encoding;
-    reading->stream.raw = command_flag(line, "raw");
-    if (*reading->key_separator == 0) {
-        return command_usage(line, "--key-separator is empty");
-    }
-    if (reading->key_field != NULL && *reading->key_field == 0) {
+    shared->key_field = command_option(line, "key");
+    shared->stream.raw = command_flag(line, "raw");
+    reading->by_ending =
+        command_option(line, "format") == NULL && !command_json(line) && !shared->stream.raw;
+    if (shared->key_field != NULL && *shared->key_field == 0) {
         return command_usage(line, "--key is empty");
     }
-    if (encoding != NULL && !stream_knows_encoding(encoding)) {
-        return command_usage(line, "--encoding expects a name that iconv -l lists, found \"%s\"",
-                             encoding);
-    }
-    if (reading->stream.raw && encoding != NULL) {
-        return command_usage(line, "--raw and --encoding exclude each other");
-    }
-    if (reading->stream.raw &&
-        (reading->format == RECORD_CSV || reading->format == RECORD_OBJECTS)) {
-        return command_usage(line, "--raw keeps lines as they are, and --format %s rewrites them",
-                             command_option(line, "format"));
-    }
-    return parse_separator(line, &reading->separator);
+    return input_options_parse(line, reading);
 }
 
 static int parse_options(const struct command_line *line, struct produce *produce)
 {
-    struct reader_options shared = {0};
-    int code = parse_reading(line, &shared);
+    struct input_options reading = {0};
+    int code = parse_reading(line, &reading);
     if (code != EXIT_DONE) {
         return code;
     }
     produce->topic_name = command_argument(line, 1);
     produce->transactional = command_flag(line, "transactional");
     produce->partitioner = (enum leat_partitioner)command_choice(line, "partitioner");
+    produce->has_timestamps = reading.shared.format == RECORD_JSON;
     size_t named = command_argument_count(line) - FIRST_INPUT;
     produce->input_count = named > 0 ? named : 1;
     produce->inputs = memory_allocate(produce->input_count * sizeof *produce->inputs);
-    bool raw = shared.stream.raw;
-    bool by_ending = command_option(line, "format") == NULL && !command_json(line) && !raw;
-    bool any_csv = false;
     for (size_t i = 0; i < produce->input_count; i++) {
         const char *path = command_argument(line, FIRST_INPUT + i);
-        struct file_kind kind = file_kind_of(path == NULL ? "" : path);
-        struct reader_options reading = shared;
-        reading.name = path == NULL ? "stdin" : path;
-        reading.format = by_ending ? kind.format : shared.format;
-        reading.tabs_expected = kind.tabs;
-        reading.stream.gzip = kind.gzip || !raw;
-        reading.stream.text_only = path != NULL;
-        produce->inputs[i] = (struct input){path, produce_input_create(path, &reading),
-                                            reading.format == RECORD_CSV};
-        any_csv = any_csv || reading.format == RECORD_CSV;
+        const struct reader_options own = input_options_for(&reading, path);
+        produce->inputs[i] =
+            (struct input){path, produce_input_create(path, &own), own.format == RECORD_CSV};
     }
-    if (shared.separator != 0 && !any_csv) {
-        return command_usage(line, "--separator is for --format csv");
+    return input_options_check_use(line, &reading);
+}
+
+/* The source that reads the topic says where the time of a record is. */
+static enum status begin_sort(struct produce *produce, struct error *error)
+{
+    static const struct config_source own_timestamps;
+    const struct config *config = produce->config;
+    const struct config_source *source = &own_timestamps;
+    for (size_t i = 0; i < config->source_count; i++) {
+        if (patterns_source_reads(config, &config->sources[i], produce->topic_name)) {
+            source = &config->sources[i];
+        }
     }
-    return EXIT_DONE;
+    if (source->timestamp == NULL && !produce->has_timestamps) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "--sort needs a source of topic %s with \"timestamp\" in %s, or records "
+                         "with a timestamp_ms in --format json",
+                         produce->topic_name, config->file);
+    }
+    /* Even the bytes of --raw must be decoded for their time. */
+    produce->decoder = topic_format_create(config, produce->topic_name);
+    produce->sort = time_sort_create(source, produce->decoder, TIME_SORTED);
+    return STATUS_OK;
 }
 
 /* ---- The topic ---- */
@@ -254,21 +235,9 @@ static int32_t partition_for(struct produce *produce, const struct record_input 
     return produce->next_partition;
 }
 
-static enum status take_record(struct produce *produce, enum pass pass, struct record_input *record,
-                               uint64_t line, struct error *error)
+static enum status send_record(struct produce *produce, const struct record_input *record,
+                               uint64_t origin, struct error *error)
 {
-    if (record->partition >= produce->partitions) {
-        return error_set(error, STATUS_BAD_RECORD, ERROR_NO_TOPIC,
-                         "partition %d asked for; topic %s has %d", record->partition,
-                         produce->topic_name, produce->partitions);
-    }
-    if (produce->format != NULL &&
-        topic_format_encode(produce->format, record, error) != STATUS_OK) {
-        return error->status;
-    }
-    if (pass == PASS_CHECK) {
-        return check_record(produce, record, error);
-    }
     struct broker_output output = {
         .topic = produce->topic,
         .partition = partition_for(produce, record),
@@ -277,7 +246,7 @@ static enum status take_record(struct produce *produce, enum pass pass, struct r
         .headers = record->headers,
         .header_count = record->header_count,
         .timestamp_ms = record->timestamp_ms,
-        .origin = line,
+        .origin = origin,
     };
     enum status status = STATUS_OK;
     PATIENTLY(produce, status, producer_send(produce->producer, &output, error));
@@ -285,18 +254,49 @@ static enum status take_record(struct produce *produce, enum pass pass, struct r
     return status;
 }
 
+static enum status take_record(struct produce *produce, enum pass pass, struct spooled_record *read,
+                               struct error *error)
+{
+    struct record_input *record = &read->record;
+    if (record->partition >= produce->partitions) {
+        return error_set(error, STATUS_BAD_RECORD, ERROR_NO_TOPIC,
+                         "partition %d asked for; topic %s has %d", record->partition,
+                         produce->topic_name, produce->partitions);
+    }
+    TRY(produce->format == NULL ? STATUS_OK : topic_format_encode(produce->format, record, error));
+    if (pass == PASS_WRITE) {
+        return send_record(produce, record, read->line, error);
+    }
+    TRY(check_record(produce, record, error));
+    return produce->sort == NULL ? STATUS_OK : time_sort_add(produce->sort, read, error);
+}
+
+static const char *name_of(const struct input *input)
+{
+    return input->path == NULL ? "stdin" : input->path;
+}
+
+/* Unless the records are sorted, the caller knows their input. */
+static enum status blame(const struct produce *produce, uint64_t origin, struct error *error)
+{
+    (void)error_prefix(error, "line %" PRIu64, origin & ((UINT64_C(1) << LINE_BITS) - 1));
+    return produce->sort == NULL
+               ? error->status
+               : error_prefix(error, "%s", name_of(&produce->inputs[origin >> LINE_BITS]));
+}
+
 /* Waits until everything sent is acknowledged. */
 static enum status acknowledge(struct produce *produce, struct error *error)
 {
     ensure(produce->acknowledged <= produce->sent);
     enum status status = STATUS_OK;
-    uint64_t line = 0;
+    uint64_t origin = 0;
     if (produce->acknowledged == produce->sent) {
         return STATUS_OK;
     }
     PATIENTLY(produce, status, producer_flush(produce->producer, produce->patience_ms, error));
-    if (status == STATUS_BAD_RECORD && producer_refused(produce->producer, &line, error)) {
-        return error_prefix(error, "line %" PRIu64, line);
+    if (status == STATUS_BAD_RECORD && producer_refused(produce->producer, &origin, error)) {
+        return blame(produce, origin, error);
     }
     produce->acknowledged = status == STATUS_OK ? produce->sent : produce->acknowledged;
     return status;
@@ -306,7 +306,7 @@ static enum status acknowledge(struct produce *produce, struct error *error)
 
 static bool is_checked(const struct produce *produce)
 {
-    return produce->transactional || produce->inputs[0].path != NULL;
+    return produce->transactional || produce->sort != NULL || produce->inputs[0].path != NULL;
 }
 
 /* A signal is the usual end of stdin that is written as it comes. Any other input is incomplete. */
@@ -325,9 +325,9 @@ static bool skips_header(const struct produce *produce, enum pass pass, const st
 {
     bool header = line == 1 && record->key.data == NULL && produce->format != NULL &&
                   topic_format_is_header(produce->format, record->value);
-    if (header && pass == PASS_WRITE) {
+    if (header && pass != PASS_CHECK) {
         log_warn("produce", "%s: line 1 is left out, because it is the header; --raw keeps it",
-                 input->path == NULL ? "stdin" : input->path);
+                 name_of(input));
     }
     return header;
 }
@@ -339,10 +339,12 @@ static enum status take_records(struct produce *produce, enum pass pass, const s
         if (count % STOP_EVERY == 0 && stop_asked()) {
             return stopped(produce, error);
         }
-        struct record_input record;
-        uint64_t line = 0;
+        if (count % STOP_EVERY == 0) {
+            produce_input_show(input->passes, pass == PASS_WRITE ? "writing" : "reading");
+        }
+        struct spooled_record read = {.input = (uint32_t)(input - produce->inputs)};
         int timeout_ms = produce->acknowledged == produce->sent ? WAIT_MS : QUIET_MS;
-        enum status status = reader_next(reader, timeout_ms, &record, &line, error);
+        enum status status = reader_next(reader, timeout_ms, &read.record, &read.line, error);
         if (status == STATUS_NOT_FOUND) {
             return STATUS_OK;
         }
@@ -353,10 +355,11 @@ static enum status take_records(struct produce *produce, enum pass pass, const s
             /* Nobody types now: what was typed should be in the topic. */
             count = UINT64_MAX;
             status = acknowledge(produce, error);
-        } else if (status == STATUS_OK && !skips_header(produce, pass, input, &record, line)) {
-            status = take_record(produce, pass, &record, line, error);
+        } else if (status == STATUS_OK &&
+                   !skips_header(produce, pass, input, &read.record, read.line)) {
+            status = take_record(produce, pass, &read, error);
             if (status == STATUS_BAD_RECORD) {
-                return error_prefix(error, "line %" PRIu64, line);
+                return error_prefix(error, "line %" PRIu64, read.line);
             }
         }
         if (status != STATUS_OK) {
@@ -402,13 +405,45 @@ static enum status read_inputs(struct produce *produce, enum pass pass, struct e
     return STATUS_OK;
 }
 
+static enum status write_sorted(struct produce *produce, struct error *error)
+{
+    struct spooled_record next;
+    enum status status = STATUS_OK;
+    while ((status = time_sort_next(produce->sort, &next, error)) == STATUS_OK) {
+        if (produce->sent % STOP_EVERY == 0) {
+            progress_show("writing", produce->topic_name, produce->sent,
+                          time_sort_count(produce->sort));
+            TRY(stop_asked() ? stopped(produce, error) : STATUS_OK);
+        }
+        uint64_t origin = (uint64_t)next.input << LINE_BITS | next.line;
+        status = send_record(produce, &next.record, origin, error);
+        TRY(status == STATUS_BAD_RECORD ? blame(produce, origin, error) : status);
+    }
+    return status == STATUS_NOT_FOUND ? acknowledge(produce, error) : status;
+}
+
+static enum status write_records(struct produce *produce, struct error *error)
+{
+    if (produce->sort == NULL) {
+        return read_inputs(produce, PASS_WRITE, error);
+    }
+    const char *name = produce->input_count == 1 ? name_of(produce->inputs) : produce->topic_name;
+    TRY(time_sort_end(produce->sort, "produce", name, error));
+    enum status status = write_sorted(produce, error);
+    if (status != STATUS_OK && !produce->transactional) {
+        struct error late; /* The count of what was written must be right. */
+        (void)acknowledge(produce, &late);
+    }
+    return status;
+}
+
 static enum status write_transaction(struct produce *produce, struct error *error)
 {
     enum status status = producer_begin(produce->producer, error);
     if (status != STATUS_OK) {
         return status;
     }
-    status = read_inputs(produce, PASS_WRITE, error);
+    status = write_records(produce, error);
     if (status != STATUS_OK) {
         enum status aborted = STATUS_OK;
         struct error ignored; /* what matters is why */
@@ -428,7 +463,8 @@ static enum status produce_run(struct produce *produce, struct error *error)
     if (status != STATUS_OK) {
         return status;
     }
-    status = is_checked(produce) ? read_inputs(produce, PASS_CHECK, error) : STATUS_OK;
+    enum pass first = produce->sort == NULL ? PASS_CHECK : PASS_ONLY;
+    status = is_checked(produce) ? read_inputs(produce, first, error) : STATUS_OK;
     if (status != STATUS_OK && error->code != ERROR_STOPPED) {
         struct error cause = *error;
         return error_set(error, status, cause.code, "%s (nothing was written)", cause.text);
@@ -441,7 +477,7 @@ static enum status produce_run(struct produce *produce, struct error *error)
         return status;
     }
     return produce->transactional ? write_transaction(produce, error)
-                                  : read_inputs(produce, PASS_WRITE, error);
+                                  : write_records(produce, error);
 }
 
 static int produce_with(const struct command_line *line, struct produce *produce)
@@ -458,13 +494,20 @@ static int produce_with(const struct command_line *line, struct produce *produce
         produce->config = config;
         produce->format =
             command_flag(line, "raw") ? NULL : topic_format_create(config, produce->topic_name);
-        status = produce_run(produce, &error);
+        status = command_flag(line, "sort") ? begin_sort(produce, &error) : STATUS_OK;
     }
+    if (status == STATUS_OK && produce->inputs[0].path != NULL) {
+        progress_begin();
+    }
+    status = status == STATUS_OK ? produce_run(produce, &error) : status;
+    progress_erase();
     int code = status == STATUS_OK ? EXIT_DONE : command_failed(&error);
     if (status != STATUS_OK && !produce->transactional && produce->acknowledged > 0) {
         (void)fprintf(stderr, "topology: %" PRIu64 " records were written\n",
                       produce->acknowledged);
     }
+    time_sort_destroy(produce->sort);
+    topic_format_destroy(produce->decoder);
     topic_format_destroy(produce->format);
     producer_close(produce->producer);
     broker_close(produce->broker);

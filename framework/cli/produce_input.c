@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/produce_input.h"
 
+#include "cli/progress.h"
+#include "cli/spool/spool.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -69,22 +72,6 @@ static enum status failed(struct error *error)
     return error_set(error, STATUS_FATAL, ERROR_IO, "%s", strerror(errno));
 }
 
-static enum status open_copy(struct produce_input *input, struct error *error)
-{
-    const char *directory = getenv("TMPDIR");
-    directory = directory != NULL && *directory != 0 ? directory : "/tmp";
-    char *path = memory_format("%s/topology-produce-XXXXXX", directory);
-    enum status status = STATUS_OK;
-    input->copy = mkostemp(path, O_CLOEXEC);
-    if (input->copy < 0 || unlink(path) != 0) {
-        status = error_set(error, STATUS_FATAL, ERROR_IO,
-                           "cannot make a temporary file in %s: %s; TMPDIR names the place",
-                           directory, strerror(errno));
-    }
-    free(path);
-    return status;
-}
-
 /* A file that has grown is taken for a log that was appended to. */
 static bool is_unchanged(const struct stat *before, const struct stat *now)
 {
@@ -126,7 +113,7 @@ static enum status open_pass(struct produce_input *input, enum pass pass, int *f
     }
     /* The files of /proc are regular and have the size 0, but differ at each reading. */
     bool repeatable = S_ISREG(input->checked_file.st_mode) && input->checked_file.st_size > 0;
-    return pass == PASS_CHECK && !repeatable ? open_copy(input, error) : STATUS_OK;
+    return pass == PASS_CHECK && !repeatable ? temporary_file_open(&input->copy, error) : STATUS_OK;
 }
 
 enum status produce_input_begin(struct produce_input *input, enum pass pass,
@@ -141,12 +128,21 @@ enum status produce_input_begin(struct produce_input *input, enum pass pass,
     }
     struct reader_options options = input->options;
     options.target = target;
+    options.never_pauses = pass != PASS_WRITE;
     options.name = input->checked ? NULL : options.name;
     options.stream.size = input->checked ? input->checked_size : UINT64_MAX;
     options.stream.copy = pass == PASS_CHECK ? input->copy : -1;
     input->reader = reader_open(file, &options);
     *reader = input->reader;
     return STATUS_OK;
+}
+
+void produce_input_show(const struct produce_input *input, const char *verb)
+{
+    if (input->path != NULL || !isatty(STDIN_FILENO)) { /* The bar would erase what is typed. */
+        off_t size = S_ISREG(input->checked_file.st_mode) ? input->checked_file.st_size : 0;
+        progress_show(verb, input->options.name, reader_size(input->reader), (uint64_t)size);
+    }
 }
 
 void produce_input_end(struct produce_input *input)

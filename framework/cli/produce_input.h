@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * An input of `produce`: a named file or standard input, which may be read twice, first to check it
- * and then to write it. The second pass gets exactly the bytes of the first. A regular file is
+ * An input of `produce` or `try`: a named file or standard input. It may be read twice, to check
+ * and to write it. The second pass gets exactly the bytes of the first. A regular file is
  * opened again and read as far as before, so it may grow meanwhile. Anything else, such as a pipe,
  * is copied to a temporary file during the first pass.
  */
@@ -10,7 +10,8 @@
 
 #include "cli/input/reader.h"
 
-enum pass { PASS_CHECK, PASS_WRITE };
+/** PASS_ONLY reads as PASS_CHECK does, for a caller that keeps the records itself. */
+enum pass { PASS_CHECK, PASS_WRITE, PASS_ONLY };
 
 /** What the ending of a file's name says about its content. */
 struct file_kind {
@@ -30,6 +31,8 @@ void produce_input_destroy(struct produce_input *input);
 enum status produce_input_begin(struct produce_input *input, enum pass pass,
                                 const struct format *target, struct reader **reader,
                                 struct error *error);
+/** During a pass: shows its progress (progress.h). */
+void produce_input_show(const struct produce_input *input, const char *verb);
 void produce_input_end(struct produce_input *input);
 
 #endif

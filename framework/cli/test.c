@@ -58,15 +58,6 @@ static enum status add_argument(struct files *files, const char *argument, struc
     return STATUS_OK;
 }
 
-static enum status write_case(const char *name, const struct buffer *text, struct error *error)
-{
-    FILE *file = fopen(name, "we");
-    bool written = file != NULL && fwrite(text->data, 1, text->size, file) == text->size;
-    written = (file == NULL || fclose(file) == 0) && written;
-    return written ? STATUS_OK
-                   : error_set(error, STATUS_FATAL, ERROR_IO, "%s: %s", name, strerror(errno));
-}
-
 static void tell_result(const struct case_run *run)
 {
     const char *file = run->steps->file;
@@ -106,7 +97,7 @@ static enum status test_case(const struct command_line *line, const char *file,
             leat_driver_end(run.driver);
             *good = !run.stopped && (run.bless || !run.different);
             if (*good && run.different) {
-                status = write_case(file, &run.blessed, error);
+                status = case_write(file, &run.blessed, error);
             }
         }
         if (status == STATUS_OK) {

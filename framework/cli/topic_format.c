@@ -23,6 +23,7 @@ struct topic_format {
     struct registry *registry;
     struct registry_patience patience;
     struct codec *codec;
+    struct codec *source_codec; /* of topic_format_read */
     bool key_bound, value_bound;
     uint64_t undecoded;
     char letter_topic[BROKER_TOPIC_SIZE + 1]; /* where the last dead letter came from */
@@ -48,7 +49,8 @@ struct topic_format *topic_format_create(const struct config *config, const char
         .topic = topic,
         .registry = registry_create(&config->registry, clock_system(), NULL),
         .patience = {settings_connect_timeout(config, SETTINGS_READ), stop_asked},
-        .codec = codec_create(NULL)};
+        .codec = codec_create(NULL),
+        .source_codec = codec_create(NULL)};
     format->source = find_source(config, topic);
     for (size_t i = 0; i < config->sink_count && format->sink == NULL; i++) {
         const struct config_sink *sink = &config->sinks[i];
@@ -71,6 +73,7 @@ void topic_format_destroy(struct topic_format *format)
     }
     registry_destroy(format->registry);
     codec_destroy(format->codec);
+    codec_destroy(format->source_codec);
     free(format);
 }
 
@@ -133,6 +136,19 @@ enum status topic_format_decode(struct topic_format *format, int32_t partition,
     record->headers = (const struct header *)(const void *)decoded.headers;
     record->header_count = decoded.header_count;
     return STATUS_OK;
+}
+
+enum status topic_format_read(struct topic_format *format, leat_record *record, struct error *error)
+{
+    if (format->source == NULL) {
+        return STATUS_OK;
+    }
+    struct formats formats = config_compiled(format->source);
+    struct writer_schemas schemas;
+    record->topic = format->topic;
+    TRY(registry_await_schemas(format->registry, format->patience, formats, format->topic, record,
+                               &schemas, error));
+    return codec_decode(format->source_codec, formats, schemas, record, error);
 }
 
 /* ---- Encoding ---- */

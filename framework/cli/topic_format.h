@@ -22,6 +22,10 @@ enum status topic_format_decode(struct topic_format *format, int32_t partition,
                                 struct broker_record *record, struct error *error);
 enum status topic_format_encode(struct topic_format *format, struct record_input *record,
                                 struct error *error);
+/** Decodes as the topic's source does, and leaves the views of the two above valid.
+ *  STATUS_BAD_RECORD: the record is unchanged. */
+enum status topic_format_read(struct topic_format *format, leat_record *record,
+                              struct error *error);
 /** Whether the line holds just the names of the `columns` of a source's `csv`. A single name may
  *  as well be data, and is no header. */
 bool topic_format_is_header(const struct topic_format *format, struct bytes line);

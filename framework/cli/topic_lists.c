@@ -8,12 +8,7 @@
 
 enum { AGAIN_MS = 100 };
 
-struct names {
-    char **items;
-    size_t count;
-};
-
-static void names_finish(struct names *names)
+void topic_names_finish(struct topic_names *names)
 {
     for (size_t i = 0; i < names->count; i++) {
         free(names->items[i]);
@@ -21,8 +16,8 @@ static void names_finish(struct names *names)
     free((void *)names->items);
 }
 
-static enum status await_names(struct broker *broker, int64_t wait_ms, struct names *names,
-                               struct error *error)
+enum status topic_names_await(struct broker *broker, int64_t wait_ms, struct topic_names *names,
+                              struct error *error)
 {
     struct clock *clock = clock_system();
     int64_t until_ms = clock_monotonic_ms(clock) + wait_ms;
@@ -40,9 +35,9 @@ enum status topic_lists_load(struct broker *broker, struct config **config,
     if (!patterns_in_sources(*config)) {
         return STATUS_OK;
     }
-    AUTO(names_finish) struct names names = {0};
+    AUTO(topic_names_finish) struct topic_names names = {0};
     struct config *fresh = NULL;
-    TRY(await_names(broker, (*config)->broker.connect_timeout_ms, &names, error));
+    TRY(topic_names_await(broker, (*config)->broker.connect_timeout_ms, &names, error));
     TRY(config_parse_again(*config, &fresh, error));
     program_destroy(*program);
     config_destroy(*config);
@@ -54,8 +49,9 @@ enum status topic_lists_load(struct broker *broker, struct config **config,
 
 bool topic_lists_differ(struct broker *broker, const struct config *config)
 {
-    AUTO(names_finish) struct names names = {0};
+    AUTO(topic_names_finish) struct topic_names names = {0};
     struct error ignored;
-    return patterns_in_sources(config) && await_names(broker, 0, &names, &ignored) == STATUS_OK &&
+    return patterns_in_sources(config) &&
+           topic_names_await(broker, 0, &names, &ignored) == STATUS_OK &&
            patterns_differ(config, (const char *const *)names.items, names.count);
 }

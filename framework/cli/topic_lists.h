@@ -16,4 +16,14 @@ enum status topic_lists_load(struct broker *broker, struct config **config,
 /** Whether that would give other lists. False if the broker does not say. */
 bool topic_lists_differ(struct broker *broker, const struct config *config);
 
+struct topic_names {
+    char **items;
+    size_t count;
+};
+
+/** Lists all topics of a broker, which may take so long to answer. Finish the list in any case. */
+enum status topic_names_await(struct broker *broker, int64_t wait_ms, struct topic_names *names,
+                              struct error *error);
+void topic_names_finish(struct topic_names *names);
+
 #endif

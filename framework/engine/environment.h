@@ -38,6 +38,7 @@ struct worker_options {
     struct key_guard *key_guard; /* of the process; NULL: keys are not compared */
     struct open_stores *stores;  /* of the process; NULL: no stores are listed */
     struct standby *standby;     /* of the process; NULL: it keeps no copies. It needs `stores`. */
+    struct tap *tap;             /* tap.h; NULL in all but a trial run */
     struct clock *clock;
     uint64_t seed;
     uint32_t index; /* of this worker in its process */

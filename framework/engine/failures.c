@@ -28,14 +28,27 @@ struct failures {
     struct entry entries[FAILURE_LIMIT];
 };
 
-const char *origin_place(const struct origin *origin, char place[PLACE_SIZE])
+struct tap_origin origin_for_tap(const struct origin *origin)
+{
+    if (origin->input != NULL) {
+        return (struct tap_origin){origin->input->topic, origin->offset};
+    }
+    const leat_record *released = task_released_record(origin->assigned->task);
+    return released == NULL ? (struct tap_origin){0}
+                            : (struct tap_origin){released->topic, released->offset};
+}
+
+const char *origin_place(const struct environment *env, const struct origin *origin,
+                         char place[PLACE_SIZE])
 {
     const leat_record *released = task_released_record(origin->assigned->task);
-    if (origin->input == NULL && released != NULL) {
+    if (origin->input == NULL && released == NULL) {
+        (void)snprintf(place, PLACE_SIZE, "a timer of task %s", origin->assigned->task->name);
+    } else if (env->options.tap != NULL) {
+        env->options.tap->name(env->options.tap, origin_for_tap(origin), place, PLACE_SIZE);
+    } else if (origin->input == NULL) {
         (void)snprintf(place, PLACE_SIZE, "topic %s partition %" PRId32 " offset %" PRId64,
                        released->topic, released->partition, released->offset);
-    } else if (origin->input == NULL) {
-        (void)snprintf(place, PLACE_SIZE, "a timer of task %s", origin->assigned->task->name);
     } else {
         (void)snprintf(place, PLACE_SIZE, "topic %s partition %" PRId32 " offset %" PRId64,
                        origin->input->topic, origin->input->partition, origin->offset);

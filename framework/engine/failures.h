@@ -15,6 +15,7 @@
 #define LEAT_ENGINE_FAILURES_H
 
 #include "engine/inputs.h"
+#include "engine/tap.h"
 #include "task/time/scheduler.h"
 
 enum { FAILURE_LIMIT = 64 }; /* several partitions may each have one at a time */
@@ -30,7 +31,10 @@ struct origin {
 
 enum { PLACE_SIZE = 512 };
 /** Names it for a message, and returns `place`. The task must not have ended its unit. */
-const char *origin_place(const struct origin *origin, char place[PLACE_SIZE]);
+const char *origin_place(const struct environment *env, const struct origin *origin,
+                         char place[PLACE_SIZE]);
+/** A record that a sorter has released is its own origin. */
+struct tap_origin origin_for_tap(const struct origin *origin);
 
 struct failure {
     bool refused;       /* otherwise it is slow */

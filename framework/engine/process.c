@@ -115,7 +115,7 @@ static enum status apply_error_policy(struct process *process, const struct orig
     const struct config_operator *failed = refused ? NULL : task_failed_operator(task);
     enum config_on_error on_error = failed == NULL ? env->config->on_error : failed->on_error;
     char place[PLACE_SIZE];
-    (void)origin_place(origin, place);
+    (void)origin_place(process->env, origin, place);
     if (on_error == CONFIG_ON_ERROR_FAIL) {
         const struct error why = *error;
         (void)commit_work(process, error); /* if this fails, the next run repeats that work */
@@ -163,7 +163,8 @@ static enum status check_unusual(struct process *process, const struct origin *o
                  "%s: a callback took %" PRId64 " ms, broker.transaction_timeout is %" PRId64
                  " ms. If the transaction is lost, the callback runs once more. To avoid that, set "
                  "broker.transaction_timeout to more than twice what the callback takes",
-                 origin_place(origin, place), took_ms, config->broker.transaction_timeout_ms);
+                 origin_place(process->env, origin, place), took_ms,
+                 config->broker.transaction_timeout_ms);
     }
     if (known || slow || later) {
         failures_note_attempt(process->failures, origin, slow && task_last_timer(task).is_tick);
@@ -174,7 +175,7 @@ static enum status check_unusual(struct process *process, const struct origin *o
                          : STATUS_OK;
     }
     if (status != STATUS_BAD_RECORD && error->code == ERROR_OPERATOR) {
-        return error_prefix(error, "%s", origin_place(origin, place));
+        return error_prefix(error, "%s", origin_place(process->env, origin, place));
     }
     return status;
 }
@@ -532,7 +533,7 @@ static enum status take_held(struct process *process, struct consumer *consumer,
         struct error ignored; /* if the commit fails, the next run repeats that work */
         (void)commit_work(process, &ignored);
         const struct origin origin = {input->assigned, input, input->held->offset};
-        return error_prefix(error, "%s", origin_place(&origin, place));
+        return error_prefix(error, "%s", origin_place(process->env, &origin, place));
     }
     struct broker_record record;
     TRY(inputs_unhold(process->inputs, input, &record, error));

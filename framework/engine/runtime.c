@@ -358,6 +358,7 @@ static enum status run_threads(struct watch *watch, const struct prepared_topics
         .key_guard = key_guard_create(program),
         .stores = options->stores,
         .standby = followers > 0 ? standby_create(program->graph, options->stores) : NULL,
+        .tap = options->tap,
         .clock = clock_system(),
         .until_end = options->until_end,
         .close_windows = options->close_windows,

@@ -44,6 +44,7 @@
 #include "engine/key_watch.h"
 #include "engine/packer.h"
 #include "engine/partitioners.h"
+#include "engine/tap.h"
 #include "engine/time/watermark.h"
 #include "task/time/scheduler.h"
 #include "task/time/timer.h"
@@ -151,7 +152,8 @@ struct transaction *transaction_create(struct environment *env, struct assignmen
             transaction->partitions[t] = env->options.topics[t].partition_count;
         }
     }
-    transaction->routes = routes_create(env->config, ask_for_route, transaction);
+    transaction->routes =
+        routes_create(env->config, env->options.tap == NULL ? ask_for_route : NULL, transaction);
     transaction->packer =
         packer_create(env, (struct packer_sender){produce, transaction, TAG_PACK});
     arena_init(&transaction->arena, 4 << 20);
@@ -363,7 +365,8 @@ enum status transaction_join(struct transaction *transaction, struct assigned_ta
 {
     if (transaction->state != OPEN) {
         ensure(transaction->ready);
-        if (assigned->state == TASK_RUNNING) { /* A claim sends nothing to a repartition. */
+        /* A claim sends nothing to a repartition. */
+        if (assigned->state == TASK_RUNNING && transaction->env->options.tap == NULL) {
             packer_prepare(transaction->packer);
         }
         TRY(producer_begin(transaction->producer, error));
@@ -481,7 +484,7 @@ static void note_first(struct transaction *transaction, const struct origin *ori
         return;
     }
     transaction->large = origin->input == NULL ? transaction->timers[0] : *origin;
-    size_t used = strlen(origin_place(origin, transaction->large_place));
+    size_t used = strlen(origin_place(transaction->env, origin, transaction->large_place));
     leat_timer timer;
     const struct instance *owner = origin->input == NULL && !task_last_timer(task).is_release
                                        ? timer_parse(task, origin->timer, &timer)
@@ -490,6 +493,21 @@ static void note_first(struct transaction *transaction, const struct origin *ori
         (void)snprintf(transaction->large_place + used, PLACE_SIZE - used, ", node \"%s\"",
                        owner->graph_node->name);
     }
+}
+
+/* Leaves only those outputs in the list that the broker gets all the same. */
+static enum status pass_tap(const struct environment *env, struct task_output **outputs,
+                            struct tap_origin origin, struct error *error)
+{
+    while (*outputs != NULL) {
+        TRY(env->options.tap->take(env->options.tap, *outputs, origin, error));
+        if (env->graph->topics[(*outputs)->topic].role == TOPIC_REPARTITION) {
+            outputs = &(*outputs)->next;
+        } else {
+            *outputs = (*outputs)->next;
+        }
+    }
+    return STATUS_OK;
 }
 
 enum status transaction_add(struct transaction *transaction, const struct origin *origin,
@@ -515,6 +533,9 @@ enum status transaction_add(struct transaction *transaction, const struct origin
     if (task->combiner != NULL) {
         size += combiner_absorb(task->combiner, &task->outputs);
     }
+    if (transaction->env->options.tap != NULL) {
+        TRY(pass_tap(transaction->env, &task->outputs, origin_for_tap(origin), error));
+    }
     for (struct task_output *output = task->outputs; output != NULL; output = output->next) {
         if (transaction->env->graph->topics[output->topic].timed) {
             watermark_add_header(assigned, output);
@@ -536,6 +557,9 @@ static enum status send_combined(struct transaction *transaction,
                                  const struct assigned_task *assigned, struct error *error)
 {
     struct task_output *output = combiner_drain(assigned->task->combiner);
+    if (transaction->env->options.tap != NULL) {
+        TRY(pass_tap(transaction->env, &output, (struct tap_origin){0}, error));
+    }
     for (; output != NULL; output = output->next) {
         watermark_add_header(assigned, output);
         TRY(send_output(transaction, output, TAG_INTERNAL, error));
@@ -859,6 +883,9 @@ static void reset(struct transaction *transaction, bool committed)
         assigned->changes_counted = 0;
     }
     failures_end_transaction(transaction->failures, committed);
+    if (transaction->env->options.tap != NULL) {
+        transaction->env->options.tap->end_transaction(transaction->env->options.tap, committed);
+    }
     packer_end_transaction(transaction->packer, committed ? transaction->work : 0);
     transaction->work = transaction->timer_count = 0;
     transaction->size = transaction->sent_us = 0;

@@ -121,7 +121,7 @@ static bool is_listed(const struct node_report *report, uint32_t index)
     const int64_t *counts = report->nodes[index].counts;
     bool routes =
         node->kind == GRAPH_OPERATOR && report->graph->config->operators[node->config_index].routes;
-    return !graph_is_part(report->graph, index) &&
+    return !graph_is_part(report->graph, index) && !report->nodes[index].hidden &&
            (!routes || counts[METER_SKIPPED] + counts[METER_LETTERS] > 0);
 }
 

@@ -15,6 +15,7 @@ struct node_figures {
     int64_t sort_waiting;                          /* Records that wait in its sorter. */
     struct open_timers timers;
     bool elsewhere; /* No task of this process runs the node. */
+    bool hidden;    /* The caller sets it for a node that is to get no row. */
 };
 
 struct node_report {

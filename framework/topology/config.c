@@ -73,8 +73,8 @@ static bool hides_nodes(const struct config_node *root, const struct config *con
 }
 
 static enum status parse(struct config_reader *reader, const char *text, size_t size,
-                         const struct config_overrides *overrides, struct config *config,
-                         struct error *error)
+                         const struct config_overrides *overrides, enum config_trial trial,
+                         struct config *config, struct error *error)
 {
     reader->root = config_node_add(reader->arena, NULL, NULL);
     enum status status = config_read_json(reader, text, size, reader->file, reader->root, error);
@@ -83,6 +83,7 @@ static enum status parse(struct config_reader *reader, const char *text, size_t 
     }
     if (status == STATUS_OK) {
         config_node_drop(reader->root, "$schema"); /* It is meant for editors. */
+        config_prune_for_trial(reader, trial, false);
         status = config_expand(reader, reader->root, error);
     }
     if (status == STATUS_OK) {
@@ -92,6 +93,7 @@ static enum status parse(struct config_reader *reader, const char *text, size_t 
         return STATUS_NOT_FOUND; /* variables that are not set: their values are not known */
     }
     if (status == STATUS_OK) {
+        config_prune_for_trial(reader, trial, true);
         status = config_read_keys(reader, reader->root, config_keys, config, error);
     }
     if (status == STATUS_OK && hides_nodes(reader->root, config)) {
@@ -141,16 +143,9 @@ static const struct config_overrides *copy_overrides(struct arena *arena,
     return arena_copy(arena, &copy, sizeof copy);
 }
 
-enum status config_parse_again(const struct config *config, struct config **again,
-                               struct error *error)
-{
-    return config_parse(config->text.data, config->text.size, config->file, config->overrides,
-                        again, error);
-}
-
-enum status config_parse(const char *text, size_t size, const char *file,
-                         const struct config_overrides *overrides, struct config **config,
-                         struct error *error)
+static enum status make_config(const char *text, size_t size, const char *file,
+                               const struct config_overrides *overrides, enum config_trial trial,
+                               struct config **config, struct error *error)
 {
     struct owned_config *owned = memory_allocate(sizeof *owned);
     ensure(text != NULL && file != NULL);
@@ -164,7 +159,7 @@ enum status config_parse(const char *text, size_t size, const char *file,
                                    .mistakes = overrides == NULL ? NULL : overrides->mistakes};
     owned->config.mistakes = reader.mistakes;
     owned->config.directory = *directory == 0 ? config_copy(&owned->arena, ".", 1) : directory;
-    enum status status = parse(&reader, text, size, overrides, &owned->config, error);
+    enum status status = parse(&reader, text, size, overrides, trial, &owned->config, error);
     if (status != STATUS_OK) {
         config_destroy(&owned->config);
         return status;
@@ -174,6 +169,26 @@ enum status config_parse(const char *text, size_t size, const char *file,
     owned->config.overrides = copy_overrides(&owned->arena, overrides);
     *config = &owned->config;
     return STATUS_OK;
+}
+
+enum status config_parse(const char *text, size_t size, const char *file,
+                         const struct config_overrides *overrides, struct config **config,
+                         struct error *error)
+{
+    return make_config(text, size, file, overrides, TRIAL_NONE, config, error);
+}
+
+enum status config_parse_trial_again(const struct config *config, enum config_trial trial,
+                                     struct config **again, struct error *error)
+{
+    return make_config(config->text.data, config->text.size, config->file, config->overrides, trial,
+                       again, error);
+}
+
+enum status config_parse_again(const struct config *config, struct config **again,
+                               struct error *error)
+{
+    return config_parse_trial_again(config, TRIAL_NONE, again, error);
 }
 
 /* At most one byte more than a file may have, so that config_parse sees that it is too long. */
@@ -194,6 +209,12 @@ static bool read_all(int file, struct buffer *text)
 enum status config_load(const char *file, const struct config_overrides *overrides,
                         struct config **config, struct error *error)
 {
+    return config_load_trial(file, overrides, TRIAL_NONE, config, error);
+}
+
+enum status config_load_trial(const char *file, const struct config_overrides *overrides,
+                              enum config_trial trial, struct config **config, struct error *error)
+{
     ensure(file != NULL && config != NULL);
     int descriptor = open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY);
     if (descriptor < 0) {
@@ -206,10 +227,11 @@ enum status config_load(const char *file, const struct config_overrides *overrid
     int reason = errno;
     (void)close(descriptor);
     enum status status =
-        good ? config_parse((const char *)text.data, text.size, file, overrides, config, error)
-             : error_set(error, STATUS_BAD_CONFIG, ERROR_IO,
-                         "%s: expected a topology file, found one that cannot be read: %s", file,
-                         strerror(reason));
+        good
+            ? make_config((const char *)text.data, text.size, file, overrides, trial, config, error)
+            : error_set(error, STATUS_BAD_CONFIG, ERROR_IO,
+                        "%s: expected a topology file, found one that cannot be read: %s", file,
+                        strerror(reason));
     buffer_finish(&text);
     return status;
 }

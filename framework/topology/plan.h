@@ -27,7 +27,8 @@ enum plan_order {
 struct plan_input {
     bool table; /* The records are updates of rows. */
     enum plan_order order;
-    int64_t delay_ms; /* The job itself may leave timestamps so far behind the watermark. */
+    int64_t delay_ms;   /* The job itself may leave timestamps so far behind the watermark. */
+    bool is_table_port; /* The operator takes the records as rows, whatever they are. */
 };
 
 /** The node numbers are GRAPH_NONE where there is no sorter, or no extra grace. */
@@ -35,6 +36,7 @@ struct plan_node {
     struct plan_input *inputs; /* Of an operator, by port. */
     uint32_t sorted_for;       /* The node that needs the order: itself, or one downstream. */
     uint32_t delayed_by;       /* The node whose delay is the reason for the extra grace. */
+    bool gets_rows; /* A sink gets the updates of one table, under the keys of its rows. */
 };
 
 enum plan_level {

@@ -29,7 +29,7 @@ if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # a project of one's own cannot link
 endif()
 leat_add_script_test(document_deployment LABEL engine
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" deployment --install)
-foreach(document readme getting-started testing-topologies windows-and-joins from-kafka-streams
+foreach(document readme getting-started try testing-topologies windows-and-joins from-kafka-streams
         error-handling database-sinks formats topics-by-name)
     leat_add_script_test(document_${document} LABEL engine
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document})

@@ -130,6 +130,7 @@ leat_needs_fixture(kafka_debezium kafka)
 leat_add_script_test(kafka_cluster LABEL kafka prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/cluster.py")
 set_tests_properties(kafka_cluster PROPERTIES FIXTURES_REQUIRED kafka RUN_SERIAL TRUE)
 
+leat_add_script_test(kafka_try LABEL kafka prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/trial.py")
 leat_add_script_test(kafka_operations LABEL kafka prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operations.py")
 
 # These start brokers of their own, to stop, kill and lock them.

@@ -26,7 +26,7 @@ class Agreement(Judge):
     def try_job(self, job, seed):
         self.events["jobs"] += 1
         one, other = (1, 4) if seed % 2 else (4, 1)
-        chosen = [ways.backlog(4), ways.several_runs(job, one, seed), ways.live(other, seed)]
+        chosen = [ways.TRY, ways.backlog(4), ways.several_runs(job, one, seed), ways.live(other, seed)]
         times = [record["timestamp_ms"] for records in job["records"].values() for record in records]
         if len(set(times)) == len(times):  # A test case breaks ties between sources by the order of its lines.
             chosen.insert(0, ways.TEST)

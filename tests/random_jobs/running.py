@@ -2,6 +2,7 @@
 """Runs a job with the program, in one of the ways of ways.py, and reads what it wrote."""
 import collections
 import json
+import re
 import shutil
 import signal
 import subprocess
@@ -109,6 +110,22 @@ class Trial:
             if "from" in step:
                 topic = step["from"].removeprefix(self.prefix)
                 written[topic].append(self.record(topic, step))
+        return written
+
+    def try_files(self):
+        """The results of `topology try`. It sorts the files, unless their order decides which records are late."""
+        words = ["--keep-order"] * any(node.get("x-late") for node in self.topology["operators"].values())
+        for name, records in self.job["records"].items():
+            self.program.write_file(name, harness.json_lines(self.line(name, record) for record in records))
+            words += ["--input", f"{name}={name}"]
+        done = self.program.call("try", "--format", "json", "--updates", *words)
+        self.log += "".join(line for line in done.stderr.splitlines(keepends=True) if "level=warn" in line)
+        written = {topic: [] for topic in self.outputs}
+        for fields in map(parse, done.stdout.split("\n")[:-1]):
+            written[self.topology["sinks"][fields["node"]]["topic"]].append(
+                Record(fields.get("key"), fields.get("value"), fields["timestamp_ms"]))
+        for count in re.findall(r"(\d+) dead letters? in all", done.stderr):
+            written[self.topology["dead_letter"]] = [FAILED] * int(count)
         return written
 
     # ---- On a broker ----

@@ -19,7 +19,7 @@ def weight(way):
 
 
 def plainer_ways(job, way):
-    if way == ways.TEST:
+    if way in (ways.TEST, ways.TRY):
         return
     rounds = way["rounds"]
     candidates = [ways.backlog(1), ways.backlog(way["partitions"])]

@@ -38,7 +38,7 @@ class Judge:
         with Trial(self.plant(job), self.kafka) as trial:
             try:
                 expected = self.expected(job)
-                written = trial.test() if way == ways.TEST else trial.run(way)
+                written = trial.test() if way == ways.TEST else trial.try_files() if way == ways.TRY else trial.run(way)
             except subprocess.TimeoutExpired as error:
                 return Failure("a command hangs", f"{error}\n{(error.stderr or b'').decode(errors='replace')[-6000:]}", job, way)
             except AssertionError as error:
@@ -72,5 +72,5 @@ class Judge:
         if report["repeatable"]:
             self.events["repeatable jobs"] += 1
             one, other = (1, 4) if seed % 2 else (4, 1)
-            chosen += [ways.TEST, ways.backlog(one), ways.live(other, seed)]
+            chosen += [ways.TEST, ways.TRY, ways.backlog(one), ways.live(other, seed)]
         return next(filter(None, (self.try_way(job, way) for way in chosen)), None)

@@ -9,6 +9,7 @@ import random
 from data import START_MS
 
 TEST = {"name": "topology test"}
+TRY = {"name": "topology try"}
 # How often each way to end a run is drawn. running.py has a method for each.
 DISTURBANCES = {"kill": 10, "kill_and_delete_state": 5, "terminate": 3, "kill_beside_second_instance": 2, "suspend": 0.3}
 SETTINGS = {"commit.records": (1, 3, 10, 10, 50, 50, None, None), "commit.interval": ("2ms", "20ms", None, None),

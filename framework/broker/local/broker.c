@@ -11,6 +11,7 @@
 #include "broker/local/log.h"
 #include "broker/local/opening.h"
 #include "broker/local/outside.h"
+#include "broker/temporary.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -342,4 +343,11 @@ enum status broker_local_open(const struct broker_settings *settings, struct bro
     local->prefetch_size = (size_t)settings->prefetch_size;
     *broker = &local->broker;
     return STATUS_OK;
+}
+
+void broker_local_make_temporary(struct broker *broker)
+{
+    struct local_environment *environment = local_of(broker)->environment;
+    environment->temporary = true;
+    ensure(mdb_env_set_flags(environment->env, MDB_NOSYNC, 1) == 0);
 }

@@ -212,6 +212,9 @@ static enum status slot_poll(struct local_consumer *local, struct slot *slot,
         local_read_pause(local->environment, local->txn);
         slot->looked = slot->block == NULL;
         slot->commits = commits;
+        if (slot->block != NULL) {
+            TRY(local_note_read(local->environment, slot->block->size, error));
+        }
     }
     return status;
 }

@@ -10,6 +10,7 @@
 
 enum {
     FULL_DISK_SIZE = 1 << 20,
+    RESIDENT_SIZE = 16 << 20,
     SLOW_LOCK_MS = 500 /* longer: nobody is given up for silence until all had time to renew */
 };
 
@@ -84,6 +85,16 @@ static enum status map_resize(struct local_environment *environment, bool grow, 
                          environment->directory, size, mdb_strerror(result));
     }
     return STATUS_OK;
+}
+
+enum status local_note_read(struct local_environment *environment, size_t size, struct error *error)
+{
+    if (!environment->temporary ||
+        atomic_fetch_add(&environment->touched_size, size) + size < RESIDENT_SIZE) {
+        return STATUS_OK;
+    }
+    atomic_store(&environment->touched_size, 0);
+    return map_resize(environment, false, error);
 }
 
 enum status local_read_begin(struct local_environment *environment, MDB_txn **txn,

@@ -4,9 +4,9 @@
  * producers of the process. Knows how to read, to write and to grow; what the rows mean is the
  * business of log.c, group.c and topic.c.
  *
- * Invariants: full sync; nobody keeps a read transaction across a call of broker.h; every write
- * goes through local_write; the map is resized only under `gate` held for writing, transactions run
- * under it held for reading.
+ * Invariants: full sync, unless it is temporary; nobody keeps a read transaction across a call of
+ * broker.h; every write goes through local_write; the map is resized only under `gate` held for
+ * writing, transactions run under it held for reading.
  */
 #ifndef LEAT_BROKER_LOCAL_ENVIRONMENT_H
 #define LEAT_BROKER_LOCAL_ENVIRONMENT_H
@@ -30,7 +30,9 @@ struct local_environment {
     dev_t device;
     ino_t inode;
     char *directory;
-    bool read_only; /* no upkeep, no writes */
+    bool read_only;              /* no upkeep, no writes */
+    bool temporary;              /* See broker/temporary.h. */
+    _Atomic size_t touched_size; /* of such a log, since it was last mapped */
     MDB_env *env;
     MDB_dbi topics;     /* name -> struct local_topic */
     MDB_dbi partitions; /* topic id, partition -> struct local_partition */
@@ -62,6 +64,11 @@ enum status local_read_begin(struct local_environment *environment, MDB_txn **tx
                              struct error *error);
 void local_read_pause(struct local_environment *environment, MDB_txn *txn);
 void local_read_end(struct local_environment *environment, MDB_txn *txn);
+
+/** Outside a transaction: so many bytes were read. A temporary log is mapped again now and then,
+ * which releases its pages. */
+enum status local_note_read(struct local_environment *environment, size_t size,
+                            struct error *error);
 
 /** The body of a write transaction. May run more than once (the map was full), so it changes memory
  * only in ways that the next run overwrites. Any other status than OK drops the transaction.

@@ -166,7 +166,7 @@ static enum status parse_stream(struct reader *reader, int timeout_ms, struct pa
         }
         bool paused = status == STATUS_RETRY;
         /* The second pass over a copy meets no pauses, and both passes must read alike. */
-        reader->window.paused = paused && reader->options.stream.copy < 0;
+        reader->window.paused = paused && !reader->options.never_pauses;
         status = parse_window(reader, parsed, error);
         if (paused) {
             break;

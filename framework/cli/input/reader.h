@@ -15,6 +15,7 @@ struct reader_options {
     char separator;            /* of RECORD_CSV; 0 = find it */
     bool tabs_expected;        /* the file's name ends in .tsv */
     const char *key_field;     /* of the value; NULL = the key is what the format gives */
+    bool never_pauses;         /* Nobody waits for a record, so a slow pipe reads as a file does. */
     struct stream_options stream;
     const struct format *target; /* Its schema types the cells of RECORD_CSV. It may be NULL. */
 };

@@ -56,6 +56,11 @@ enum status config_read_secret(const struct config_reader *reader, const struct 
 enum status config_apply(const struct config_reader *reader,
                          const struct config_overrides *overrides, struct error *error);
 
+/* config/trial.c */
+/** It is called before variables are expanded, and again once --set is applied: `overridden`. */
+void config_prune_for_trial(const struct config_reader *reader, enum config_trial trial,
+                            bool overridden);
+
 /* config/rules.c */
 /** Fills the defaults that depend on other keys, then checks the rules that join several keys.
  * After a mistake in a single key only the names of nodes and the topics of sources are checked. */

@@ -65,8 +65,10 @@ static void keep_node(struct planning *planning, uint32_t index)
     kept->inputs = memory_allocate((node->input_count + 1) * sizeof *kept->inputs);
     for (uint32_t i = 0; i < node->input_count; i++) {
         const struct flow *flow = &node->inputs[i];
-        kept->inputs[i] =
-            (struct plan_input){flow->table_by != GRAPH_NONE, flow->order, flow->delay_ms};
+        bool is_table_port = (flow_input_flags(planning, index, i) & LEAT_PORT_TABLE) != 0 ||
+                             !flow_is_sorted(planning, index, i);
+        kept->inputs[i] = (struct plan_input){flow->table_by != GRAPH_NONE, flow->order,
+                                              flow->delay_ms, is_table_port};
     }
 }
 
@@ -112,6 +114,10 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
             keep_node(&planning, i);
             status =
                 error_collect(graph->config->mistakes, check_order(&planning, i, error), error);
+        } else if (graph->nodes[i].kind == GRAPH_SINK) {
+            const struct flow *flow = planning.nodes[i].inputs;
+            (*plan)->nodes[i].gets_rows =
+                flow->table_by != GRAPH_NONE && flow->feed_count == 1 && !flow->rekeyed;
         } else {
             keep_sorter_of_rows(&planning, i); /* Parts come after their nodes. */
         }

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An embedded broker whose log nobody reads after the process has ended. */
+#ifndef LEAT_BROKER_TEMPORARY_H
+#define LEAT_BROKER_TEMPORARY_H
+
+#include "broker/broker.h"
+
+/** Before the broker is used. It then syncs nothing, and what it has read does not stay in the
+ *  memory of the process. */
+void broker_local_make_temporary(struct broker *broker);
+
+#endif

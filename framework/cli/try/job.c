@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/try/job.h"
+
+#include "base/log.h"
+#include "broker/temporary.h"
+#include "engine/settings.h"
+
+enum { PATIENCE_MS = 3600000 }; /* A plugin may stand in a debugger. */
+
+static char *text_in(const struct config *config, char *text)
+{
+    char *copy = arena_copy(config->arena, text, strlen(text) + 1);
+    free(text);
+    return copy;
+}
+
+/* ---- What is shown ---- */
+
+static bool names_node(const struct config_feeds *feeds, const char *node)
+{
+    size_t size = strlen(node);
+    for (size_t i = 0; i < feeds->count; i++) {
+        const char *feed = feeds->names[i];
+        if (strncmp(feed, node, size) == 0 && (feed[size] == 0 || feed[size] == '.')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_read(const struct config *config, const char *node)
+{
+    bool read = false;
+    for (size_t i = 0; i < config->operator_count; i++) {
+        for (size_t p = 0; p < config->operators[i].input_count; p++) {
+            read = read || names_node(&config->operators[i].inputs[p].from, node);
+        }
+    }
+    for (size_t i = 0; i < config->repartition_count; i++) {
+        read = read || names_node(&config->repartitions[i].from, node);
+    }
+    for (size_t i = 0; i < config->sink_count; i++) {
+        read = read || names_node(&config->sinks[i].from, node);
+    }
+    return read;
+}
+
+/* Returns its index. No name in a file has a slash. */
+static size_t add_sink(struct config *config, const char *feed)
+{
+    static const struct place option = {"--show", 0, "$"};
+    static const struct place *place = &option;
+    struct config_sink *sinks = arena_take(config->arena, (config->sink_count + 1) * sizeof *sinks);
+    for (size_t i = 0; i < config->sink_count; i++) {
+        sinks[i] = config->sinks[i];
+    }
+    const char **names = (const char **)arena_take(config->arena, sizeof *names);
+    *names = feed;
+    sinks[config->sink_count] =
+        (struct config_sink){.name = text_in(config, memory_format("%.200s/show", feed)),
+                             .topic = "leat-try-shown",
+                             .from = {names, &place, 1, place},
+                             .place = place};
+    config->sinks = sinks;
+    return config->sink_count++;
+}
+
+static void add_shown(struct trial_job *job, const char *name, size_t sink)
+{
+    job->shown = memory_resize(job->shown, (job->shown_count + 1) * sizeof *job->shown);
+    job->shown[job->shown_count++] = (struct shown){name, sink};
+}
+
+static void show_named(struct trial_job *job, const char *name)
+{
+    for (size_t i = 0; i < job->shown_count; i++) {
+        if (strcmp(job->shown[i].name, name) == 0) {
+            return;
+        }
+    }
+    size_t sink = 0;
+    while (sink < job->own_sink_count && strcmp(job->config->sinks[sink].name, name) != 0) {
+        sink++;
+    }
+    add_shown(job, name, sink < job->own_sink_count ? sink : add_sink(job->config, name));
+}
+
+/* A source or repartition needs a reader even if it is not shown. */
+static void end_if_unread(struct trial_job *job, const char *node, bool shown, bool needs_reader)
+{
+    if ((shown || needs_reader) && !is_read(job->config, node)) {
+        size_t sink = add_sink(job->config, node);
+        if (shown) {
+            add_shown(job, node, sink);
+        }
+    }
+}
+
+void trial_job_show(struct trial_job *job, const char *const *names, size_t count)
+{
+    const struct config *config = job->config;
+    job->own_sink_count = config->sink_count;
+    for (size_t i = 0; i < count; i++) {
+        show_named(job, names[i]);
+    }
+    for (size_t i = 0; count == 0 && i < job->own_sink_count; i++) {
+        add_shown(job, config->sinks[i].name, i);
+    }
+    if (job->own_sink_count > 0) {
+        return;
+    }
+    for (size_t i = 0; i < config->source_count; i++) {
+        end_if_unread(job, config->sources[i].name, count == 0, true);
+    }
+    for (size_t i = 0; i < config->operator_count; i++) {
+        end_if_unread(job, config->operators[i].name, count == 0, false);
+    }
+    for (size_t i = 0; i < config->repartition_count; i++) {
+        end_if_unread(job, config->repartitions[i].name, count == 0, true);
+    }
+}
+
+uint32_t trial_job_node(const struct trial_job *job, const struct shown *shown)
+{
+    const struct graph *graph = job->program->graph;
+    return graph->node_count - (uint32_t)(job->config->sink_count - shown->sink);
+}
+
+/* ---- Loading ---- */
+
+static void set_one_partition(int32_t *partitions)
+{
+    *partitions = *partitions > 0 ? 1 : 0;
+}
+
+enum status trial_job_load(struct trial_job *job, const char *directory, struct error *error)
+{
+    struct config *config = job->config;
+    config->broker.directory = text_in(config, memory_format("%s/broker", directory));
+    config->broker.session_timeout_ms = config->broker.transaction_timeout_ms = PATIENCE_MS;
+    config->state.directory = text_in(config, memory_format("%s/state", directory));
+    config->state.fast = true;
+    for (size_t i = 0; i < config->source_count; i++) {
+        config->sources[i].start = CONFIG_START_EARLIEST;
+        config->sources[i].idle_ms = 0;
+    }
+    for (size_t i = 0; i < config->repartition_count; i++) {
+        set_one_partition(&config->repartitions[i].partitions);
+        config->repartitions[i].idle_ms = 0;
+    }
+    for (size_t i = 0; i < config->operator_count; i++) {
+        set_one_partition(&config->operators[i].partitions);
+    }
+    TRY(program_load(config, &job->program, error));
+    program_warn(job->program);
+    for (size_t i = 0; i < config->operator_count; i++) {
+        if (strcmp(job->program->plugins[i]->descriptor.name, "http_lookup") == 0) {
+            log_warn("try",
+                     "node \"%s\" sends its real requests, since http_lookup runs in a trial",
+                     config->operators[i].name);
+        }
+    }
+    return STATUS_OK;
+}
+
+enum status trial_job_open_broker(const struct trial_job *job, struct broker **broker,
+                                  struct error *error)
+{
+    static const struct broker_property unlimited[] = {{"retention.ms", "-1", false},
+                                                       {"max.message.bytes", "17825792", false}};
+    const struct graph *graph = job->program->graph;
+    TRY(settings_open_broker(job->config, SETTINGS_RUN, broker, error));
+    broker_local_make_temporary(*broker);
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        enum topic_role role = graph->topics[t].role;
+        if (role == TOPIC_SOURCE || role == TOPIC_SINK || role == TOPIC_DEAD_LETTER) {
+            enum status status =
+                broker_topic_create(*broker, graph->topics[t].name, 1, -1, unlimited, 2, error);
+            TRY(status != STATUS_OK && error->code == ERROR_TOPIC_EXISTS ? STATUS_OK : status);
+        }
+    }
+    return STATUS_OK;
+}
+
+void trial_job_finish(struct trial_job *job)
+{
+    program_destroy(job->program);
+    config_destroy(job->config);
+    free(job->shown);
+}
+
+/* ---- Tables ---- */
+
+enum { ENDS_IN_TABLE = 1, ENDS_ELSEWHERE = 2 };
+
+/* `ends` is known of all nodes downstream. A sink of --show changes nothing. */
+static unsigned end_of_edge(const struct trial_job *job, const struct graph_edge *edge,
+                            const unsigned *ends)
+{
+    const struct graph_node *reader = &job->program->graph->nodes[edge->node];
+    const struct plan_input *inputs = job->program->plan->nodes[edge->node].inputs;
+    if (reader->kind == GRAPH_SINK) {
+        return reader->config_index < job->own_sink_count ? ENDS_ELSEWHERE : 0;
+    }
+    if (inputs != NULL && inputs[edge->input].is_table_port) {
+        return ENDS_IN_TABLE;
+    }
+    return ends[edge->node] == 0 ? ENDS_ELSEWHERE : ends[edge->node];
+}
+
+bool trial_job_feeds_only_tables(const struct trial_job *job, size_t source)
+{
+    const struct graph *graph = job->program->graph;
+    AUTO_FREE unsigned *ends = memory_allocate(graph->node_count * sizeof *ends);
+    for (uint32_t i = graph->node_count; i > 0; i--) {
+        uint32_t index = graph->order[i - 1];
+        const struct graph_node *node = &graph->nodes[index];
+        for (uint32_t o = 0; o < node->output_count; o++) {
+            for (uint32_t e = 0; e < node->outputs[o].edge_count; e++) {
+                ends[index] |= end_of_edge(job, &node->outputs[o].edges[e], ends);
+            }
+        }
+    }
+    return ends[source] == ENDS_IN_TABLE;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Trial job: the user's job, made fit for one partition of a temporary broker. Each output that is
+ * to be shown gets a sink. The operators and the plan stay as they are.
+ */
+#ifndef LEAT_CLI_TRY_JOB_H
+#define LEAT_CLI_TRY_JOB_H
+
+#include "broker/broker.h"
+#include "task/program.h"
+
+/** A sink whose records are printed, and what the output calls it. */
+struct shown {
+    const char *name;
+    size_t sink; /* Its index in the config. */
+};
+
+struct trial_job {
+    struct config *config;
+    struct program *program;
+    size_t own_sink_count; /* Those of the file come first. */
+    struct shown *shown;
+    size_t shown_count;
+};
+
+/** Chooses what is shown: the `names` of --show, which must outlive the job, or else the
+ * default. */
+void trial_job_show(struct trial_job *job, const char *const *names, size_t count);
+/** Loads the program, which will keep its broker and its state in `directory`. */
+enum status trial_job_load(struct trial_job *job, const char *directory, struct error *error);
+/** Opens the temporary broker, with the topics of the job. Close it in any case. */
+enum status trial_job_open_broker(const struct trial_job *job, struct broker **broker,
+                                  struct error *error);
+void trial_job_finish(struct trial_job *job);
+
+/** The node of the graph that a shown output is written to. */
+uint32_t trial_job_node(const struct trial_job *job, const struct shown *shown);
+/** Whether every way from a source ends in a table. */
+bool trial_job_feeds_only_tables(const struct trial_job *job, size_t source);
+
+#endif

@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/try/sample.h"
+
+#include "admin/topics.h"
+#include "base/bounds.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "cli/produce_input.h"
+#include "cli/progress.h"
+#include "cli/try/last.h"
+#include "cli/try/save.h"
+#include "engine/failures.h"
+#include "engine/settings.h"
+#include "registry/registry.h"
+
+#include <inttypes.h>
+
+enum { WAIT_MS = 100, SHOW_EVERY = 4096, FLUSH_MS = 60000 };
+
+/* One topic of the temporary broker, while it is filled. */
+struct filling {
+    struct sample *sample;
+    const struct trial_job *job;
+    struct origins *origins;
+    struct producer *producer;
+    int64_t now_ms; /* The timestamp of all records that have none. */
+    uint32_t index; /* in the graph */
+    const struct graph_topic *topic;
+    struct topic_format *format;
+    struct time_sort *sort;
+    uint32_t first_input; /* What `origins` calls the input 0 of the sort. */
+    uint32_t input_count;
+};
+
+static uint32_t add_input(struct filling *filling, char *text)
+{
+    filling->first_input = origins_add_input(filling->origins, text) - filling->input_count;
+    return filling->input_count++;
+}
+
+bool sample_has_files(const struct sample *sample, size_t source)
+{
+    for (size_t i = 0; i < sample->file_count; i++) {
+        if (sample->files[i].source == source) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- Formats of a registry ---- */
+
+static bool may_have_keys(const struct sample *sample, size_t source)
+{
+    bool keys = false;
+    for (size_t i = 0; i < sample->file_count; i++) {
+        const struct reader_options *reading = &sample->files[i].reading;
+        keys |= sample->files[i].source == source &&
+                (reading->key_field != NULL || reading->format == RECORD_KEY_VALUE ||
+                 reading->format == RECORD_JSON);
+    }
+    return keys;
+}
+
+/* A job can be tried before its subject exists, or far from its registry. The source then gets the
+   JSON of the file, which decoding would have given it too. */
+static enum status drop_if_unknown(const struct config *config, const struct config_source *source,
+                                   struct config_format *format, struct error *error)
+{
+    if (!format_is_framed(&format->options)) {
+        return STATUS_OK;
+    }
+    if (config->registry.url != NULL) {
+        const struct registry_patience patience = {settings_connect_timeout(config, SETTINGS_READ)};
+        struct registry *registry = registry_create(&config->registry, clock_system(), NULL);
+        enum status status =
+            registry_bind(registry, patience, format, source->topics[0], false, error);
+        registry_destroy(registry);
+        if (status == STATUS_OK) {
+            return STATUS_OK;
+        }
+        log_warn("try", "source \"%s\" takes the %s of its files as they are, without a schema: %s",
+                 source->name, format->is_key ? "keys" : "values", error->text);
+    }
+    format_destroy(format->compiled);
+    format->compiled = NULL;
+    format->options = (struct format_options){.type = FORMAT_RAW, .unwrap = format->options.unwrap};
+    return format->options.unwrap ? format_create(&format->options, NULL, &format->compiled, error)
+                                  : STATUS_OK;
+}
+
+static enum status check_subjects(const struct sample *sample, struct config *config,
+                                  struct error *error)
+{
+    for (size_t i = 0; i < config->source_count; i++) {
+        struct config_source *source = &config->sources[i];
+        if (may_have_keys(sample, i)) {
+            TRY(drop_if_unknown(config, source, &source->formats.key, error));
+        }
+        if (sample_has_files(sample, i)) {
+            TRY(drop_if_unknown(config, source, &source->formats.value, error));
+        }
+    }
+    return STATUS_OK;
+}
+
+/* ---- Files ---- */
+
+static enum status read_records(const struct filling *filling, const struct produce_input *input,
+                                struct reader *reader, struct spooled_record read, const char *name,
+                                struct error *error)
+{
+    for (uint64_t count = 0;; count++) {
+        enum status status = reader_next(reader, WAIT_MS, &read.record, &read.line, error);
+        if (count % SHOW_EVERY == 0 || status == STATUS_RETRY) {
+            produce_input_show(input, "reading");
+        }
+        if (status == STATUS_RETRY) {
+            continue;
+        }
+        if (status != STATUS_OK) {
+            return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        }
+        if (read.line == 1 && read.record.key.data == NULL &&
+            topic_format_is_header(filling->format, read.record.value)) {
+            log_info("try", "%s: line 1 is left out, because it is the header", name);
+        } else if (topic_format_encode(filling->format, &read.record, error) != STATUS_OK) {
+            return error_prefix(error, "line %" PRIu64, read.line);
+        } else {
+            TRY(time_sort_add(filling->sort, &read, error));
+        }
+    }
+}
+
+static enum status read_file(struct filling *filling, const struct sample_file *file,
+                             struct error *error)
+{
+    const char *name = file->reading.name;
+    const struct spooled_record blank = {.input =
+                                             add_input(filling, memory_format("%s: line", name))};
+    const struct format *target = NULL;
+    if (file->reading.format == RECORD_CSV) {
+        TRY(topic_format_take_cells(filling->format, &target, error));
+    }
+    struct produce_input *input = produce_input_create(file->path, &file->reading);
+    struct reader *reader = NULL;
+    enum status status = produce_input_begin(input, PASS_ONLY, target, &reader, error);
+    if (status == STATUS_OK) {
+        status = read_records(filling, input, reader, blank, name, error);
+    }
+    produce_input_end(input);
+    produce_input_destroy(input);
+    return status == STATUS_OK ? STATUS_OK : error_prefix(error, "%s", name);
+}
+
+static enum status read_files(struct filling *filling, struct error *error)
+{
+    const struct sample *sample = filling->sample;
+    AUTO(buffer_finish) struct buffer names = {0};
+    for (const struct sample_file *file = sample->files; file < sample->files + sample->file_count;
+         file++) {
+        if (strcmp(file->topic, filling->topic->name) == 0) {
+            TRY(read_file(filling, file, error));
+            buffer_format(&names, "%s%s", names.size == 0 ? "" : ", ", file->reading.name);
+        }
+    }
+    return time_sort_end(filling->sort, "try", buffer_text(&names), error);
+}
+
+/* ---- Real topics ---- */
+
+static enum status read_topic(struct filling *filling, struct error *error)
+{
+    struct sample *sample = filling->sample;
+    const char *name = filling->topic->name;
+    struct broker_topic facts;
+    enum status status = broker_topic_get(sample->broker, name, &facts, error);
+    if (status == STATUS_NOT_FOUND) {
+        return error_set(error, STATUS_FATAL, ERROR_NO_TOPIC,
+                         "topic %s does not exist%s; --input %s=PATH reads a file in its place",
+                         name, topic_hint(sample->broker, name).text,
+                         filling->job->config->sources[filling->topic->node].name);
+    }
+    TRY(status);
+    if (sample->consumer == NULL) {
+        TRY(consumer_open(sample->broker, &(struct consumer_options){0}, &sample->consumer, error));
+    }
+    for (int32_t p = 0; p < facts.partition_count; p++) {
+        (void)add_input(filling, memory_format("topic %s partition %" PRId32 " offset", name, p));
+    }
+    bool whole = trial_job_feeds_only_tables(filling->job, filling->topic->node);
+    const struct last_request request = {sample->broker,
+                                         sample->consumer,
+                                         name,
+                                         facts.partition_count,
+                                         whole ? LAST_ALL : sample->last,
+                                         settings_connect_timeout(sample->real, SETTINGS_READ)};
+    return last_read(&request, filling->sort, error);
+}
+
+/* ---- The temporary broker ---- */
+
+/* `latest_ms` is the largest time of the topic's records so far. */
+static enum status add_step(const struct filling *filling, const struct record_input *record,
+                            int64_t offset, int64_t *latest_ms, struct error *error)
+{
+    leat_record decoded;
+    int64_t time_ms = 0;
+    enum status status = time_sort_view(filling->sort, record, &decoded, &time_ms, error);
+    if (status == STATUS_BAD_RECORD) {
+        char place[PLACE_SIZE];
+        origins_name(filling->origins, (struct tap_origin){filling->topic->name, offset}, place,
+                     sizeof place);
+        log_warn("try", "%s is not saved, since a case holds decoded records", place);
+        return STATUS_OK;
+    }
+    TRY(status);
+    *latest_ms = larger(*latest_ms, time_ms);
+    return save_add_step(filling->sample->steps, filling->topic, *latest_ms, &decoded, error);
+}
+
+static enum status send_record(const struct filling *filling, uint32_t topic,
+                               const struct record_input *record, int64_t offset,
+                               struct error *error)
+{
+    const struct broker_output output = {.topic = topic,
+                                         .key = record->key,
+                                         .value = record->value,
+                                         .headers = record->headers,
+                                         .header_count = record->header_count,
+                                         .timestamp_ms = record->timestamp_ms};
+    enum status status = producer_send(filling->producer, &output, error);
+    if (status != STATUS_BAD_RECORD) {
+        return status;
+    }
+    char place[PLACE_SIZE];
+    origins_name(filling->origins, (struct tap_origin){filling->topic->name, offset}, place,
+                 sizeof place);
+    return error_prefix(error, "%s", place);
+}
+
+static enum status write_topic(const struct filling *filling, struct error *error)
+{
+    uint32_t topic = 0;
+    int32_t partitions = 0;
+    int64_t latest_ms = 0;
+    uint64_t count = time_sort_count(filling->sort);
+    TRY(producer_topic(filling->producer, filling->topic->name, &topic, &partitions, error));
+    for (uint64_t offset = 0; offset < count; offset++) {
+        struct spooled_record next;
+        if (offset % SHOW_EVERY == 0) {
+            progress_show("sorting", filling->topic->name, offset, count);
+        }
+        TRY(time_sort_next(filling->sort, &next, error));
+        struct record_input *record = &next.record;
+        record->timestamp_ms = record->timestamp_ms < 0 ? filling->now_ms : record->timestamp_ms;
+        TRY(origins_note_input(filling->origins, filling->index, filling->first_input + next.input,
+                               next.line, error));
+        TRY(send_record(filling, topic, record, (int64_t)offset, error));
+        if (filling->sample->steps != NULL) {
+            TRY(add_step(filling, record, (int64_t)offset, &latest_ms, error));
+        }
+    }
+    filling->sample->record_count += count;
+    return producer_flush(filling->producer, FLUSH_MS, error);
+}
+
+static enum status fill_topic(struct filling filling, uint32_t index, struct error *error)
+{
+    const struct config *config = filling.job->config;
+    filling.index = index;
+    filling.topic = &filling.job->program->graph->topics[index];
+    bool has_files = sample_has_files(filling.sample, filling.topic->node);
+    enum time_order of_files = filling.sample->keep_order ? TIME_UNSORTED : TIME_SORTED;
+    filling.format = topic_format_create(config, filling.topic->name);
+    filling.sort = time_sort_create(&config->sources[filling.topic->node], filling.format,
+                                    has_files ? of_files : TIME_MERGED);
+    enum status status = has_files ? read_files(&filling, error) : read_topic(&filling, error);
+    status = status == STATUS_OK ? write_topic(&filling, error) : status;
+    time_sort_destroy(filling.sort);
+    topic_format_destroy(filling.format);
+    return status;
+}
+
+enum status sample_write(struct sample *sample, const struct trial_job *job, struct broker *broker,
+                         struct origins *origins, struct error *error)
+{
+    const struct graph *graph = job->program->graph;
+    struct filling filling = {sample, job, origins, .now_ms = clock_wall_ms(clock_system())};
+    TRY(check_subjects(sample, job->config, error));
+    TRY(producer_open(broker, NULL, &filling.producer, error));
+    enum status status = producer_ready(filling.producer, FLUSH_MS, error);
+    for (uint32_t t = 0; t < graph->topic_count && status == STATUS_OK; t++) {
+        status = graph->topics[t].role == TOPIC_SOURCE ? fill_topic(filling, t, error) : STATUS_OK;
+    }
+    producer_close(filling.producer);
+    sample_finish(sample);
+    return status;
+}
+
+void sample_finish(struct sample *sample)
+{
+    consumer_close(sample->consumer);
+    broker_close(sample->broker);
+    config_destroy(sample->real);
+    sample->consumer = NULL;
+    sample->broker = NULL;
+    sample->real = NULL;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Tap: takes the results of a trial run (`topology try`) in place of the broker, and tells messages
+ * where a record came from. Such a run has one worker, and each of its topics has one partition.
+ *
+ * A worker with a tap sends nothing to sinks and dead letters, and each topic of `topic_by` exists.
+ * It writes no packs, so the n-th committed output for a repartition has the offset n.
+ */
+#ifndef LEAT_ENGINE_TAP_H
+#define LEAT_ENGINE_TAP_H
+
+#include "base/status.h"
+#include "task/output.h"
+
+/** A record of a source or repartition. `topic` is NULL for what has no single such origin. */
+struct tap_origin {
+    const char *topic;
+    int64_t offset;
+};
+
+/** The worker's thread calls these. */
+struct tap {
+    /** Gets each output of the open transaction, also those for repartitions. */
+    enum status (*take)(struct tap *tap, const struct task_output *output, struct tap_origin origin,
+                        struct error *error);
+    void (*end_transaction)(struct tap *tap, bool committed);
+    /** Writes what a message calls the record. */
+    void (*name)(struct tap *tap, struct tap_origin origin, char *place, size_t size);
+};
+
+#endif

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Config trial: takes out of the tree what a trial does not use. See config.h. */
+#include "topology/config/read.h"
+
+static struct config_node *first_entry(const struct config_reader *reader, const char *section)
+{
+    const struct config_node *node = config_node_child(reader->root, section);
+    return node != NULL && node->kind == NODE_OBJECT ? node->first : NULL;
+}
+
+static bool has_formats(const struct config_reader *reader, const char *section)
+{
+    const struct config_node *node = first_entry(reader, section);
+    while (node != NULL && config_node_child(node, "format") == NULL &&
+           config_node_child(node, "key_format") == NULL) {
+        node = node->next;
+    }
+    return node != NULL;
+}
+
+static void replace_plugin(const struct config_reader *reader, struct config_node *sink)
+{
+    const struct config_node *use = config_node_child(sink, "use");
+    if (use == NULL || config_node_child(sink, "topic") != NULL) {
+        return;
+    }
+    struct config_node *topic = config_node_add(reader->arena, sink, "topic");
+    topic->kind = NODE_TEXT;
+    topic->text = sink->key;
+    topic->source = use->source;
+    topic->line = use->line;
+    config_node_drop(sink, "use");
+}
+
+void config_prune_for_trial(const struct config_reader *reader, enum config_trial trial,
+                            bool overridden)
+{
+    static const char *const unused[] = {"instance", "state",   "workers",        "commit",
+                                         "http",     "queries", "internal_topics"};
+    if (trial == TRIAL_NONE) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof unused / sizeof *unused; i++) {
+        config_node_drop(reader->root, unused[i]);
+    }
+    if (trial != TRIAL_READ) {
+        config_node_drop(reader->root, "broker");
+    }
+    const struct config_key *sink_keys = config_key_find(config_keys, "sinks")->keys;
+    for (struct config_node *sink = first_entry(reader, "sinks"); sink != NULL; sink = sink->next) {
+        if (config_node_child(sink, "use") != NULL) {
+            for (const struct config_key *key = config_key_find(sink_keys, "params");
+                 key->name != NULL; key++) {
+                config_node_drop(sink, key->name);
+            }
+        }
+        if (sink->kind == NODE_OBJECT && trial != TRIAL_CASE) {
+            config_node_drop(sink, "format");
+            config_node_drop(sink, "key_format");
+        }
+        if (overridden) {
+            replace_plugin(reader, sink);
+        }
+    }
+    if (overridden && !has_formats(reader, "sources") && !has_formats(reader, "sinks")) {
+        config_node_drop(reader->root, "registry");
+    }
+}

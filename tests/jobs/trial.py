@@ -1,0 +1,361 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""`topology try`, and `produce --sort`, which sorts in the same way."""
+import collections
+import contextlib
+import gzip
+import json
+import os
+import pty
+import random
+import signal
+import subprocess
+import sys
+import unittest
+
+import harness
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(harness.ROOT / "tests" / "formats"))
+from mock_registry import Registry  # noqa: E402
+
+SCRIPT = str(harness.BUILD / "tests" / "engine_operators" / "script.so")
+TIMED = {"topic": "in", "timestamp": "t", "timestamp_unit": "ms"}
+WINDOWS = {"use": "aggregate", "from": "in", "by": "k",
+           "params": {"window": "tumbling", "size": "10ms", "columns": ["count(*) AS n"]}}
+TOTALS = {"use": "aggregate", "from": "in", "by": "k", "params": {"columns": ["sum(t) AS total"]}}
+UNSORTED = "t,k\n25,b\n3,a\n12,a\n5,a\n"
+JOIN = {"application": "t", "sources": {"in": TIMED, "names": {"topic": "names"}},
+        "operators": {"joined": {"use": "join_table", "from": {"left": "in", "right": "names"}, "by": {"left": "k"},
+                                 "select": "left.t, right.name"}}}
+AVRO = {"type": "record", "name": "r", "fields": [{"name": "t", "type": "long"}, {"name": "k", "type": "string"}]}
+
+
+def script(statements, **keys):
+    return {"use": SCRIPT, "from": "in", "params": {"do": statements}, **keys}
+
+
+class TrialCase(harness.TestCase):
+    """No trial may leave a temporary file."""
+
+    def setUp(self):
+        super().setUp()
+        self.temporary = self.job.folder / "tmp"
+        self.temporary.mkdir()
+        self.job.environment["TMPDIR"] = str(self.temporary)
+        self.job.write_file("in.csv", UNSORTED)
+
+    def define(self, source=None, sink=None, top=None, **operators):
+        """The last operator feeds the sink."""
+        self.job.write({"application": "t", "sources": {"in": source or TIMED}, "operators": operators,
+                        "sinks": {"out": {"from": ["in", *operators][-1], **(sink or {"topic": "out"})}}, **(top or {})})
+
+    def call(self, *words, **options):
+        before = set(self.job.folder.iterdir())
+        done = self.job.call("try", *words, **options)
+        self.assertEqual(list(self.temporary.iterdir()), [])
+        if "--save" not in words or done.returncode != 0:
+            self.assertEqual(set(self.job.folder.iterdir()), before)
+        return done
+
+    def records(self, *words, **options):
+        return harness.objects(self.call(*words, **options).stdout)
+
+    def rows(self, *words, **options):
+        return [(record["key"], record["value"]) for record in self.records(*words, **options)]
+
+    def field(self, name, *words, **options):
+        return [value[name] for _, value in self.rows(*words, **options)]
+
+
+class Files(TrialCase):
+    def test_an_unsorted_file_gives_the_batch_answer(self):
+        self.define(windows=WINDOWS)
+        done = self.call("in.csv")
+        self.assertEqual(harness.objects(done.stdout), [
+            {"node": "out", "key": key, "value": {"window_start": start, "window_end": start + 10, "n": n},
+             "timestamp_ms": start + 9} for key, start, n in (("a", 0, 2), ("a", 10, 1), ("b", 20, 1))])
+        log, nodes = done.stderr.split("\n", 1)
+        self.assertRegex(log, r'level=info .*in\.csv: .* 3 of 4 records .*"grace": "22ms"')
+        self.assertEqual([line.split()[:3] for line in nodes.splitlines()],
+                         [["node", "in", "out"], ["in", "4", "4"], ["windows", "4", "3"], ["out", "3", "3"]])
+        self.assertEqual(self.field("window_start", "in.csv", "--keep-order"), [20])
+
+    def test_the_sort_is_stable_over_all_files_and_a_tombstone_stays_last(self):
+        self.define()
+        lines = [{"key": "x", "value": '{"t":9}'}, {"key": "x", "value": None}, {"key": "y", "value": '{"t":2}'}]
+        self.job.write_file("a.gz", gzip.compress(harness.json_lines(lines).encode()))
+        more = harness.json_lines([{"key": "z", "value": '{"t":2}'}])
+        self.assertEqual(self.rows("a.gz", "-", "--format", "json", given=more),
+                         [("y", {"t": 2}), ("z", {"t": 2}), ("x", {"t": 9}), ("x", None)])
+
+    def test_two_files_are_joined_and_saved_as_a_case(self):
+        self.job.write(JOIN | {"sinks": {"db": {"use": "sqlite", "from": "joined", "params": {
+            "file": "x.db", "write": "INSERT INTO x VALUES (:key)"}}}})
+        self.job.write_file("names.jsonl", '{"id": "a", "name": "Ann"}\n{"id": "b", "name": "Bo"}\n')
+        words = "--input", "in=in.csv", "--input", "names=names.jsonl", "--key", "names=id"
+        self.assertEqual(self.field("name", *words, "--save", "case.jsonl"), ["Ann", "Ann", "Ann", "Bo"])
+        steps = harness.objects((self.job.folder / "case.jsonl").read_text())
+        self.assertEqual([step["value"]["t"] for step in steps if step.get("from") == "db"], [3, 5, 12, 25])
+        self.job.call("test", "case.jsonl")
+
+    def test_the_format_of_a_source_is_applied_before_the_sort(self):
+        self.define(TIMED | {"format": {"type": "csv", "columns": ["t", "k"]}})
+        self.job.write_file("rows.txt", UNSORTED)
+        for file in ("rows.txt", "in.csv"):
+            self.assertEqual(self.field("t", file, "--save", "case.jsonl"), [3, 5, 12, 25])
+            self.job.call("test", "case.jsonl")
+
+    def test_wrong_usage_names_the_fix(self):
+        self.job.write(JOIN)
+        both = "--input", "in=in.csv", "--input", "names=in.csv"
+        for words, text in ((["in.csv"], r"several sources \(in, names\).*--input"), (["--input", "x=in.csv"], "in, names"),
+                            (["--input", "in.csv"], "SOURCE=PATH"), ([*both, "--key", "k"], "SOURCE=FIELD"),
+                            (["--key", "in=k"], "has none"), (["--last", "-1"], "whole number"),
+                            ([*both, "--last", "1"], "without a file"), ([*both, "--show", "joind"], 'mean "joined"'),
+                            ([*both, "--show", "joined.x"], "an output"), ([*both, "--save", "in.csv"], "overwrite"),
+                            ([*both, "--show", "in", "--show", "names", "--output", "csv"], "one node"),
+                            (["--input", "in=-", "--input", "names=-"], "only once")):
+            with self.subTest(words):
+                self.assertRegex(self.call(*words, code=2).stderr, text)
+
+    def test_produce_sorts_too(self):
+        self.define()
+        self.job.create_topics()
+        self.job.write_file("bad.csv", "t,k\n1,a\n2\n")
+        self.assertRegex(self.job.call("produce", "in", "in.csv", "bad.csv", "--sort", code=1).stderr, r"bad\.csv: line 3")
+        self.assertIn('"grace": "22ms"', self.job.call("produce", "in", "in.csv", "--sort", "--key", "k").stderr)
+        self.job.call("produce", "in", "--sort", "--transactional", given='{"t":2}\n{"t":1}\n')
+        self.assertEqual([(record["key"], json.loads(record["value"])["t"]) for record in self.job.consume("in")],
+                         [("a", 3), ("a", 5), ("a", 12), ("b", 25), (None, 1), (None, 2)])
+        self.assertIn('"timestamp"', self.job.call("produce", "out", "in.csv", "--sort", code=2).stderr)
+
+
+class Outputs(TrialCase):
+    def test_a_table_gives_its_final_rows_in_key_order(self):
+        self.define(totals=TOTALS | {"having": "total < 26"})
+        self.job.write_file("more.csv", "t,k\n1,c\n2,A\n30,b\n")
+        self.assertEqual(self.rows("in.csv", "more.csv"), [("A", {"total": 2}), ("a", {"total": 20}), ("c", {"total": 1})])
+        self.assertEqual(self.field("total", "in.csv", "--updates"), [3, 8, 20, 25])
+
+    def test_any_output_can_be_shown(self):
+        self.define(windows=WINDOWS | {"select": "k, n"})
+        shown = self.records("in.csv", "--keep-order", "--show", "windows.late", "--show", "windows", "--show", "in")
+        self.assertEqual(collections.Counter(record["node"] for record in shown), {"windows.late": 3, "windows": 1, "in": 4})
+        self.assertEqual(shown[3]["value"], {"k": "b", "n": 1})
+
+    def test_without_sinks_the_nodes_that_nothing_reads_are_shown(self):
+        self.job.write({"application": "t", "sources": {"in": TIMED, "other": {"topic": "other"}},
+                        "operators": {"same": {"use": "sql", "from": "in", "params": {"select": "SELECT t FROM record"}}}})
+        files = "--input", "in=in.csv", "--input", "other=in.csv"
+        self.assertEqual({record["node"] for record in self.records(*files)}, {"same", "other"})
+        self.assertEqual({record["node"] for record in self.records(*files, "--show", "in")}, {"in"})
+
+    def test_text_stays_text_in_each_output(self):
+        self.define({"topic": "in"})
+        given = harness.json_lines([{"key": "=1", "value": '{"s":"\\u001b[2J\\n","n":1.50}'}, {"key": "日本", "value": "plain"}])
+        words = "-", "--format", "json", "--output"
+        self.assertEqual(self.rows(*words, "json", given=given), [("=1", {"s": "\x1b[2J\n", "n": 1.5}), ("日本", "plain")])
+        self.assertEqual(self.call(*words, "table", given=given).stdout.splitlines(), [
+            "out: 2 rows", "key   s               n  value", "=1    \\x1b[2J\\x0a  1.50", "日本                     plain"])
+        done = self.call(*words, "csv", given=given)
+        self.assertEqual(done.stdout, "key,s,n\n'=1,\"\x1b[2J\n\",1.50\n")
+        self.assertIn("out, record 2: the record is left out", done.stderr)
+
+    def test_a_terminal_gets_forty_rows_and_a_progress_bar(self):
+        self.define()
+        terminal, other_end = pty.openpty()
+        self.addCleanup(os.close, terminal)
+        self.job.environment["TERM"] = "xterm"
+        process = self.job.start("try", "-", stdin=subprocess.PIPE, stdout=other_end, stderr=other_end)
+        os.close(other_end)
+        screen = os.read(terminal, 4096)  # The input has not ended.
+        self.assertIn(b"reading stdin", screen)
+        process.stdin.write(harness.json_lines({"t": i} for i in range(100)).encode())
+        process.stdin.close()
+        with contextlib.suppress(OSError):
+            while more := os.read(terminal, 4096):
+                screen += more
+        self.assertEqual(process.wait(), 0)
+        self.assertRegex(screen.decode(), r"(?s)\x1b\[Kout: 100 rows.*null +39\s+\.\.\. and 60 more")
+
+
+class Failures(TrialCase):
+    def test_bad_input_names_its_file_and_line(self):
+        self.define(totals=TOTALS)
+        for name, text, line in (("cells.csv", "t,k\n1,a\n2\n", 3), ("cut.jsonl", '{"t":1}\n\n{"t":', 3),
+                                 ("time.csv", "t,k\n9,a\nnoon,a\n1,a\n", 3)):
+            done = self.call("in.csv", self.job.write_file(name, text), "--save", "case.jsonl", code=1)
+            self.assertIn(f"{name}: line {line}", done.stderr)
+            self.assertEqual(done.stdout, "")
+        self.assertIn("none.csv: No such file", self.call("none.csv", code=1).stderr)
+
+    def test_a_record_keeps_its_line_through_repartitions_and_sorters(self):
+        def fail_at_12(policy):
+            first = {"use": "distinct", "from": "in", "by": "t", "order": "5ms"}
+            second = TOTALS | {"from": "first", "order": "2ms", "params": {"columns": ["sum(iif(t = 12, 'x', t)) AS total"]}}
+            self.define(top={"on_error": policy, "dead_letter": "letters"}, first=first, second=second)
+            return self.call("in.csv", code=int(policy == "fail"))
+
+        self.assertIn("topology: in.csv: line 4: ", fail_at_12("fail").stderr)
+        self.assertIn("skipped in.csv: line 4: ", fail_at_12("skip").stderr)
+        self.assertIn('dead letter for in.csv: line 4: node "second"', fail_at_12("dead_letter").stderr)
+
+    def test_dead_letters_are_counted_and_three_are_shown(self):
+        self.define(top={"on_error": "dead_letter", "dead_letter": "letters"})
+        done = self.call("-", given='{"t":1}\n' + "bad\n" * 5)
+        self.assertEqual(len(harness.objects(done.stdout)), 1)
+        self.assertEqual([line.split(": line ")[1][0] for line in done.stderr.splitlines() if "dead letter for" in line],
+                         ["2", "3", "4"])
+        self.assertIn("5 dead letters", done.stderr)
+
+    def test_an_aborted_transaction_repeats_no_result(self):
+        tries = self.job.write_file("tries", "")
+        second = script("on c; bad no; pass", by={"left": "1"}) | {"from": {"left": "first"}}
+        self.define({"topic": "in"}, top={"on_error": "skip"}, first=script(""), second=second)
+        done = self.call("-", "--show", "first", given=f"fwd a\nfirst {tries} 1 retry; fwd b\nfwd c\n")
+        self.assertIn("recovering", done.stderr)
+        self.assertEqual([record["value"] for record in harness.objects(done.stdout)], ["a", "b", "c"])
+        self.assertIn("skipped stdin: line 3: ", done.stderr)
+
+
+class Topics(TrialCase):
+    def fill(self, topic, times, partition=0):
+        self.job.produce(topic, [{"key": "a", "value": {"t": t, "k": "a"}, "partition": partition} for t in times])
+
+    def test_the_last_records_of_each_partition_are_merged_by_time(self):
+        self.define()
+        self.job.create_topics(partitions=3)
+        self.fill("in", [0, 2, 4, 6, 8, 10, 14, 12])
+        self.fill("in", [11, 13], partition=2)
+        self.assertEqual(self.field("t", "--last", "3"), [10, 11, 13, 14, 12])
+        self.assertEqual(len(self.rows()), 10)
+        self.assertEqual(self.rows("--last", "0"), [])
+        self.job.produce("in", [{"value": "bad", "partition": 1}])
+        self.assertIn("topic in partition 1 offset 0: ", self.call(code=1).stderr)
+
+    def test_a_source_that_feeds_only_tables_is_read_whole(self):
+        self.job.write(JOIN)
+        self.assertIn("--input in=PATH", self.call(code=1).stderr)
+        self.job.create_topics(partitions=1)
+        self.job.produce("names", [{"key": key, "value": {"name": key.upper()}} for key in "abc"])
+        self.fill("in", [1, 2])
+        self.assertEqual(self.rows("--last", "1"), [("a", {"t": 2, "name": "A"})])
+        self.assertEqual(self.field("name", "--input", "in=in.csv", "--last", "1"), ["A", "A", "A", "B"])
+
+    def test_patterns_and_chosen_topics(self):
+        named = {"use": "sql", "from": "in", "params": {"select": "SELECT topic AS source FROM record"}}
+        self.define({"pattern": "shop[.].*"}, {"pattern": "to[.].*", "topic_by": "'to.' || source"}, named=named)
+        self.assertEqual({record["topic"] for record in self.records("in.csv")}, {"to.in"})
+        self.assertEqual({record["topic"] for record in self.records("--input", "shop.x=in.csv", "--save", "case.jsonl")},
+                         {"to.shop.x"})
+        self.job.call("test", "case.jsonl")
+        self.job.create_topics("shop.a", "shop.b", "other")
+        for topic in ("shop.a", "shop.b", "other"):
+            self.fill(topic, [1])
+        self.assertEqual(sorted(self.field("source")), ["shop.a", "shop.b"])
+
+    def test_a_registry_is_only_read(self):
+        registry = self.enterContext(contextlib.closing(Registry()))
+        self.job.write_file("r.avsc", json.dumps(AVRO))
+        sink = {"topic": "out", "format": {"type": "avro", "schema": "r.avsc", "register": True}}
+        self.define(TIMED | {"format": "avro"}, sink, {"registry": {"url": registry.url}})
+        self.job.write_file("zip.csv", "t,k\n2,10001\n1,7\n")
+        done = self.call("zip.csv")
+        self.assertIn("without a schema", done.stderr)
+        self.assertEqual([record["value"]["k"] for record in harness.objects(done.stdout)], [7, 10001])
+        registry.add("in-value", AVRO)
+        self.assertEqual(self.field("k", "zip.csv", "--save", "case.jsonl"), ["7", "10001"])
+        self.job.call("test", "case.jsonl")
+        self.job.create_topics()
+        self.job.call("produce", "in", "zip.csv", "--sort")
+        self.assertEqual(self.field("k"), ["7", "10001"])
+        self.assertEqual(list(registry.subjects), ["in-value"])
+
+
+class Plugins(TrialCase):
+    def test_no_sink_is_opened_and_no_secret_is_needed(self):
+        sink = {"use": "postgres", "params": {"connection": "${LEAT_UNSET}", "password": {"env": "LEAT_UNSET"}}, "workers": 4}
+        broker = {"kind": "kafka", "properties": {"sasl.password": {"file": "none"}}}
+        self.define(sink=sink, top={"broker": broker, "queries": {"nodes": "x", "token": {"env": "LEAT_UNSET"}}},
+                    totals=TOTALS | {"partitions": 8})
+        self.assertEqual(self.field("total", "in.csv"), [20, 25])
+
+    @unittest.skipUnless((harness.BUILD / "operators" / "python.so").exists(), "the build has no Python")
+    def test_python_runs(self):
+        self.job.write_file("twice.py", "def process(record, ctx):\n    ctx.emit({'t': 2 * record.value['t']})\n")
+        self.job.environment["PYTHONDONTWRITEBYTECODE"] = "1"
+        self.define(twice={"use": "python", "from": "in", "params": {"file": "twice.py"}})
+        self.assertEqual(self.field("t", "in.csv", "--save", "case.jsonl"), [6, 10, 24, 50])
+        self.job.call("test", "case.jsonl")
+
+    def test_http_lookup_is_announced(self):
+        registry = self.enterContext(contextlib.closing(Registry()))
+        self.define(asked={"use": "http_lookup", "from": "in", "params": {"url": registry.url + "/:value.k"}})
+        self.assertIn('node "asked" sends its real requests', self.call("in.csv").stderr)
+        self.assertTrue(registry.requests)
+
+
+class Traces(TrialCase):
+    def start(self, *words, **options):
+        process = self.job.start("try", *words, stderr=subprocess.PIPE, text=True, **options)
+        harness.wait_until(lambda: list(self.temporary.glob("*/broker")), process.poll)
+        return process
+
+    def test_a_signal_leaves_nothing_while_it_reads_or_runs(self):
+        self.define({"topic": "in"}, again=script("retry later"))
+        for number, source in ((signal.SIGINT, "-"), (signal.SIGTERM, "in.csv")):
+            process = self.start(source, stdin=subprocess.PIPE)
+            self.assertEqual([folder.stat().st_mode & 0o777 for folder in self.temporary.iterdir()], [0o700])
+            if source != "-":
+                next(line for line in process.stderr if "later" in line)
+            process.send_signal(number)
+            self.assertEqual(process.wait(), 0)
+            self.assertEqual(list(self.temporary.iterdir()), [])
+            self.assertIn("stopped before the end", process.stderr.read())
+
+    def test_a_kill_leaves_nothing(self):
+        self.define()
+        self.start("-", stdin=subprocess.PIPE).kill()
+        harness.wait_until(lambda: not list(self.temporary.iterdir()), lambda: "the directory stays")
+
+    def test_a_closed_pipe_leaves_nothing(self):
+        self.define()
+        process = self.start("-", stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        process.stdout.close()
+        process.stdin.write('{"t":1}\n')
+        process.stdin.close()
+        self.assertEqual(process.wait(), 0)
+        self.assertEqual(list(self.temporary.iterdir()), [])
+
+    def test_it_works_while_the_job_runs(self):
+        self.define(top={"instance": "a"}, totals=TOTALS)
+        self.job.create_topics()
+        self.job.call("produce", "in", "in.csv")
+        run = self.job.start("run", stderr=subprocess.DEVNULL)
+        harness.wait_until(lambda: len(self.job.consume("out")) == 4, run.poll)
+        topics = self.job.call("topics", "list").stdout
+        self.assertEqual(self.field("total"), [20, 25])
+        self.assertEqual((self.job.call("topics", "list").stdout, len(self.job.consume("out")), run.poll()), (topics, 4, None))
+
+
+class Large(TrialCase):
+    def test_memory_does_not_follow_the_file(self):
+        count, chance = 1_000_000, random.Random(1)
+        times = [chance.randrange(50_000) for _ in range(count)]
+        with open(self.job.folder / "large.csv", "w", encoding="ascii") as file:
+            file.write("t,k,padding\n")
+            file.writelines(f"{t},{i},{'x' * 400}\n" for i, t in enumerate(times))
+        self.define(slim={"use": "sql", "from": "in", "by": "k", "params": {"select": "SELECT t FROM record"}})
+        process = self.job.start("try", "large.csv", "--output", "csv", stdout=subprocess.PIPE, text=True)
+        rows = process.stdout.read().split()[1:]
+        _, status, usage = os.wait4(process.pid, 0)
+        self.assertEqual(status, 0)
+        expected = [f"{i},{times[i]}" for i in sorted(range(count), key=times.__getitem__)]
+        self.assertTrue(rows == expected, "the rows are not in stable order")
+        if harness.TIME_BOUNDS:
+            self.assertLess(usage.ru_maxrss, 256 << 10)
+
+
+if __name__ == "__main__":
+    unittest.main()
