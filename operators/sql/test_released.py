@@ -241,7 +241,7 @@ def correction(form, operands, old, new):
         return "dates of milliseconds"
     if isinstance(new, float) and form == "@ / @" and any("NUMERIC" in operand.sql for operand in operands):
         return "a division of a DECIMAL"
-    if isinstance(new, float) and isinstance(old, float) and form in ARITHMETIC + ROUNDINGS:
+    if isinstance(new, float) and isinstance(old, float) and form in [*ARITHMETIC, *ROUNDINGS, "power(@, @)"]:
         slack = max(map(abs, numbers), default=0) * 1e-15 if form in ("@ + @", "@ - @", "mod(@, @)") else 0
         wrapped = abs(old - new) - (abs(numbers[1]) if form == "mod(@, @)" and new == 0 else 0)
         if old != new and (math.isclose(old, new, rel_tol=1.1e-14, abs_tol=slack) or abs(wrapped) <= slack):

@@ -92,7 +92,7 @@ void checks_examine(struct node *check, struct database *database, struct sql_va
 /* A path costs a scan. So once it has long given no boolean, only some rows are tested. */
 static leat_json_kind kind_of_watched(struct node *check, struct database *database)
 {
-    enum { ROWS_IN_FULL = 100, SAMPLE_DISTANCE = 251 };
+    enum { ROWS_IN_FULL = 20, SAMPLE_DISTANCE = 251 };
     if (check->watched->type == NODE_FIELD) {
         (void)record_table_field(database, check->watched->field, &database->found);
         return database->found != NULL ? database->found->value.kind : LEAT_JSON_ABSENT;

@@ -140,6 +140,19 @@ static void infer_call(struct tree *tree, struct node *node)
     node->keeps_fraction &= (node->kinds & KINDS_REAL) != 0;
 }
 
+/* SQLite takes any name of a type, and looks for these words in it. */
+static enum affinity affinity_in_sqlite(const char *cast)
+{
+    if (strcasestr(cast, "int") != NULL) {
+        return AFFINITY_NUMBER;
+    }
+    if (strcasestr(cast, "char") != NULL || strcasestr(cast, "clob") != NULL ||
+        strcasestr(cast, "text") != NULL) {
+        return AFFINITY_TEXT;
+    }
+    return strcasestr(cast, "blob") != NULL ? AFFINITY_NONE : AFFINITY_NUMBER;
+}
+
 static void infer_cast(struct node *node)
 {
     enum cast_target target = node->cast->target;
@@ -149,6 +162,8 @@ static void infer_cast(struct node *node)
         node->affinity = AFFINITY_TEXT;
     } else if (gives_only(node, KINDS_NUMBER)) {
         node->affinity = AFFINITY_NUMBER;
+    } else if (target == CAST_UNKNOWN) {
+        node->affinity = affinity_in_sqlite(node->cast->form);
     }
 }
 
