@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * What the oracle says of chain_lookup.c. The join itself sees a record that overtakes its row.
- * What is left is that no record comes twice, and that none waits longer than the table asks for.
+ * What is left is that no record comes twice or passes a row that is still owed, and that none
+ * waits longer than the table asks for.
  */
 #include "judge.h"
 
@@ -11,7 +12,8 @@
 struct lookups {
     int *counts; /* of the results, by the number in a record's value */
     int64_t until_ms, record_time_ms;
-    int missing, doubled;
+    int64_t owed_ms; /* The time of a row that has not come, or INT64_MAX. */
+    int missing, doubled, early;
 };
 
 static int *count_of(const struct lookups *lookups, const struct broker_record *record)
@@ -25,6 +27,7 @@ static bool note_result(void *context, const struct broker_record *record)
 {
     struct lookups *lookups = context;
     lookups->doubled += ++*count_of(lookups, record) > 1;
+    lookups->early += record->timestamp_ms >= lookups->owed_ms;
     return true;
 }
 
@@ -37,13 +40,15 @@ static bool expect_result(void *context, const struct broker_record *record)
     return true;
 }
 
-/* A table that owes no row keeps records back only by its delay. */
+/* A table that owes no row keeps records back only by its delay. With one level a join waits only
+   for the rows of its own task, which need not have the last one. */
 static struct lookups count_lookups(const struct scenario *scenario)
 {
     struct sim_cluster *cluster = scenario->world->cluster;
     bool passed = scenario->closes || scenario->table_ends;
     struct lookups lookups = {
         .counts = memory_allocate((size_t)scenario->records * sizeof *lookups.counts),
+        .owed_ms = passed || scenario->levels == 1 ? INT64_MAX : scenario->latest_row_ms,
         .until_ms = (passed ? scenario->latest_ms : scenario->latest_row_ms) - LOOKUP_DELAY_MS - 1};
     for (int32_t i = 0; i < scenario->partitions; i++) {
         sim_read_history(cluster, "out", i, note_result, &lookups);
@@ -64,8 +69,8 @@ bool scenario_looked_up(const struct scenario *scenario)
 void judge_lookup(struct judge *judge)
 {
     const struct lookups lookups = count_lookups(judge->scenario);
-    if (lookups.missing > 0 || lookups.doubled > 0) {
-        judge_fail(judge, "%d records still wait for their table, and %d came twice",
-                   lookups.missing, lookups.doubled);
+    if (lookups.missing > 0 || lookups.doubled > 0 || lookups.early > 0) {
+        judge_fail(judge, "%d records still wait for their table, %d came twice, and %d too early",
+                   lookups.missing, lookups.doubled, lookups.early);
     }
 }
