@@ -233,9 +233,12 @@ def correction(form, operands, old, new):
         return "true and false convert"
     if form in ("@ + @", "@ - @") and "time" in kinds:
         return "arithmetic on times"
-    if form in [*WHOLE, "@ % @"] and any(
-        kind == "number in text" and "e" in o.value.lower() for kind, o in zip(kinds, operands, strict=True)
-    ):
+    has_exponent = any(
+        (kind == "number in text" and "e" in o.value.lower())
+        or (is_json and isinstance(o.value, float) and "e" in f"{o.value:.15g}")
+        for kind, o in zip(kinds, operands, strict=True)
+    )
+    if form in [*WHOLE, "@ % @"] and has_exponent:
         return "a whole number with an exponent"
     if form in DATES and old is None and (numbers or "time" in kinds):
         return "dates of milliseconds"
