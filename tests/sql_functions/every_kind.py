@@ -33,7 +33,7 @@ STRICTER = {"#like": "ttt", "#glob": "tt", "like": "ttt", "regexp": "ss", "split
             "header": "s", "date_part": "up", "year": "p", "epoch": "p", "epoch_ms": "m", "timezone": "zd", "date": "d",
             "time": "d", "datetime": "d", "unixepoch": "d", "julianday": "d", "strftime": "td", "#interval": "nu",
             "#ceil_time": "ud", "date_trunc": "udz", "timestampadd": "uid", "timestampdiff": "udd", "date_diff": "udd",
-            "convert_tz": "dzz", "#subscript": "ji", "#substring": "ti"}
+            "convert_tz": "dzz", "#subscript": "ji", "#substring": "ti", "replace": "ttt"}
 # These functions need other valid arguments than those of their letters.
 VALID = {"date_format": [None, "'yyyy'", "'UTC'"], "to_char": [None, "'YYYY'"], "strftime": ["'%Y'"],
          "geo_distance": [None] * 4 + ["'km'"], "to_timestamp_ltz": [None, "3"], "likelihood": [None, "0.5"],

@@ -2,6 +2,7 @@
 /* The functions on texts. */
 #include "texts.h"
 
+#include "arguments.h"
 #include "arrays.h"
 #include "groups.h"
 #include "record/utf8.h"
@@ -375,6 +376,11 @@ static bool call_replace(struct sql_call *call)
     if (call->given[0].kind == KIND_JSON && part->kind == KIND_TEXT && part->text.size == 0) {
         return sql_return(call, call->given[0]); /* In SQLite it stays JSON. */
     }
+    struct sql_value *new = &call->arguments[2];
+    if (new->kind != KIND_NULL && !sql_argument_convert(call, 't', new)) {
+        return sql_call_mismatch(call, new, sql_argument_problem('t', new)) &&
+               sql_return_from_sqlite(call);
+    }
     if (!sql_has_plain_texts(call) || part->text.size == 0) {
         return sql_return_from_sqlite(call);
     }
@@ -552,7 +558,7 @@ const struct sql_function sql_text_functions[] = {
      "true"},
     {"ends_with endswith suffix", "tt", KINDS_BOOLEAN, 0, call_ends_with, "ends_with(text, part)",
      "Tests the end of a text.", "ends_with('a.png', '.gif')", "false"},
-    {"replace", "ttt", KINDS_TEXT | KINDS_NUMBER, FUNCTION_LENIENT | FUNCTION_TAKES_NULL,
+    {"replace", "ttx", KINDS_TEXT | KINDS_NUMBER, FUNCTION_LENIENT | FUNCTION_TAKES_NULL,
      call_replace, "replace(text, old, new)", "Replaces each occurrence.",
      "replace('1,234', ',', '')", "\"1234\""},
     {"translate", "ttt", KINDS_TEXT, 0, call_translate, "translate(text, from, to)",
