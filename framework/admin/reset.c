@@ -4,9 +4,12 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "broker/member_file.h"
 #include "engine/change/compatibility.h"
+#include "engine/change/former_members.h"
 #include "outlet/outlet.h"
 #include "outlet/progress.h"
+#include "state/directory.h"
 
 #include <fts.h>
 #include <inttypes.h>
@@ -151,8 +154,50 @@ static enum status commit_offsets(struct reset *reset, struct buffer *members, s
     return broker_set_offsets(positions->broker, positions->group, offsets, count, error);
 }
 
+/* Whether the state directory shows that the process of a member has ended: see member_file.h. */
+static bool has_ended(const struct positions *positions, const struct broker_member *member)
+{
+    const struct config *config = positions->config;
+    if (member->id == NULL || *member->instance == 0) {
+        return false;
+    }
+    AUTO_FREE char *path = member_file_path(config->state.directory, config->application,
+                                            positions->group, member->instance);
+    if (!member_file_holds(path, member->id)) {
+        return false;
+    }
+    *strrchr(path, '/') = 0;
+    return !directory_is_locked(path);
+}
+
+/* Empties the group if the processes of all its members are known to have ended. */
+static enum status remove_ended_members(struct reset *reset, struct error *error)
+{
+    struct positions *positions = &reset->positions;
+    enum status status = positions_members(positions, error);
+    if (status != STATUS_OK) {
+        return status == STATUS_RETRY ? STATUS_OK : status;
+    }
+    for (size_t i = 0; i < positions->member_count; i++) {
+        if (!has_ended(positions, &positions->members[i])) {
+            return STATUS_OK;
+        }
+    }
+    AUTO_FREE const char **topics =
+        (const char **)memory_allocate(positions->count * sizeof *topics);
+    struct consumer_options options = {.group = positions->group, .topics = topics};
+    for (size_t i = 0; i < positions->count; i++) {
+        if (positions->items[i].partition == 0) {
+            topics[options.topic_count++] = positions->items[i].topic->name;
+        }
+    }
+    former_members_evict(positions->broker, clock_system(), options, positions->members,
+                         positions->member_count);
+    return STATUS_OK;
+}
+
 /* A static member (KIP-345) that has stopped, and any member that was killed, stays in the group
-   until its session times out. Until then it looks like one that runs. */
+   until its session times out. Unless it ran on this machine, it looks like one that runs. */
 enum status reset_execute(struct reset *reset, struct error *error)
 {
     if (reset->positions.count == 0) {
@@ -160,6 +205,7 @@ enum status reset_execute(struct reset *reset, struct error *error)
     }
     /* Reading the topics shows a missing right before anything is changed. */
     TRY(positions_peek(&reset->positions, (struct peek){.all = true}, error));
+    TRY(remove_ended_members(reset, error));
     int64_t session_ms = reset->positions.config->broker.session_timeout_ms + GRACE_MS;
     int64_t begun_ms = clock_monotonic_ms(clock_system());
     AUTO(buffer_finish) struct buffer members = {0};

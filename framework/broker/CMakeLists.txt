@@ -6,5 +6,5 @@ set(local assign.c batch.c broker.c compaction.c consumer.c environment.c epoch.
     group_rows.c lock.c log.c membership.c opening.c outside.c producer.c topic.c upkeep.c)
 list(TRANSFORM local PREPEND local/)
 leat_room(broker
-    SOURCES pack.c ${kafka} ${local}
+    SOURCES member_file.c pack.c ${kafka} ${local}
     LINK leat_base RdKafka::RdKafka LMDB::LMDB Jansson::Jansson)

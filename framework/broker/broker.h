@@ -81,6 +81,7 @@ struct broker_member {
     const struct broker_partition *partitions;
     size_t partition_count;
     bool reads_packs; /* It has joined with the mark of a release from 0.3.0 on (engine/peers.h). */
+    const char *id;   /* its member id, which is new for each process; NULL = not told */
 };
 
 /** Leat calls a static member "<instance>-<worker>". A dynamic one gives an empty name. */
@@ -442,7 +443,8 @@ struct consumer_options {
     const char *instance_id;   /* NULL: dynamic membership */
     const char *const *topics; /* subscribed, with a group */
     size_t topic_count;
-    bool uncommitted; /* plain readers only */
+    bool uncommitted;        /* plain readers only */
+    const char *member_file; /* It gets the member id (member_file.h); may be NULL. It is copied. */
 };
 
 /** One partition of the assignment. */

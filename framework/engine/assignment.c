@@ -2,6 +2,7 @@
 #include "engine/assignment.h"
 
 #include "base/log.h"
+#include "broker/member_file.h"
 #include "task/time/closing.h"
 
 #include <inttypes.h>
@@ -63,8 +64,12 @@ enum status assignment_join(struct assignment *assignment, struct error *error)
     AUTO_FREE const char **topics = memory_allocate(env->graph->topic_count * sizeof *topics);
     AUTO_FREE char *instance_id =
         memory_format("%s-%" PRIu32, env->config->instance, env->options.index);
+    const struct config *config = env->config;
+    AUTO_FREE char *member_file = member_file_path(config->state.directory, config->application,
+                                                   config->application, instance_id);
     struct consumer_options options = {
         .group = env->config->application,
+        .member_file = config->broker.static_membership ? member_file : NULL,
         .instance_id = env->config->broker.static_membership ? instance_id : NULL,
         .topics = topics,
     };

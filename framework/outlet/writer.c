@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "broker/member_file.h"
 #include "outlet/input.h"
 #include "registry/registry.h"
 
@@ -114,8 +115,11 @@ static enum status join(struct writer *writer, struct error *error)
     for (uint32_t i = 0; i < count; i++) {
         topics[i] = topic_name(writer, i);
     }
+    AUTO_FREE char *member_file = member_file_path(config->state.directory, config->application,
+                                                   sink->config->group, instance);
     const struct consumer_options options = {
         .group = sink->config->group,
+        .member_file = config->broker.static_membership ? member_file : NULL,
         .instance_id = config->broker.static_membership ? instance : NULL,
         .topics = topics,
         .topic_count = count,

@@ -503,6 +503,7 @@ static void kafka_close(struct consumer *base)
     kafka_handle_close(&consumer->reader);
     kafka_group_close(consumer);
     free(consumer->group);
+    free(consumer->member_file);
     free(consumer);
 }
 
@@ -536,6 +537,7 @@ enum status kafka_consumer_open(struct broker *base, const struct consumer_optio
     consumer->base.ops = &consumer_ops;
     consumer->broker = (struct broker_kafka *)base;
     consumer->group = memory_text(options->group);
+    consumer->member_file = memory_text(options->member_file);
     consumer->uncommitted = options->uncommitted;
     enum status status =
         options->group == NULL ? STATUS_OK : kafka_group_join(consumer, options, error);

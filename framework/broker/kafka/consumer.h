@@ -33,6 +33,7 @@ struct kafka_consumer {
         bool answered;            /* that one is */
         bool may_go_back;         /* One has failed, and may yet arrive after a later one. */
     } commits;                    /* of offsets, outside of a transaction */
+    char *member_file;            /* or NULL */
     size_t records;
     struct broker_partition *partitions; /* of the last assignment */
     size_t partition_count;

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "broker/kafka/consumer.h"
 #include "broker/kafka/error.h"
+#include "broker/member_file.h"
 
 #include <stdlib.h>
 
@@ -48,6 +49,15 @@ static bool is_member(const struct kafka_consumer *consumer)
     bool member = id != NULL && *id != 0;
     rd_kafka_mem_free(consumer->member.rk, id);
     return member;
+}
+
+static void note_member_id(const struct kafka_consumer *consumer)
+{
+    char *id = rd_kafka_memberid(consumer->member.rk);
+    if (id != NULL) {
+        member_file_write(consumer->member_file, id);
+    }
+    rd_kafka_mem_free(consumer->member.rk, id);
 }
 
 static bool is_dead(const struct kafka_consumer *consumer)
@@ -101,6 +111,7 @@ static void on_rebalance(rd_kafka_t *rk, rd_kafka_resp_err_t code,
     ensure(consumer != NULL && consumer->member.rk == rk);
     if (code == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
         record_assignment(consumer, list);
+        note_member_id(consumer);
         rd_kafka_topic_partition_list_t *nothing = rd_kafka_topic_partition_list_new(0);
         rd_kafka_assign(rk, nothing);
         rd_kafka_topic_partition_list_destroy(nothing);

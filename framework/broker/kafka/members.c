@@ -43,7 +43,8 @@ static void copy_member(struct broker_member *member, const rd_kafka_MemberDescr
     }
     *member = (struct broker_member){
         copy_text(arena, rd_kafka_MemberDescription_group_instance_id(from)), partitions, count,
-        has_mark(rd_kafka_MemberDescription_client_id(from))};
+        has_mark(rd_kafka_MemberDescription_client_id(from)),
+        copy_text(arena, rd_kafka_MemberDescription_consumer_id(from))};
 }
 
 static enum status describe(const struct kafka_handle *handle, const char *group,

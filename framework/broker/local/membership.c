@@ -3,6 +3,7 @@
 
 #include "base/random.h"
 #include "broker/local/upkeep.h"
+#include "broker/member_file.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,6 +118,7 @@ static enum status join(struct local_membership *membership, enum act act, struc
     if (status == STATUS_OK) {
         local_upkeep_discharge(membership->environment->upkeep, membership->id);
         memcpy(membership->id, change.id, sizeof change.id);
+        member_file_write(membership->member_file, membership->id);
         local_upkeep_enlist(membership->environment->upkeep, membership->group, membership->id,
                             membership->session_ms);
         membership->phase = LOCAL_JOINING;
@@ -145,6 +147,7 @@ static void membership_finish(struct local_membership *membership)
     free(membership->partitions);
     free(membership->group);
     free(membership->instance);
+    free(membership->member_file);
     free(membership);
 }
 
@@ -163,6 +166,7 @@ enum status local_membership_open(struct local_environment *environment,
     membership->environment = environment;
     membership->group = memory_text(options->group);
     membership->instance = memory_text(options->instance_id == NULL ? "" : options->instance_id);
+    membership->member_file = memory_text(options->member_file);
     membership->topics = memory_allocate(options->topic_count * sizeof *membership->topics);
     for (size_t i = 0; i < options->topic_count; i++) {
         membership->topics[membership->topic_count++] = memory_text(options->topics[i]);

@@ -39,7 +39,8 @@ struct local_credential {
 struct local_membership {
     struct local_environment *environment;
     char *group, *instance;
-    bool leaves; /* at its close, although it is static */
+    char *member_file; /* or NULL */
+    bool leaves;       /* at its close, although it is static */
     char **topics;
     size_t topic_count;
     int64_t session_ms, rebalance_ms;

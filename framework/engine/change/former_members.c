@@ -29,48 +29,60 @@ static bool is_assigned(struct consumer *consumer)
            event.kind == CONSUMER_ASSIGNED;
 }
 
-/* Joins the group as each former member of this instance, and then leaves it. All join before the
-   first one leaves, or the rebalance would wait for the others. */
-static void join_and_leave(const struct former_members *former, const struct graph_outlet *outlet,
-                           const struct broker_member *members, size_t count)
+/* All members join before the first one leaves, or the rebalance would wait for the others. */
+void former_members_evict(struct broker *broker, struct clock *clock,
+                          struct consumer_options options, const struct broker_member *members,
+                          size_t count)
 {
-    const struct graph *graph = former->graph;
-    AUTO_FREE const char **names =
-        (const char **)memory_allocate(graph->topic_count * sizeof *names);
     AUTO_FREE struct consumer **consumers =
         (struct consumer **)memory_allocate(count * sizeof(struct consumer *));
     AUTO_FREE bool *done = memory_allocate(count * sizeof *done);
-    struct consumer_options options = {.group = group_of(graph, outlet), .topics = names};
-    for (uint32_t t = 0; t < graph->topic_count; t++) {
-        if (reads(graph, outlet, t) && !former->topics->items[t].missing) {
-            names[options.topic_count++] = graph->topics[t].name;
-        }
-    }
     for (size_t i = 0; i < count; i++) {
         struct error ignored;
         options.instance_id = members[i].instance;
-        done[i] = !former_member_is_own(graph->config, &members[i]) ||
-                  consumer_open(former->broker, &options, &consumers[i], &ignored) != STATUS_OK;
+        done[i] = consumer_open(broker, &options, &consumers[i], &ignored) != STATUS_OK;
         consumers[i] = done[i] ? NULL : consumers[i];
     }
-    int64_t until_ms = clock_monotonic_ms(former->clock) + JOIN_MS;
-    for (bool all = false; !all && clock_monotonic_ms(former->clock) < until_ms;) {
+    int64_t until_ms = clock_monotonic_ms(clock) + JOIN_MS;
+    for (bool all = false; !all && clock_monotonic_ms(clock) < until_ms;) {
         all = true;
         for (size_t i = 0; i < count; i++) {
             done[i] = done[i] || is_assigned(consumers[i]);
             all = all && done[i];
         }
-        clock_sleep_ms(former->clock, 1); /* A poll that fails does not wait. */
+        clock_sleep_ms(clock, 1); /* A poll that fails does not wait. */
     }
     for (size_t i = 0; i < count; i++) {
         consumer_leave(consumers[i]);
     }
 }
 
+static void evict_own(const struct former_members *former, const struct graph_outlet *outlet,
+                      const struct broker_member *members, size_t count)
+{
+    const struct graph *graph = former->graph;
+    AUTO_FREE const char **names =
+        (const char **)memory_allocate(graph->topic_count * sizeof *names);
+    struct consumer_options options = {.group = group_of(graph, outlet), .topics = names};
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        if (reads(graph, outlet, t) && !former->topics->items[t].missing) {
+            names[options.topic_count++] = graph->topics[t].name;
+        }
+    }
+    AUTO_FREE struct broker_member *own = memory_allocate(count * sizeof *own);
+    size_t own_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (former_member_is_own(graph->config, &members[i])) {
+            own[own_count++] = members[i];
+        }
+    }
+    former_members_evict(former->broker, former->clock, options, own, own_count);
+}
+
 void former_members_remove(const struct former_members *former, const struct broker_member *members,
                            size_t count)
 {
-    join_and_leave(former, NULL, members, count);
+    evict_own(former, NULL, members, count);
 }
 
 /* Returns whether a member holds a partition that the topic has lost, since it was recreated with
@@ -122,7 +134,7 @@ static void remove_if_stale(const struct former_members *former, const struct gr
         log_info("group",
                  "a topic has other partitions: this instance's former members leave group=%s",
                  group);
-        join_and_leave(former, outlet, members, count);
+        evict_own(former, outlet, members, count);
     }
 }
 

@@ -25,6 +25,12 @@ static inline bool former_member_is_own(const struct config *config,
     return bytes_equal(broker_member_instance(member), bytes_of(config->instance));
 }
 
+/** Joins the group of `options` as each of these static members, and then leaves it. Their
+ *  processes must have ended. If that fails, a member expires after its session timeout. */
+void former_members_evict(struct broker *broker, struct clock *clock,
+                          struct consumer_options options, const struct broker_member *members,
+                          size_t count);
+
 /** Removes those of `members` that belong to this instance from the application's group. If that
  *  fails, a member expires after its session timeout. */
 void former_members_remove(const struct former_members *former, const struct broker_member *members,
