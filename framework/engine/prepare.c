@@ -6,6 +6,7 @@
 #include "engine/change/growth.h"
 #include "engine/offset_metadata.h"
 #include "engine/partitioners.h"
+#include "engine/retention.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -394,6 +395,7 @@ static enum status survey_topic(const struct survey *survey, uint32_t index, str
     }
     TRY(compare(survey, topic, partitions, &found, error));
     facts->partition_count = found.partition_count;
+    facts->retention_ms = retention_of(&found);
     facts->retention_delete_ms = found.delete_retention_ms;
     return STATUS_OK;
 }

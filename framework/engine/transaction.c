@@ -44,6 +44,7 @@
 #include "engine/key_watch.h"
 #include "engine/packer.h"
 #include "engine/partitioners.h"
+#include "engine/retention.h"
 #include "engine/tap.h"
 #include "engine/time/watermark.h"
 #include "task/time/scheduler.h"
@@ -117,6 +118,7 @@ struct transaction {
     int64_t growth;      /* the factor on the limits of `commit` */
     int64_t committed_us, gap_until_us;
     uint64_t commits, work_commits;
+    bool *warned_of_retention; /* by index of the graph's topics */
 };
 
 /* The producer would wait for a topic that does not exist, in case it has just been created. */
@@ -125,6 +127,7 @@ static enum status ask_for_route(void *self, struct route *route, struct error *
     struct transaction *transaction = self;
     struct broker_topic found;
     TRY(broker_topic_get(transaction->env->broker, route->name, &found, error));
+    route->retention_ms = retention_of(&found);
     return producer_topic(transaction->producer, route->name, &route->number,
                           &route->partition_count, error);
 }
@@ -141,6 +144,7 @@ struct transaction *transaction_create(struct environment *env, struct assignmen
         .inputs = inputs,
         .failures = failures,
         .sources = growth_create(env),
+        .warned_of_retention = memory_allocate(env->graph->topic_count * sizeof(bool)),
         .topics = memory_allocate(env->graph->topic_count * sizeof *transaction->topics),
         .partitions = memory_allocate(env->graph->topic_count * sizeof *transaction->partitions),
         .held_tail = &transaction->held,
@@ -171,6 +175,7 @@ void transaction_destroy(struct transaction *transaction)
     free(transaction->timers);
     free(transaction->topics);
     free(transaction->partitions);
+    free(transaction->warned_of_retention);
     free(transaction);
 }
 
@@ -434,9 +439,11 @@ static enum status send_output(struct transaction *transaction, const struct tas
         .timestamp_ms = record->timestamp_ms,
         .origin = tag,
     };
-    return transaction->env->graph->topics[output->topic].role == TOPIC_REPARTITION
-               ? packer_add(transaction->packer, output->topic, &sent, error)
-               : produce(transaction, &sent, error);
+    if (transaction->env->graph->topics[output->topic].role == TOPIC_REPARTITION) {
+        return packer_add(transaction->packer, output->topic, &sent, error);
+    }
+    retention_check(transaction->env, output, transaction->warned_of_retention);
+    return produce(transaction, &sent, error);
 }
 
 static void hold_output(struct transaction *transaction, const struct task_output *output,

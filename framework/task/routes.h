@@ -12,9 +12,10 @@ struct route {
     const char *name;
     uint32_t number; /* It stands for the topic at the producer. */
     int32_t partition_count;
+    int64_t retention_ms; /* Older records are deleted; 0 = none are. */
 };
 
-/** Fills `number` and `partition_count`. STATUS_NOT_FOUND if the topic does not exist. */
+/** Fills all but the name. STATUS_NOT_FOUND if the topic does not exist. */
 typedef enum status routes_ask(void *self, struct route *route, struct error *error);
 
 struct routes;

@@ -82,6 +82,13 @@ leat_add_script_test(kafka_recreated LABEL kafka
     COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${CMAKE_CURRENT_SOURCE_DIR}/recreated.py")
 leat_needs_fixture(kafka_recreated kafka)
 
+leat_add_script_test(kafka_retention LABEL kafka
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${CMAKE_CURRENT_SOURCE_DIR}/retention.py")
+leat_add_script_test(kafka_reset_wait LABEL kafka prove
+    COMMAND env "LEAT_TEST_KAFKA=127.0.0.1:${kafka_port}" "${PROJECT_SOURCE_DIR}/tests/jobs/reset_wait.py")
+leat_needs_fixture(kafka_retention kafka)
+leat_needs_fixture(kafka_reset_wait kafka)
+
 # A rolling upgrade from the real program of release 0.2.0.
 set(old_build "${CMAKE_BINARY_DIR}/release_9a006e8")
 leat_add_script_test(kafka_packs LABEL kafka prove TIMEOUT 1200
