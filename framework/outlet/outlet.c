@@ -4,6 +4,7 @@
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "outlet/operator_calls.h"
 #include "record/extensions/sink_pattern.h"
 
 #include <inttypes.h>
@@ -30,6 +31,7 @@ struct leat_context {
 
 struct outlet {
     struct outlet_options options;
+    leat_host host;
     struct leat_context context;
     void *self;
     bool open;
@@ -195,9 +197,9 @@ static void host_expect_text(leat_context *context, const char *id, const char *
     }
 }
 
-/* What is missing here is for operators alone: leat/outlet.h lists what works. */
-static const leat_host host = {
-    .struct_size = sizeof host,
+/* What is missing here is for operators alone, and is refused: leat/outlet.h lists what works. */
+static const leat_host sink_calls = {
+    .struct_size = sizeof sink_calls,
     .abi_version = LEAT_ABI_VERSION,
     .param_string = host_param_string,
     .param_int = host_param_int,
@@ -259,7 +261,9 @@ static struct outlet *create(const struct outlet_options *options)
     ensure(options->plugin->kind == PLUGIN_OUTLET && options->timeout_ms > 0);
     struct outlet *outlet = memory_allocate(sizeof *outlet);
     outlet->options = *options;
-    outlet->context.host = &host;
+    outlet->host = sink_calls;
+    operator_calls_refuse(&outlet->host);
+    outlet->context.host = &outlet->host;
     outlet->context.options = &outlet->options;
     arena_init(&outlet->context.arena, SCRATCH_KEPT_SIZE);
     return outlet;

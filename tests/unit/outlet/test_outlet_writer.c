@@ -560,3 +560,18 @@ Test(outlet_writer, shares_partitions_with_a_second_writer_and_takes_them_back)
     cr_assert_gt(first.written, 0);
     cr_assert_gt(second.written, 50);
 }
+
+static leat_status call_shared(leat_context *ctx, const leat_batch *batch)
+{
+    (void)batch;
+    cr_assert_null(leat_shared(ctx, NULL, NULL));
+    return LEAT_OK;
+}
+
+Test(outlet_writer, a_call_that_is_for_operators_stops_the_sink_with_its_name)
+{
+    case_open((struct case_keys){0});
+    memory.before = call_shared;
+    case_send(0, 1);
+    case_expect_error("leat_shared is for operators, and a sink plugin cannot call it");
+}
