@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Whole jobs through the `topology` program. Some use the operators of tests/engine.
-foreach(part advice clauses key_guard late_joins local_days long_keys look_ahead lookups names natural order partials plan reset_times seconds standby)
+foreach(part advice clauses key_guard late_joins local_days long_keys look_ahead lookups names natural order partials plan reset_times reset_wait seconds standby)
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
 leat_add_script_test(engine_try LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/trial.py" Files Outputs Failures Topics Plugins Traces)
 leat_add_script_test(engine_try_large LABEL engine prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/trial.py" Large)
+leat_add_script_test(engine_editor_schema LABEL engine
+    COMMAND "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B "${CMAKE_CURRENT_SOURCE_DIR}/editor_schema.py")
 leat_add_script_test(engine_packs LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packs.py" Backlog)
 leat_add_script_test(engine_changes LABEL engine COMMAND env LEAT_EVERY=3 "${CMAKE_CURRENT_SOURCE_DIR}/changes.py")
 leat_add_script_test(engine_rollout LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/rollout.py" -k within -k waits_for)

@@ -23,6 +23,25 @@ static enum status read_expression(const struct config_reader *reader,
     return STATUS_OK;
 }
 
+/* Reads a condition that is written as the list of its lines. */
+static enum status read_lines(const struct config_reader *reader, const struct config_node *node,
+                              const char **text, struct error *error)
+{
+    AUTO(buffer_finish) struct buffer lines = {0};
+    for (const struct config_node *line = node->first; line != NULL; line = line->next) {
+        if (line->kind != NODE_TEXT) {
+            return config_node_error(reader, line, error, "expected a line in a string, found %s",
+                                     config_node_found(reader->arena, line));
+        }
+        buffer_format(&lines, "%s%s", line == node->first ? "" : "\n", line->text);
+    }
+    *text = config_format(reader->arena, "%s", buffer_text(&lines));
+    if ((*text)[strspn(*text, " \t\r\n")] == 0) {
+        return config_node_error(reader, node, error, "expected an expression, found no text");
+    }
+    return STATUS_OK;
+}
+
 static enum status read_clause(const struct config_reader *reader, const struct config_node *node,
                                const struct config_key *key, struct named_value *clause,
                                struct error *error)
@@ -31,7 +50,9 @@ static enum status read_clause(const struct config_reader *reader, const struct 
     struct value *value = &clause->value;
     if (!key->takes_list) {
         value->kind = VALUE_STRING;
-        return read_expression(reader, node, "an expression in a string", &value->text, error);
+        return node->kind == NODE_LIST ? read_lines(reader, node, &value->text, error)
+                                       : read_expression(reader, node, "an expression in a string",
+                                                         &value->text, error);
     }
     bool list = node->kind == NODE_LIST;
     if (list && node->count == 0) {

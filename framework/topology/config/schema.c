@@ -145,7 +145,7 @@ static json_t *inputs_schema(void)
 
 static json_t *clause_schema(const struct config_key *key)
 {
-    const char *one = key->takes_list ? "expressions" : "expression";
+    const char *one = key->takes_list ? "expressions" : "condition";
     if (!key->takes_ports) {
         return reference(one);
     }
@@ -302,6 +302,8 @@ static json_t *definitions(void)
     put(text, "type", json_string("string"));
     put(all, "parameter", either(type_list(scalars), list_schema(text, 0)));
     put(all, "expression", string_with("pattern", "[^ \\t\\r\\n]"));
+    put(all, "condition",
+        either(reference("expression"), list_schema(json_pack("{s:s}", "type", "string"), 1)));
     put(all, "expressions",
         either(reference("expression"), list_schema(reference("expression"), 1)));
     put(all, "setting", type_list(scalars));
@@ -331,6 +333,8 @@ char *config_schema(void)
         string_with("description", "where editors find this schema; Leat ignores it"));
     put(schema, "$schema", json_string("https://json-schema.org/draft/2020-12/schema"));
     put(schema, "title", json_string("Leat topology file"));
+    put(schema, "allowComments", json_true()); /* These two are for the JSON service of VS Code. */
+    put(schema, "allowTrailingCommas", json_true());
     put(schema, "$defs", definitions());
     char *text = json_dumps(schema, JSON_INDENT(2));
     ensure(text != NULL);

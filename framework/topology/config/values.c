@@ -105,6 +105,12 @@ enum status config_read_inputs(const struct config_reader *reader, const struct 
     return status;
 }
 
+static bool names_sql_file(const struct config_node *from)
+{
+    const char *dot = from->kind == NODE_TEXT ? strrchr(from->text, '.') : NULL;
+    return strcmp(from->key, "file") == 0 && dot != NULL && strcmp(dot, ".sql") == 0;
+}
+
 static enum status read_param(const struct config_reader *reader, const struct config_node *node,
                               const struct config_key *key, struct named_value *param,
                               struct error *error)
@@ -130,7 +136,13 @@ static enum status read_param(const struct config_reader *reader, const struct c
     if (secret || (object && node->count == 1)) { /* One other key may be a misspelt one. */
         param->secret = true;
         value->kind = VALUE_STRING;
-        return config_read_secret(reader, node, &value->text, error);
+        enum status status = config_read_secret(reader, node, &value->text, error);
+        if (status != STATUS_OK && names_sql_file(node->first)) {
+            return config_node_error(reader, node, error,
+                                     "expected SQL in a string or as a list of its lines, found a "
+                                     "file; {\"file\": ...} is for secrets");
+        }
+        return status;
     }
     if (node->kind == NODE_NULL || object) {
         return config_node_error(reader, node, error,
