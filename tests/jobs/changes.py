@@ -269,7 +269,7 @@ class Changes(harness.TestCase):
     def test_an_old_reset_does_not_hide_that_parameters_changed(self):
         both = self.reset_with_a_source_that_then_goes(job({}))
         self.job.write({**both, "operators": {"totals": {**both["operators"]["totals"], "params": {"function": "sum"}}}})
-        self.assertIn(PARAMETERS, self.job.run(code=2))
+        self.assertRegex(self.job.run(code=2), f"(?s)topology reset FILE --to beginning.*{PARAMETERS}")
         self.go_on(both)
         self.assert_counts(3)
 
