@@ -25,12 +25,12 @@ install(DIRECTORY include/leat DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 install(TARGETS leat_operator leat_json EXPORT leat-targets ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR})
 install(EXPORT leat-targets NAMESPACE leat:: DESTINATION ${leat_cmake_dir})
 install(FILES cmake/LeatOperator.cmake DESTINATION ${leat_cmake_dir})
-configure_package_config_file(cmake/leat-config.cmake.in leat-config.cmake
+configure_package_config_file(cmake/leat-config.cmake.in install/leat-config.cmake
     INSTALL_DESTINATION ${leat_cmake_dir} PATH_VARS CMAKE_INSTALL_BINDIR)
 # A project that asks for an earlier release builds with this one.
 write_basic_package_version_file(leat-config-version.cmake COMPATIBILITY AnyNewerVersion
     ARCH_INDEPENDENT)
-install(FILES "${CMAKE_CURRENT_BINARY_DIR}/leat-config.cmake"
+install(FILES "${CMAKE_CURRENT_BINARY_DIR}/install/leat-config.cmake"
     "${CMAKE_CURRENT_BINARY_DIR}/leat-config-version.cmake" DESTINATION ${leat_cmake_dir})
 # The paths of leat.pc begin at that file, so that they are also right after `cmake --install --prefix`.
 cmake_path(RELATIVE_PATH CMAKE_INSTALL_PREFIX BASE_DIRECTORY "${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig"

@@ -17,7 +17,7 @@ static leat_status init(leat_context *ctx, void **self)
 static leat_status process(void *store, leat_context *ctx, const leat_record *record)
 {
     leat_json_field start = {.name = "start"};
-    leat_json_object(ctx, record->value, &start, 1);
+    leat_json_read(ctx, record->value, &start, 1);
     if (start.kind != LEAT_JSON_TRUE && start.kind != LEAT_JSON_FALSE) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "\"start\" must be true or false");
     }

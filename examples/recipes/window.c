@@ -22,7 +22,7 @@ static leat_status process(void *store, leat_context *ctx, const leat_record *re
         return leat_forward(ctx, LATE, record);
     }
     leat_json_field amount = {.name = "amount"};
-    leat_json_object(ctx, record->value, &amount, 1);
+    leat_json_read(ctx, record->value, &amount, 1);
     leat_bytes key = numbered(ctx, record->key, (uint64_t)end_ms);
     leat_load(store, key, &cents, sizeof cents);
     cents += leat_field_integer(ctx, &amount, 2);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* New: runs new-operator, which is installed beside the headers that its project needs. */
+/* New: runs new-operator, which lies beside the CMake package that its project needs. */
 #include "base/bytes.h"
 #include "base/try.h"
 #include "cli/cli.h"
@@ -10,22 +10,31 @@
 #include <string.h>
 #include <unistd.h>
 
-/* An installation may have been moved as a whole, so the path begins at the program. */
+/* A build tree has the script beside the program. An installation may have been moved as a whole,
+   so its path begins at the program too. */
 static char *find_script(void)
 {
-    char prefix[PATH_MAX] = "";
-    if (LEAT_DATADIR[0] != '/' && readlink("/proc/self/exe", prefix, sizeof prefix - 1) > 0) {
-        for (int level = 0; level < 2 && strrchr(prefix, '/') != NULL; level++) {
-            *strrchr(prefix, '/') = 0;
-        }
+    char folder[PATH_MAX] = "";
+    if (readlink("/proc/self/exe", folder, sizeof folder - 1) > 0) {
+        *strrchr(folder, '/') = 0;
     }
-    return memory_format("%s/%s/leat/new-operator", prefix, LEAT_DATADIR);
+    char *beside = memory_format("%s/new-operator", folder);
+    if (access(beside, X_OK) == 0) {
+        return beside;
+    }
+    free(beside);
+    char *slash = LEAT_DATADIR[0] == '/' ? folder : strrchr(folder, '/');
+    if (slash != NULL) {
+        *slash = 0;
+    }
+    return memory_format("%s/%s/leat/new-operator", folder, LEAT_DATADIR);
 }
 
 static int run_new(const struct command_line *line)
 {
     AUTO_FREE char *script = find_script();
-    (void)execl(script, script, command_argument(line, 0), (char *)NULL);
+    (void)execl(script, script, command_argument(line, 0),
+                command_flag(line, "python") ? "--python" : NULL, (char *)NULL);
     (void)fprintf(stderr,
                   "topology: cannot run %s: %s; install the package leat-dev, or Leat's build with "
                   "cmake --install\n",
@@ -33,10 +42,17 @@ static int run_new(const struct command_line *line)
     return EXIT_USAGE;
 }
 
+static const struct option_spec new_options[] = {
+    {"python", NULL, "write the operator in Python, which needs no build", NULL},
+    {NULL, NULL, NULL, NULL},
+};
+
 const struct command command_new = {
     .name = "new",
     .arguments = "NAME",
-    .summary = "Makes the folder NAME, with an operator in C, a topology and their tests.",
+    .summary =
+        "Makes the folder NAME, with an operator in C or Python, a topology and their tests.",
+    .options = new_options,
     .argument_min = 1,
     .argument_max = 1,
     .run = run_new,

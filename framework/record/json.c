@@ -757,8 +757,8 @@ bool leat_json_next(leat_bytes container, size_t *at, leat_json_field *name, lea
     return place != NULL;
 }
 
-leat_status leat_json_object(leat_context *ctx, leat_bytes value, leat_json_field *fields,
-                             size_t count)
+leat_status leat_json_scan_object(leat_context *ctx, leat_bytes value, leat_json_field *fields,
+                                  size_t count)
 {
     if (value.data == NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the value is null, not a JSON object");
@@ -781,7 +781,7 @@ leat_status leat_json_object(leat_context *ctx, leat_bytes value, leat_json_fiel
 leat_status leat_json_require(leat_context *ctx, leat_bytes value, leat_json_field *fields,
                               size_t count)
 {
-    leat_status status = leat_json_object(ctx, value, fields, count);
+    leat_status status = leat_json_scan_object(ctx, value, fields, count);
     for (size_t i = 0; status == LEAT_OK && i < count; i++) {
         if (fields[i].kind == LEAT_JSON_ABSENT) {
             return leat_fail(ctx, LEAT_ERR_RECORD, "the JSON object has no field \"%s\"",

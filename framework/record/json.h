@@ -35,4 +35,8 @@ void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *ch
 const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root, struct json_shapes *shapes,
                            size_t *at);
 
+/** Scans as leat_json_object does, without its warning of a name that is a path. */
+leat_status leat_json_scan_object(leat_context *ctx, leat_bytes value, leat_json_field *fields,
+                                  size_t count);
+
 #endif

@@ -126,10 +126,35 @@ const char *leat_json_find(leat_bytes text, leat_json_field *fields, size_t coun
 leat_status leat_json_read(leat_context *ctx, leat_bytes value, leat_json_field *fields,
                            size_t count)
 {
-    leat_status status = leat_json_object(ctx, value, fields, count);
+    leat_status status = leat_json_scan_object(ctx, value, fields, count);
     for (size_t i = 0; status == LEAT_OK && i < count; i++) {
         if (fields[i].kind == LEAT_JSON_ABSENT) {
             find_rest(value, &fields[i]);
+        }
+    }
+    return status;
+}
+
+/* Warns if a name that the scan has not found is the path of a nested field. */
+static void warn_of_path(leat_context *ctx, leat_bytes value, leat_json_field field)
+{
+    find_rest(value, &field);
+    if (field.kind != LEAT_JSON_ABSENT) {
+        leat_warn_once(
+            ctx, "json_path",
+            "leat_json_object looks for a field that is named \"%.100s\", and finds none; "
+            "to read the nested field of that path, call leat_json_read",
+            field.name);
+    }
+}
+
+leat_status leat_json_object(leat_context *ctx, leat_bytes value, leat_json_field *fields,
+                             size_t count)
+{
+    leat_status status = leat_json_scan_object(ctx, value, fields, count);
+    for (size_t i = 0; status == LEAT_OK && i < count; i++) {
+        if (fields[i].kind == LEAT_JSON_ABSENT && !fields[i].path) {
+            warn_of_path(ctx, value, fields[i]);
         }
     }
     return status;

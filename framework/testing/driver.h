@@ -67,6 +67,8 @@ leat_driver *driver_adopt(struct config *config, struct warnings *log);
 /** Does what `run --until-end --close-windows` does at the end of its input. The driver cannot
  * repeat the call, so leat_driver_prove may not follow. */
 leat_status driver_close_windows(leat_driver *driver);
+/** Warns of the timers that closing has not fired, as a run does at its end. */
+void driver_warn_of_open_timers(leat_driver *driver);
 /** Gives a coming record of an input the timestamp that it will have. NULL: it will have none. */
 leat_record *driver_date_ahead(const leat_driver *driver, uint32_t topic, leat_record *record);
 /** A new driver of the same operators, with empty stores. It may not outlive `driver`. */

@@ -574,5 +574,6 @@ leat_status driver_close_windows(leat_driver *driver)
         first = close_task(driver, driver->tasks[i], first);
     }
     set_closing(driver, false);
+    driver_warn_of_open_timers(driver);
     return answer_of(first);
 }

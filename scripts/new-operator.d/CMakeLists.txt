@@ -28,7 +28,7 @@ else()
     find_program(TOPOLOGY topology HINTS "${leat_BINDIR}" REQUIRED)
 endif()
 add_test(NAME cases WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
-    COMMAND "${TOPOLOGY}" test topology.json cases --set operators.some.use=$<TARGET_FILE:template>)
+    COMMAND "${TOPOLOGY}" test topology.json cases --set "operator_directories=[\"$<TARGET_FILE_DIR:template>\"]")
 if(SANITIZE)
     set_tests_properties(cases PROPERTIES ENVIRONMENT "LD_PRELOAD=${preload}")
 endif()

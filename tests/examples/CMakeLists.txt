@@ -16,12 +16,13 @@ if(TARGET python AND NOT LEAT_SANITIZE) # It needs PyPI, and NumPy keeps memory 
     leat_add_script_test(example_scores LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/scores.py")
 endif()
 if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # a project of one's own cannot link an instrumented test driver
-    set(operators fraud long_rides travel cpp_operator file_outlet rust_operator)
+    set(operators carts fraud long_rides travel cpp_operator file_outlet rust_operator)
     foreach(example ${operators})
         leat_add_script_test(example_${example}_installed LABEL engine
             COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${example} --install)
     endforeach()
     leat_prove_only(example_long_rides_installed example_rust_operator_installed example_travel_installed)
+    leat_add_script_test(new_project LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/new_project.py")
     foreach(document upgrading-operators writing-operators writing-sinks)
         leat_add_script_test(document_${document} LABEL engine
             COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document} --install)
@@ -34,6 +35,7 @@ foreach(document readme getting-started try testing-topologies windows-and-joins
     leat_add_script_test(document_${document} LABEL engine
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document})
 endforeach()
+leat_add_script_test(document_replay LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/replay.py")
 leat_add_script_test(document_anchors LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/anchors.py")
 leat_add_script_test(document_operators LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operator_examples.py")
 leat_add_script_test(document_sinks LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/sink_examples.py")

@@ -6,7 +6,7 @@ compares the result with a recomputation from its input, and with its expected.t
     tests/examples/examples.py EXAMPLE [--install | --kafka HOST:PORT]
     tests/examples/examples.py readme
     tests/examples/examples.py PAGE             a page of docs/, without its .md
-    tests/examples/examples.py fraud|long_rides|travel|cpp_operator|rust_operator|file_outlet --install
+    tests/examples/examples.py carts|fraud|long_rides|travel|cpp_operator|rust_operator|file_outlet --install
     tests/examples/examples.py deployment|upgrading-operators|writing-operators|writing-sinks --install
 
 These run the commands of README.md and of pages of the manual the same way. A page also brings the files
@@ -422,7 +422,7 @@ def main():
             check_write_an_operator(work, binary)
         elif name == "writing-sinks":
             check_write_an_outlet(work, binary)
-        elif name.endswith("_outlet") or name in ("earthquakes", "live_totals", "jumps", "long_rides"):
+        elif name.endswith("_outlet") or name in ("carts", "earthquakes", "live_totals", "jumps", "long_rides"):
             shutil.copytree(ROOT / "examples" / name, work / name)
             follow((work / name / "README.md").read_text(encoding="utf-8"), work / name, binary)
         elif name.endswith("_operator"):

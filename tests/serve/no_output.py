@@ -53,7 +53,8 @@ class AtTheEnd(harness.TestCase):
         self.assertNotIn("No output", log)
 
     def test_a_condition_of_the_operator_itself_filters_too(self):
-        log = self.log_of({"node": {"use": "sql", "from": "orders", "params": {"select": "SELECT shop FROM record WHERE amount < 0"}}})
+        params = {"select": "SELECT shop FROM record WHERE amount < 0"}
+        log = self.log_of({"node": {"use": "sql", "from": "orders", "params": params}})
         self.assertIn("node=node in=50 out=0 filtered=50 ", log)
         self.assertIn('in node "node", it matched none of 50 records', log)
 
@@ -112,7 +113,8 @@ class WhileItRuns(unittest.TestCase):
         with Browser() as browser:
             browser.call("Page.navigate", url=f"http://127.0.0.1:{run.port}/")
             run.wait(lambda: browser.value("document.querySelectorAll('.node').length") == 4, "four nodes on the page")
-            cards = [re.sub(r"\s+", " ", text) for text in browser.value("[...document.querySelectorAll('.node')].map(card => card.innerText)")]
+            texts = browser.value("[...document.querySelectorAll('.node')].map(card => card.innerText)")
+            cards = [re.sub(r"\s+", " ", text) for text in texts]
             for totals in ("50 read", "50 in, 0 out 7 windows open", "50 in, 0 out 50 filtered", "0 written"):
                 self.assertTrue(any(totals in card for card in cards), f"{totals} is in none of {cards}")
             self.assertIn("No output after 50 records", browser.value("document.getElementById('summary').innerText"))

@@ -459,7 +459,8 @@ enum status task_release(struct task *task, uint32_t flags)
     uint32_t taken = node_times_input(task->times);
     node_times_set_input(task->times, item->input == SORT_NO_INPUT ? taken : item->input);
     task->work->origin = task_released_record(task);
-    task->shared.value = record.value;
+    /* In a test, a value that is not shared gets a copy of its exact size (loans.c). */
+    task->shared.value = task->exact_loans ? (leat_bytes){0} : record.value;
     task->shared.picks.scanned = NULL;
     enum status status = task_process(instance, &record);
     task->work->origin = NULL;
