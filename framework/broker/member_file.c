@@ -2,9 +2,11 @@
 #include "broker/member_file.h"
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "broker/broker.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -14,8 +16,10 @@ char *member_file_path(const char *state_directory, const char *application, con
                        const char *instance_id)
 {
     struct bytes instance = broker_member_instance(&(struct broker_member){instance_id});
-    return memory_format("%s/%s/%.*s/.member%s.%s", state_directory, application,
-                         (int)instance.size, instance_id, instance_id + instance.size, group);
+    /* The name of a group may be long and have slashes, so its hash stands for it. */
+    return memory_format("%s/%s/%.*s/.member%s-%08" PRIx32, state_directory, application,
+                         (int)instance.size, instance_id, instance_id + instance.size,
+                         hash_crc32c(0, group, strlen(group)));
 }
 
 void member_file_write(const char *path, const char *member_id)
