@@ -98,6 +98,8 @@ void node_report_finish(struct node_report *report)
 
 enum { NUMBER_COLUMNS = 5, NAME_COLUMN = 0, WINDOWS_COLUMN = 6, CLOSE_COLUMN, COLUMNS };
 
+enum { ALWAYS_LOGGED = 2 }; /* So many numbers, in and out, are logged even if they are 0. */
+
 static const char *const headings[COLUMNS] = {"node", "in",     "out",          "filtered",
                                               "late", "failed", "open windows", "next close"};
 
@@ -214,7 +216,11 @@ void node_report_log(const struct node_report *report)
         struct numbers numbers = numbers_of(&report->nodes[index]);
         buffer_format(&line, "node=%s", graph->nodes[index].name);
         for (int c = 0; c < NUMBER_COLUMNS; c++) {
-            buffer_format(&line, " %s=%" PRId64, headings[NAME_COLUMN + 1 + c], numbers.values[c]);
+            /* A search of the log for "late" or "failed" finds only a node that has such records. */
+            if (c < ALWAYS_LOGGED || numbers.values[c] != 0) {
+                buffer_format(&line, " %s=%" PRId64, headings[NAME_COLUMN + 1 + c],
+                              numbers.values[c]);
+            }
         }
         if (node_has_windows(&graph->nodes[index])) {
             append_windows(&report->nodes[index].timers, &line);

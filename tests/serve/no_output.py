@@ -36,10 +36,10 @@ class AtTheEnd(harness.TestCase):
 
     def test_the_log_has_a_line_for_each_node_and_both_reasons(self):
         log = self.log_of({"hourly": HOURLY, "refunds": REFUNDS}, ["hourly", "refunds"])
-        self.assertIn("node=orders in=50 out=50 filtered=0 late=0 failed=0\n", log)
-        self.assertIn("node=hourly in=50 out=0 filtered=0 late=0 failed=0 open_windows=7 "
+        self.assertIn("node=orders in=50 out=50\n", log)
+        self.assertIn("node=hourly in=50 out=0 open_windows=7 "
                       "next_close=2024-05-01T10:05:00Z watermark=2024-05-01T09:49:00Z\n", log)
-        self.assertIn("node=refunds in=50 out=0 filtered=50 late=0 failed=0\n", log)
+        self.assertIn("node=refunds in=50 out=0 filtered=50\n", log)
         self.assertIn("records_in=50 records_out=0 ", log)
         self.assertEqual(log.count("No output after 50 records: "), 1)
         self.assertIn('in node "hourly", 7 windows are open, and the first closes when the watermark reaches '
@@ -48,35 +48,35 @@ class AtTheEnd(harness.TestCase):
 
     def test_a_job_that_writes_needs_no_reason(self):
         log = self.log_of({"node": {"use": "distinct", "from": "orders", "by": "shop"}})
-        self.assertIn("node=node in=50 out=7 filtered=43 late=0 failed=0\n", log)
+        self.assertIn("node=node in=50 out=7 filtered=43\n", log)
         self.assertIn("records_in=50 records_out=7 ", log)
         self.assertNotIn("No output", log)
 
     def test_a_condition_of_the_operator_itself_filters_too(self):
         params = {"select": "SELECT shop FROM record WHERE amount < 0"}
         log = self.log_of({"node": {"use": "sql", "from": "orders", "params": params}})
-        self.assertIn("node=node in=50 out=0 filtered=50 ", log)
+        self.assertIn("node=node in=50 out=0 filtered=50\n", log)
         self.assertIn('in node "node", it matched none of 50 records', log)
 
     def test_having_is_named(self):
         log = self.log_of({"node": {**HOURLY, "having": "total > 1000"}}, options=["--close-windows"])
-        self.assertIn("node=node in=50 out=0 filtered=7 late=0 failed=0 open_windows=0\n", log)
+        self.assertIn("node=node in=50 out=0 filtered=7 open_windows=0\n", log)
         self.assertIn('in node "node", its "having" matched no result', log)
 
     def test_a_join_without_partners_is_named(self):
         join = {"use": "join_table", "from": {"left": "orders", "right": "shops"}}
         log = self.log_of({"node": join}, sources=("orders", "shops"))
-        self.assertIn("node=node in=50 out=0 filtered=50 ", log)
+        self.assertIn("node=node in=50 out=0 filtered=50\n", log)
         self.assertIn('in node "node", nothing joined', log)
 
     def test_failed_records_are_named(self):
         log = self.log_of({"node": {"use": "distinct", "from": "orders", "params": {"field": "id"}}}, records=ORDERS[:2])
-        self.assertIn("node=node in=0 out=0 filtered=0 late=0 failed=2\n", log)
+        self.assertIn("node=node in=0 out=0 failed=2\n", log)
         self.assertIn('No output after 2 records: in node "node", 2 records have failed\n', log)
 
     def test_late_records_are_not_output(self):
         log = self.log_of({"node": HOURLY}, records=[{**ORDERS[0], "time": NINE + 7200000}, ORDERS[0]])
-        self.assertIn("node=node in=2 out=0 filtered=0 late=1 failed=0 open_windows=1 ", log)
+        self.assertIn("node=node in=2 out=0 late=1 open_windows=1 ", log)
 
 
 class Silent(Run):
