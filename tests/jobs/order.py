@@ -59,7 +59,7 @@ class Order(Runs):
                                "params": {"window": "tumbling", "size": "1s", "columns": ["count(*) AS n"]}}})
         self.job.create_topics()
         self.job.produce("in", [reading(0, 1), reading(90, 2)])
-        self.assertNotRegex(self.job.run("--close-windows"), "late(?!=0)")
+        self.assertNotIn("late", self.job.run("--close-windows"))
         self.assertEqual([value["window_start"] - T for value in self.values()], [30 * SECOND, 120 * SECOND])
 
     def test_a_released_record_fails_alone_and_its_dead_letter_names_its_place(self):
@@ -353,7 +353,7 @@ class Delay(Runs):
         self.job.create_topics()
         self.job.produce("in", [event(f"o{i}", 5 * i) for i in range(36)])
         self.job.produce("payments", [event(f"o{i}", 5 * i + 1) for i in range(0, 36, 2)])
-        self.assertNotRegex(self.job.run("--close-windows"), "late(?!=0)")
+        self.assertNotIn("late", self.job.run("--close-windows"))
         self.assertEqual(self.counts(), [(0, 12), (1, 12), (2, 12)])
 
     def test_a_node_that_is_sorted_for_a_later_one_does_not_warn_within_its_extra_grace(self):
