@@ -216,7 +216,7 @@ void node_report_log(const struct node_report *report)
         struct numbers numbers = numbers_of(&report->nodes[index]);
         buffer_format(&line, "node=%s", graph->nodes[index].name);
         for (int c = 0; c < NUMBER_COLUMNS; c++) {
-            /* A search of the log for "late" or "failed" finds only a node that has such records. */
+            /* A search of the log for "late" or "failed" finds only nodes with such records. */
             if (c < ALWAYS_LOGGED || numbers.values[c] != 0) {
                 buffer_format(&line, " %s=%" PRId64, headings[NAME_COLUMN + 1 + c],
                               numbers.values[c]);
