@@ -274,10 +274,31 @@ static void compare_topic(const struct case_run *run, struct step *step, const c
     free(all.found);
 }
 
+/* Appends a name to a list that has room for it, unless it is there. */
+static void add_name(const char **names, size_t *count, const char *name)
+{
+    size_t i = 0;
+    while (i < *count && strcmp(names[i], name) != 0) {
+        i++;
+    }
+    names[i] = name;
+    *count += i == *count;
+}
+
+/* The graph does not list the topics that `topic_by` chooses, so the step adds its own. */
 static void compare_step(const struct case_run *run, struct step *step)
 {
     size_t count = 0;
     const char **names = list_names(run->driver->program->graph, CASE_FROM, &count);
+    names = memory_resize(names, (count + step->count + step->made_count) * sizeof *names);
+    for (size_t i = 1; i < step->count; i++) {
+        if (step->lines[i].kind == CASE_FROM) {
+            add_name(names, &count, step->lines[i].topic);
+        }
+    }
+    for (size_t i = 0; i < step->made_count; i++) {
+        add_name(names, &count, step->made[i].topic);
+    }
     for (size_t i = 0; i < count; i++) {
         compare_topic(run, step, names[i]);
     }

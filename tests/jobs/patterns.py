@@ -148,6 +148,8 @@ class Sinks(PatternCase):
         self.route()
         self.job.test([harness.to("to.in", "k", {"country": "a"}), harness.out("k", {"country": "a"}, "to.a")],
                       "--restart-between")
+        for wrong in ([], [harness.out("k", {"country": "a"}, "to.b")], [harness.out("k", {"country": "b"}, "to.a")]):
+            self.job.test([harness.to("to.in", "k", {"country": "a"}), *wrong], code=4)
         self.assertEqual(self.job.call("check", "--strict").stderr, "")
 
 
