@@ -62,6 +62,14 @@ struct topic_format *topic_format_create(const struct config *config, const char
     return format;
 }
 
+struct topic_format *topic_format_of_source(const struct config *config,
+                                            const struct config_source *source, const char *topic)
+{
+    struct topic_format *format = topic_format_create(config, topic);
+    format->source = formats_used(config_compiled(&source->formats)) ? &source->formats : NULL;
+    return format;
+}
+
 void topic_format_destroy(struct topic_format *format)
 {
     if (format == NULL) {

@@ -11,6 +11,9 @@ struct topic_format;
 
 /** The config and the topic's name must outlive it. Signals must be prepared (cli/stop.h). */
 struct topic_format *topic_format_create(const struct config *config, const char *topic);
+/** The same for a topic that this source is given, even if its pattern does not match it. */
+struct topic_format *topic_format_of_source(const struct config *config,
+                                            const struct config_source *source, const char *topic);
 /** Takes NULL. */
 void topic_format_destroy(struct topic_format *format);
 

@@ -54,18 +54,20 @@ struct trial {
     "Z level=" level " component=" component " " text,                                             \
         "Z\",\"level\":\"" level "\",\"component\":\"" component "\",\"text\":\"" text
 
-/* What the engine says of its temporary topics, tasks and group would only confuse. The results
-   tell of the dead letters, and people get the nodes as a table. */
+/* What the engine says of its temporary topics, tasks and group would only confuse, and no topic's
+   settings matter. The results tell of the dead letters, and people get the nodes as a table. */
 static void print_unless_noise(void *unused, const char *line)
 {
-    static const char *const noise[] = {LINE_START("info", "runtime", ""),
-                                        LINE_START("info", "statistics", ""),
-                                        LINE_START("info", "topics", ""),
-                                        LINE_START("info", "group", ""),
-                                        LINE_START("info", "recovery", ""),
-                                        LINE_START("info", "task", "running "),
-                                        LINE_START("warn", "task", "dead letter for "),
-                                        "Z level=info component=nodes "};
+    static const char *const noise[] = {
+        LINE_START("info", "runtime", ""),
+        LINE_START("info", "statistics", ""),
+        LINE_START("info", "topics", ""),
+        LINE_START("info", "group", ""),
+        LINE_START("info", "recovery", ""),
+        LINE_START("info", "task", "running "),
+        LINE_START("warn", "task", "dead letter for "),
+        LINE_START("warn", "broker", "its settings may not be read"),
+        "Z level=info component=nodes "};
     (void)unused;
     const char *start = strchr(line, 'Z');
     for (size_t i = 0; start != NULL && i < sizeof noise / sizeof *noise; i++) {

@@ -100,9 +100,10 @@ class Files(TrialCase):
         self.job.call("test", "case.jsonl")
 
     def test_the_format_of_a_source_is_applied_before_the_sort(self):
-        self.define(TIMED | {"format": {"type": "csv", "columns": ["t", "k"]}})
+        source = {"timestamp": "t", "timestamp_unit": "ms", "format": {"type": "csv", "columns": ["t", "k"]}}
         self.job.write_file("rows.txt", UNSORTED)
-        for file in ("rows.txt", "in.csv"):
+        for file, topic in (("rows.txt", {"topic": "in"}), ("in.csv", {"pattern": "shop[.].*"})):
+            self.define(source | topic)
             self.assertEqual(self.field("t", file, "--save", "case.jsonl"), [3, 5, 12, 25])
             self.job.call("test", "case.jsonl")
 
@@ -162,22 +163,28 @@ class Outputs(TrialCase):
         self.assertEqual(done.stdout, "key,s,n\n'=1,\"\x1b[2J\n\",1.50\n")
         self.assertIn("out, record 2: the record is left out", done.stderr)
 
-    def test_a_terminal_gets_forty_rows_and_a_progress_bar(self):
-        self.define()
+    def on_terminal(self, *words):
+        """What the terminal shows of a command whose input begins after the progress bar."""
         terminal, other_end = pty.openpty()
         self.addCleanup(os.close, terminal)
         self.job.environment["TERM"] = "xterm"
-        process = self.job.start("try", "-", stdin=subprocess.PIPE, stdout=other_end, stderr=other_end)
+        process = self.job.start(*words, "-", stdin=subprocess.PIPE, stdout=other_end, stderr=other_end)
         os.close(other_end)
-        screen = os.read(terminal, 4096)  # The input has not ended.
-        self.assertIn(b"reading stdin", screen)
+        screen = os.read(terminal, 4096)
+        self.assertIn(b"MiB reading ", screen)
         process.stdin.write(harness.json_lines({"t": i} for i in range(100)).encode())
         process.stdin.close()
         with contextlib.suppress(OSError):
             while more := os.read(terminal, 4096):
                 screen += more
         self.assertEqual(process.wait(), 0)
-        self.assertRegex(screen.decode(), r"(?s)\x1b\[Kout: 100 rows.*null +39\s+\.\.\. and 60 more")
+        return screen.decode()
+
+    def test_a_terminal_gets_forty_rows_and_a_progress_bar(self):
+        self.define()
+        self.assertRegex(self.on_terminal("try"), r"(?s)\x1b\[Kout: 100 rows.*null +39\s+\.\.\. and 60 more")
+        self.job.create_topics()
+        self.assertTrue(self.on_terminal("produce", "in").endswith("\r\x1b[K"))
 
 
 class Failures(TrialCase):
@@ -249,6 +256,7 @@ class Topics(TrialCase):
         self.assertEqual({record["topic"] for record in self.records("in.csv")}, {"to.in"})
         self.assertEqual({record["topic"] for record in self.records("--input", "shop.x=in.csv", "--save", "case.jsonl")},
                          {"to.shop.x"})
+        self.assertEqual((self.job.folder / "case.jsonl").read_text().count('"from":"to.shop.x"'), 4)
         self.job.call("test", "case.jsonl")
         self.job.create_topics("shop.a", "shop.b", "other")
         for topic in ("shop.a", "shop.b", "other"):

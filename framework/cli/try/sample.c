@@ -12,6 +12,7 @@
 #include "engine/failures.h"
 #include "engine/settings.h"
 #include "registry/registry.h"
+#include "topology/patterns.h"
 
 #include <inttypes.h>
 
@@ -26,6 +27,7 @@ struct filling {
     int64_t now_ms; /* The timestamp of all records that have none. */
     uint32_t index; /* in the graph */
     const struct graph_topic *topic;
+    const char *name_in_case; /* A case may send to a pattern, but to no topic outside of it. */
     struct topic_format *format;
     struct time_sort *sort;
     uint32_t first_input; /* What `origins` calls the input 0 of the sort. */
@@ -215,6 +217,7 @@ static enum status add_step(const struct filling *filling, const struct record_i
         return STATUS_OK;
     }
     TRY(status);
+    decoded.topic = filling->name_in_case;
     *latest_ms = larger(*latest_ms, time_ms);
     return save_add_step(filling->sample->steps, filling->topic, *latest_ms, &decoded, error);
 }
@@ -272,9 +275,11 @@ static enum status fill_topic(struct filling filling, uint32_t index, struct err
     filling.topic = &filling.job->program->graph->topics[index];
     bool has_files = sample_has_files(filling.sample, filling.topic->node);
     enum time_order of_files = filling.sample->keep_order ? TIME_UNSORTED : TIME_SORTED;
-    filling.format = topic_format_create(config, filling.topic->name);
-    filling.sort = time_sort_create(&config->sources[filling.topic->node], filling.format,
-                                    has_files ? of_files : TIME_MERGED);
+    const struct config_source *source = &config->sources[filling.topic->node];
+    bool matches = patterns_source_reads(config, source, filling.topic->name);
+    filling.name_in_case = matches ? filling.topic->name : source->pattern.text;
+    filling.format = topic_format_of_source(config, source, filling.topic->name);
+    filling.sort = time_sort_create(source, filling.format, has_files ? of_files : TIME_MERGED);
     enum status status = has_files ? read_files(&filling, error) : read_topic(&filling, error);
     status = status == STATUS_OK ? write_topic(&filling, error) : status;
     time_sort_destroy(filling.sort);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/try/save.h"
 
-#include "base/log.h"
 #include "base/text.h"
 #include "cli/case_run.h"
 #include "cli/json_text.h"
@@ -29,7 +28,7 @@ enum status save_add_step(struct external_sort *steps, const struct graph_topic 
     key[sizeof key - 1] = !topic->wins_ties;
     AUTO(buffer_finish) struct buffer line = {0};
     buffer_append_text(&line, "{\"to\":");
-    text_print_json(&line, bytes_of(topic->name));
+    text_print_json(&line, bytes_of(record->topic));
     buffer_append_text(&line, ",");
     text_print_field(&line, "key", (struct bytes){record->key.data, record->key.size});
     buffer_append_text(&line, ",");

@@ -35,7 +35,9 @@ static _Noreturn void remove_later(const int ends[2])
     (void)sigfillset(&all);
     (void)sigprocmask(SIG_BLOCK, &all, NULL);
     (void)close(ends[1]);
-    (void)close(STDIN_FILENO);
+    if (ends[0] != STDIN_FILENO) {
+        (void)close(STDIN_FILENO); /* Whoever writes to it must see that its reader has gone. */
+    }
     char byte = 0;
     ssize_t got = read(ends[0], &byte, 1);
     (void)got;
