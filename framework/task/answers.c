@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Calls an operator's leat_prepare function on batches of records, and caches each answer until
+ * `process` gets the record. answers.h defines the terms. */
 #include "task/answers.h"
 
 #include "record/utf8.h"

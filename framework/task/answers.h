@@ -64,7 +64,7 @@ bool answers_are_missing(const struct instance *instance, uint32_t lane);
 enum status answers_fetch(struct instance *instance, uint32_t lane, size_t most, int64_t wall_ms,
                           struct error *error);
 
-/** Calls `process` for a node below that looks ahead, and leaves the answer in the batch. False:
+/** Calls `process` for a later node that looks ahead, and leaves the answer in the batch. False:
  *  the record has no answer yet. */
 bool answers_preview(struct instance *instance, struct turn turn, const leat_record *record,
                      leat_status *returned);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A hash table of the store keys that the running transaction has changed, with their newest
+ * values. */
 #include "task/changes.h"
 
 #include "base/hash.h"
@@ -33,6 +35,7 @@ void changes_reset(struct changes *changes)
     arena_reset(&changes->arena);
 }
 
+/* Doubles the table. At most half of the slots are used, which keeps searches short. */
 static void changes_grow(struct changes *changes)
 {
     ensure(changes->count == changes->capacity);

@@ -12,7 +12,7 @@
 struct change {
     struct bytes key, value; /* in the arena; value.data NULL = removed */
     struct bytes before;     /* the committed value; noted only while the store lags */
-    size_t capacity;         /* of the memory behind value */
+    size_t capacity;         /* of the value's memory */
     uint64_t hash;
     uint32_t table;
     bool dirty;      /* false: every write to it in this transaction was undone */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Merges the partial aggregates that a transaction sends with one key to one repartition. */
 #include "task/combiner.h"
 
 #include "record/extensions/partials.h"
@@ -15,7 +16,7 @@ enum { VALUE_LIMIT = 32 * 1024 }; /* A combined record is sent when it has this 
    and a repartition mixes the times of its writers. */
 struct combined {
     struct task_output output;
-    size_t capacity; /* of the memory behind the value */
+    size_t capacity; /* of the value's memory */
 };
 
 struct combiner {
@@ -106,7 +107,7 @@ static void add_partials(struct combiner *combiner, size_t number, const struct 
            output->record.value.size - skipped);
 }
 
-/* Puts what is held under the number in front of `*link`. Returns the link behind it. */
+/* Inserts the combined record of that number before `*link`. Returns the link after it. */
 static struct task_output **release(struct combiner *combiner, size_t number,
                                     struct task_output **link)
 {

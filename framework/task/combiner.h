@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Combiner: makes one record of the partials (record/extensions/partials.h) that a task sends with
- * one key to one repartition in a transaction. The node behind the repartition then reads and
+ * one key to one repartition in a transaction. The node after the repartition then reads and
  * writes the key's state once for many records, and the broker has fewer to carry.
  *
  * Invariants

@@ -581,7 +581,7 @@ static int64_t host_stream_time(leat_context *context)
 {
     const struct instance *instance = instance_of(context);
     int64_t time = task_stream_time(instance->task, instance->node);
-    /* In ABI 0.1 a timer sees a stream time that has reached it, and may close windows by that. */
+    /* In ABI 0.1 a timer sees a watermark that has reached it, and may close windows by that. */
     if (has_abi_0_1(instance) || instance->phase == INSTANCE_INIT ||
         instance->phase == INSTANCE_READING) {
         int64_t watermark = node_times_watermark(instance->task->times, instance->node);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `report_signal` runs in a signal: it and its helpers call only async-signal-safe functions, no
-   ensure. */
+/* Reports which operator was running when the process crashed. `report_signal` is a signal handler,
+ * so it and its helpers call only async-signal-safe functions, and never ensure. */
 #include "task/crash.h"
 
 #include "leat/version.h"
@@ -45,8 +45,8 @@ struct line {
 static void add(struct line *line, const char *text)
 {
     size_t size = strlen(text);
-    size_t room = sizeof line->text - line->size;
-    size = size < room ? size : room;
+    size_t left = sizeof line->text - line->size;
+    size = size < left ? size : left;
     memcpy(line->text + line->size, text, size);
     line->size += size;
 }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Handles a record or timer that has failed: stages its dead letter, and still applies it if it is
+ * a change of a table. */
 #include "task/dead_letters.h"
 
 #include "record/extensions/flags.h"
@@ -14,24 +16,24 @@ const struct config_operator *task_failed_operator(const struct task *task)
     return node->kind == GRAPH_OPERATOR ? &program->config->operators[node->config_index] : NULL;
 }
 
-void task_stage_dead_letter(struct task *task, const struct failed_work *letter)
+void task_stage_dead_letter(struct task *task, const struct failed_work *failed)
 {
     const struct program *program = task->program;
     ensure(task->outputs == NULL && program->graph->dead_letter != GRAPH_NONE);
-    const leat_record *read = letter->record != NULL ? letter->record : task_released_record(task);
+    const leat_record *read = failed->record != NULL ? failed->record : task_released_record(task);
     struct dead_letter dead = {
         .record = read == NULL ? &task->work->given : read,
         .from_topic = read != NULL,
-        .why = letter->why->text,
+        .why = failed->why->text,
         .application = program->config->application,
-        .attempts = letter->attempts,
-        .omit = letter->omit,
+        .attempts = failed->attempts,
+        .omit = failed->omit,
     };
     if (read != NULL) {
-        dead.pack_number = letter->record != NULL ? task->pack_number : task_released_number(task);
+        dead.pack_number = failed->record != NULL ? task->pack_number : task_released_number(task);
     }
-    if (letter->node != GRAPH_NONE) {
-        const struct graph_node *node = &program->graph->nodes[letter->node];
+    if (failed->node != GRAPH_NONE) {
+        const struct graph_node *node = &program->graph->nodes[failed->node];
         dead.node = node->name;
         if (node->kind == GRAPH_OPERATOR) {
             dead.plugin = program->plugins[node->config_index]->descriptor.name;
@@ -52,6 +54,8 @@ bool task_keeps_failed_record(const struct task *task, uint32_t node)
     return owner != NULL && owner->inputs[0].rows != NULL;
 }
 
+/* Makes the failure of a table's change fatal, since skipping the change would leave its group
+   wrong. */
 static enum status require_change(enum status status, struct error *error)
 {
     if (status != STATUS_BAD_RECORD) {

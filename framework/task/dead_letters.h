@@ -18,8 +18,8 @@ struct failed_work {
 
 /** The operator that failed; NULL = another node did. */
 const struct config_operator *task_failed_operator(const struct task *task);
-/** Stages the letter, after its work item was undone. */
-void task_stage_dead_letter(struct task *task, const struct failed_work *letter);
+/** Stages the dead letter, after its work item was undone. */
+void task_stage_dead_letter(struct task *task, const struct failed_work *failed);
 
 /** Whether the node is the repartition of an aggregate over a table. Its records are changes of
  *  groups that later ones build on, so `on_error` may drop their results but not themselves. */

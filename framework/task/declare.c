@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks and records the calls by which an operator describes itself in init. */
 #include "task/declare.h"
 
 #include "base/bytes.h"

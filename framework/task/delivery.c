@@ -69,7 +69,7 @@ static struct formats sink_formats(const struct task *task, uint32_t node)
                : (struct formats){0};
 }
 
-static bool is_chosen(const struct task *task, uint32_t node)
+static bool has_topic_by(const struct task *task, uint32_t node)
 {
     const struct graph *graph = task->program->graph;
     return graph->nodes[node].kind == GRAPH_SINK &&
@@ -83,7 +83,7 @@ void task_prepare_sinks(struct task *task)
         if (task->codec == NULL && formats_used(sink_formats(task, node))) {
             task->codec = codec_create(task->program->warnings);
         }
-        task->has_special_sink |= task->codec != NULL || is_chosen(task, node);
+        task->has_special_sink |= task->codec != NULL || has_topic_by(task, node);
     }
 }
 
@@ -164,6 +164,7 @@ void task_stage(struct task *task, uint32_t topic, const leat_record *record)
     }
 }
 
+/* Stages a record for the topic `name`, which the `topic_by` of a sink has given. */
 static enum status stage_routed(struct task *task, const struct graph_node *sink, leat_bytes name,
                                 const leat_record *record, struct error *error)
 {
@@ -186,12 +187,12 @@ static enum status stage_routed(struct task *task, const struct graph_node *sink
 }
 
 /* Stages a record for a sink that may have a format or `topic_by`. The partition is chosen by the
-   encoded key, as Java's producer does. A chosen topic comes in the last header, from the node that
-   the plan has put in front of the sink. */
+   encoded key, as Java's producer does. The topic's name comes in the last header, from the node
+   that the plan has put in front of the sink. */
 static enum status stage_special(struct task *task, uint32_t node, const leat_record *record)
 {
     const struct graph_node *sink = &task->program->graph->nodes[node];
-    bool chosen = is_chosen(task, node);
+    bool chosen = has_topic_by(task, node);
     leat_record plain = *record;
     leat_bytes topic = chosen ? plain.headers[--plain.header_count].value : (leat_bytes){0};
     leat_record encoded = plain;
@@ -230,8 +231,8 @@ static leat_status process_row(struct instance *instance, const leat_record *row
     return returned;
 }
 
-/* Calls `process` for a tombstone, and warns if the node drops it. A node on the way of rows to a
-   table must pass their tombstones on, or deleted rows stay. */
+/* Calls `process` for a tombstone, and warns if the node drops it. A node upstream of a
+   table must forward tombstones, or deleted rows stay. */
 static leat_status process_null(struct instance *instance, const leat_record *record)
 {
     const struct graph_node *node = instance->graph_node;
@@ -288,6 +289,7 @@ enum status task_process(struct instance *instance, const leat_record *record)
     return call_with_key(instance, record, false, true);
 }
 
+/* Gives a record to the node's sorter, and calls `process` unless the sorter keeps the record. */
 static enum status sort_or_call(struct instance *instance, const struct graph_edge *edge,
                                 const leat_record *record)
 {

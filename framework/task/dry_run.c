@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Calls init and close of one operator on empty stores, to check its parameters and to learn what
+ * it declares. */
 #include "task/dry_run.h"
 
 #include "base/bytes.h"
@@ -8,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { DECLARES_SINCE = 3 }; /* The ABI that has leat_declare_time. */
+enum { DECLARES_SINCE = 3 }; /* The first ABI version that has leat_declare_time. */
 
 /* Gives a failure of init its place in the file. A failure that begins with "NAME: " is reported at
    the parameter or clause of that name. */
@@ -53,6 +55,8 @@ void dry_run_finish(struct dry_run *dry_run)
     meters_finish(&dry_run->meters);
 }
 
+/* Opens and closes one instance of the operator. Its declarations go to `declared`, unless that is
+   NULL. */
 static enum status run_dry_run(const struct program *program, size_t index,
                                struct declared *declared, struct error *error)
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Samples the keys that a task uses in a node, so that a key which two tasks use can be found. */
 #include "task/key_sample.h"
 
 #include "base/status.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the records that a node with leat_prepare will get next, and adds them to its batch. */
 #include "task/look_ahead.h"
 
 #include "base/try.h"
@@ -106,9 +107,9 @@ leat_status look_ahead_forward(struct instance *instance, uint32_t output,
 
 void look_ahead_begin(struct instance *target, uint32_t input)
 {
-    for (struct instance *above = target->task->instances; above < target; above++) {
-        if (above->answers != NULL) {
-            answers_rewind_preview(above, input);
+    for (struct instance *upstream = target->task->instances; upstream < target; upstream++) {
+        if (upstream->answers != NULL) {
+            answers_rewind_preview(upstream, input);
         }
     }
     answers_begin(target, input);

@@ -197,8 +197,8 @@ struct loading {
 };
 
 /* Records an operator's declarations in a dry run. An init that fails here fails again in its task,
-   which knows what to do about it. But a mistake in an expression is one of the file, so every
-   command reports it with its line. Where mistakes are collected, program_check does that. */
+   which knows what to do about it. But an error in an expression is one of the file, so every
+   command reports it with its line. Where errors are collected, program_check does that. */
 static enum status learn(const struct loading *loading, size_t index, struct error *error)
 {
     const struct config_operator *node = &loading->config->operators[index];
@@ -346,7 +346,7 @@ enum status program_check(const struct program *program, struct error *error)
 {
     const struct config *config = program->config;
     for (size_t i = 0; i < config->operator_count; i++) {
-        /* A half has the parameters of its node, and so the same mistakes. */
+        /* A half has the parameters of its node, and so the same errors. */
         if (program->parameters[i] != NULL && !config_part_is_half(config->operators[i].part)) {
             TRY(error_collect(config->mistakes, dry_run_check(program, i, error), error));
         }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs an operator's read callback on a store, so that its state can be queried as rows. */
 #include "task/reader.h"
 
 #include "base/clock.h"
@@ -15,10 +16,11 @@ struct reader {
     struct dry_run dry_run;
     struct declared declared;
     const struct reading *reading;
-    struct buffer last; /* The next row's key may not be below it. */
+    struct buffer last; /* The key of the last row. The next one must not be smaller. */
     bool ended;         /* The caller takes no more rows. */
 };
 
+/* Passes a row that the operator forwards on to the caller, after checking its order and bounds. */
 static leat_status take_row(void *self, uint32_t output, const leat_record *row)
 {
     struct reader *reader = self;
@@ -95,6 +97,7 @@ static enum status check_format(const struct task *task, const struct task_table
                                  table->name, held, table->format);
 }
 
+/* Attaches the store, restores the watermark, and calls the operator's read callback. */
 static enum status call_read(struct reader *reader, struct error *error)
 {
     const struct reading *reading = reader->reading;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Looks up and caches the topics that sinks with `topic_by` write to. */
 #include "task/routes.h"
 
 #include "record/utf8.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Holds what all instances of a node share in one process, such as the object of leat_shared. */
 #include "task/shared.h"
 
 #include "base/bytes.h"

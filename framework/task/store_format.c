@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads, checks and writes the format number that tells the layout of each store's data. */
 #include "task/store_format.h"
 
 #include "task/declare.h"
 
-/* It stands among the LEAT_NODE_ flags, which the plan hands on to the graph. */
+/* The operator also reads older formats of its stores. This bit is kept with the LEAT_NODE_ flags,
+   which the plan copies to the graph. */
 enum { NODE_OLDER_FORMATS = 1 << 30 };
 
 enum status store_format_read(const struct task *task, const struct task_table *table,
@@ -17,8 +19,8 @@ enum status store_format_read(const struct task *task, const struct task_table *
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-/* Whether the operator can read a stored format. A claim asks before any init, and a reader's graph
-   has no flags, so both places count. */
+/* Returns whether the operator can read a stored format. It looks at the flags of both the instance
+   and the graph: recovery asks before any init, and the graph of a reader has no flags. */
 bool store_format_fits(const struct task *task, const struct task_table *table, uint32_t format)
 {
     for (size_t i = 0; format < table->format && i < task->instance_count; i++) {
@@ -42,6 +44,7 @@ enum status store_format_write(struct task *task, const struct task_table *table
                     table->format == 0 ? (struct bytes){0} : value, error);
 }
 
+/* Notes that the operator also reads older formats. Operators call it in init. */
 static void declare_older(leat_context *context)
 {
     struct instance *instance = context->instance;
@@ -53,6 +56,7 @@ static void declare_older(leat_context *context)
     }
 }
 
+/* Records the operator's own format as that of the store's data, in the running transaction. */
 static leat_status raise_format(leat_store *store)
 {
     struct task *task = store->instance->task;

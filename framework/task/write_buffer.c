@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Calls the operators that buffer state writes in memory: after each record or timer to keep or
+ * drop its writes, and before a commit to flush them. */
 #include "task/write_buffer.h"
 #include "task/work.h"
 

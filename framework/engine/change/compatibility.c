@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks a topology file against the state that the group's committed offsets describe. */
+/* Checks a topology file against the state that the group's committed offsets describe.
+ * shape.h defines shape, signature and version. */
 #include "engine/change/compatibility.h"
 
 #include "base/log.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements `--close-windows`: moves each node's watermark from one pending result to the next. */
 #include "task/time/closing.h"
 
 #include "task/time/sorting.h"
@@ -18,9 +19,9 @@ int64_t task_next_result(struct instance *instance)
 bool task_is_closed_upstream(struct task *task, uint32_t node)
 {
     for (size_t i = 0; i < task->instance_count; i++) {
-        struct instance *above = &task->instances[i];
-        if (graph_reaches(task->program->graph, above->node, node, GRAPH_IN_TASK) &&
-            task_next_result(above) != INT64_MAX) {
+        struct instance *upstream = &task->instances[i];
+        if (graph_reaches(task->program->graph, upstream->node, node, GRAPH_IN_TASK) &&
+            task_next_result(upstream) != INT64_MAX) {
             return false;
         }
     }

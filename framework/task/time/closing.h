@@ -14,7 +14,7 @@ void task_set_closing(struct task *task, bool closing);
  *  INT64_MAX: there is none. INT64_MIN: the store has failed. */
 int64_t task_next_result(struct instance *instance);
 /** Closing, when no timer is due: moves the watermark of one node that releases results to its next
- * timer. That node's inputs are idle, and the nodes above it are closed. False: there is none. */
+ * timer. That node's inputs are idle, and its upstream nodes are closed. False: there is none. */
 bool task_close_next(struct task *task);
 /** Whether no node of the task upstream of this one has results to release. */
 bool task_is_closed_upstream(struct task *task, uint32_t node);

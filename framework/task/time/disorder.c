@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds records that reach a node out of their order of time, and warns of them. */
 #include "task/time/disorder.h"
 
 #include "base/bounds.h"

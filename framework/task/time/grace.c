@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Grace: keeps the stream time of a node from falling when its extra grace grows, by an upgrade or
- * a changed file. Closed windows would otherwise open again, and be reported twice.
+ * Grace: keeps the watermark that a node sees from falling when its extra grace grows, by an
+ * upgrade or a changed file. Closed windows would otherwise open again, and be reported twice.
  *
- * FORMAT_TABLE maps "=grace/NODE" to the extra grace and the lower bound of the stream time, 8
+ * FORMAT_TABLE maps "=grace/NODE" to the extra grace and the lower bound of that watermark, 8
  * bytes each. No entry means 0 for both.
  */
 #include "base/try.h"

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Lets a lookup go on while the source of its table is idle, up to the time at which a window or
+ * timer upstream of that table gives its next result. */
 #include "task/time/idle_tables.h"
 
 #include "task/time/closing.h"
 #include "task/time/timer.h"
 
-/* Returns when the next result is due. That includes an expiry, which closing leaves out. */
+/* Returns the watermark at which the instance gives its next result. The expiry of a row counts as
+   one, although task_next_result leaves it out. Returns 0 if the store fails, so that lookups
+   wait. */
 static int64_t first_due(struct instance *instance)
 {
-    struct error error; /* The store fails again where that is handled. */
+    struct error error; /* It is dropped, since firing the timer reports the same failure. */
     int64_t expiry_ms = INT64_MAX;
     if (instance->graph_node->expires_rows &&
         timer_first_result(instance, &expiry_ms, &error) != STATUS_OK) {
@@ -29,9 +33,9 @@ int64_t task_first_due_for_tables(struct task *task)
 
 bool task_pass_idle_tables(struct task *task)
 {
-    bool waits = false;
-    for (size_t i = 0; i < task->instance_count && !waits; i++) {
-        waits = task->instances[i].graph_node->limited;
+    bool has_lookup = false;
+    for (size_t i = 0; i < task->instance_count && !has_lookup; i++) {
+        has_lookup = task->instances[i].graph_node->limited;
     }
-    return waits && node_times_pass_idle_tables(task->times, task_first_due_for_tables(task));
+    return has_lookup && node_times_pass_idle_tables(task->times, task_first_due_for_tables(task));
 }

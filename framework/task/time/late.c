@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Collects how late the records of each node were, and writes the warnings about late records and
+ * about results that still wait. */
 #include "task/time/late.h"
 
 #include "base/bytes.h"
@@ -11,10 +13,11 @@
 enum { WARN_EVERY_MS = 60000 };
 
 struct late_node {
-    atomic_llong behind_ms, grace_ms, watermark; /* the largest of each */
-    atomic_llong waiting, order_ms;
-    atomic_bool disordered;
-    atomic_bool backdates, delays, keeps_late;
+    atomic_llong lateness_ms, grace_ms, watermark; /* Each is the largest that was noted. */
+    atomic_llong waiting;   /* The records that a run to the end has left in sorters. */
+    atomic_llong order_ms;  /* The `order` that would have sorted all records. */
+    atomic_bool disordered; /* A sorter has warned of disorder. */
+    atomic_bool backdates, delays, keeps_late; /* Each is set when its case is first seen. */
     int64_t warned_count, warned_ms;
 };
 
@@ -42,25 +45,26 @@ static void raise_to(atomic_llong *largest, int64_t value)
     }
 }
 
-void late_note(struct late *late, uint32_t node, int64_t behind_ms, int64_t grace_ms)
+void late_note(struct late *late, uint32_t node, int64_t lateness_ms, int64_t grace_ms)
 {
-    raise_to(&late->nodes[node].behind_ms, behind_ms);
+    raise_to(&late->nodes[node].lateness_ms, lateness_ms);
     raise_to(&late->nodes[node].grace_ms, grace_ms);
 }
 
+/* Sets the flag, and returns true to the one caller that has found it unset. */
 static bool is_first(atomic_bool *seen)
 {
     return !atomic_load_explicit(seen, memory_order_relaxed) && !atomic_exchange(seen, true);
 }
 
-static bool feeds_timed_repartition(const struct graph *graph, uint32_t node)
+static bool reaches_timed_repartition(const struct graph *graph, uint32_t node)
 {
-    bool feeds = false;
-    for (uint32_t t = 0; t < graph->topic_count && !feeds; t++) {
-        feeds = graph->topics[t].timed &&
-                graph_reaches(graph, node, graph->topics[t].node, GRAPH_IN_TASK);
+    bool reaches = false;
+    for (uint32_t t = 0; t < graph->topic_count && !reaches; t++) {
+        reaches = graph->topics[t].timed &&
+                  graph_reaches(graph, node, graph->topics[t].node, GRAPH_IN_TASK);
     }
-    return feeds;
+    return reaches;
 }
 
 /* Warns once if older timestamps may be late after a repartition. A plugin that declares nothing
@@ -71,7 +75,7 @@ void late_note_backdating(struct late *late, uint32_t node)
     if (!is_first(&late->nodes[node].backdates)) {
         return;
     }
-    if (!graph->nodes[node].time_use.declared && feeds_timed_repartition(graph, node)) {
+    if (!graph->nodes[node].time_use.declared && reaches_timed_repartition(graph, node)) {
         log_warn("task",
                  "node \"%s\" gives records an older timestamp than they came with, and a "
                  "repartition with windows or timers after it follows: they may be late there; set "
@@ -80,7 +84,7 @@ void late_note_backdating(struct late *late, uint32_t node)
     }
 }
 
-/* The first operator with timers of event time that an output leads to, or GRAPH_NONE. */
+/* Returns the first operator with timers of event time that an output leads to, or GRAPH_NONE. */
 static uint32_t timed_reader(const struct graph *graph, const struct graph_output *output)
 {
     for (uint32_t i = 0; i < graph->node_count; i++) {
@@ -140,7 +144,8 @@ static void append_duration(struct buffer *text, int64_t ms)
     buffer_append_text(text, duration);
 }
 
-static bool sets_time_in_vain(struct late *late, uint32_t index)
+/* Returns whether the node changes timestamps that no watermark follows. */
+static bool sets_unfollowed_time(struct late *late, uint32_t index)
 {
     const struct graph_node *node = &late->graph->nodes[index];
     bool assigns = false;
@@ -208,7 +213,7 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     struct buffer text = {0};
     append_counts(&text, counts);
     buffer_append_text(&text, end ? "; the latest came " : " so far; the latest came ");
-    append_duration(&text, atomic_load(&own->behind_ms));
+    append_duration(&text, atomic_load(&own->lateness_ms));
     bool looks_up = graph->nodes[node].time_use.lookups != 0;
     buffer_format(&text, " late, and \"%s\": \"", looks_up ? "history" : "grace");
     append_duration(&text, atomic_load(&own->grace_ms));
@@ -219,13 +224,14 @@ void late_warn(struct late *late, uint32_t node, struct late_counts counts, int6
     if (end) {
         buffer_append_text(&text, "; topology reset reads dropped records again");
     }
-    for (uint32_t above = 0; above < graph->node_count; above++) {
-        if (graph_reaches(graph, above, node, GRAPH_IN_TIME) && sets_time_in_vain(late, above)) {
+    for (uint32_t upstream = 0; upstream < graph->node_count; upstream++) {
+        if (graph_reaches(graph, upstream, node, GRAPH_IN_TIME) &&
+            sets_unfollowed_time(late, upstream)) {
             buffer_format(&text,
                           "; node \"%s\" sets the timestamp, but the watermark follows only the "
                           "\"timestamp\" of a source, or of a sql node with no repartition or "
                           "timed node above it",
-                          graph->nodes[above].name);
+                          graph->nodes[upstream].name);
         }
     }
     log_warn("task", "node \"%s\": %s", graph->nodes[node].name, buffer_text(&text));

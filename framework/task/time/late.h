@@ -15,8 +15,8 @@ struct late *late_create(const struct graph *graph);
 /** Takes NULL. */
 void late_destroy(struct late *late);
 
-/** Any thread. A record came `behind_ms` after its time, and needed that grace. */
-void late_note(struct late *late, uint32_t node, int64_t behind_ms, int64_t grace_ms);
+/** Any thread. A record came `lateness_ms` after its time, and needed that grace. */
+void late_note(struct late *late, uint32_t node, int64_t lateness_ms, int64_t grace_ms);
 /** Any thread. The node has made a timestamp older, and no watermark follows that. */
 void late_note_backdating(struct late *late, uint32_t node);
 
@@ -47,9 +47,9 @@ struct late_counts {
 /** One thread. Warns of new late records at once, then once a minute, and at the `end`. */
 void late_warn(struct late *late, uint32_t node, struct late_counts counts, int64_t now_ms,
                bool end);
-/** Whether the timers that a node has left at the end are worth a line. */
+/** Whether to warn of the timers that a node has left at the end of a run. */
 bool late_wants_timers(const struct graph_node *node);
-/** `timers` are those of stream time. */
+/** Warns of windows and timers that are left at the end of a run. `timers` are of event time. */
 void late_warn_open(const struct graph_node *node, int64_t timers, int64_t wall_timers);
 
 #endif

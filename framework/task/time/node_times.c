@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Computes the watermark of each node of a task from the times of its inputs. node_times.h defines
+ * the terms. */
 #include "task/time/node_times.h"
 
 #include "base/bounds.h"
@@ -23,10 +25,10 @@ struct time_clock {
 struct time_node {
     int64_t watermark, fired;
     int64_t committed_fired;
-    int64_t pull;        /* how far it and the timed nodes below it have come by their own clocks */
-    int64_t stream_pull; /* the same for the nodes above its inputs that are no lookup tables */
-    int64_t advanced_ms; /* `idle_advance` has counted the wall clock up to here */
-    int64_t lag_ms;      /* as in the graph */
+    int64_t pull;          /* how far it and timed nodes downstream have come by their own clocks */
+    int64_t stream_pull;   /* the same, for upstream nodes that do not lead to its lookup tables */
+    int64_t advanced_ms;   /* `idle_advance` has counted the wall clock up to here */
+    int64_t lag_ms;        /* as in the graph */
     int64_t idle_table_ms; /* of a join: see graph_idle_table_time */
     bool tables_closed;
 };
@@ -231,7 +233,7 @@ static inline int64_t time_of_clocks(const struct node_times *times, const struc
     return smaller(smaller(least, most), hold);
 }
 
-/* How far the timed nodes below an operator have come. */
+/* Returns how far the timed nodes downstream of an operator have come. */
 static int64_t pull_of_readers(const struct node_times *times, const struct graph_node *node)
 {
     int64_t pull = NO_TIME;

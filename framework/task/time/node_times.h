@@ -11,7 +11,7 @@
  *
  * Invariants
  *  - A watermark falls only when the task begins again from what was committed.
- *  - When a timed node moves on, so do the nodes above it: their results would be late otherwise.
+ *  - When a timed node moves on, so do its upstream nodes: their results would be late otherwise.
  *    Closing and `idle_advance` move none of those. Nor does the lookup table of a node that keeps
  *    no history, since such a node takes records of any age. A sorter moves no other node.
  *
@@ -48,7 +48,7 @@ void node_times_raise_input(struct node_times *times, uint32_t input, int64_t ti
 void node_times_set_idle(struct node_times *times, uint32_t input, bool idle);
 /** When the first result is due upstream of an idle repartition, or INT64_MAX. */
 void node_times_set_first_due(struct node_times *times, uint32_t input, int64_t due_ms);
-/** From now on the time of this input does not limit the times that are assigned behind it. */
+/** From now on the time of this input does not limit the times that are assigned after it. */
 void node_times_lift_limit(struct node_times *times, uint32_t input);
 /** For `idle_advance`: no record has come since then. INT64_MAX: records are coming. */
 void node_times_set_quiet(struct node_times *times, uint32_t input, int64_t since_ms);
@@ -85,7 +85,7 @@ struct record_time node_times_begin_record(struct node_times *times);
 /** The input of the record that was taken last. A released record sets its own for a while. */
 uint32_t node_times_input(const struct node_times *times);
 void node_times_set_input(struct node_times *times, uint32_t input);
-/** The record time behind a node that assigns this timestamp. */
+/** The record time after a node that assigns this timestamp. */
 struct record_time node_times_assign(struct node_times *times, uint32_t node, int64_t timestamp_ms,
                                      struct record_time before);
 /** Keeps what was assigned, or forgets it if the record failed. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decides which sort key the results of a callback carry. order.h gives the rules. */
 #include "task/time/order.h"
 
 #include "base/try.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the sorted record, timer or tick that is due next in a task, and runs it. */
 #include "task/time/scheduler.h"
 
 #include "base/try.h"
@@ -22,7 +23,7 @@ struct due {
     int64_t earliest_ms; /* No timer or tick is set for an earlier time, due or not. */
 };
 
-/* The time by which the timers of an instance are due. A stream time may be NO_TIME. */
+/* The time by which the timers of an instance are due. A watermark may be NO_TIME. */
 static int64_t present_time(const struct instance *instance, leat_time_kind kind, int64_t wall_ms)
 {
     return kind == LEAT_WALL_TIME

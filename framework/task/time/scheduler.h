@@ -37,7 +37,7 @@ int64_t task_next_wall(struct task *task, int64_t wall_ms);
 bool task_waits_for_time(const struct task *task);
 /** Moves the fired times as far as the timers have run. */
 void task_note_fired(struct task *task);
-/** Whether no timer is due, and no node of the task at or above this one has results to release. */
+/** Whether no timer is due, and no node of the task up to this one has results to release. */
 bool task_is_closed(struct task *task, uint32_t node, int64_t wall_ms);
 
 /** What task_run_timer has run. It lasts until the next work item begins. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Makes, encodes and compares the keys that order the records, timers and ticks of a job. */
 #include "task/time/sort_key.h"
 
 #include <string.h>

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps the records that wait in a sorter, as a heap of sorted runs, and saves them to the store in
+ * blocks. sort_queue.h defines item, run and block. */
 #include "task/time/sort_queue.h"
 
 #include "base/bounds.h"
@@ -35,7 +37,7 @@ struct run {
     int64_t time_ms;     /* The sort time of its next item. */
     struct buffer items; /* Of a block that is not loaded: the head of its first item. */
     size_t at;           /* Where its next item begins. */
-    struct buffer key;   /* In the store. It is empty while the run is no block. */
+    struct buffer key;   /* In the store. It is empty while the run is not a block. */
     bool loaded;
     struct run *next_released;
 };
@@ -142,6 +144,7 @@ struct bytes sort_item_encode(const struct sort_item *item, struct arena *arena)
     return (struct bytes){encoded, size};
 }
 
+/* Fills `item` with views of an encoded item. Returns false if the item is damaged. */
 static bool decode_item(const uint8_t *encoded, struct arena *arena, struct sort_item *item)
 {
     const uint8_t *fields = encoded + head_size(encoded);
@@ -388,7 +391,8 @@ enum status sort_queue_peek(struct sort_queue *queue, struct store_table *table,
     return decode_item(next_item(run), arena, item) ? STATUS_OK : report_damage(queue, error);
 }
 
-/* Merges copies of the runs, which share their items with the originals. */
+/* Reads the next items without removing them. It merges copies of the runs, which share their items
+   with the originals. */
 enum status sort_queue_peek_many(struct sort_queue *queue, struct store_table *table,
                                  struct arena *arena, struct sort_peek *peek, struct error *error)
 {
@@ -439,6 +443,8 @@ void sort_queue_pop(struct sort_queue *queue)
 
 /* ---- The store ---- */
 
+/* Adds a stored block to the heap. A block that is partly released is loaded whole, and its
+   released items are skipped. Of any other block only the first head is kept. */
 static void add_block(struct sort_queue *queue, struct bytes key, struct bytes value)
 {
     const uint8_t *first = value.data;
@@ -479,6 +485,8 @@ bool sort_queue_load(struct sort_queue *queue, struct bytes key, struct bytes va
     return true;
 }
 
+/* Writes `block` to the store under a key made of its first item, adds it to the heap, and empties
+   the buffer. */
 static enum status write_block(struct sort_queue *queue, struct buffer *block,
                                struct sort_writer writer, struct error *error)
 {
@@ -494,7 +502,8 @@ static enum status write_block(struct sort_queue *queue, struct buffer *block,
     return writer.write(writer.opaque, name, value, error);
 }
 
-/* Merges the runs that are no blocks yet, since disorder makes many short ones. */
+/* Writes the runs that are only in memory as blocks. It merges them first, since disorder makes
+   many short runs. */
 static enum status write_blocks(struct sort_queue *queue, struct sort_writer writer,
                                 struct error *error)
 {

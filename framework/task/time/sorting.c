@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Holds a node's records in a sorter, and releases them in order of time. sorting.h defines the
+ * terms. */
 #include "task/time/sorting.h"
 
 #include "base/hash.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps the periodic timers (ticks) of one operator instance, and finds the next one to fire. */
 #include "task/time/ticks.h"
 
 #include "base/bytes.h"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Sets, finds, counts and fires the durable timers of a task, which are keys of TIMER_TABLE.
+ * timer.h gives the layout of a key, and defines a step. */
 #include "task/time/timer.h"
 #include "task/work.h"
 
@@ -13,7 +15,7 @@ enum { TIMER_HEAD_SIZE = 9 /* kind and time */, TIMER_NAME_SIZE = 101, TIMER_TIC
 
 static const struct bytes empty = {"", 0}; /* The value of every entry. */
 
-/* No timer of an instance is earlier than this. */
+/* A lower bound for the timers of one instance, which saves most searches of the store. */
 struct next_timer {
     int64_t time_ms; /* INT64_MAX: it has none. */
     bool exact;      /* A timer is set for that time. */
@@ -57,6 +59,7 @@ static bool has_role(uint32_t id, uint32_t role_id)
     return id == role_id && role_id != 0;
 }
 
+/* Returns whether the timer only removes expired state, as those of a `ttl` do. */
 static bool is_expiry(const struct instance *instance, const leat_timer *timer)
 {
     uint32_t first_id = roles_of(instance)->first_expiry_id;
@@ -65,7 +68,7 @@ static bool is_expiry(const struct instance *instance, const leat_timer *timer)
 
 /* ---- The key ---- */
 
-/* Kind and time, a node's name of 100 bytes and its NUL, id, mark. */
+/* A stored key adds kind, time, the node's name and its NUL, id and null mark to the key. */
 _Static_assert(STORE_KEY_LIMIT >= TASK_KEY_LIMIT + TIMER_HEAD_SIZE + TIMER_NAME_SIZE + 5,
                "every key fits");
 _Static_assert((LEAT_STREAM_TIME | LEAT_WALL_TIME) < TIMER_TICK, "a tick is told from a timer");
@@ -82,6 +85,7 @@ static int64_t timer_time(const uint8_t *head)
     return (int64_t)(get_u64(head + 1) ^ (UINT64_C(1) << 63));
 }
 
+/* Builds the stored key of a timer in the task's arena. */
 static struct bytes timer_key(struct instance *instance, leat_time_kind kind, uint32_t id,
                               int64_t time_ms, leat_bytes key)
 {
@@ -155,6 +159,8 @@ static enum status timer_write(struct instance *instance, leat_time_kind kind, u
                                : status;
 }
 
+/* Keeps a step in memory and not in the store. It fires next, so a write would be removed at
+   once. */
 static enum status hold_step(struct instance *instance, int64_t time_ms, leat_bytes key)
 {
     TRY(timer_check(instance, LEAT_STREAM_TIME, key));
@@ -215,9 +221,8 @@ static int64_t time_after(int64_t time_ms)
     return time_ms == INT64_MAX ? INT64_MAX : time_ms + 1;
 }
 
-/* Finds the first entry of TIMER_TABLE from this instance's timers of a time on. The view ends with
- * the
-   cursor. */
+/* Finds the first entry of TIMER_TABLE at or after this instance's timers of `time_ms`. The entry
+   may be another node's. `*key` is valid until the cursor is closed. */
 static enum status timer_from(struct instance *instance, leat_time_kind kind, int64_t time_ms,
                               struct store_cursor **cursor, struct bytes *key, struct error *error)
 {
@@ -394,13 +399,14 @@ enum status task_count_timers(struct task *task, struct open_timers *counts, int
     return STATUS_OK;
 }
 
-/* Stops after a few steps, so that no commit waits for the timers of other nodes. */
+/* Searches for a timer of the instance, and reports one as found if 256 seeks do not decide. So no
+   commit waits for a search through the timers of other nodes. */
 enum status timer_find_any(struct instance *instance, leat_time_kind kind, bool *found,
                            struct error *error)
 {
-    enum { MOST_STEPS = 256 };
+    enum { MOST_SEEKS = 256 };
     const struct next_timer *next = &instance->timers->next[kind];
-    for (int i = 0; i < MOST_STEPS && !next->exact && next->time_ms != INT64_MAX; i++) {
+    for (int i = 0; i < MOST_SEEKS && !next->exact && next->time_ms != INT64_MAX; i++) {
         TRY(timer_seek(instance, kind, next->time_ms, NULL, error));
     }
     *found = next->exact || next->time_ms != INT64_MAX;
@@ -454,7 +460,7 @@ void timer_drop(struct task *task)
     task_forget_timers(task);
 }
 
-/* Leaves out the time, since a periodic timer counts anew after an abort. */
+/* Builds a tick's identity without its time, since a periodic timer counts anew after an abort. */
 struct bytes timer_tick_identity(struct instance *instance, const leat_timer *tick)
 {
     return timer_key(instance, tick->kind | TIMER_TICK, tick->id, 0, (leat_bytes){0});
