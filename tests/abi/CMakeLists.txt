@@ -55,7 +55,7 @@ function(abi_host name include)
     target_link_libraries(test_${name} PRIVATE leat_flags leat_base Criterion::Criterion
         ${CMAKE_DL_LIBS})
     target_compile_definitions(test_${name} PRIVATE ABI_PLUGINS="${plugins}"
-        LEAT_LIBDIR="${CMAKE_INSTALL_LIBDIR}" ${ARGN})
+        LEAT_LIBDIR="${CMAKE_INSTALL_LIBDIR}" "LEAT_PACKAGED_PLUGINS=${LEAT_PACKAGED_PLUGINS}" ${ARGN})
     set_target_properties(test_${name} PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
     add_dependencies(test_${name} abi_0_1 abi_0_2 abi_0_3 abi_0_4 abi_today abi_next abi_1_0 abi_1_1 abi_no_entry
