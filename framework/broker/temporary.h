@@ -5,8 +5,8 @@
 
 #include "broker/broker.h"
 
-/** Before the broker is used. It then syncs nothing, and what it has read does not stay in the
- *  memory of the process. */
+/** Before the broker is used. It then syncs nothing and deletes no records, and what it has read
+ *  does not stay in the memory of the process. */
 void broker_local_make_temporary(struct broker *broker);
 
 #endif

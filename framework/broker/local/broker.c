@@ -230,11 +230,12 @@ static enum status cuts_work(struct local_environment *environment, MDB_txn *txn
     return STATUS_OK;
 }
 
-/* All partitions share a write, and so one sync of the disk. */
+/* All partitions share a write, and so one sync of the disk. A temporary log keeps its records,
+   since a deletion maps all their pages at once. */
 static enum status local_purge(struct broker *broker, const struct broker_position *positions,
                                size_t count, struct error *error)
 {
-    struct cuts cuts = {positions, count, true};
+    struct cuts cuts = {positions, count, !local_of(broker)->environment->temporary};
     enum status status = STATUS_OK;
     while (status == STATUS_OK && cuts.left) {
         status = local_write(local_of(broker)->environment, LOCAL_WRITE_TIMEOUT_MS, cuts_work,

@@ -5,7 +5,10 @@
 #include "broker/temporary.h"
 #include "engine/settings.h"
 
-enum { PATIENCE_MS = 3600000 }; /* A plugin may stand in a debugger. */
+enum {
+    PATIENCE_MS = 3600000,      /* A plugin may stand in a debugger. */
+    TRANSACTION_SIZE = 24 << 20 /* The embedded broker holds a transaction in memory. */
+};
 
 static char *text_in(const struct config *config, char *text)
 {
@@ -140,6 +143,7 @@ enum status trial_job_load(struct trial_job *job, const char *directory, struct 
     config->broker.session_timeout_ms = config->broker.transaction_timeout_ms = PATIENCE_MS;
     config->state.directory = text_in(config, memory_format("%s/state", directory));
     config->state.fast = true;
+    config->commit.size = TRANSACTION_SIZE / config->commit.growth;
     for (size_t i = 0; i < config->source_count; i++) {
         config->sources[i].start = CONFIG_START_EARLIEST;
         config->sources[i].idle_ms = 0;
