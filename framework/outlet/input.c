@@ -328,9 +328,16 @@ struct progress input_progress(const struct input *input)
     int64_t position = input->claimed > own->offset ? input->claimed : own->offset;
     int64_t next = input->queue.count == 0 ? input->end : offset_at(input, 0);
     bool has_time = has_time_before(input, position);
-    return (struct progress){own->topic, own->partition,        next > position ? next : position,
-                             position,   input->mark,           input->mark_ms,
-                             has_time,   input->intent.version, input->intent.end};
+    return (struct progress){own->topic,
+                             own->partition,
+                             next > position ? next : position,
+                             position,
+                             input->mark,
+                             input->mark_ms,
+                             has_time,
+                             input->intent.version,
+                             input->intent.end,
+                             input->intent.revision};
 }
 
 enum status input_maintain(struct input *input, int64_t now_us, struct error *error)
@@ -793,6 +800,7 @@ static enum status try_batch(struct attempt *attempt, struct write_result *resul
     const struct sink *sink = input->sink;
     leat_batch *batch = &attempt->batch;
     intent_begin_try(&input->intent, attempt->covered, batch);
+    outlet_set_revision(sink->outlet, input->intent.revision);
     int64_t began_us = clock_monotonic_us(sink->options.clock);
     enum status status = outlet_write_intent(
         sink->outlet, batch, (struct outlet_rejecter){reject_for_plugin, attempt}, error);

@@ -2,6 +2,7 @@
 #include "outlet/intent.h"
 
 #include "base/bytes.h"
+#include "record/extensions/sink_revision.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -49,6 +50,7 @@ void intent_adopt(struct intent *intent, const struct progress *committed)
     if (!same) {
         intent->version = committed->version;
         intent->end = committed->intent;
+        intent->revision = committed->revision;
         intent->tried = true;
         intent->progress = 0;
     }
@@ -87,6 +89,7 @@ enum status intent_open(struct intent *intent, const struct sink *sink, struct p
     ensure(!intent_is_open(intent) && end > progress.position);
     progress.version = next_version(intent, sink, &progress);
     progress.intent = end;
+    progress.revision = LEAT_REVISION_CURRENT;
     enum status status = positions_commit(positions, &progress, 1, sink->config->timeout_ms, error);
     if (status != STATUS_OK) {
         error->status = status == STATUS_RETRY ? STATUS_ABORT : status;
@@ -94,6 +97,7 @@ enum status intent_open(struct intent *intent, const struct sink *sink, struct p
     }
     intent->version = progress.version;
     intent->end = end;
+    intent->revision = progress.revision;
     intent->tried = false;
     intent->progress = 0;
     return STATUS_OK;

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "outlet/operator_calls.h"
 #include "record/extensions/sink_pattern.h"
+#include "record/extensions/sink_revision.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -26,6 +27,7 @@ struct leat_context {
     struct outlet_rejecter rejecter;
     size_t record_count;
     struct error refusal;
+    int revision;
     const struct leat_sink_advice *advice;
 };
 
@@ -163,8 +165,17 @@ static void host_declare_advice(leat_context *context, const struct leat_sink_ad
     context->advice = advice;
 }
 
+static int host_revision(leat_context *context)
+{
+    return context->revision;
+}
+
 static const void *host_extension(leat_context *context, const char *id)
 {
+    static const struct leat_sink_revision revision = {host_revision};
+    if (strcmp(id, LEAT_SINK_REVISION) == 0) {
+        return &revision;
+    }
     static const struct leat_sink_advice_extension advice = {host_declare_advice};
     if (strcmp(id, LEAT_SINK_ADVICE) == 0) {
         return &advice;
@@ -265,6 +276,7 @@ static struct outlet *create(const struct outlet_options *options)
     operator_calls_refuse(&outlet->host);
     outlet->context.host = &outlet->host;
     outlet->context.options = &outlet->options;
+    outlet->context.revision = LEAT_REVISION_CURRENT;
     arena_init(&outlet->context.arena, SCRATCH_KEPT_SIZE);
     return outlet;
 }
@@ -339,6 +351,11 @@ enum status outlet_write(struct outlet *outlet, leat_batch *batch, struct error 
     }
     const leat_record *failed = batch->bad < batch->count ? &batch->records[batch->bad] : NULL;
     return answer(outlet, status, "write", failed, error);
+}
+
+void outlet_set_revision(struct outlet *outlet, int revision)
+{
+    outlet->context.revision = revision;
 }
 
 enum status outlet_write_intent(struct outlet *outlet, leat_batch *batch,

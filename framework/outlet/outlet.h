@@ -70,6 +70,8 @@ struct outlet_rejecter {
     void *opaque;
 };
 
+/** Sets the revision of the batches that follow. At first it is the current one. */
+void outlet_set_revision(struct outlet *outlet, int revision);
 /** As outlet_write, for a batch under an intent. */
 enum status outlet_write_intent(struct outlet *outlet, leat_batch *batch,
                                 struct outlet_rejecter rejecter, struct error *error);

@@ -137,7 +137,8 @@ static enum status store_with_intent(struct positions *positions, const leat_pos
                                    .mark = -1,
                                    .has_time = from->offset > 0,
                                    .version = group.version,
-                                   .intent = stays ? group.intent : 0};
+                                   .intent = stays ? group.intent : 0,
+                                   .revision = group.revision};
     return positions_commit(positions, &moved, 1, positions->sink->config->timeout_ms, error);
 }
 

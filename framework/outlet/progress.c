@@ -9,12 +9,13 @@ void progress_write(const struct progress *progress, const char *instance,
                     struct broker_offset *offset)
 {
     char version[32] = "";
-    char intent[32] = "";
+    char intent[64] = "";
     if (progress->version > 0) {
         (void)snprintf(version, sizeof version, " version=%" PRId64, progress->version);
     }
     if (progress->intent > 0) {
-        (void)snprintf(intent, sizeof intent, " intent=%" PRId64, progress->intent);
+        (void)snprintf(intent, sizeof intent, " intent=%" PRId64 " revision=%d", progress->intent,
+                       progress->revision);
     }
     *offset = (struct broker_offset){progress->topic, progress->partition, progress->offset, ""};
     /* `topology lag` shows the instance, which must come last. */
@@ -31,14 +32,14 @@ void progress_read(struct progress *progress, const struct broker_offset *commit
 {
     progress->position = progress->offset = committed->offset;
     progress->mark = progress->has_time = -1;
-    progress->version = progress->intent = 0;
+    progress->version = progress->intent = progress->revision = 0;
     int fields =
         sscanf(committed->metadata, "position=%" SCNd64 " mark=%" SCNd64 "@%" SCNd64 " timed=%d",
                &progress->position, &progress->mark, &progress->mark_ms, &progress->has_time);
     const char *version = fields >= 3 ? strstr(committed->metadata, " version=") : NULL;
     if (version != NULL) {
-        (void)sscanf(version, " version=%" SCNd64 " intent=%" SCNd64, &progress->version,
-                     &progress->intent);
+        (void)sscanf(version, " version=%" SCNd64 " intent=%" SCNd64 " revision=%d",
+                     &progress->version, &progress->intent, &progress->revision);
     }
 }
 

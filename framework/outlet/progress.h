@@ -15,6 +15,7 @@ struct progress {
     int64_t mark, mark_ms;
     int has_time;            /* as in struct source_reading; -1: the metadata do not say */
     int64_t version, intent; /* as `version` and `end` of struct intent */
+    int revision;            /* of an open intent */
 };
 
 /** Fills all but topic and partition from what a sink's group has committed. */

@@ -130,6 +130,11 @@ leat_status template_read(leat_context *ctx, const struct template_rules *rules,
     return LEAT_OK;
 }
 
+void template_set_rules(struct template *template, const struct template_rules *rules)
+{
+    template->rules = rules;
+}
+
 void template_free(struct template *template)
 {
     free(template);

@@ -33,6 +33,8 @@ struct template;
  * and the text outlive the template. Free it also after a failure. */
 leat_status template_read(leat_context *ctx, const struct template_rules *rules, const char *text,
                           struct query *query, struct template **template);
+/** Changes how values are written. The rules have the same `kind` and `dated` as before. */
+void template_set_rules(struct template *template, const struct template_rules *rules);
 /** Takes NULL. */
 void template_free(struct template *template);
 /** Whether the template has neither a parameter nor a % code. */

@@ -3,12 +3,15 @@
 
 #include "base/try.h"
 #include "http_base/line.h"
+#include "record/extensions/sink_revision.h"
 #include "record/partitioner.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define NULL_TEXT "__HIVE_DEFAULT_PARTITION__"
 
 enum {
     LONGEST_SEGMENT = 255, /* of most file systems */
@@ -33,6 +36,7 @@ struct group {
 /* One call of layout_divide. */
 struct division {
     const struct layout *layout;
+    bool as_0_3; /* Release 0.3.0 has fixed the batch, and may have written some of its files. */
     const char *base; /* the last segment of each name */
     struct query_value *values;
     struct group **chains;
@@ -42,7 +46,7 @@ struct division {
 /* ---- Paths ---- */
 
 /* Readers such as Hive and Spark skip a directory that begins with a dot or an underscore. */
-static char *encode(char *to, leat_bytes value, bool first)
+static char *encode_ascii(char *to, leat_bytes value, bool first)
 {
     (void)first;
     if (value.size == 0) {
@@ -52,11 +56,57 @@ static char *encode(char *to, leat_bytes value, bool first)
     return template_encode(to, (leat_bytes){(const char *)value.data + 1, value.size - 1}, "-._");
 }
 
+/* Spark takes each %XX for one character, so UTF-8 beyond ASCII stays as it is. */
+static char *encode(char *to, leat_bytes value, bool first)
+{
+    const char *bytes = value.data;
+    size_t valid_end = 0;
+    for (size_t i = 0; i < value.size; i++) {
+        if (i >= valid_end) {
+            valid_end = i + leat_utf8_prefix(bytes + i, value.size - i);
+        }
+        const leat_bytes byte = {bytes + i, 1};
+        if (i < valid_end && (bytes[i] & 0x80) != 0) {
+            *to++ = bytes[i];
+        } else {
+            to = i == 0 ? encode_ascii(to, byte, first) : template_encode(to, byte, "-._");
+        }
+    }
+    return to;
+}
+
 static const struct template_rules rules = {.label = "path",
                                             .kind = TEMPLATE_NAME,
                                             .dated = true,
-                                            .null_text = "__HIVE_DEFAULT_PARTITION__",
+                                            .null_text = NULL_TEXT,
                                             .encode = encode};
+static const struct template_rules rules_of_0_3 = {.label = "path",
+                                                   .kind = TEMPLATE_NAME,
+                                                   .dated = true,
+                                                   .null_text = NULL_TEXT,
+                                                   .encode = encode_ascii};
+
+/* Spark refuses a whole folder for one directory "NAME=", and writes an empty value as null itself.
+   It skips a directory that begins with an underscore, unless that has a "=". */
+static leat_bytes make_readable(leat_context *ctx, leat_bytes path)
+{
+    size_t segments = 1;
+    for (const char *at = path.data; (at = strchr(at, '/')) != NULL; at++) {
+        segments++;
+    }
+    char *text = leat_scratch(ctx, path.size + segments * sizeof NULL_TEXT);
+    char *to = text;
+    for (const char *at = path.data; segments-- > 0;) {
+        size_t size = strcspn(at, "/");
+        bool hidden =
+            strncmp(at, NULL_TEXT, strlen(NULL_TEXT)) == 0 && memchr(at, '=', size) == NULL;
+        to = hidden ? mempcpy(stpcpy(to, "%5F"), at + 1, size - 1) : mempcpy(to, at, size);
+        to = size > 0 && at[size - 1] == '=' ? stpcpy(to, NULL_TEXT) : to;
+        *to++ = at[size];
+        at += size + 1;
+    }
+    return (leat_bytes){text, (size_t)(to - text) - 1};
+}
 
 /* What is wrong with a filled path, or NULL. */
 static const char *find_fault(const char *path)
@@ -125,6 +175,7 @@ static leat_status make_name(const struct division *division, leat_context *ctx,
     if (status != LEAT_OK || (path.size == 0 && template_is_constant(layout->path))) {
         return status;
     }
+    path = division->as_0_3 ? path : make_readable(ctx, path);
     size_t size = path.size + 1 + strlen(division->base);
     const char *fault = find_fault(path.data);
     /* Without a parameter each record would fail, so the destination's refusal stops the run. */
@@ -233,22 +284,32 @@ static struct file *make_files(const struct division *division, leat_context *ct
     return files;
 }
 
+/* Readers also skip a file that begins with a dot or an underscore, as a topic may. */
 static const char *make_base(const struct layout *layout, leat_context *ctx,
-                             const leat_batch *batch)
+                             const leat_batch *batch, bool as_0_3)
 {
-    size_t size = strlen(batch->to.topic) + NUMBERS_SIZE + strlen(layout->suffix);
+    const char *topic = batch->to.topic;
+    char first[4] = {*topic};
+    if (!as_0_3) {
+        (void)encode_ascii(first, (leat_bytes){topic, 1}, true);
+    }
+    size_t size = strlen(topic) + NUMBERS_SIZE + strlen(layout->suffix);
     char *base = leat_scratch(ctx, size);
-    (void)snprintf(base, size, "%s-%" PRId32 "-%020" PRId64 "-%" PRId64 "%s", batch->to.topic,
+    (void)snprintf(base, size, "%s%s-%" PRId32 "-%020" PRId64 "-%" PRId64 "%s", first, topic + 1,
                    batch->to.partition, batch->to.offset, batch->version, layout->suffix);
     return base;
 }
 
-leat_status layout_divide(const struct layout *layout, leat_context *ctx, const leat_batch *batch,
+leat_status layout_divide(struct layout *layout, leat_context *ctx, const leat_batch *batch,
                           struct file **files, size_t *count)
 {
+    const struct leat_sink_revision *revision = leat_extension(ctx, LEAT_SINK_REVISION);
+    bool as_0_3 = revision != NULL && revision->of_batch(ctx) == LEAT_REVISION_0_3;
+    template_set_rules(layout->path, as_0_3 ? &rules_of_0_3 : &rules);
     struct division division = {
         .layout = layout,
-        .base = make_base(layout, ctx, batch),
+        .as_0_3 = as_0_3,
+        .base = make_base(layout, ctx, batch, as_0_3),
         .values = leat_scratch(ctx, layout->query.count * sizeof *division.values),
         .chain_count = batch->count / RECORDS_PER_CHAIN + 1};
     division.chains = leat_scratch(ctx, division.chain_count * sizeof(struct group *));

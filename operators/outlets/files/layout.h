@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Layout: which records of a batch go into which file. It depends only on them, B and V. */
+/* Layout: which records of a batch go into which file. It depends only on them and the intent. */
 #ifndef LEAT_FILES_LAYOUT_H
 #define LEAT_FILES_LAYOUT_H
 
@@ -27,7 +27,7 @@ void layout_finish(struct layout *layout);
 
 /** Rejects each failed record, and gives the files of the others, in byte order of their names and
  * in scratch memory. */
-leat_status layout_divide(const struct layout *layout, leat_context *ctx, const leat_batch *batch,
+leat_status layout_divide(struct layout *layout, leat_context *ctx, const leat_batch *batch,
                           struct file **files, size_t *count);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "outlets/files/testing_s3.h"
 #include "outlets/files/testing_store.h"
+#include "record/extensions/sink_revision.h"
 
 #include <criterion/criterion.h>
 #include <errno.h>
@@ -229,8 +230,8 @@ static const struct row {
       {"A", "8"},
       {"a", "9"}},
      "# %252F%3Akey%25Y/" NAME "\n5\n# %2E.%2F..%2Fx/" NAME "\n2\n# %2E./" NAME "\n1\n"
-     "# %2Fetc/" NAME "\n3\n# %5Fa.b-c_%7E/" NAME "\n4\n# %C3%A9%20%2B%3F%23%5C%0A/" NAME "\n6\n"
-     "# A/" NAME "\n8\n# a/" NAME "\n9\n",
+     "# %2Fetc/" NAME "\n3\n# %5Fa.b-c_%7E/" NAME "\n4\n"
+     "# A/" NAME "\n8\n# a/" NAME "\n9\n# \xc3\xa9%20%2B%3F%23%5C%0A/" NAME "\n6\n",
      "6: \"path\" gives an empty segment\n"},
     {{"path", "a b/..:key"},
      {{"", "1"}, {LONG "xxx", "2"}, {LONG "xxxx", "3"}, {LONG "x/", "4"}},
@@ -274,6 +275,27 @@ static void run_table(void)
             cr_assert_eq(has_warned("exists"), !repeated && *row->files != 0);
         }
         cr_assert_str_eq(dump(), row->files);
+    }
+}
+
+Test(folder, a_batch_has_the_names_of_the_release_that_fixed_it)
+{
+    static const struct given odd[] = {{"\xc3\xbc\xff\xc3\xa4\xc3", "{}"}, {"", "{\"a\":1}"}, {0}};
+    static const char *const files[] = {
+        [LEAT_REVISION_0_3] = "# 1/k=/_" NAME "\n{\"a\":1}\n"
+                              "# __HIVE_DEFAULT_PARTITION__/k=%C3%BC%FF%C3%A4%C3/_" NAME "\n{}\n",
+        [LEAT_REVISION_CURRENT] =
+            "# %5F_HIVE_DEFAULT_PARTITION__/k=\xc3\xbc%FF\xc3\xa4%C3/%5F" NAME "\n{}\n"
+            "# 1/k=__HIVE_DEFAULT_PARTITION__/%5F" NAME "\n{\"a\":1}\n"};
+    for (int revision = 0; revision <= LEAT_REVISION_CURRENT; revision++) {
+        files_close(&store);
+        files_open(&store, origin);
+        open_sink(PARAMS("path", ":value.a/k=:key"));
+        make_batch(odd);
+        batch.to.topic = "_orders";
+        outlet_set_revision(trial.outlet, revision);
+        write_batch(STATUS_OK);
+        cr_assert_str_eq(dump(), files[revision]);
     }
 }
 

@@ -31,6 +31,15 @@ class Files(harness.TestCase):
         self.job.call("produce", "copy", "--format", "json", given=text)
         self.assertEqual(self.job.consume("copy"), [{**record, "topic": "copy"} for record in harness.objects(text)])
 
+    def test_names_are_those_that_spark_reads(self):
+        self.job.write({"application": "t", "sources": {"in": {"topic": "_audit"}},
+                        "sinks": {"lake": {"from": "in", "use": "files", "params": {"folder": "out", "path": "c=:value.c"}}}})
+        self.job.create_topics()
+        self.job.produce("_audit", [{"value": {"c": city}} for city in ("", "São Paulo", "東京")])
+        self.job.run()
+        self.assertEqual([name.split("-")[0] for name in self.files()],
+                         ["c=São%20Paulo/%5Faudit", "c=__HIVE_DEFAULT_PARTITION__/%5Faudit", "c=東京/%5Faudit"])
+
     def test_a_failed_record_stops_the_run_until_it_may_be_skipped(self):
         self.write({"path": "n=:value.n"})
         self.job.create_topics()

@@ -120,6 +120,20 @@ Test(intents, each_batch_is_fixed_before_it_is_written_and_closed_afterwards)
     cr_assert_eq(case_meter(writer_case.recorder, METER_OUT), 5);
 }
 
+Test(intents, an_open_intent_keeps_its_revision_and_one_of_0_3_has_none)
+{
+    open_case(DYNAMIC, "", "");
+    leave_open();
+    cr_assert_eq(group().revision, 1);
+    struct broker_offset offset = {"in", 0, 0,
+                                   "position=0 mark=-1@0 version=7 intent=5 instance=a"};
+    struct progress old = {"in", .revision = 1};
+    progress_read(&old, &offset);
+    progress_write(&old, "b", &offset);
+    cr_assert_str_eq(offset.metadata,
+                     "position=0 mark=-1@0 version=7 intent=5 revision=0 instance=b");
+}
+
 Test(intents, a_successor_repeats_the_open_batch_whatever_commit_says)
 {
     open_case(DYNAMIC, "", "");
