@@ -371,7 +371,7 @@ static int64_t first_due_above(const leat_driver *driver, uint32_t node)
     for (uint32_t t = 0; graph->nodes[node].limits && t < graph->topic_count; t++) {
         const struct graph_topic *topic = &graph->topics[t];
         if (graph_is_input(topic) && graph_reaches(graph, topic->node, node, GRAPH_ANYWHERE)) {
-            due_ms = smaller(due_ms, task_first_due_for_tables(driver->tasks[topic->sub_topology]));
+            due_ms = smaller(due_ms, task_first_due_for(driver->tasks[topic->sub_topology], node));
         }
     }
     return due_ms;

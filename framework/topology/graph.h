@@ -98,9 +98,10 @@ struct graph_follow {
 /** How records get from one node to another. */
 enum graph_reach {
     GRAPH_ANYWHERE = 1,
-    GRAPH_IN_TASK = 2,   /* through operators alone */
-    GRAPH_IN_TIME = 4,   /* not through the lookup table of a node that needs no time of it */
-    GRAPH_WAITED_FOR = 8 /* as GRAPH_IN_TIME, or through a lookup table that the node waits for */
+    GRAPH_IN_TASK = 2,    /* through operators alone */
+    GRAPH_IN_TIME = 4,    /* not through the lookup table of a node that needs no time of it */
+    GRAPH_WAITED_FOR = 8, /* as GRAPH_IN_TIME, or through a lookup table that the node waits for */
+    GRAPH_TO_IDLE_TABLE = 16 /* into a lookup table that the node waits for while it is idle */
 };
 
 /** One reader of an output. */

@@ -46,7 +46,10 @@ static void reach_through(struct graph *graph, uint32_t from, const struct graph
     uint8_t ways = GRAPH_ANYWHERE | GRAPH_IN_TASK;
     ways |= edge->counts ? GRAPH_IN_TIME : 0;
     ways |= edge->counts || edge->awaited ? GRAPH_WAITED_FOR : 0;
+    bool to_idle_table = edge->awaited && graph->nodes[edge->node].waiting.table.while_idle;
     row[edge->node] |= ways;
+    row[edge->node] |= to_idle_table ? GRAPH_TO_IDLE_TABLE : 0;
+    ways |= GRAPH_TO_IDLE_TABLE;
     ways &= is_operator(graph, edge->node) ? UINT8_MAX : UINT8_MAX - GRAPH_IN_TASK;
     for (uint32_t to = 0; to < graph->node_count; to++) {
         row[to] |= beyond[to] & ways;

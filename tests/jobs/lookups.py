@@ -88,6 +88,38 @@ class Lookups(harness.TestCase):
         self.run_with([59], [80], "--close-windows")
         self.expect({50: 5, 60: 59, 66: 59, 80: 59})
 
+    def define_two_joins(self, by, second, **more):
+        """`first` looks `events` up in the hourly peaks of `rows`. The sink has the results of the node `shown`."""
+        join = {"use": "join_table", "params": {"type": "left", "history": "1h"},
+                "select": "left.at AS at, right.at AS found", **({"by": {"left": "key", "right": "key"}} if by else {})}
+        hourly = {"use": "aggregate", **({"by": "key"} if by else {}),
+                  "params": {"columns": ["max(at) AS at"], "window": "tumbling", "size": "1h"}}
+        operators = {"peaks": {**hourly, "from": "rows"}, "first": {**join, "from": {"left": "events", "right": "peaks"}},
+                     "second": {**join, "from": second}, **{name: {**hourly, "from": feed} for name, feed in more.items()}}
+        self.job.write({"application": "t", "sources": {name: {"topic": name} for name in ("events", "rows", "others")},
+                        "operators": operators,
+                        "sinks": {"out": {"topic": "out", "from": "first"}, "both": {"topic": "both", "from": "second"}}})
+        self.job.create_topics()
+
+    def test_a_join_that_feeds_the_table_of_another_does_not_wait_for_itself(self):
+        for by in False, True:
+            for right, more in ("first", {}), ("later", {"later": "first"}):
+                with self.subTest(by=by, right=right), harness.Job() as self.job:
+                    self.define_two_joins(by, {"left": "others", "right": right}, **more)
+                    self.run_with([-10, 5], [])
+                    self.job.produce("others", records([55, 70]))
+                    self.run_with([], [50, 60])
+                    self.expect({50: -10, 60: -10})
+                    found = [json.loads(record["value"])["found"] for record in self.job.consume("both")]
+                    self.assertCountEqual(found, ([None, None] if more else [50, 60]) * len(KEYS))
+
+    def test_an_open_window_of_another_table_holds_no_record_back(self):
+        self.define_two_joins(False, {"left": "events", "right": "open"}, open="others")
+        self.run_with([5], [], "--close-windows")
+        self.job.produce("others", records([3700]))
+        self.run_with([], [3800, 7300])
+        self.expect({3800: 5, 7300: 5})
+
     def test_a_wait_is_extended_to_the_delay_of_the_table(self):
         for by in ["left"], ["left", "right"]:
             with self.subTest(by=by), harness.Job() as self.job:

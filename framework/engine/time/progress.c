@@ -246,10 +246,13 @@ enum status fetch_ask(struct fetch *fetch, struct error *error)
 
 /* ---- How far the tasks of a node are ---- */
 
-static int64_t due_in(const struct fetch *fetch, uint32_t topic, int32_t partition)
+/* Returns when the first result for a join or repartition is due in the task of a partition. */
+static int64_t due_in(const struct fetch *fetch, uint32_t topic, int32_t partition, uint32_t target)
 {
-    return metadata_find(fetch->offsets[fetch_place(fetch, topic, partition)].metadata,
-                         METADATA_DUE, 0, INT64_MAX);
+    const char *metadata = fetch->offsets[fetch_place(fetch, topic, partition)].metadata;
+    uint32_t hash = fetch->graph->nodes[target].name_hash;
+    return smaller(metadata_find(metadata, METADATA_DUE, hash, INT64_MAX),
+                   metadata_find(metadata, METADATA_DUE, 0, INT64_MAX));
 }
 
 int64_t fetch_first_due(const struct fetch *fetch, uint32_t node)
@@ -260,7 +263,7 @@ int64_t fetch_first_due(const struct fetch *fetch, uint32_t node)
         bool above = graph_is_input(&graph->topics[t]) &&
                      graph_reaches(graph, graph->topics[t].node, node, GRAPH_ANYWHERE);
         for (int32_t p = 0; above && p < fetch_partitions(fetch, t); p++) {
-            due_ms = smaller(due_ms, due_in(fetch, t, p));
+            due_ms = smaller(due_ms, due_in(fetch, t, p, node));
         }
     }
     return due_ms;
@@ -289,6 +292,7 @@ struct fetched_task {
     struct fetch *fetch;
     const struct graph_node *node;
     int32_t partition;
+    uint32_t join; /* Whose table first_due_upstream is about. */
 };
 
 /* Returns the time that a clock of the task has once it has read its input, or NO_TIME. */
@@ -320,19 +324,20 @@ static int64_t first_due_upstream(const void *opaque, const struct graph_follow 
     uint32_t topic = sub->inputs[sub->clocks[follow->clock].input];
     return task->partition >= fetch_partitions(fetch, topic)
                ? INT64_MAX
-               : smaller(due_in(fetch, topic, task->partition),
+               : smaller(due_in(fetch, topic, task->partition, task->join),
                          fetch_first_due(fetch, fetch->graph->topics[topic].node));
 }
 
 /* Returns the time that a table's clock counts as once all inputs are idle, or NO_TIME. */
 static int64_t table_time(const void *opaque, const struct graph_follow *follow)
 {
-    const struct fetched_task *task = opaque;
-    const struct graph_node *join = &task->fetch->graph->nodes[follow->join];
-    int64_t time = clock_time(task, follow);
+    struct fetched_task task = *(const struct fetched_task *)opaque;
+    task.join = follow->join;
+    const struct graph_node *join = &task.fetch->graph->nodes[follow->join];
+    int64_t time = clock_time(&task, follow);
     return time == NO_TIME
                ? NO_TIME
-               : larger(time, graph_idle_table_time(join, clock_time, first_due_upstream, task));
+               : larger(time, graph_idle_table_time(join, clock_time, first_due_upstream, &task));
 }
 
 static struct task_progress find_progress(struct fetch *fetch, const struct graph_node *node,

@@ -528,10 +528,24 @@ static bool publish_waiting(const struct task *task, char *metadata)
     return true;
 }
 
-/* Adds when the task's first result for a lookup table is due, if there is one. */
+/* Adds when the task's first result is due for each of its joins, and for each repartition on the
+   way to a lookup table. If there is little room, one entry stands for the rest. */
 static bool publish_due(const struct assigned_task *assigned, char *metadata)
 {
-    int64_t due_ms = task_first_due_for_tables(assigned->task);
+    struct task *task = assigned->task;
+    const struct graph *graph = task->program->graph;
+    int64_t due_ms = INT64_MAX;
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        const struct graph_node *node = &graph->nodes[n];
+        bool elsewhere = node->kind == GRAPH_OPERATOR && node->sub_topology != task->sub_index;
+        int64_t own_ms =
+            is_due_target(node) && !elsewhere ? task_first_due_for(task, n) : INT64_MAX;
+        if (own_ms != INT64_MAX &&
+            (strlen(metadata) >= OWN_ENTRIES_SIZE ||
+             !metadata_add(metadata, METADATA_DUE, node->name_hash, own_ms))) {
+            due_ms = smaller(due_ms, own_ms);
+        }
+    }
     return due_ms == INT64_MAX || metadata_add(metadata, METADATA_DUE, 0, due_ms);
 }
 

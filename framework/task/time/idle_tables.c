@@ -20,11 +20,14 @@ static int64_t first_due(struct instance *instance)
     return larger(smaller(task_next_result(instance), timer_due_time(instance, expiry_ms)), 0);
 }
 
-int64_t task_first_due_for_tables(struct task *task)
+int64_t task_first_due_for(struct task *task, uint32_t target)
 {
+    const struct graph *graph = task->program->graph;
+    enum graph_reach how =
+        graph->nodes[target].kind == GRAPH_REPARTITION ? GRAPH_ANYWHERE : GRAPH_TO_IDLE_TABLE;
     int64_t due_ms = INT64_MAX;
     for (size_t i = 0; i < task->instance_count; i++) {
-        if (task->instances[i].graph_node->limits) {
+        if (graph_reaches(graph, task->instances[i].node, target, how)) {
             due_ms = smaller(due_ms, first_due(&task->instances[i]));
         }
     }
@@ -33,9 +36,12 @@ int64_t task_first_due_for_tables(struct task *task)
 
 bool task_pass_idle_tables(struct task *task)
 {
-    bool has_lookup = false;
-    for (size_t i = 0; i < task->instance_count && !has_lookup; i++) {
-        has_lookup = task->instances[i].graph_node->limited;
+    bool moves = false;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        uint32_t node = task->instances[i].node;
+        if (task->instances[i].graph_node->limited) {
+            moves |= node_times_pass_idle_table(task->times, node, task_first_due_for(task, node));
+        }
     }
-    return has_lookup && node_times_pass_idle_tables(task->times, task_first_due_for_tables(task));
+    return moves;
 }

@@ -9,9 +9,15 @@
 
 #include "task/task.h"
 
-/** When the first result is due in those nodes of the task that lead to such a table. It is at
- *  least 0, and INT64_MAX if there is none. */
-int64_t task_first_due_for_tables(struct task *task);
+/** When the task's first result is due that can reach `target`: the lookup table of a join, or a
+ *  repartition upstream of such a table. It is at least 0, and INT64_MAX if there is none. Only these
+ *  results count, or a join that feeds another's table would wait for its own records. */
+int64_t task_first_due_for(struct task *task, uint32_t target);
+/** Whether task_first_due_for takes the node. */
+static inline bool is_due_target(const struct graph_node *node)
+{
+    return node->kind == GRAPH_REPARTITION ? node->limits : node->waiting.table.while_idle;
+}
 /** Lets the task's lookups pass their idle tables that far. Returns whether a watermark may move,
  *  which task_update_time then does. */
 bool task_pass_idle_tables(struct task *task);

@@ -41,7 +41,7 @@ struct node_times {
     struct time_node *nodes;   /* by index in the graph */
     bool has_timed;            /* one of the operators is timed */
     bool lagging;              /* some fired time may be behind its watermark */
-    bool knows_idle_tables;    /* no record has come since node_times_pass_idle_tables */
+    bool knows_idle_tables;    /* no record has come since node_times_pass_idle_table */
     enum node_times_moved moved;
     uint32_t taken_input;
     struct record_time taken;
@@ -168,20 +168,13 @@ static int64_t first_due_upstream(const void *opaque, const struct graph_follow 
     return input->idle ? input->first_due_ms : NO_TIME;
 }
 
-bool node_times_pass_idle_tables(struct node_times *times, int64_t first_due_ms)
+bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t first_due_ms)
 {
-    bool changes = !times->knows_idle_tables;
-    for (uint32_t i = 0; i < times->sub->node_count; i++) {
-        const struct graph_node *node = &times->graph->nodes[times->sub->nodes[i]];
-        struct time_node *own = &times->nodes[times->sub->nodes[i]];
-        if (node->limited) {
-            int64_t time =
-                smaller(larger(first_due_ms, 0) - 1,
-                        graph_idle_table_time(node, clock_time, first_due_upstream, times));
-            changes |= time != own->idle_table_ms;
-            own->idle_table_ms = time;
-        }
-    }
+    const struct graph_node *node = &times->graph->nodes[join];
+    int64_t time = smaller(larger(first_due_ms, 0) - 1,
+                           graph_idle_table_time(node, clock_time, first_due_upstream, times));
+    bool changes = !times->knows_idle_tables || time != times->nodes[join].idle_table_ms;
+    times->nodes[join].idle_table_ms = time;
     times->knows_idle_tables = true;
     return changes;
 }
