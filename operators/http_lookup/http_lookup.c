@@ -32,6 +32,10 @@ static leat_status configure(struct lookup *lookup, leat_context *ctx)
     if (lookup->timeout_ms < 1) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "timeout: \"timeout\" must be at least 1ms");
     }
+    lookup->max_timeouts = leat_param_int(ctx, "max_timeouts");
+    if (lookup->max_timeouts < 0) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "max_timeouts: \"max_timeouts\" must be at least 0");
+    }
     const struct web_options options = {.for_operator = true, .templates = true};
     TRY(web_service_init(&lookup->service, ctx, &options));
     verdicts_init(&lookup->verdicts, &lookup->service);
@@ -81,8 +85,10 @@ static const leat_param params[] = {
     {"url", LEAT_PARAM_STRING, NULL,
      "what is asked for each record; may hold :key and :value.FIELD, as \"headers\" may"},
     {"method", LEAT_PARAM_ENUM, "GET", "GET|POST: POST sends the value as the body"},
-    {"concurrency", LEAT_PARAM_INT, "32", "requests in flight for each worker, 1 to 1000"},
+    {"concurrency", LEAT_PARAM_INT, "32", "the most requests in flight for each worker, 1 to 1000"},
     {"timeout", LEAT_PARAM_DURATION, "10s", "of one request"},
+    {"max_timeouts", LEAT_PARAM_INT, "0",
+     "a record fails when its request has timed out so often; 0: never"},
     {"rejected", LEAT_PARAM_LIST, "", "further statuses that make a record fail, like \"404\""},
     WEB_PARAMS,
     {0},

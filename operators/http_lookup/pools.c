@@ -4,10 +4,18 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+enum { SUSPECTS = 256 };
+
 struct pools {
     pthread_mutex_t mutex;
     struct pool *idle;
     int64_t paused_until_ms;
+    int64_t abandoned; /* requests since the service last answered, or one was given up */
+    struct suspect {
+        uint64_t hash;
+        int64_t timeouts;
+    } suspects[SUSPECTS]; /* They outlast the abort that follows a timeout. */
+    size_t next_suspect;
 };
 
 static void *create_pools(leat_context *ctx)
@@ -51,6 +59,7 @@ static struct pool *create_pool(size_t size)
         return NULL;
     }
     pool->size = size;
+    pool->allowed = (double)size;
     /* By default curl closes connections as the last requests of a batch end. */
     (void)curl_multi_setopt(pool->multi, CURLMOPT_MAXCONNECTS, (long)size);
     return pool;
@@ -88,4 +97,49 @@ int64_t pools_paused_until(struct pools *pools)
     int64_t until_ms = pools->paused_until_ms;
     (void)pthread_mutex_unlock(&pools->mutex);
     return until_ms;
+}
+
+/* ---- Timeouts ---- */
+
+static struct suspect *find_suspect(struct pools *pools, uint64_t hash)
+{
+    for (size_t i = 0; i < SUSPECTS && i < pools->next_suspect; i++) {
+        if (pools->suspects[i].hash == hash) {
+            return &pools->suspects[i];
+        }
+    }
+    return NULL;
+}
+
+bool pools_count_timeout(struct pools *pools, uint64_t hash, int64_t most)
+{
+    (void)pthread_mutex_lock(&pools->mutex);
+    struct suspect *suspect = find_suspect(pools, hash);
+    if (suspect == NULL) {
+        suspect = &pools->suspects[pools->next_suspect++ % SUSPECTS];
+        *suspect = (struct suspect){.hash = hash};
+    }
+    suspect->timeouts++;
+    bool gives_up = suspect->timeouts >= most && suspect->timeouts > pools->abandoned;
+    pools->abandoned = gives_up ? 0 : pools->abandoned;
+    (void)pthread_mutex_unlock(&pools->mutex);
+    return gives_up;
+}
+
+void pools_count_abandoned(struct pools *pools)
+{
+    (void)pthread_mutex_lock(&pools->mutex);
+    pools->abandoned++;
+    (void)pthread_mutex_unlock(&pools->mutex);
+}
+
+void pools_count_answer(struct pools *pools, uint64_t hash)
+{
+    (void)pthread_mutex_lock(&pools->mutex);
+    struct suspect *suspect = find_suspect(pools, hash);
+    if (suspect != NULL) {
+        suspect->timeouts = 0;
+    }
+    pools->abandoned = 0;
+    (void)pthread_mutex_unlock(&pools->mutex);
 }

@@ -12,6 +12,7 @@ struct pool {
     struct pool *next;
     CURLM *multi;
     bool has_answered; /* The service has answered some request of this pool. */
+    double allowed;    /* requests in flight, from 1 to `size`; requests.c adapts it */
     size_t size;
     struct web_transfer transfers[]; /* Each is all zero until its first use. */
 };
@@ -27,5 +28,13 @@ void pools_give_back(struct pools *pools, struct pool *pool);
 /** No request may begin before this time of network_now_ms. An earlier time changes nothing. */
 void pools_pause(struct pools *pools, int64_t until_ms);
 int64_t pools_paused_until(struct pools *pools);
+
+/** Counts a timeout of the request with this hash, which holds up its batch. Returns whether to
+ * give it up: it has timed out `most` times, and more often than requests wait at the service. */
+bool pools_count_timeout(struct pools *pools, uint64_t hash, int64_t most);
+/** Counts any other request that was left without an answer. The service may still work on it. */
+void pools_count_abandoned(struct pools *pools);
+/** The service has answered the request with this hash. */
+void pools_count_answer(struct pools *pools, uint64_t hash);
 
 #endif

@@ -5,18 +5,25 @@
  *
  * An answer of LEAT_ERR_RETRY or LEAT_ERR_FATAL ends the transaction in its record's turn. The
  * records after it are therefore given up at once, and those before it go on.
+ *
+ * A service goes on working on requests that have timed out. So each timeout halves the number of
+ * slots in use, and answers raise it again.
  */
 #include "requests.h"
 
 #include "base/joined.h"
 #include "base/try.h"
+#include "decode.h"
+
+#include <zlib.h>
 
 enum {
     BODY_LIMIT = 1 << 20,
     FIRST_PAUSE_MS = 100,
     LONGEST_PAUSE_MS = 5000,
     LONGEST_RETRY_AFTER_MS = 24 * 60 * 60 * 1000,
-    LONGEST_POLL_MS = 1000
+    LONGEST_POLL_MS = 1000,
+    LONGEST_BATCH_TIMEOUTS = 8 /* With few slots, a batch would keep the worker from its group. */
 };
 
 enum slot_state { SLOT_FREE, SLOT_WAITING, SLOT_SENT };
@@ -39,6 +46,8 @@ struct batch {
     size_t next, end; /* The records between these are still to be given to a slot. */
     struct slot *slots;
     size_t slot_count;
+    size_t busy_count; /* of slots that are not free; advance_all counts them */
+    int64_t began_ms;
     bool has_probed;
 };
 
@@ -135,6 +144,7 @@ static leat_status judge(struct batch *batch, struct slot *slot, CURLcode code)
         return status;
     }
     batch->pool->has_answered = true;
+    decode_answer(batch->ctx, &transfer->answer, BODY_LIMIT);
     enum verdict verdict = verdicts_find(&batch->lookup->verdicts, &transfer->answer);
     if (verdict == VERDICT_SET_UP && transfer->answer.status < 400) {
         /* The usual advice names a parameter that only the sink has. */
@@ -147,11 +157,87 @@ static leat_status judge(struct batch *batch, struct slot *slot, CURLcode code)
                : verdict_explain(transfer, batch->ctx, verdict, &slot->failure);
 }
 
+/* ---- A slow service ---- */
+
+static void adapt_concurrency(struct batch *batch, const struct slot *slot, int64_t now_ms)
+{
+    struct pool *pool = batch->pool;
+    const struct web_transfer *transfer = slot->transfer;
+    int64_t timeout_ms = batch->lookup->timeout_ms;
+    int64_t took_ms = now_ms - (slot->request.deadline_ms - timeout_ms);
+    bool is_late = took_ms > timeout_ms / 2;
+    if (transfer->code == CURLE_OPERATION_TIMEDOUT || transfer->answer.status == 504 ||
+        (transfer->code == CURLE_ABORTED_BY_CALLBACK && is_late)) {
+        if (pool->allowed >= 2) {
+            leat_warn_once(
+                batch->ctx, "slow",
+                "requests time out, so fewer are sent at a time until the service "
+                "answers faster; if that is its usual speed, lower \"concurrency\" (%zu) "
+                "or raise \"timeout\"",
+                pool->size);
+        }
+        pool->allowed = pool->allowed >= 2 ? pool->allowed / 2 : 1;
+    } else if (transfer->code == CURLE_OK && pool->allowed < (double)pool->size) {
+        /* In the time of one call it doubles, or grows by one, or by a quarter. */
+        pool->allowed += took_ms < timeout_ms / 4 ? 1 : (is_late ? 0.25 : 1) / pool->allowed;
+    }
+}
+
+static uint64_t hash_request(const struct slot *slot, const leat_record *record)
+{
+    const char *url = slot->request.url;
+    uLong hash = crc32_z(0, (const Bytef *)url, strlen(url));
+    hash = record->key.size == 0 ? hash : crc32_z(hash, record->key.data, record->key.size);
+    return (uint64_t)hash << 32 | crc32_z(0, record->value.data, record->value.size);
+}
+
+static bool is_earliest(const struct batch *batch, const struct slot *slot)
+{
+    for (size_t i = 0; i < batch->slot_count; i++) {
+        if (batch->slots[i].state != SLOT_FREE && batch->slots[i].record < slot->record) {
+            return false;
+        }
+    }
+    return slot->record < batch->end;
+}
+
+/* Returns whether the record is to fail by `max_timeouts`. A request that has not left does not
+   count, since its record cannot be the cause. */
+static bool count_try(const struct batch *batch, const struct slot *slot)
+{
+    const struct lookup *lookup = batch->lookup;
+    const struct web_transfer *transfer = slot->transfer;
+    if (lookup->max_timeouts == 0 || !transfer->answer.sent) {
+        return false;
+    }
+    uint64_t hash = hash_request(slot, &batch->records[slot->record]);
+    if (transfer->code == CURLE_OK) {
+        pools_count_answer(lookup->pools, hash);
+    } else if (transfer->code == CURLE_OPERATION_TIMEDOUT && is_earliest(batch, slot)) {
+        return pools_count_timeout(lookup->pools, hash, lookup->max_timeouts);
+    } else if (transfer->code == CURLE_OPERATION_TIMEDOUT ||
+               transfer->code == CURLE_ABORTED_BY_CALLBACK) {
+        pools_count_abandoned(lookup->pools);
+    }
+    return false;
+}
+
+/* ---- Slots ---- */
+
 static void end_try(struct batch *batch, struct slot *slot, CURLcode code)
 {
     (void)curl_multi_remove_handle(batch->pool->multi, slot->transfer->curl);
     leat_status status = judge(batch, slot, code);
     int64_t now_ms = network_now_ms();
+    adapt_concurrency(batch, slot, now_ms);
+    if (count_try(batch, slot)) {
+        status = LEAT_ERR_RECORD;
+        slot->failure = "its request has timed out as often as \"max_timeouts\" allows";
+    } else if (code == CURLE_OPERATION_TIMEDOUT && slot->transfer->answer.sent &&
+               batch->lookup->max_timeouts == 0) {
+        slot->failure = "the request has timed out; raise \"timeout\", or set \"max_timeouts\" to "
+                        "give up a record that never gets an answer";
+    }
     int64_t asked_ms = slot->transfer->answer.retry_after_ms;
     if (status == LEAT_ERR_RETRY && asked_ms > 0) {
         asked_ms = asked_ms < LONGEST_RETRY_AFTER_MS ? asked_ms : LONGEST_RETRY_AFTER_MS;
@@ -171,14 +257,17 @@ static void end_try(struct batch *batch, struct slot *slot, CURLcode code)
     }
 }
 
-/* ---- Slots ---- */
-
 static void take_record(struct batch *batch, struct slot *slot, int64_t now_ms)
 {
-    while (slot->state == SLOT_FREE && batch->next < batch->end) {
+    size_t allowed = (size_t)batch->pool->allowed;
+    while (slot->state == SLOT_FREE && batch->next < batch->end && batch->busy_count < allowed) {
         const leat_record *record = &batch->records[slot->record = batch->next++];
-        if (record->value.data != NULL &&
-            requests_make(batch->lookup, batch->ctx, record, &slot->request) == LEAT_OK) {
+        if ((now_ms - batch->began_ms) / LONGEST_BATCH_TIMEOUTS > batch->lookup->timeout_ms) {
+            give_failure(batch, slot, LEAT_ERR_RETRY,
+                         "the service is slow, so the results so far are committed first");
+        } else if (record->value.data != NULL &&
+                   requests_make(batch->lookup, batch->ctx, record, &slot->request) == LEAT_OK) {
+            batch->busy_count++;
             slot->state = SLOT_WAITING;
             slot->next_try_ms = now_ms;
             slot->last_try_ms = now_ms + batch->lookup->timeout_ms;
@@ -233,6 +322,10 @@ static int advance_all(struct batch *batch)
     int64_t wait_ms = LONGEST_POLL_MS;
     size_t end = batch->end;
     bool busy = false;
+    batch->busy_count = 0;
+    for (size_t i = 0; i < batch->slot_count; i++) {
+        batch->busy_count += batch->slots[i].state != SLOT_FREE;
+    }
     for (struct slot *slot = batch->slots; slot < batch->slots + batch->slot_count; slot++) {
         advance(batch, slot, now_ms, paused_until_ms);
         busy = busy || slot->state != SLOT_FREE;
@@ -261,6 +354,7 @@ leat_status requests_answer(void *self, leat_context *ctx, const leat_record *re
     struct lookup *lookup = self;
     struct batch batch = {
         .lookup = lookup, .ctx = ctx, .records = records, .answers = answers, .end = count};
+    batch.began_ms = network_now_ms();
     batch.pool = pools_borrow(lookup->pools, lookup->concurrency);
     if (batch.pool == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");

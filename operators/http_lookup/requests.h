@@ -14,6 +14,7 @@ struct lookup {
     const char *method;
     size_t concurrency;
     int64_t timeout_ms;
+    int64_t max_timeouts; /* 0: no record is given up */
     bool expects_find; /* No request has found anything yet, and the node has not warned of it. */
 };
 

@@ -3,6 +3,7 @@
 """http_lookup in front of a service on loopback."""
 import asyncio
 import collections
+import gzip
 import json
 import pathlib
 import resource
@@ -11,6 +12,7 @@ import sys
 import threading
 import time
 import unittest
+import zlib
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "support"))
@@ -69,7 +71,7 @@ class Connection(asyncio.Protocol):
     def send(self, reply):
         self.service.in_flight -= 1
         head = f"HTTP/1.1 {reply.status} X\r\n{reply.head}Content-Length: {len(reply.body)}\r\n\r\n"
-        self.transport.write((head + reply.body).encode())
+        self.transport.write(head.encode() + (reply.body if isinstance(reply.body, bytes) else reply.body.encode()))
 
 
 class Case(harness.TestCase):
@@ -111,6 +113,22 @@ class Answers(Case):
         for letter, reason in zip(self.job.consume("dead"), reasons, strict=True):
             self.assertIn(reason, json.dumps(letter))
         self.assertCountEqual([request.path for request in self.service.requests], replies)
+
+    def test_encoded_answers(self):
+        text, zipped = '"Tromsø"', "Content-Encoding: gzip\r\n"
+        good = [(gzip.compress(text.encode()), zipped), (zlib.compress(text.encode()), "Content-Encoding: deflate\r\n"),
+                (text.encode("utf-8-sig"), ""), (text.encode("utf-16"), ""), (text.encode(), "Content-Encoding: utf-8\r\n"),
+                (gzip.compress(text.encode("utf-8-sig")[:5]) + gzip.compress(text.encode()[2:]), zipped)]
+        replies = [Reply(200, *reply) for reply in good] + [
+            Reply(200, gzip.compress(b"1" * 2**23), zipped), Reply(200, gzip.compress(b"12")[:-3], zipped),
+            Reply(400, gzip.compress(b"no such card"), zipped)]
+        self.service.reply = lambda request: replies[int(request.path[1:])]
+        self.write(settings={"on_error": "dead_letter", "dead_letter": "dead"})
+        self.produce(len(replies))
+        self.job.run()
+        self.assertEqual([json.loads(record["value"])["right"] for record in self.job.consume("out")], ["Tromsø"] * len(good))
+        for letter, reason in zip(self.job.consume("dead"), ["above 1 MiB", "not JSON", "400: no such card"], strict=True):
+            self.assertIn(reason, json.dumps(letter))
 
     def test_a_post_has_the_value_the_headers_and_the_secret(self):
         self.write(url=self.service.url + "/a/:value.id", method="POST", headers=["X-Key: :key"],
@@ -194,6 +212,34 @@ class Batches(Case):
         self.service.reply = lambda request: Reply(200, f'"{request.path}"')
         self.job.run()
         self.assert_results(range(9))
+
+
+class Slow(Case):
+    def test_a_service_that_answers_one_request_at_a_time_is_not_swamped(self):
+        free_at = 0
+
+        def reply(request):
+            nonlocal free_at
+            free_at = max(free_at, request.time) + 0.05
+            return Reply(200, f'"{request.path}"', delay=free_at - request.time)
+        self.service.reply = reply
+        self.write(timeout="400ms")
+        self.produce(40)
+        self.assertIn('lower "concurrency" (32)', self.job.run().replace("\\", ""))
+        self.assert_results(range(40))
+        self.assertLess(len(self.service.requests), 200)
+
+    def test_a_record_that_always_times_out_is_given_up_and_the_speed_returns(self):
+        self.service.reply = lambda request: Reply(200, f'"{request.path}"', delay=600 if request.path == "/2" else 0.01)
+        self.write(timeout="500ms", max_timeouts=3, concurrency=4, settings={"on_error": "dead_letter", "dead_letter": "dead"})
+        self.produce(60)
+        self.job.run()
+        self.assert_results(n for n in range(60) if n != 2)
+        (letter,) = self.job.consume("dead")
+        self.assertIn("max_timeouts", json.dumps(letter))
+        self.assertGreaterEqual(len(self.service.times("/2")), 3)
+        last = [request.time for request in self.service.requests[-20:]]
+        self.assertLess(min(later - time for time, later in zip(last, last[1:])), 0.01)
 
 
 class Load(Case):
