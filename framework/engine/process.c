@@ -170,11 +170,11 @@ static enum status check_unusual(struct process *process, const struct origin *o
         failures_note_attempt(process->failures, origin, slow && task_last_timer(task).is_tick);
         transaction_end_soon(process->transaction);
     }
-    if (status == STATUS_OK) {
-        return timed_out ? failures_note_timeout(process->failures, task, took_ms, error)
-                         : STATUS_OK;
+    /* A failure counts too: the group has given the worker up, so the record comes again. */
+    if (timed_out && (status == STATUS_OK || status == STATUS_BAD_RECORD)) {
+        return failures_note_timeout(process->failures, task, took_ms, error);
     }
-    if (status != STATUS_BAD_RECORD && error->code == ERROR_OPERATOR) {
+    if (status != STATUS_OK && status != STATUS_BAD_RECORD && error->code == ERROR_OPERATOR) {
         return error_prefix(error, "%s", origin_place(process->env, origin, place));
     }
     return status;

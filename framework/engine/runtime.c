@@ -8,6 +8,7 @@
 #include "engine/recovery/standby.h"
 #include "metrics/no_output.h"
 #include "state/directory.h"
+#include "task/call_limit.h"
 #include "task/crash.h"
 
 #include <errno.h>
@@ -242,6 +243,9 @@ static bool await_signal(struct watch *watch, int64_t ms)
 {
     const struct timespec wait = {ms / 1000, ms % 1000 * 1000000};
     bool came = sigtimedwait(&watch->signals, NULL, &wait) > 0;
+    if (came) {
+        call_limit_note_stop();
+    }
     watch->signalled = watch->signalled || came;
     return came;
 }
@@ -452,6 +456,7 @@ enum status runtime_run(const struct program *program, struct broker *broker,
     pthread_sigmask(SIG_BLOCK, &watch.signals, NULL); /* from here on they wait for await_signal */
     (void)signal(SIGTERM, SIG_DFL); /* a thread of a plugin may have them open: it dies, not done */
     (void)signal(SIGINT, SIG_DFL);
+    (void)signal(SIGPIPE, SIG_IGN); /* A plugin may write to a connection that is closed. */
     raise_file_limit();
     TRY(lock_instance(program->config, &lock, error));
     const struct shape_wait wait = {program,

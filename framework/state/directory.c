@@ -223,7 +223,8 @@ void directory_unlock(struct directory *directory)
         return;
     }
     if (directory->lock >= 0) {
-        (void)!ftruncate(directory->lock, 0); /* a pid left behind would only mislead */
+        (void)!ftruncate(directory->lock, 0);  /* a pid left behind would only mislead */
+        (void)flock(directory->lock, LOCK_UN); /* A plugin's forked child has the file open too. */
         (void)close(directory->lock);
     }
     if (directory->folder >= 0) {

@@ -5,6 +5,7 @@
  */
 #include "base/log.h"
 #include "record/extensions/sightings.h"
+#include "task/call_limit.h"
 #include "task/crash.h"
 #include "task/declare.h"
 #include "task/look_ahead.h"
@@ -652,6 +653,9 @@ static unsigned host_sight(leat_context *context, const char *id, unsigned flags
 static const void *host_extension(leat_context *context, const char *id)
 {
     static const struct leat_sightings sightings = {host_sight};
+    if (strcmp(id, LEAT_CALL_LIMIT) == 0) {
+        return &call_limit_extension;
+    }
     if (strcmp(id, LEAT_FIELDS) == 0) {
         return &declare_fields;
     }

@@ -8,19 +8,24 @@ if(NOT EMBEDDED_PYTHON_FOUND)
     return()
 endif()
 
-# support.py is compiled in, so that a plugin is one file.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS support.py)
-file(READ support.py support HEX)
-string(REGEX REPLACE ".." "\\\\x\\0" support "${support}")
+# The modules are compiled in, so that a plugin is one file.
+foreach(module leat_children leat_imports leat_values support)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${module}.py)
+    file(READ ${module}.py source HEX)
+    string(REGEX REPLACE ".." "\\\\x\\0" ${module} "${source}")
+endforeach()
 pkg_get_variable(python_prefix python3-embed exec_prefix)
 file(CONFIGURE OUTPUT built_in.c CONTENT [[
+const char python_children[] = "@leat_children@";
+const char python_imports[] = "@leat_imports@";
+const char python_values[] = "@leat_values@";
 const char python_support[] = "@support@";
 const char python_prefix[] = "@python_prefix@";
 ]] @ONLY)
 
 # What both operators share.
-add_library(operators_python STATIC call.c context.c interpreter.c record.c script.c value_read.c value_write.c
-    "${CMAKE_CURRENT_BINARY_DIR}/built_in.c")
+add_library(operators_python STATIC call.c children.c context.c digits.c interpreter.c record.c script.c value_read.c
+    value_write.c watchdog.c "${CMAKE_CURRENT_BINARY_DIR}/built_in.c")
 target_link_libraries(operators_python PUBLIC operators_base PkgConfig::EMBEDDED_PYTHON PRIVATE leat_flags)
 # The interpreter is never finalised, and points at the plugin's types.
 target_link_options(operators_python INTERFACE -Wl,-z,nodelete)

@@ -2,6 +2,7 @@
 #include "call.h"
 
 #include "base/scratch.h"
+#include "digits.h"
 #include "record.h"
 
 #include <inttypes.h>
@@ -11,6 +12,37 @@ enum { MOST_BATCH = 10000 };
 static leat_status report(leat_context *ctx, leat_answer failure)
 {
     return leat_fail(ctx, failure.status, "%s", (const char *)failure.bytes.data);
+}
+
+/* ---- Around a call ---- */
+
+/* Each worker has its own copy of the context variables that the file has set. */
+static struct watched *enter(const struct script *script, const leat_record *first, size_t count)
+{
+    struct watched *watched = watchdog_begin_call(script->watchdog, first, count);
+    if (watched == NULL) {
+        (void)PyErr_NoMemory();
+        return NULL;
+    }
+    if (watched->variables == NULL) {
+        watched->variables = PyObject_CallMethod(script->object, "copy_variables", NULL);
+    }
+    if (watched->variables == NULL || PyContext_Enter(watched->variables) != 0) {
+        watchdog_end_call(watched);
+        return NULL;
+    }
+    digits_begin();
+    return watched;
+}
+
+/* It takes NULL, and leaves an exception set. */
+static void leave(struct watched *watched)
+{
+    if (watched != NULL) {
+        digits_end();
+        (void)PyContext_Exit(watched->variables);
+        watchdog_end_call(watched);
+    }
 }
 
 /* ---- prepare ---- */
@@ -32,7 +64,9 @@ static leat_status prepare(void *self, leat_context *ctx, const leat_record *rec
 {
     struct script *script = ((struct caller *)self)->script;
     PyGILState_STATE lock = interpreter_lock();
-    PyObject *list = ask(script, records, count);
+    struct watched *watched = enter(script, records, count);
+    PyObject *list = watched == NULL ? NULL : ask(script, records, count);
+    leave(watched);
     leat_status status =
         list != NULL ? LEAT_OK : report(ctx, script_take_exception(script, ctx, script->prepare));
     for (size_t i = 0; list != NULL && i < count; i++) {
@@ -78,10 +112,14 @@ static leat_status run(struct script *script, struct call *call, PyObject *funct
         return report(call->ctx, script_take_exception(script, call->ctx, function));
     }
     PyObject *const arguments[] = {record, context};
-    PyObject *returned = record == NULL ? PyObject_CallOneArg(function, context)
-                                        : PyObject_Vectorcall(function, arguments, 2, NULL);
+    struct watched *watched = enter(script, call->origin, 1);
+    PyObject *returned = watched == NULL  ? NULL
+                         : record == NULL ? PyObject_CallOneArg(function, context)
+                                          : PyObject_Vectorcall(function, arguments, 2, NULL);
+    bool succeeded = returned != NULL && context_save(context);
+    leave(watched);
     leat_status status = LEAT_OK;
-    if (returned == NULL || !context_save(context)) {
+    if (!succeeded) {
         status = report(call->ctx, script_take_exception(script, call->ctx, function));
     } else if (returned != Py_None && !script->has_warned_of_return) {
         script->has_warned_of_return = true;

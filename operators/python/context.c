@@ -106,7 +106,7 @@ static PyObject *emit(PyObject *self, PyObject *arguments, PyObject *keywords)
     struct result *result = leat_scratch(call->ctx, sizeof *result);
     *result = (struct result){.output = rest, .key = call->origin->key};
     if (!value_write_result(call->ctx, value, &result->value) ||
-        (key != NULL && !value_write_result(call->ctx, key, &result->key))) {
+        (key != NULL && !value_write_key(call->ctx, key, &result->key))) {
         return NULL;
     }
     struct context *context = (struct context *)self;

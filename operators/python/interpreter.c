@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "interpreter.h"
 
+#include "children.h"
+
 #include <dlfcn.h>
 #include <pthread.h>
+#include <signal.h>
 
 #define SUPPORT_NAME "_leat_support"
 
 /* CMakeLists.txt writes these. */
-extern const char python_support[], python_prefix[];
+extern const char python_children[], python_imports[], python_values[], python_support[],
+    python_prefix[];
 
 /* These exist only if the process has LeakSanitizer. */
 __attribute__((weak, visibility("default"))) void __lsan_disable(void);
@@ -51,16 +55,27 @@ static PyStatus initialize(void)
     return status;
 }
 
-static PyObject *import_support(void)
+/* sys.modules holds the module. */
+static bool run_module(const char *name, const char *source)
 {
-    PyObject *module = PyDict_GetItemString(PyImport_GetModuleDict(), SUPPORT_NAME);
-    if (module != NULL) {
-        return Py_NewRef(module);
-    }
-    PyObject *code = Py_CompileString(python_support, "<leat>", Py_file_input);
-    module = code == NULL ? NULL : PyImport_ExecCodeModule(SUPPORT_NAME, code);
+    PyObject *code = Py_CompileString(source, "<leat>", Py_file_input);
+    PyObject *module = code == NULL ? NULL : PyImport_ExecCodeModule(name, code);
     Py_XDECREF(code);
-    return module;
+    Py_XDECREF(module);
+    return module != NULL;
+}
+
+static bool import_support(void)
+{
+    bool is_first = PyDict_GetItemString(PyImport_GetModuleDict(), SUPPORT_NAME) == NULL;
+    if (is_first &&
+        !(run_module("leat_children", python_children) &&
+          run_module("leat_imports", python_imports) && run_module("leat_values", python_values) &&
+          run_module(SUPPORT_NAME, python_support))) {
+        return false;
+    }
+    support = PyImport_ImportModule(SUPPORT_NAME);
+    return support != NULL && (!is_first || children_set_up(interpreter_support("leat_children")));
 }
 
 static const char *start(void)
@@ -76,15 +91,16 @@ static const char *start(void)
         if (PyStatus_Exception(status)) {
             return status.err_msg != NULL ? status.err_msg : "it has asked to exit";
         }
+        (void)signal(SIGPIPE, SIG_IGN); /* Python's code counts on BrokenPipeError. */
         (void)PyEval_SaveThread();
     }
     PyGILState_STATE lock = interpreter_lock();
-    support = import_support();
-    if (support == NULL) {
+    bool imported = import_support();
+    if (!imported) {
         PyErr_Print();
     }
     PyGILState_Release(lock);
-    return support == NULL ? "its standard library cannot be imported" : NULL;
+    return imported ? NULL : "its standard library cannot be imported";
 }
 
 /* What the interpreter allocates at its start is meant to stay. */

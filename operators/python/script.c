@@ -4,6 +4,7 @@
 #include "base/scratch.h"
 #include "context.h"
 #include "record.h"
+#include "record/extensions/call_limit.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -39,6 +40,14 @@ static void log_traceback(struct script *script, leat_context *ctx, PyObject *er
     PyErr_Clear();
 }
 
+/* A signal to the group of processes, as by Ctrl-C, also ends the children that a call waits for.
+   That is no fault of its record, which on_error must not skip. */
+static bool is_stopping(leat_context *ctx)
+{
+    const struct leat_call_limit *host = leat_extension(ctx, LEAT_CALL_LIMIT);
+    return host != NULL && host->is_stopping();
+}
+
 leat_answer script_explain(struct script *script, leat_context *ctx, PyObject *function,
                            PyObject *error)
 {
@@ -47,6 +56,8 @@ leat_answer script_explain(struct script *script, leat_context *ctx, PyObject *f
         answer.status = LEAT_ERR_RETRY;
     } else if (PyErr_GivenExceptionMatches(error, PyExc_SystemExit)) {
         answer.status = LEAT_ERR_FATAL;
+    } else if (is_stopping(ctx)) {
+        answer.status = LEAT_ERR_RETRY;
     } else if (!script->has_traced) {
         log_traceback(script, ctx, error);
     }
@@ -123,12 +134,17 @@ static bool run_file(struct script *script, leat_context *ctx)
     script->process = find_function(script, "process");
     script->timer = find_function(script, "timer");
     script->prepare = find_function(script, "prepare");
-    return true;
+    script->watchdog = watchdog_create(ctx, script->object);
+    if (script->watchdog == NULL) {
+        (void)leat_fail(ctx, LEAT_ERR_FATAL, "Python cannot start: no memory for a thread");
+    }
+    return script->watchdog != NULL;
 }
 
 static void destroy_script(void *self)
 {
     struct script *script = self;
+    watchdog_destroy(script->watchdog);
     PyGILState_STATE lock = interpreter_lock();
     if (script->object != NULL) {
         Py_XDECREF(PyObject_CallMethod(script->object, "close", NULL));

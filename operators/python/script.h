@@ -3,13 +3,14 @@
 #ifndef LEAT_PYTHON_SCRIPT_H
 #define LEAT_PYTHON_SCRIPT_H
 
-#include "interpreter.h"
+#include "watchdog.h"
 
 /** All workers share it. The interpreter's lock guards the flags, and the rest never changes. */
 struct script {
     PyObject *object;                    /* the Script of support.py */
     PyObject *process, *timer, *prepare; /* The last two are NULL unless the file defines them. */
-    bool ignores_args;                   /* The node has `args`, but the file has no init. */
+    struct watchdog *watchdog;
+    bool ignores_args; /* The node has `args`, but the file has no init. */
     bool has_traced, has_warned_of_return;
 };
 

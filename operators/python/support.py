@@ -3,6 +3,7 @@
 
 All that it needs is imported before a user's folder is in sys.path, where a file such as operator.py would hide a module.
 """
+import contextvars
 import json
 import os
 import pickle
@@ -13,6 +14,10 @@ import traceback
 import types
 from collections.abc import Callable
 from typing import Any
+
+import leat_children
+import leat_imports
+import leat_values
 
 # These flags of a code object mean a generator or a coroutine, whose body a call does not run.
 SUSPENDS = 0x20 | 0x80 | 0x200
@@ -31,6 +36,15 @@ class Retry(Exception):
     __module__ = "leat"
 
 
+class Timeout(BaseException):
+    """Ends a call that has exceeded callback_timeout. `except Exception` does not catch it."""
+
+    __module__ = "leat"
+
+    def __str__(self) -> str:
+        return "the call has exceeded callback_timeout"
+
+
 class Mistake(Exception):
     """The text is "PARAMETER: MESSAGE", which the host reports at that parameter."""
 
@@ -44,7 +58,24 @@ def set_up_process() -> None:
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)
     sys.modules["leat"] = types.ModuleType("leat", "What a file for Leat's Python operators can import.")
-    vars(sys.modules["leat"])["Retry"] = Retry
+    vars(sys.modules["leat"]).update(Retry=Retry, Timeout=Timeout)
+
+
+def read_settings(folder: str, origin: str) -> dict[str, str]:
+    """Those of pyvenv.cfg. An environment of conda has no such file, and only its version is checked."""
+    if os.path.isdir(records := os.path.join(folder, "conda-meta")):
+        versions = [name.split("-")[1] for name in os.listdir(records) if name.startswith("python-") and name[7:8].isdigit()]
+        if not any(version.startswith(VERSION + ".") for version in versions):
+            raise Mistake(f"venv: {origin} is {folder}, which {f'is for Python {versions[0]}' if versions else 'has no Python'}, "
+                          f"but Leat embeds Python {VERSION}; run conda install --prefix {folder} python={VERSION}")
+        return {}
+    try:
+        with open(os.path.join(folder, "pyvenv.cfg"), encoding="utf-8", errors="replace") as file:
+            return {name.strip(): value.strip() for name, _, value in (line.partition("=") for line in file)}
+    except OSError as error:
+        cure = ("give the folder that holds pyvenv.cfg" if os.path.isfile(folder)
+                else f"make one with {sys.executable} -m venv {folder}")
+        raise Mistake(f"venv: {origin} is no virtual environment: {error.filename}: {error.strerror}; {cure}") from None
 
 
 class Packages:
@@ -65,18 +96,14 @@ class Packages:
             return
         if self.venv:
             raise Mistake(f"venv: {origin} is {folder}, but another node uses {self.venv}; a process has one virtual environment")
-        try:
-            with open(os.path.join(folder, "pyvenv.cfg"), encoding="utf-8", errors="replace") as file:
-                settings = {name.strip(): value.strip() for name, _, value in (line.partition("=") for line in file)}
-        except OSError as error:
-            cure = ("give the folder that holds pyvenv.cfg" if os.path.isfile(folder)
-                    else f"make one with {sys.executable} -m venv {folder}")
-            raise Mistake(f"venv: {origin} is no virtual environment: {error.filename}: {error.strerror}; {cure}") from None
+        settings = read_settings(folder, origin)
         version = settings.get("version") or settings.get("version_info") or VERSION
         if version.split(".")[:2] != VERSION.split("."):
             raise Mistake(f"venv: {origin} is {folder}, which is for Python {version}, but Leat embeds Python {VERSION}; "
                           f"make it with {sys.executable} -m venv")
         self.venv = sys.prefix = sys.exec_prefix = os.path.realpath(folder)
+        if os.access(program := os.path.join(self.venv, "bin", "python"), os.X_OK):
+            sys.executable = program
         before = list(sys.path)
         site.addsitedir(os.path.join(self.venv, "lib", f"python{VERSION}", "site-packages"))
         system = [path for path in before if path.endswith(("site-packages", "dist-packages"))]
@@ -122,6 +149,10 @@ class Script:
         self.process: Function | None = None
         self.timer: Function | None = None
         self.prepare: Function | None = None
+        # The file runs in a context of its own, so that what it sets for `decimal` reaches no other node.
+        self.variables = contextvars.Context()
+        # The records for which `prepare` alone got a Timeout.
+        self.overdue: set[str] = set()
 
     def run(self, venv: str, items: list[str]) -> bool:
         """Returns whether there are args that no init has taken."""
@@ -134,15 +165,26 @@ class Script:
                 source = file.read()
         except OSError as error:
             raise Mistake(f"file: cannot read {self.path}: {error.strerror}") from None
-        sys.path[:] = [self.folder, *(path for path in sys.path if path != self.folder)]
-        sys.modules[self.module.__name__] = self.module
-        exec(compile(source, self.path, "exec", dont_inherit=True), vars(self.module))
-        if init := self.function("init"):
-            init(args)
+        has_init = self.variables.run(self.execute, source, args)
         self.process, self.timer, self.prepare = map(self.function, ("process", "timer", "prepare"))
         if self.process is None:
             raise Mistake(f"file: {self.path} defines no function process(record, ctx)")
-        return bool(args) and init is None
+        return bool(args) and not has_init
+
+    def execute(self, source: bytes, args: dict[str, str]) -> bool:
+        """Returns whether the file has an init."""
+        sys.modules[self.module.__name__] = self.module
+        with leat_imports.running_file(self.folder):
+            exec(compile(source, self.path, "exec", dont_inherit=True), vars(self.module))
+            leat_children.send_by_value(self.module)
+            if init := self.function("init"):
+                init(args)
+        return init is not None
+
+    def copy_variables(self) -> contextvars.Context:
+        context = contextvars.Context()
+        context.run(leat_imports.set_variables, self.variables)
+        return context
 
     def function(self, name: str) -> Function | None:
         found = vars(self.module).get(name)
@@ -163,7 +205,16 @@ class Script:
 
     def answer(self, records: list[object]) -> list[bytes | BaseException | None]:
         assert self.prepare
-        count, given = len(records), self.prepare(records)
+        # The group gives up a worker in so long a call, so the record comes again, and must then fail at once.
+        if self.overdue and not self.overdue.isdisjoint(map(repr, records)):
+            raise Timeout
+        count, first = len(records), records[0]
+        try:
+            given = self.prepare(records)
+        except Timeout:
+            if count == 1:
+                self.overdue.add(repr(first))
+            raise
         if isinstance(given, (str, bytes, dict, set)) or not hasattr(given, "__iter__"):
             raise TypeError(f"prepare must return a list with one answer for each record, not {type(given).__name__}")
         answers = [item if item is None or isinstance(item, BaseException) else pickle.dumps(item, -1) for item in given]
@@ -192,6 +243,8 @@ class Script:
             text = type(error).__name__ + (f": {message}" if message else "")
         text = text.encode(errors="backslashreplace")[:MESSAGE_SIZE].decode(errors="ignore").replace("\0", " ")
         cure = f"; {packages.cure()}" if isinstance(error, ModuleNotFoundError) else ""
+        if "SQLite objects created in a thread" in text:
+            cure = "; workers are other threads than the one that runs the file, so connect with check_same_thread=False"
         # Without a function the file is still being run.
         return f"{'' if function else 'file: '}{text} (at {self.place(error, function)}){cure}".encode(errors="backslashreplace")
 
@@ -203,8 +256,15 @@ class Script:
         lines = "".join(traceback.format_exception(type(error), error, frames)).splitlines() if frames else []
         return [line.encode(errors="backslashreplace") for line in lines if line.strip(" ^~")]
 
+    def stack(self, thread: int) -> list[bytes]:
+        """The lines that tell where a thread is, without the frames of this file."""
+        frames = [frame for frame in traceback.extract_stack(sys._current_frames()[thread]) if frame.filename != "<leat>"]
+        lines = ["The call that has exceeded callback_timeout is here:", *"".join(traceback.format_list(frames)).splitlines()]
+        return [line.encode(errors="backslashreplace") for line in lines if line.strip(" ^~")]
+
 
 # The C code calls these.
+to_plain, has_labels = leat_values.to_plain, leat_values.has_labels
 parse_json, write_json, unpickle = json.loads, json.dumps, pickle.loads
 
 packages = Packages()

@@ -101,6 +101,172 @@ class Values(Case):
                          b'a\xff!\t["a\\udcff"]\n')
 
 
+class Exactness(Case):
+    def test_a_number_that_was_not_touched_keeps_its_digits(self):
+        self.write("""
+            import copy
+            def process(record, ctx):
+                assert type(record.value["a"]) is float
+                ctx.state = [*(ctx.state or []), record.value["a"]]
+                ctx.emit([copy.deepcopy(record.value), min(record.value["a"], 5) + 0])
+                ctx.emit(ctx.state)""")
+        given = ["1.123456789012345678", "12345678901234567890.12", "1e400", "1E-400", "0.30000000000000004", "9007199254740993.0",
+                 "2.500000000000000000"]
+        kept, expected = [*given[:-1], "2.5"], []
+        for count, text in enumerate(kept, 1):
+            expected += [f'[{{"a":{text}}},{min(float(text), 5)}]', f"[{','.join(kept[:count])}]"]
+        self.job.create_topics()
+        self.job.produce("in", [{"key": "k", "value": f'{{"a":{text}}}'} for text in given])
+        self.job.run("--set", "operators.f.use=python_keyed")
+        self.assertEqual(self.values(), expected)
+
+    def test_types_of_the_standard_library(self):
+        self.write("""
+            import dataclasses, enum
+            from datetime import *
+            from decimal import Decimal
+            from uuid import UUID
+            Colour = enum.Enum("Colour", {"RED": "red"})
+            Row = dataclasses.make_dataclass("Row", ["price", "more"])
+            class Index:
+                def tolist(self): return [1]
+            class Series(Index):
+                index, to_dict = Index(), None
+            def process(record, ctx):
+                eval(f"ctx.emit({record.raw.decode()})")""", DEAD)
+        one = "00000000-0000-0000-0000-000000000001"
+        good = {"1, key=UUID(int=1)": "1", "Decimal('2.50')": "2.50", "[Decimal('1E+3'), Decimal('1E+999')]": "[1000,1E+999]",
+                "[datetime(2024, 5, 1, tzinfo=timezone.utc), time(8)]": '["2024-05-01T00:00:00+00:00","08:00:00"]',
+                "{date(2024, 5, 1): UUID(int=1), Decimal(1): 2}": f'{{"2024-05-01":"{one}","1":2}}', "Series()": "[1]",
+                "Row(Decimal('0.10'), [Row(Colour.RED, None)])": '{"price":0.10,"more":[{"price":"red","more":null}]}'}
+        bad = {"Decimal('NaN')": "cannot hold NaN", "Row": "cannot hold a type", "timedelta(1)": "cannot hold a datetime.timedelta",
+               "setattr(ctx, 'state', Decimal(1))": "would come back as another type"}
+        self.job.create_topics()
+        self.job.produce("in", [{"key": "k", "value": value} for value in [*good, *bad]])
+        self.assertIn("a Series becomes a list, without its labels", self.job.run("--set", "operators.f.use=python_keyed"))
+        self.assertEqual(self.values(), list(good.values()))
+        self.assertEqual(self.job.consume("out")[0]["key"], one)
+        self.assert_dead(bad.values())
+
+
+class Nodes(Case):
+    def run_nodes(self, files):
+        """Each main.py is a node. Returns their sorted results for one record."""
+        for name, source in files.items():
+            (self.job.folder / name).parent.mkdir(parents=True, exist_ok=True)
+            self.job.write_file(name, textwrap.dedent(source))
+        nodes = {f"n{n}": {"use": "python", "from": "in", "params": {"file": name}} for n, name in enumerate(files) if "main" in name}
+        self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "operators": nodes,
+                        "sinks": {"out": {"topic": "out", "from": list(nodes)}}})
+        self.run_on(["1"])
+        return sorted(self.values())
+
+    def test_each_folder_has_its_own_modules(self):
+        main = """
+            import importlib, helper, rules, tax.rates
+            from plain import rates
+            def prepare(records): return [rules.Rule() for record in records]
+            def process(record, ctx):
+                import late
+                assert type(record.answer) is rules.Rule
+                ctx.emit([rules.N, helper.N, tax.rates.N, rates.N, late.N, importlib.import_module("rules").N])"""
+        files = {}
+        for n, folder in enumerate(["", "food/", "goods/"]):
+            files |= {f"{folder}{name}.py": f"N = {n}\nclass Rule: pass" for name in ("rules", "late", "tax/rates", "plain/rates")}
+            files |= {f"{folder}main.py": main, f"{folder}helper.py": "from rules import N", f"{folder}tax/__init__.py": ""}
+        self.assertEqual(self.run_nodes(files), [f"[{n},{n},{n},{n},{n},{n}]" for n in range(3)])
+
+    def test_a_pickle_never_gets_the_class_of_another_folder(self):
+        main = """
+            import pickle, rules
+            def process(record, ctx):
+                try:
+                    ctx.emit(pickle.loads(b"crules\\nN\\n."))
+                except ImportError as error:
+                    ctx.emit(str(error)[-10:])"""
+        files = {"a/main.py": main, "b/main.py": main, "a/rules.py": "N = 1", "b/rules.py": "N = 2"}
+        self.assertEqual(self.run_nodes(files)[1], "rename one")
+
+    def test_each_node_has_the_decimal_context_of_its_file(self):
+        rounds = "\nfrom decimal import *\ndef process(record, ctx): ctx.emit(f'{} {{round(Decimal(2665) / 1000, 2)}}')\n"
+        half_up = "import decimal; decimal.getcontext().rounding = decimal.ROUND_HALF_UP"
+        sources = [half_up, "", "def init(args): " + half_up, "import money", "import money", ""]
+        files = {f"main{n}.py": source + rounds.format(n) for n, source in enumerate(sources)}
+        self.assertEqual(self.run_nodes({**files, "money.py": half_up}),
+                         ["0 2.67", "1 2.66", "2 2.67", "3 2.67", "4 2.67", "5 2.66"])
+
+
+class Processes(Case):
+    def test_signals_are_those_of_python(self):
+        self.write("""
+            import multiprocessing, os, subprocess, time
+            def process(record, ctx):
+                reading, writing = os.pipe()
+                os.close(reading)
+                try:
+                    os.write(writing, b"x")
+                except BrokenPipeError:
+                    program = subprocess.Popen(["sleep", "20"])
+                    copy = multiprocessing.get_context("fork").Process(target=time.sleep, args=[20])
+                    copy.start(), program.terminate(), copy.terminate(), copy.join()
+                    ctx.emit([program.wait(), copy.exitcode])""")
+        self.run_on("1")
+        self.assertEqual(self.values(), ["[-15,-15]"])
+        self.job.test([to("in", "k", "1"), out("k", "[-15,-15]")])
+
+    def test_a_pool_ends_with_the_run_and_with_a_kill(self):
+        source = """
+            import concurrent.futures, fcntl, math, multiprocessing, os
+            pool = concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("fork"))
+            fcntl.flock(held := open("held", "w"), fcntl.LOCK_SH)
+            def process(record, ctx):
+                ctx.emit(pool.submit(math.factorial, record.value).result())
+                if record.value == 5 and not os.path.exists("killed"):
+                    open("killed", "w").close()
+                    os.kill(os.getpid(), 9)"""
+        self.write(source)
+        self.run_on("4")
+        self.run_on("5", code=-signal.SIGKILL)
+        harness.wait_until(lambda: subprocess.run(["flock", "-n", self.job.folder / "held", "true"], check=False).returncode == 0,
+                           lambda: "the pool has outlived the run")
+        self.write(source.replace('"fork"', '"spawn"'))
+        self.job.run()
+        self.assertEqual(self.values(), ["24", "120"])
+
+    def test_a_stop_that_also_ends_a_child_skips_no_record(self):
+        self.write("""
+            import os, subprocess
+            def process(record, ctx):
+                if record.value == 1 and not os.path.exists("stopped"):
+                    subprocess.run(["sh", "-c", "touch stopped; kill $PPID; sleep 0.2; kill $$"], check=True)
+                ctx.emit(record.raw)""", {"on_error": "skip"})
+        self.run_on("012")
+        self.job.run()
+        self.assertEqual(self.values(), ["0", "1", "2"])
+
+    def test_a_call_that_never_ends_fails_its_record(self):
+        limits = {**DEAD, "callback_timeout": "300ms",
+                  "broker": {"kind": "local", "directory": "data", "session_timeout": "300ms"}}
+        self.write("""
+            import time
+            def wait_if(condition):
+                while condition:
+                    try:
+                        time.sleep(0.01)
+                    except Exception:
+                        pass
+            def prepare(records):
+                return [wait_if(record.value == 3) for record in records]
+            def process(record, ctx):
+                wait_if(record.value == 1)
+                ctx.emit(record.raw)""", limits, batch=1)
+        log = self.run_on("01234")
+        self.assertEqual(self.values(), ["0", "2", "4"])
+        self.assert_dead(["callback_timeout", "callback_timeout"])
+        self.assertIn("the call for topic in partition 0 offset 1 has exceeded callback_timeout", log)
+        self.assertIn("line 11, in process", log)
+
+
 class Calls(Case):
     def test_ctx_is_for_its_own_call_and_thread(self):
         self.write("""
@@ -212,6 +378,21 @@ class Loading(Case):
                 (good, {"batch": 0}, "1 to 10000"), (good, {"venv": "absent"}, "is no virtual environment")):
             self.write(source, **params)
             self.assertRegex(self.job.check(code=2), text)
+
+    def test_an_environment_of_conda(self):
+        self.write("import sys; print('version', '%d.%d' % sys.version_info[:2]); process = print")
+        version = self.job.check().partition("version ")[2].split()[0]
+        for folder in ("conda-meta", "bin", f"lib/python{version}/site-packages"):
+            (self.job.folder / "env" / folder).mkdir(parents=True)
+        self.job.write_file(f"env/lib/python{version}/site-packages/installed.py", "")
+        self.job.write_file("env/conda-meta/python-dateutil-2.9.0-0.json", "{}")
+        self.job.write_file("env/conda-meta/python-3.2.1-0.json", "{}")
+        (self.job.folder / "env/bin/python").touch(0o700)
+        self.write("import installed, sys; print(sys.executable); process = print", venv="env")
+        self.assertRegex(self.job.check(code=2), f"is for Python 3.2.1, .*conda install .* python={version}")
+        records = self.job.folder / "env/conda-meta"
+        (records / "python-3.2.1-0.json").rename(records / f"python-{version}.1-0.json")
+        self.assertIn("env/bin/python\n", self.job.check())
 
     def test_two_nodes_share_one_interpreter_and_one_virtual_environment(self):
         self.write("""

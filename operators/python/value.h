@@ -16,9 +16,11 @@ PyObject *value_read_json(leat_bytes text);
 /** The same for what value_write_state has written. */
 PyObject *value_read_state(leat_bytes text);
 
-/** Writes a key or value of a result into scratch memory. bytes and str stay as they are, None is
+/** Writes the value of a result into scratch memory. bytes and str stay as they are, None is
  * null, and all else becomes JSON. */
 bool value_write_result(leat_context *ctx, PyObject *value, leat_bytes *bytes);
+/** The same, but a UUID or a time becomes its text, without quotes. */
+bool value_write_key(leat_context *ctx, PyObject *key, leat_bytes *bytes);
 /** Writes JSON into scratch memory. It refuses the keys of a dict that would come back as str. */
 bool value_write_state(leat_context *ctx, PyObject *value, leat_bytes *json);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "value.h"
 
+#include "digits.h"
 #include "record/json.h"
 #include "record/utf8.h"
 
@@ -53,6 +54,9 @@ static PyObject *read_number(leat_bytes number)
     PyObject *value = text == NULL        ? NULL
                       : at == number.size ? PyNumber_Long(text)
                                           : PyFloat_FromString(text);
+    if (value != NULL && at < number.size && !digits_keep(value, text)) {
+        Py_CLEAR(value);
+    }
     Py_XDECREF(text);
     return value;
 }

@@ -3,6 +3,7 @@
 
 #include "base/decimal.h"
 #include "base/scratch.h"
+#include "digits.h"
 #include "record/json_escape.h"
 
 #include <math.h>
@@ -79,8 +80,14 @@ static bool write_integer(struct writer *writer, PyObject *integer)
     return true;
 }
 
-static bool write_float(struct writer *writer, double value)
+static bool write_float(struct writer *writer, PyObject *number)
 {
+    double value = PyFloat_AS_DOUBLE(number);
+    const char *read = digits_find(number);
+    if (read != NULL && !isfinite(value)) {
+        put(writer, read);
+        return true;
+    }
     if (!isfinite(value)) {
         (void)PyErr_Format(PyExc_ValueError, "JSON cannot hold %s; give None in its place",
                            isnan(value) ? "NaN" : "infinity");
@@ -88,7 +95,7 @@ static bool write_float(struct writer *writer, double value)
     }
     char *text = PyOS_double_to_string(value, 'r', 0, Py_DTSF_ADD_DOT_0, NULL);
     if (text != NULL) {
-        put(writer, text);
+        put(writer, read == NULL || digits_are_same(read, text) ? text : read);
         PyMem_Free(text);
     }
     return text != NULL;
@@ -96,12 +103,34 @@ static bool write_float(struct writer *writer, double value)
 
 static bool write_value(struct writer *writer, PyObject *value, int depth);
 
+/* Returns the str that stands for a UUID or a time, and otherwise the value itself. */
+static PyObject *to_text(PyObject *value)
+{
+    if (value == Py_None || PyUnicode_Check(value) || PyBytes_Check(value) || PyLong_Check(value) ||
+        PyFloat_Check(value) || PyDict_Check(value) || PyList_Check(value) ||
+        PyTuple_Check(value)) {
+        return Py_NewRef(value);
+    }
+    PyObject *plain = PyObject_CallOneArg(interpreter_support("to_plain"), value);
+    if (plain != NULL && !PyUnicode_Check(plain)) {
+        Py_SETREF(plain, Py_NewRef(value));
+    }
+    return plain;
+}
+
 /* A number, a bool or None becomes a string, as in the module json. */
 static bool write_name(struct writer *writer, PyObject *name)
 {
     if (PyUnicode_Check(name)) {
         return write_string(writer, name);
     }
+    PyObject *text = writer->is_state ? Py_NewRef(name) : to_text(name);
+    if (text != name) {
+        bool written = text != NULL && write_string(writer, text);
+        Py_XDECREF(text);
+        return written;
+    }
+    Py_DECREF(text);
     if (writer->is_state || !(name == Py_None || PyNumber_Check(name)) || PySequence_Check(name)) {
         (void)PyErr_Format(PyExc_TypeError, "the keys of a dict in %s must be str, not %s",
                            writer->is_state ? "ctx.state" : "JSON", Py_TYPE(name)->tp_name);
@@ -157,16 +186,64 @@ static bool write_list(struct writer *writer, PyObject *list, int depth)
     return written;
 }
 
+static bool refuse(PyObject *value)
+{
+    (void)PyErr_Format(PyExc_TypeError,
+                       "JSON cannot hold a %s; convert it to a dict, list, str, number or bool",
+                       Py_TYPE(value)->tp_name);
+    return false;
+}
+
+/* A Decimal, a time, a UUID, an Enum or a dataclass. A state would give it back as another type. */
+static bool write_standard(struct writer *writer, PyObject *value, int depth)
+{
+    PyObject *plain = PyObject_CallOneArg(interpreter_support("to_plain"), value);
+    bool written = false;
+    if (plain == Py_NotImplemented) {
+        (void)refuse(value);
+    } else if (plain != NULL && writer->is_state) {
+        (void)PyErr_Format(PyExc_TypeError,
+                           "ctx.state cannot hold a %s, since it would come back as another type; "
+                           "store it as a str or dict, and convert that when you read it",
+                           Py_TYPE(value)->tp_name);
+    } else if (plain != NULL && PyBytes_Check(plain)) {
+        put(writer, PyBytes_AS_STRING(plain));
+        written = true;
+    } else if (plain != NULL) {
+        written = write_value(writer, plain, depth);
+    }
+    Py_XDECREF(plain);
+    return written;
+}
+
+static void warn_of_labels(const struct writer *writer, PyObject *value)
+{
+    PyObject *has = PyObject_HasAttrString(value, "to_dict")
+                        ? PyObject_CallOneArg(interpreter_support("has_labels"), value)
+                        : NULL;
+    if (has == Py_True) {
+        leat_warn_once(writer->ctx, "labels",
+                       "a %s becomes a list, without its labels; give its to_dict() to keep them, "
+                       "or its tolist()",
+                       Py_TYPE(value)->tp_name);
+    }
+    Py_XDECREF(has);
+    PyErr_Clear();
+}
+
 /* NumPy's arrays and numbers give plain objects by `tolist`. */
 static bool write_other(struct writer *writer, PyObject *value, int depth)
 {
-    bool converts = PyObject_HasAttrString(value, "tolist") != 0;
-    PyObject *plain = converts ? PyObject_CallMethod(value, "tolist", NULL) : NULL;
-    if (!converts || (plain != NULL && Py_TYPE(plain) == Py_TYPE(value))) {
-        Py_CLEAR(plain);
-        (void)PyErr_Format(PyExc_TypeError,
-                           "JSON cannot hold a %s; convert it to a dict, list, str, number or bool",
-                           Py_TYPE(value)->tp_name);
+    if (!PyObject_HasAttrString(value, "tolist")) {
+        return write_standard(writer, value, depth);
+    }
+    PyObject *plain = PyObject_CallMethod(value, "tolist", NULL);
+    if (plain != NULL && Py_TYPE(plain) == Py_TYPE(value)) {
+        Py_DECREF(plain);
+        return refuse(value);
+    }
+    if (plain != NULL && PyList_Check(plain)) {
+        warn_of_labels(writer, value);
     }
     /* Both have the operators + and *, with other meanings, so nothing would raise. */
     if (writer->is_state && plain != NULL && PyList_Check(plain)) {
@@ -194,7 +271,7 @@ static bool write_value(struct writer *writer, PyObject *value, int depth)
         return write_integer(writer, value);
     }
     if (PyFloat_Check(value)) {
-        return write_float(writer, PyFloat_AS_DOUBLE(value));
+        return write_float(writer, value);
     }
     if (depth == MOST_DEPTH) {
         (void)PyErr_Format(PyExc_ValueError,
@@ -237,4 +314,12 @@ bool value_write_result(leat_context *ctx, PyObject *value, leat_bytes *bytes)
     *bytes = scratch_copy(ctx, PyBytes_AS_STRING(encoded), (size_t)PyBytes_GET_SIZE(encoded));
     Py_DECREF(encoded);
     return true;
+}
+
+bool value_write_key(leat_context *ctx, PyObject *key, leat_bytes *bytes)
+{
+    PyObject *text = to_text(key);
+    bool written = text != NULL && value_write_result(ctx, text, bytes);
+    Py_XDECREF(text);
+    return written;
 }

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "task/call_limit.h"
+
+#include "base/log.h"
+#include "task/task.h"
+
+#include <signal.h>
+#include <stdatomic.h>
+
+static atomic_bool stop_was_asked;
+
+static int64_t timeout_ms(leat_context *context)
+{
+    return ((const struct instance *)context)->task->program->config->callback_timeout_ms;
+}
+
+static void warn(const char *text)
+{
+    log_warn("task", "%s", text);
+}
+
+static bool is_stopping(void)
+{
+    sigset_t pending;
+    ensure(sigpending(&pending) == 0);
+    return sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1 ||
+           atomic_load(&stop_was_asked);
+}
+
+const struct leat_call_limit call_limit_extension = {timeout_ms, warn, is_stopping};
+
+void call_limit_note_stop(void)
+{
+    atomic_store(&stop_was_asked, true);
+}
