@@ -11,7 +11,7 @@ static atomic_bool stop_was_asked;
 
 static int64_t timeout_ms(leat_context *context)
 {
-    return ((const struct instance *)context)->task->program->config->callback_timeout_ms;
+    return context->instance->task->program->config->callback_timeout_ms;
 }
 
 static void warn(const char *text)

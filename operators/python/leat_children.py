@@ -15,6 +15,9 @@ def set_up_children(watch_host: Callable[[], None]) -> None:
     os.register_at_fork(after_in_child=watch_host)
     # Only fork runs the handler that unblocks SIGINT and SIGTERM in the child.
     vars(subprocess).update(_USE_VFORK=False, _USE_POSIX_SPAWN=False)
+    # The interpreter was started as with -S, which pools would pass on, so that their processes found no packages.
+    flags = vars(subprocess)["_args_from_interpreter_flags"]
+    vars(subprocess)["_args_from_interpreter_flags"] = lambda: [flag for flag in flags() if flag != "-S"]
 
 
 def send_by_value(module: types.ModuleType) -> None:

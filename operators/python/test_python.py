@@ -217,10 +217,12 @@ class Processes(Case):
     def test_a_pool_ends_with_the_run_and_with_a_kill(self):
         source = """
             import concurrent.futures, fcntl, math, multiprocessing, os
-            pool = concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("fork"))
+            method = "fork"
+            pool = concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context(method))
             fcntl.flock(held := open("held", "w"), fcntl.LOCK_SH)
             def process(record, ctx):
                 ctx.emit(pool.submit(math.factorial, record.value).result())
+                assert method != "spawn" or not pool.submit(eval, "__import__('sys').flags.no_site").result()
                 if record.value == 5 and not os.path.exists("killed"):
                     open("killed", "w").close()
                     os.kill(os.getpid(), 9)"""
