@@ -3,6 +3,7 @@
 
 #include "record/json.h"
 #include "record/json_escape.h"
+#include "values/convert.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -39,16 +40,25 @@ static bool is_word(leat_bytes key, const char *word)
     return key.size == strlen(word) && memcmp(key.data, word, key.size) == 0;
 }
 
-/* An id such as 12e45 is a text. The exponent of a written number has a sign. */
+/* Whether the key is a number as SQL would write it, so that reading it loses nothing. The ids 1.10
+   and 12e45 are texts, since a written fraction has no padding and an exponent has a sign. */
 static bool is_number(leat_bytes key)
 {
-    const char *at = key.data;
-    for (size_t i = 0; i + 1 < key.size; i++) {
-        if ((at[i] == 'e' || at[i] == 'E') && at[i + 1] != '+' && at[i + 1] != '-') {
-            return false;
-        }
+    enum { EXACT_DIGITS = 15 };
+    if (key.size == 0 || !leat_json_is_number(key) || is_word(key, "-0")) {
+        return false;
     }
-    return key.size > 0 && leat_json_is_number(key);
+    const char *at = key.data, *end = at + key.size, *point = memchr(at, '.', key.size);
+    size_t digits = 0;
+    for (; at < end && *at != 'e' && *at != 'E'; at++) {
+        digits += (*at >= '1' && *at <= '9') || (*at == '0' && digits > 0);
+    }
+    int64_t integer;
+    if (point == NULL && at == end) {
+        return sql_read_integer(key, &integer);
+    }
+    bool padded = point != NULL && at[-1] == '0' && at - point > 2;
+    return !padded && digits <= EXACT_DIGITS && (at == end || at[1] == '+' || at[1] == '-');
 }
 
 leat_bytes group_read_key(const struct group *group, leat_context *ctx, leat_bytes key)

@@ -82,6 +82,15 @@ class Names(harness.TestCase):
             rows = {record["key"]: record["value"] for record in self.job.consume(name)}
             self.assertCountEqual([json.loads(row) if isinstance(row, str) else row for row in rows.values()], expected, name)
 
+    def test_a_key_that_a_number_would_change_is_a_text(self):
+        self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "sinks": {"out": {"topic": "out", "from": "n"}},
+                        "operators": {"n": {"use": "aggregate", "from": "in", "by": "id", "select": "id",
+                                            "params": {"columns": ["count(*) AS n"]}}}})
+        read = {"1.1": 1.1, "-5.0": -5.0, "0.00001": 0.00001, "9007199254740993": 9007199254740993,
+                **{text: text for text in ("1.10", "-0", "89014103211118510720", "0.1234567890123456789")}}
+        self.job.test([step for key, value in read.items()
+                       for step in (harness.to("in", None, {"id": key}), harness.out(key, {"id": value}))])
+
     def test_check_warns_of_a_field_that_cannot_exist(self):
         join = {"use": "join_streams", "from": {"left": "in", "right": "in"}, "params": {"before": "1s", "after": "1s"}}
         cases = {
@@ -104,7 +113,7 @@ class Names(harness.TestCase):
             own = [line for line in lines if f'"{name}"' in line]
             self.assertEqual(len(own), expected is not None, (name, lines))
             if expected:
-                self.assertRegex(own[0], f'the field "{expected[0]}" .* are: {expected[1]}$')
+                self.assertRegex(own[0], f'the field "{expected[0]}" .* are: {expected[1]}(; an aggregate also has .*)?$')
 
 
 if __name__ == "__main__":

@@ -138,6 +138,17 @@ static bool make_time(struct sql_call *call, struct sql_value *value)
     return sql_time_of_ms(value, value);
 }
 
+void sql_argument_check_digits(struct sql_call *call, const struct sql_value *value)
+{
+    enum { MOST_ID_DIGITS = 40 }; /* A larger number was written with an exponent. */
+    if (value->kind == KIND_REAL && fabs(value->real) >= 0x1p63 &&
+        fabs(value->real) < pow(10, MOST_ID_DIGITS)) {
+        sql_call_warn(call, value,
+                      "may have had more digits, since it does not fit 64 bits; if it is an id, "
+                      "use the field alone, or write it as a string");
+    }
+}
+
 /* The value has one of the possible kinds. */
 static bool convert(struct sql_call *call, char letter, struct sql_value *value)
 {
@@ -166,6 +177,7 @@ static bool convert(struct sql_call *call, char letter, struct sql_value *value)
             *value = sql_word_of(value);
             return !call->site->lenient;
         }
+        sql_argument_check_digits(call, value);
         return sql_make_text(context, value);
     }
 }

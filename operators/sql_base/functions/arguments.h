@@ -17,4 +17,7 @@ bool sql_argument_convert(struct sql_call *call, char letter, struct sql_value *
 /** Words the mismatch for sql_call_mismatch. */
 const char *sql_argument_problem(char letter, const struct sql_value *value);
 
+/** Warns if a number that becomes or meets a text is too large for an integer. */
+void sql_argument_check_digits(struct sql_call *call, const struct sql_value *value);
+
 #endif

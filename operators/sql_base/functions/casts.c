@@ -36,11 +36,15 @@ static const char *to_integer(struct sql_call *call, const struct sql_cast *cast
     }
     struct sql_decimal exact;
     const struct sql_value *given = &call->given[0];
-    if (given->kind != KIND_REAL && call->site->lenient && !sql_decimal_of(value->real, &exact) &&
-        memchr(given->text.data, 'e', given->text.size) == NULL &&
-        memchr(given->text.data, 'E', given->text.size) == NULL) {
+    bool is_rounded = given->kind != KIND_REAL && !sql_decimal_of(value->real, &exact) &&
+                      memchr(given->text.data, 'e', given->text.size) == NULL &&
+                      memchr(given->text.data, 'E', given->text.size) == NULL;
+    if (is_rounded && call->site->lenient) {
         /* SQLite reads the digits before the point, which a double would round. */
         return sql_call_sqlite(call, cast->form, given) ? NULL : "cannot be read";
+    }
+    if (is_rounded && fabs(value->real) >= 0x1p53) {
+        return "has more digits than a number with a fraction keeps; leave out the fraction";
     }
     value->real = call->site->lenient ? value->real : round(value->real);
     *value = sql_integer(sql_truncate(value));

@@ -65,12 +65,31 @@ static bool order_as_times(leat_bytes a, leat_bytes b, int *order)
     return true;
 }
 
+/* Warns if a constant is a time, and the text that it is ordered against is not. */
+static void check_time_constant(struct sql_call *call, const struct sql_value *a,
+                                const struct sql_value *b, unsigned options)
+{
+    bool first = (options & COMPARE_FIRST_CONSTANT) != 0;
+    const struct sql_value *constant = first ? a : b;
+    struct sql_value time;
+    int offset_s;
+    if ((first || (options & COMPARE_SECOND_CONSTANT) != 0) && sql_may_be_time(constant->text) &&
+        sql_time_read(constant->text, &time, &offset_s)) {
+        sql_call_warn(call, first ? b : a,
+                      "is not an ISO 8601 time, and is ordered against one by its bytes; read it "
+                      "with strptime or epoch_ms, or write CAST(x AS TEXT) if that is meant");
+    }
+}
+
 static int order_of_texts(struct sql_call *call, const struct sql_value *a,
                           const struct sql_value *b, unsigned options)
 {
     int order = order_of_bytes(a->text, b->text);
     if (order == 0 || order_as_times(a->text, b->text, &order)) {
         return order;
+    }
+    if ((options & COMPARE_ORDER) != 0) {
+        check_time_constant(call, a, b, options);
     }
     const struct sql_value *json = a->kind == KIND_JSON ? a : b, *other = json == a ? b : a;
     if (a->kind != b->kind && first_byte(json->text) == '"' &&
@@ -195,6 +214,9 @@ bool sql_compare(struct sql_call *call, const struct sql_value *a, const struct 
         convert_for(call, text, other);
         convert_for(call, other, text);
         if (order_of_converted(&x, &y, order)) {
+            if (*order == 0) {
+                sql_argument_check_digits(call, &x);
+            }
             if ((options & (COMPARE_FIRST_CONSTANT | COMPARE_SECOND_CONSTANT)) != 0) {
                 bool first = (options & COMPARE_SECOND_CONSTANT) == 0;
                 check_small_constant(call, first ? a : b, first ? &x : &y);

@@ -45,7 +45,9 @@ static const char *skip_class(const char *at)
         if (name_end != NULL) {
             at = name_end + 1;
         } else if (at[0] == '\\') {
-            if (is_among(at[1], "dDwWsSpPhtnrfx-") || (at[1] == ']' && closes_later(at + 2))) {
+            /* POSIX reads \- as a range, except at the end of the class. */
+            if (is_among(at[1], "dDwWsSpPhtnrfx") || (at[1] == '-' && at[2] != ']') ||
+                (at[1] == ']' && closes_later(at + 2))) {
                 return NULL;
             }
             at += at[1] == '\\';
