@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define PREFIX "leat.error."
-enum { ERROR_HEADERS = 9 };
+enum { ERROR_HEADERS = 10 };
 
 struct error_policy {
     const char *component;
@@ -83,6 +83,7 @@ leat_record dead_letter_build(const struct dead_letter *letter, struct arena *ar
         {PREFIX "offset", letter->from_topic ? offset : NULL},
         {PREFIX "record", letter->pack_number > 0 ? number : NULL},
         {PREFIX "attempts", attempts},
+        {PREFIX "partial", letter->partial ? "true" : NULL},
     };
     leat_header *headers =
         arena_take(arena, (record.header_count + ERROR_HEADERS) * sizeof *headers);

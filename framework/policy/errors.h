@@ -31,6 +31,7 @@ enum { OMIT_VALUE = 1, OMIT_TIMESTAMP = 2 };
 struct dead_letter {
     const leat_record *record;
     bool from_topic; /* false for a timer, which has no topic, partition and offset */
+    bool partial;    /* Other nodes have processed the record before it waited in a sorter. */
     const char *why, *application;
     const char *node, *plugin; /* that failed; either may be NULL */
     int attempts;              /* including the first */

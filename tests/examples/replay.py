@@ -59,6 +59,28 @@ class Replay(harness.TestCase):
     def test_each_order_counts_once_in_each_window(self):
         self.replay({name: (by, {**params, **HOURLY}) for name, (by, params) in NODES.items()})
 
+    def test_a_record_that_other_nodes_have_taken_is_not_sent_back(self):
+        """The sorter of `total` keeps the record, so `counts` has it by the time it fails."""
+        self.job.write({
+            "application": "shop", "broker": {"directory": "shop.data"}, "on_error": "dead_letter", "dead_letter": "bad_orders",
+            "sources": {"orders": {"topic": "orders"}},
+            "operators": {"clean": {"use": "sql", "from": "orders", "by": "shop",
+                                    "params": {"select": "SELECT amount FROM record"}},
+                          "counts": {"use": "aggregate", "from": "clean", "params": {"columns": "count(*) AS n"}},
+                          "total": {"use": "aggregate", "from": "clean",
+                                    "params": {"columns": ["sum(amount) AS total", "latest(amount) AS last"]}}},
+            "sinks": {"out": {"topic": "out", "from": "counts"}}})
+        self.job.create_topics(partitions=2)
+        self.job.produce("orders", [{"key": None, "value": json.dumps({"shop": "a", "amount": amount}), "timestamp_ms": NINE + n}
+                                    for n, amount in enumerate([1, "2,5", 3])])
+        self.job.run("--close-windows")
+        (letter,) = self.job.consume("bad_orders")
+        self.assertIn({"name": "leat.error.partial", "value": "true"}, letter["headers"])
+        done = self.job.execute("run", self.job.write_file("resend.json", RESEND), "--until-end", code=1)
+        self.assertIn("topic_by", done.stderr)
+        self.job.run("--close-windows")
+        self.assertEqual(json.loads(self.job.consume("out")[-1]["value"]), {"n": 3})
+
 
 if __name__ == "__main__":
     unittest.main()
