@@ -226,6 +226,13 @@ class Lines(Case):
         self.assertEqual(self.values(), ['{"word":"ab","number":12}', f'{{"word":"{"a" * 5000}","number":null}}'])
         self.assertIn("does not match", self.errors()[0]["leat.error.text"])
 
+    def test_regex_warns_of_a_lazy_quantifier(self):
+        for pattern, warns in (("^(.*?) x", True), ("^([*?]\\*?) x", False)):
+            self.create({"format": {"type": "regex", "pattern": pattern, "columns": ["word"]}})
+            done = subprocess.run(self.app.argv("check", str(self.app.file), "--strict"),
+                                  capture_output=True, text=True, check=True)
+            self.assertEqual("as much as they can" in done.stderr, warns)
+
     def test_debezium(self):
         self.create({"format": {"unwrap": "debezium"}}, on_error="dead_letter")
         self.send(

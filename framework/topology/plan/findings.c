@@ -198,6 +198,33 @@ static void warn_of_looped_tables(struct planning *planning)
     }
 }
 
+/* Whether a pattern has *? or +?, outside of brackets and escapes. */
+static bool has_lazy_quantifier(const char *pattern)
+{
+    for (const char *at = pattern; at != NULL && *at != 0; at++) {
+        if (*at == '\\' && at[1] != 0) {
+            at++;
+        } else if (*at == '[' && at[1] != 0 && strchr(at + 2, ']') != NULL) {
+            at = strchr(at + 2, ']');
+        } else if ((*at == '*' || *at == '+') && at[1] == '?') {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void warn_of_lazy_pattern(struct planning *planning, uint32_t index)
+{
+    const struct graph *graph = planning->graph;
+    const struct config_source *source = &graph->config->sources[graph->nodes[index].config_index];
+    if (has_lazy_quantifier(source->formats.value.options.pattern)) {
+        findings_add(planning, PLAN_WARNING, index, "lazy_pattern",
+                     "in the POSIX \"pattern\" of its format, *? and +? take as much as they can; "
+                     "to stop at a character, exclude it, as in [^ ]*")
+            ->passes_strict = true;
+    }
+}
+
 void findings_on_nodes(struct planning *planning)
 {
     warn_of_looped_tables(planning);
@@ -207,6 +234,9 @@ void findings_on_nodes(struct planning *planning)
                      "depend on when the records arrive");
     }
     for (uint32_t i = 0; i < planning->graph->node_count; i++) {
+        if (planning->graph->nodes[i].kind == GRAPH_SOURCE) {
+            warn_of_lazy_pattern(planning, i);
+        }
         if (planning->graph->nodes[i].kind == GRAPH_OPERATOR) {
             pass_on_declared(planning, i);
             note_requests(planning, i);
