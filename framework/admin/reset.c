@@ -154,8 +154,42 @@ static enum status commit_offsets(struct reset *reset, struct buffer *members, s
     return broker_set_offsets(positions->broker, positions->group, offsets, count, error);
 }
 
+/* The instance directories that a reset has locked, so that their processes cannot start again. */
+struct locks {
+    struct directory **items;
+    size_t count;
+};
+
+static void locks_finish(struct locks *locks)
+{
+    for (size_t i = 0; i < locks->count; i++) {
+        directory_unlock(locks->items[i]);
+    }
+    free((void *)locks->items);
+    *locks = (struct locks){0};
+}
+
+static bool take_lock(struct locks *locks, const char *path)
+{
+    for (size_t i = 0; i < locks->count; i++) {
+        if (strcmp(directory_path(locks->items[i]), path) == 0) {
+            return true;
+        }
+    }
+    struct directory *lock = NULL;
+    struct error ignored;
+    if (directory_lock(path, &lock, NULL, &ignored) != STATUS_OK) {
+        return false;
+    }
+    locks->items = (struct directory **)memory_resize(
+        (void *)locks->items, (locks->count + 1) * sizeof(struct directory *));
+    locks->items[locks->count++] = lock;
+    return true;
+}
+
 /* Whether the state directory shows that the process of a member has ended: see member_file.h. */
-static bool has_ended(const struct positions *positions, const struct broker_member *member)
+static bool has_ended(const struct positions *positions, const struct broker_member *member,
+                      struct locks *locks)
 {
     const struct config *config = positions->config;
     if (member->id == NULL || *member->instance == 0) {
@@ -167,11 +201,12 @@ static bool has_ended(const struct positions *positions, const struct broker_mem
         return false;
     }
     *strrchr(path, '/') = 0;
-    return !directory_is_locked(path);
+    return take_lock(locks, path);
 }
 
 /* Empties the group if the processes of all its members are known to have ended. */
-static enum status remove_ended_members(struct reset *reset, struct error *error)
+static enum status remove_ended_members(struct reset *reset, struct locks *locks,
+                                        struct error *error)
 {
     struct positions *positions = &reset->positions;
     enum status status = positions_members(positions, error);
@@ -179,7 +214,8 @@ static enum status remove_ended_members(struct reset *reset, struct error *error
         return status == STATUS_RETRY ? STATUS_OK : status;
     }
     for (size_t i = 0; i < positions->member_count; i++) {
-        if (!has_ended(positions, &positions->members[i])) {
+        if (!has_ended(positions, &positions->members[i], locks)) {
+            locks_finish(locks);
             return STATUS_OK;
         }
     }
@@ -205,7 +241,8 @@ enum status reset_execute(struct reset *reset, struct error *error)
     }
     /* Reading the topics shows a missing right before anything is changed. */
     TRY(positions_peek(&reset->positions, (struct peek){.all = true}, error));
-    TRY(remove_ended_members(reset, error));
+    AUTO(locks_finish) struct locks locks = {0};
+    TRY(remove_ended_members(reset, &locks, error));
     int64_t session_ms = reset->positions.config->broker.session_timeout_ms + GRACE_MS;
     int64_t begun_ms = clock_monotonic_ms(clock_system());
     AUTO(buffer_finish) struct buffer members = {0};

@@ -63,6 +63,12 @@ class ResetWait(harness.TestCase):
         self.start("--set", "state.directory=elsewhere")
         self.assertIn("runs as instance a: stop it first", self.job.call("reset", *RESET, code=1).stderr)
 
+    def test_a_copy_of_the_directory_of_a_running_process_proves_nothing(self):
+        self.define("6s" if KAFKA else "1s")
+        self.start("--set", "workers=1")
+        shutil.copytree(self.job.folder / "state", self.job.folder / "copy")
+        self.assertIn("stop it first", self.job.call("reset", *RESET, "--set", "state.directory=copy", code=1).stderr)
+
 
 if __name__ == "__main__":
     unittest.main()
