@@ -183,6 +183,9 @@ static enum status run_trial(struct trial *trial, struct error *error)
                                   error) != STATUS_OK) {
         return error_prefix(error, "--save");
     }
+    if (save != NULL && trial->job.own_sink_count == 0) {
+        log_warn("try", "--save: the case has no results, since the job has no sink; add one");
+    }
     print_nodes(trial);
     return STATUS_OK;
 }

@@ -57,7 +57,17 @@ static bool ends_records(const struct node_report *report, uint32_t index)
         return failed_in(node) > 0 && node_results(node) == 0 && !has_served_reader(report, index);
     }
     return node->counts[METER_IN] + failed_in(node) > 0 && leads_to_sink(report->graph, index) &&
-           !has_served_reader(report, index);
+           (node_results(node) == 0 || !has_served_reader(report, index));
+}
+
+/* Whether records end in the node, and in none upstream, which would be the cause. */
+static bool is_first_end(const struct node_report *report, uint32_t index)
+{
+    bool first = ends_records(report, index);
+    for (uint32_t n = 0; first && n < report->graph->node_count; n++) {
+        first = !graph_reaches(report->graph, n, index, GRAPH_ANYWHERE) || !ends_records(report, n);
+    }
+    return first;
 }
 
 /* ---- The reason ---- */
@@ -91,6 +101,16 @@ static void explain_timers(const struct graph_node *planned, const struct open_t
     }
 }
 
+static void explain_join(const struct node_figures *node, struct buffer *out)
+{
+    if (node->filtered_by_where > 0) {
+        buffer_append_text(out, "its \"where\" has filtered out ");
+        append_counted(out, node->filtered_by_where, "record", "records");
+        buffer_append_text(out, ", and ");
+    }
+    buffer_append_text(out, "nothing joined");
+}
+
 /* Appends the reason of a node that has given no result. Records that still wait come before those
    that were dropped, since they may yet give one. */
 static void explain_operator(const struct graph *graph, const struct graph_node *planned,
@@ -101,7 +121,7 @@ static void explain_operator(const struct graph *graph, const struct graph_node 
     int64_t own_filtered =
         counts[METER_FILTERED] - node->filtered_by_where - node->filtered_by_having;
     bool joins = given->input_count > 1;
-    if (node->filtered_by_where >= counts[METER_IN]) {
+    if (node->filtered_by_where > 0 && node->filtered_by_where >= counts[METER_IN]) {
         buffer_append_text(out, "its \"where\" matched none of ");
         append_counted(out, counts[METER_IN], "record", "records");
     } else if (given->having.count > 0 &&
@@ -111,7 +131,7 @@ static void explain_operator(const struct graph *graph, const struct graph_node 
         append_counted(out, node->sort_waiting, "record waits", "records wait");
         buffer_append_text(out, " in its sorter for the watermark");
     } else if (joins && !(node_has_windows(planned) && node->timers.event_time > 0)) {
-        buffer_append_text(out, "nothing joined");
+        explain_join(node, out);
     } else if (node->timers.event_time > 0) {
         buffer_append_text(out, joins ? "nothing joined, " : "");
         explain_timers(planned, &node->timers, out);
@@ -136,7 +156,11 @@ static void explain_node(const struct node_report *report, uint32_t index, struc
     const struct graph_node *planned = &report->graph->nodes[index];
     const struct node_figures *node = &report->nodes[index];
     buffer_format(out, "in node \"%s\", ", planned->name);
-    if (planned->kind != GRAPH_OPERATOR || node->counts[METER_IN] == 0) {
+    /* A record that fails after the repartition of `by` has counted as input already. */
+    int64_t passed = node->counts[METER_IN] - node->filtered_by_where;
+    bool holds_none = node->timers.event_time == 0 && node->sort_waiting == 0;
+    if (planned->kind != GRAPH_OPERATOR || (failed_in(node) > 0 && failed_in(node) >= passed &&
+                                            holds_none && node_results(node) == 0)) {
         append_counted(out, failed_in(node), "record has failed", "records have failed");
     } else if (node_results(node) > 0) {
         buffer_append_text(out, "all results go to an output that no node reads");
@@ -154,7 +178,7 @@ bool no_output_explain(const struct node_report *report, struct buffer *out)
     AUTO(buffer_finish) struct buffer reasons = {0};
     size_t count = 0;
     for (uint32_t i = 0; i < graph->node_count; i++) {
-        if (ends_records(report, graph->order[i]) && count++ < MOST_NODES) {
+        if (is_first_end(report, graph->order[i]) && count++ < MOST_NODES) {
             buffer_append_text(&reasons, count > 1 ? "; " : "");
             explain_node(report, graph->order[i], &reasons);
         }

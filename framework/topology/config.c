@@ -83,7 +83,7 @@ static enum status parse(struct config_reader *reader, const char *text, size_t 
     }
     if (status == STATUS_OK) {
         config_node_drop(reader->root, "$schema"); /* It is meant for editors. */
-        config_prune_for_trial(reader, trial, false);
+        config_prune_for_trial(reader, trial, overrides == NULL || overrides->set_count == 0);
         status = config_expand(reader, reader->root, error);
     }
     if (status == STATUS_OK) {

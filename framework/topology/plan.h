@@ -32,11 +32,19 @@ struct plan_input {
 };
 
 /** The node numbers are GRAPH_NONE where there is no sorter, or no extra grace. */
+/** Whether a sink gets the updates of a table, and what tells its rows apart. */
+enum plan_rows {
+    PLAN_NO_ROWS,
+    PLAN_ROWS_BY_KEY,
+    PLAN_ROWS_BY_KEY_AND_WINDOW,
+    PLAN_ROWS_UNKNOWN /* The key has changed since the table, or several feeds meet. */
+};
+
 struct plan_node {
     struct plan_input *inputs; /* Of an operator, by port. */
     uint32_t sorted_for;       /* The node that needs the order: itself, or one downstream. */
     uint32_t delayed_by;       /* The node whose delay is the reason for the extra grace. */
-    bool gets_rows; /* A sink gets the updates of one table, under the keys of its rows. */
+    enum plan_rows rows;       /* Of a sink. */
 };
 
 enum plan_level {

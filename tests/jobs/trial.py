@@ -120,6 +120,10 @@ class Files(TrialCase):
             with self.subTest(words):
                 self.assertRegex(self.call(*words, code=2).stderr, text)
 
+    def test_a_key_for_a_mistyped_source_is_wrong_usage(self):
+        self.define(totals=TOTALS)
+        self.assertIn("with a source (in)", self.call("in.csv", "--key", "inn=k", code=2).stderr)
+
     def test_produce_sorts_too(self):
         self.define()
         self.job.create_topics()
@@ -138,6 +142,34 @@ class Outputs(TrialCase):
         self.job.write_file("more.csv", "t,k\n1,c\n2,A\n30,b\n")
         self.assertEqual(self.rows("in.csv", "more.csv"), [("A", {"total": 2}), ("a", {"total": 20}), ("c", {"total": 1})])
         self.assertEqual(self.field("total", "in.csv", "--updates"), [3, 8, 20, 25])
+
+    def test_updates_of_windows_give_a_final_row_for_each_window(self):
+        updating = WINDOWS | {"params": WINDOWS["params"] | {"emit": "update"}}
+        self.define(windows=updating)
+        self.assertEqual([(key, value["window_start"], value["n"]) for key, value in self.rows("in.csv")],
+                         [("a", 0, 2), ("a", 10, 1), ("b", 20, 1)])
+        self.define(windows=updating | {"select": "n"})
+        done = self.call("in.csv")
+        self.assertEqual(len(harness.objects(done.stdout)), 4)
+        self.assertIn("lack window_start", done.stderr)
+
+    def test_updates_that_have_no_final_rows_are_announced(self):
+        self.define(totals=TOTALS, keyed={"use": "sql", "from": "totals", "params": {"select": "SELECT 'x' AS key FROM record"}})
+        self.assertIn("each update is printed", self.call("in.csv").stderr)
+
+    def test_what_a_trial_leaves_out_is_announced(self):
+        self.define(sink={"topic": "in"}, totals=TOTALS)
+        self.assertIn('source "in" reads topic in, which sink "out" writes', self.call("in.csv").stderr)
+        self.define(top={"sinks": {}}, totals=TOTALS)
+        self.assertIn("the case has no results", self.call("in.csv", "--save", "case.jsonl").stderr)
+        self.define(sink={"pattern": "t.*", "topic_by": "'t' || key"}, totals=TOTALS)
+        self.assertIn("--output json shows", self.call("in.csv", "--output", "csv").stderr)
+
+    def test_a_job_that_is_not_repeatable_is_announced(self):
+        self.job.write({"application": "t", "idle_advance": "1s", "sources": {"in": {"topic": "in"}},
+                        "sinks": {"out": {"topic": "out", "from": "in"}}})
+        self.job.write_file("in.csv", "a\n1\n")
+        self.assertIn('note: with "idle_advance"', self.call("in.csv").stderr)
 
     def test_any_output_can_be_shown(self):
         self.define(windows=WINDOWS | {"select": "k, n"})
@@ -241,6 +273,13 @@ class Topics(TrialCase):
         self.job.produce("in", [{"value": "bad", "partition": 1}])
         self.assertIn("topic in partition 1 offset 0: ", self.call(code=1).stderr)
 
+    def test_a_topic_that_is_cut_short_is_announced(self):
+        self.define()
+        self.job.create_topics()
+        self.fill("in", [1, 2, 3])
+        self.assertIn("topic in has more records", self.call("--last", "2").stderr)
+        self.assertNotIn("has more records", self.call("--last", "3").stderr)
+
     def test_a_source_that_feeds_only_tables_is_read_whole(self):
         self.job.write(JOIN)
         self.assertIn("--input in=PATH", self.call(code=1).stderr)
@@ -290,6 +329,10 @@ class Plugins(TrialCase):
         self.assertEqual(self.field("total", "in.csv"), [20, 25])
 
     @unittest.skipUnless((harness.BUILD / "operators" / "python.so").exists(), "the build has no Python")
+    def test_a_registry_that_only_a_sink_uses_needs_no_variable(self):
+        self.define(sink={"topic": "out", "format": "avro"}, top={"registry": {"url": "${LEAT_TEST_UNSET}"}}, totals=TOTALS)
+        self.assertEqual(self.field("total", "in.csv"), [20, 25])
+
     def test_python_runs(self):
         self.job.write_file("twice.py", "def process(record, ctx):\n    ctx.emit({'t': 2 * record.value['t']})\n")
         self.job.environment["PYTHONDONTWRITEBYTECODE"] = "1"

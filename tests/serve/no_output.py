@@ -69,6 +69,23 @@ class AtTheEnd(harness.TestCase):
         self.assertIn("node=node in=50 out=0 filtered=50\n", log)
         self.assertIn('in node "node", nothing joined', log)
 
+    def test_a_filter_before_a_join_is_named_in_its_place(self):
+        join = {"use": "join_table", "from": {"left": "refunds", "right": "orders"}}
+        log = self.log_of({"refunds": REFUNDS, "node": join})
+        self.assertIn('No output after 50 records: in node "refunds", its "where" matched none of 50 records\n', log)
+
+    def test_where_on_one_input_of_a_join_is_named(self):
+        join = {"use": "join_table", "from": {"left": "orders", "right": "shops"}, "where": {"left": "amount < 0"}}
+        self.job.write(job_of({"node": join}, "node", ("orders", "shops")))
+        self.job.create_topics()
+        self.job.produce("shops", [{"key": "k", "value": ORDERS[0]}])
+        self.job.produce("orders", [{"key": "k", "value": value} for value in ORDERS])
+        self.assertIn('in node "node", its "where" has filtered out 50 records, and nothing joined', self.job.run())
+
+    def test_records_that_fail_after_by_are_named(self):
+        log = self.log_of({"node": {"use": "distinct", "from": "orders", "by": "shop", "params": {"field": "id"}}})
+        self.assertIn('in node "node", 50 records have failed', log)
+
     def test_failed_records_are_named(self):
         log = self.log_of({"node": {"use": "distinct", "from": "orders", "params": {"field": "id"}}}, records=ORDERS[:2])
         self.assertIn("node=node in=0 out=0 failed=2\n", log)

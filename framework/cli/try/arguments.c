@@ -114,7 +114,7 @@ static int set_key(struct arguments *arguments, const char *given)
     size_t source = find_source(config, given);
     bool named = source < config->source_count;
     const char *field = named ? strchr(given, '=') + 1 : given;
-    if (*field == 0 || (!named && config->source_count > 1)) {
+    if (*field == 0 || (!named && (config->source_count > 1 || strchr(given, '=') != NULL))) {
         return command_usage(arguments->line,
                              "--key expects SOURCE=FIELD with a source (%s), found \"%s\"",
                              buffer_text(&arguments->names), given);

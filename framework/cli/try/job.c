@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "broker/temporary.h"
+#include "cli/describe.h"
 #include "engine/settings.h"
 
 enum {
@@ -136,6 +137,33 @@ static void set_one_partition(int32_t *partitions)
     *partitions = *partitions > 0 ? 1 : 0;
 }
 
+/* Logs why a run of the job may give other results than the trial. */
+static void log_notes(const struct program *program)
+{
+    json_t *notes = describe_notes(program);
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        log_info("try", "note: %s", json_string_value(json_array_get(notes, i)));
+    }
+    json_decref(notes);
+}
+
+static void warn_of_own_topics(const struct graph *graph)
+{
+    for (uint32_t read = 0; read < graph->topic_count; read++) {
+        const struct graph_topic *input = &graph->topics[read];
+        for (uint32_t t = 0; input->role == TOPIC_SOURCE && t < graph->topic_count; t++) {
+            if (graph->topics[t].role == TOPIC_SINK &&
+                strcmp(graph->topics[t].name, input->name) == 0) {
+                log_warn("try",
+                         "source \"%s\" reads topic %s, which sink \"%s\" writes; in a trial, it "
+                         "does not get what that sink writes",
+                         graph->nodes[input->node].name, input->name,
+                         graph->nodes[graph->topics[t].node].name);
+            }
+        }
+    }
+}
+
 enum status trial_job_load(struct trial_job *job, const char *directory, struct error *error)
 {
     struct config *config = job->config;
@@ -157,6 +185,8 @@ enum status trial_job_load(struct trial_job *job, const char *directory, struct 
     }
     TRY(program_load(config, &job->program, error));
     program_warn(job->program);
+    warn_of_own_topics(job->program->graph);
+    log_notes(job->program);
     for (size_t i = 0; i < config->operator_count; i++) {
         if (strcmp(job->program->plugins[i]->descriptor.name, "http_lookup") == 0) {
             log_warn("try",

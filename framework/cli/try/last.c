@@ -207,9 +207,17 @@ enum status last_read(const struct last_request *request, struct time_sort *sort
     for (; widen(&reading, span); span = smaller(span, INT32_MAX) * GROWTH) {
         TRY(read_spans(&reading, error));
     }
+    bool has_more = false;
     for (int32_t p = 0; p < request->partition_count; p++) {
         partitions[p].until = partitions[p].end;
         partitions[p].excess = partitions[p].count - request->count;
+        has_more = has_more || partitions[p].excess > 0 || partitions[p].from > partitions[p].start;
+    }
+    if (has_more) {
+        log_info("try",
+                 "topic %s has more records than the newest %" PRId64 " of each partition, which "
+                 "are read; --last changes that number",
+                 request->topic, request->count);
     }
     reading.sort = sort;
     return read_spans(&reading, error);

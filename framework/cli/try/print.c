@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/try/print.h"
 
+#include "base/log.h"
 #include "base/text.h"
 #include "cli/csv_output.h"
 #include "cli/try/table.h"
@@ -74,6 +75,10 @@ static enum status print_record(void *self, const struct record_input *record, c
     if (printer->table != NULL) {
         table_add(printer->table, record, topic);
     } else if (printer->csv != NULL) {
+        if (topic != NULL && printer->count == 1) {
+            log_warn("try", "%s: CSV has the records of all topics; --output json shows each one's",
+                     printer->node);
+        }
         const struct broker_record row = {record->key, record->value, .offset = printer->count};
         csv_output_print(printer->csv, 0, &row, &printer->text);
     } else {

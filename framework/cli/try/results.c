@@ -6,6 +6,7 @@
 #include "cli/progress.h"
 #include "cli/spool/external_sort.h"
 #include "engine/failures.h"
+#include "leat/json.h"
 #include "task/routes.h"
 
 #include <inttypes.h>
@@ -150,6 +151,8 @@ struct visitor {
     results_visit *visit;
     void *self;
     struct external_sort *rows; /* of a table */
+    bool by_window;             /* Each window of a key is a row. */
+    bool lacks_window;
     struct buffer key;
 };
 
@@ -166,24 +169,42 @@ static enum status pass_on(void *self, struct bytes item, const struct record_in
     return visitor->visit(visitor->self, record, topic_of(record), error);
 }
 
-/* Each topic of `topic_by` is a table of its own. */
-static struct bytes row_key(const struct record_input *record, struct buffer *key)
+static bool find_window(const struct record_input *record, int64_t *start_ms)
+{
+    leat_json_field start = {.name = "window_start"};
+    const leat_bytes value = {record->value.data, record->value.size};
+    size_t at = 0;
+    return value.data != NULL && leat_json_scan(value, &start, 1, &at) == NULL &&
+           start.kind == LEAT_JSON_NUMBER && leat_json_integer(start.text, 0, start_ms, NULL);
+}
+
+/* Each topic of `topic_by` is a table of its own. The view lasts until the next call. */
+static struct bytes row_key(struct visitor *visitor, const struct record_input *record)
 {
     const char *topic = topic_of(record);
+    struct buffer *key = &visitor->key;
+    int64_t start_ms = 0;
     key->size = 0;
     buffer_append(key, topic, topic == NULL ? 0 : strlen(topic) + 1);
     buffer_append(key, record->key.data, record->key.size);
+    if (visitor->by_window && find_window(record, &start_ms)) {
+        buffer_append(key, "", 1);
+        put_u64(buffer_extend(key, sizeof start_ms), (uint64_t)start_ms ^ (UINT64_C(1) << 63));
+    }
     return (struct bytes){key->data, key->size};
 }
 
-/* A record without a key names no row, so it replaces none. */
+/* A record without a key, or without the window that tells its row, replaces no other. */
 static enum status add_update(void *self, struct bytes item, const struct record_input *record,
                               struct error *error)
 {
     struct visitor *visitor = self;
-    return record->key.data == NULL
+    int64_t start_ms = 0;
+    bool lacks_window = visitor->by_window && !find_window(record, &start_ms);
+    visitor->lacks_window = visitor->lacks_window || lacks_window;
+    return record->key.data == NULL || lacks_window
                ? pass_on(self, item, record, error)
-               : external_sort_add(visitor->rows, row_key(record, &visitor->key), item, error);
+               : external_sort_add(visitor->rows, row_key(visitor, record), item, error);
 }
 
 static enum status pass_final_rows(struct visitor *visitor, struct error *error)
@@ -199,7 +220,7 @@ static enum status pass_final_rows(struct visitor *visitor, struct error *error)
         if (!ended) {
             TRY(status);
             const struct spooled_record next = spooled_record_decode(item, &headers);
-            key = row_key(&next.record, &visitor->key);
+            key = row_key(visitor, &next.record);
         }
         bool replaced = !ended && bytes_equal(key, (struct bytes){last_key.data, last_key.size});
         if (last.size > 0 && !replaced) {
@@ -218,14 +239,27 @@ static enum status pass_final_rows(struct visitor *visitor, struct error *error)
 enum status results_each(const struct results *results, const struct shown *shown, bool updates,
                          results_visit *visit, void *self, struct error *error)
 {
-    struct visitor visitor = {visit, self};
     const struct plan *plan = results->job->program->plan;
-    if (updates || !plan->nodes[trial_job_node(results->job, shown)].gets_rows) {
+    enum plan_rows rows = plan->nodes[trial_job_node(results->job, shown)].rows;
+    struct visitor visitor = {visit, self, .by_window = rows == PLAN_ROWS_BY_KEY_AND_WINDOW};
+    if (!updates && rows == PLAN_ROWS_UNKNOWN) {
+        log_warn("try",
+                 "%s: each update is printed, since the keys are not those of one table's rows; "
+                 "for final rows, --show the node that keeps the table",
+                 shown->name);
+    }
+    if (updates || rows == PLAN_NO_ROWS || rows == PLAN_ROWS_UNKNOWN) {
         return each_item(kept_of(results, shown), pass_on, &visitor, error);
     }
     visitor.rows = external_sort_create();
     enum status status = each_item(kept_of(results, shown), add_update, &visitor, error);
     status = status == STATUS_OK ? pass_final_rows(&visitor, error) : status;
+    if (visitor.lacks_window) {
+        log_warn("try",
+                 "%s: each update is printed, since the results lack window_start; for final rows, "
+                 "select that field, or set \"window_key\": true",
+                 shown->name);
+    }
     external_sort_destroy(visitor.rows);
     buffer_finish(&visitor.key);
     return status;

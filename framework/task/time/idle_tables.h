@@ -10,8 +10,8 @@
 #include "task/task.h"
 
 /** When the task's first result is due that can reach `target`: the lookup table of a join, or a
- *  repartition upstream of such a table. It is at least 0, and INT64_MAX if there is none. Only these
- *  results count, or a join that feeds another's table would wait for its own records. */
+ *  repartition upstream of such a table. It is at least 0, and INT64_MAX if there is none. Only
+ *  these results count, or a join that feeds another's table would wait for its own records. */
 int64_t task_first_due_for(struct task *task, uint32_t target);
 /** Whether task_first_due_for takes the node. */
 static inline bool is_due_target(const struct graph_node *node)

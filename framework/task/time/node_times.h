@@ -64,9 +64,9 @@ void node_times_close(struct node_times *times, uint32_t node, int64_t time);
 /** Lets the watermarks pass the idle tables that a node waits for, once these are closed; or ends
  *  that. Returns whether it was otherwise before. */
 bool node_times_set_tables_closed(struct node_times *times, uint32_t node, bool closed);
-/** Lets a join pass its idle table up to the first result that is due upstream of it. `first_due_ms`
- *  is that of the task's own nodes. Call it for all joins of the task in a row; it holds until the
- *  next record. Returns whether it is news. */
+/** Lets a join pass its idle table up to the first result that is due upstream of it.
+ *  `first_due_ms` is that of the task's own nodes. Call it for all joins of the task in a row; it
+ *  holds until the next record. Returns whether it is news. */
 bool node_times_pass_idle_table(struct node_times *times, uint32_t join, int64_t first_due_ms);
 /** Whether an idle table may still have rows for the times beyond the node's watermark. */
 bool node_times_is_limited(const struct node_times *times, uint32_t node);

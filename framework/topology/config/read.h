@@ -57,7 +57,8 @@ enum status config_apply(const struct config_reader *reader,
                          const struct config_overrides *overrides, struct error *error);
 
 /* config/trial.c */
-/** It is called before variables are expanded, and again once --set is applied: `overridden`. */
+/** It is called before variables are expanded, and again once --set is applied. `overridden`: no
+ *  --set is still to come. */
 void config_prune_for_trial(const struct config_reader *reader, enum config_trial trial,
                             bool overridden);
 

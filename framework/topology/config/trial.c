@@ -65,4 +65,10 @@ void config_prune_for_trial(const struct config_reader *reader, enum config_tria
     if (overridden && !has_formats(reader, "sources") && !has_formats(reader, "sinks")) {
         config_node_drop(reader->root, "registry");
     }
+    struct config_node *registry = config_node_child(reader->root, "registry");
+    if (registry != NULL && trial == TRIAL_CASE) { /* A case asks no registry. */
+        config_node_drop(registry, "user");
+        config_node_drop(registry, "password");
+        config_node_drop(registry, "token");
+    }
 }

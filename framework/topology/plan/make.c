@@ -93,6 +93,22 @@ static void keep_signature(struct graph_node *node, const struct graph_signature
             : memory_copy(declared->older, declared->older_count * sizeof *declared->older);
 }
 
+static enum plan_rows rows_of(const struct planning *planning, const struct flow *flow)
+{
+    uint32_t table = flow->table_by;
+    if (table == GRAPH_NONE) {
+        return PLAN_NO_ROWS;
+    }
+    if (flow->feed_count > 1 || flow->rekeyed) {
+        return PLAN_ROWS_UNKNOWN;
+    }
+    bool has_windows = graph_has_event_timers(&planning->graph->nodes[table]) &&
+                       !flow_expires_rows(planning, table);
+    return has_windows && (flow_output_flags(planning, table, 0) & LEAT_PORT_KEEPS_KEY) != 0
+               ? PLAN_ROWS_BY_KEY_AND_WINDOW
+               : PLAN_ROWS_BY_KEY;
+}
+
 enum status plan_make(struct graph *graph, const struct declared *declared, struct plan **plan,
                       struct error *error)
 {
@@ -115,9 +131,7 @@ enum status plan_make(struct graph *graph, const struct declared *declared, stru
             status =
                 error_collect(graph->config->mistakes, check_order(&planning, i, error), error);
         } else if (graph->nodes[i].kind == GRAPH_SINK) {
-            const struct flow *flow = planning.nodes[i].inputs;
-            (*plan)->nodes[i].gets_rows =
-                flow->table_by != GRAPH_NONE && flow->feed_count == 1 && !flow->rekeyed;
+            (*plan)->nodes[i].rows = rows_of(&planning, planning.nodes[i].inputs);
         } else {
             keep_sorter_of_rows(&planning, i); /* Parts come after their nodes. */
         }
