@@ -38,10 +38,18 @@ enum status online_check_parameters(const struct program *program, struct error 
     return STATUS_OK;
 }
 
-static enum status check_sink(const struct program *program, size_t index, struct error *error)
+static void note_unchecked(void *unchecked, const char *sink, const char *why)
+{
+    (void)json_object_set_new(unchecked, sink, json_string(why));
+}
+
+static enum status check_sink(const struct program *program, size_t index, json_t *unchecked,
+                              struct error *error)
 {
     const struct config_sink *sink = &program->config->sinks[index];
-    const struct outlet_options options = options_of(program, index);
+    struct outlet_options options = options_of(program, index);
+    options.unchecked = note_unchecked;
+    options.opaque = unchecked;
     struct outlet *outlet = NULL;
     struct error why;
     enum status status = outlet_open(&options, &outlet, &why);
@@ -53,13 +61,14 @@ static enum status check_sink(const struct program *program, size_t index, struc
 }
 
 static enum status check_sinks(const struct program *program, struct error_list *mistakes,
-                               struct error *error)
+                               json_t *unchecked, struct error *error)
 {
     enum status first = STATUS_OK;
     for (uint32_t i = 0; i < program->graph->outlet_count; i++) {
         struct error found;
         uint32_t node = program->graph->outlets[i].node;
-        enum status status = check_sink(program, program->graph->nodes[node].config_index, &found);
+        enum status status =
+            check_sink(program, program->graph->nodes[node].config_index, unchecked, &found);
         status = status == STATUS_BAD_CONFIG ? error_collect(mistakes, status, &found) : status;
         if (first == STATUS_OK && status != STATUS_OK) {
             first = status;
@@ -70,10 +79,10 @@ static enum status check_sinks(const struct program *program, struct error_list 
 }
 
 enum status online_check(const struct program *program, struct error_list *mistakes,
-                         struct advice_texts advice, struct compatibility *compatibility,
-                         struct error *error)
+                         struct advice_texts advice, json_t *unchecked,
+                         struct compatibility *compatibility, struct error *error)
 {
-    TRY(check_sinks(program, mistakes, error));
+    TRY(check_sinks(program, mistakes, unchecked, error));
     if (mistakes->count > 0) {
         return STATUS_OK;
     }

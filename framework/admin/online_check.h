@@ -10,10 +10,11 @@
  * those of the configuration, if it collects them. */
 enum status online_check_parameters(const struct program *program, struct error *error);
 /** Finds what `run` would refuse when it starts or when its sinks connect. What the topology file
- * has wrong goes to `mistakes`, and the texts of advice.h to `advice`. STATUS_RETRY: a
- * database cannot be reached now. `compatibility` begins as {0}, and must always be finished. */
+ * has wrong goes to `mistakes`, and the texts of advice.h to `advice`. The object `unchecked` gets
+ * the reason for each sink whose service is not checked. STATUS_RETRY: a database cannot be reached
+ * now. `compatibility` begins as {0}, and must always be finished. */
 enum status online_check(const struct program *program, struct error_list *mistakes,
-                         struct advice_texts advice, struct compatibility *compatibility,
-                         struct error *error);
+                         struct advice_texts advice, json_t *unchecked,
+                         struct compatibility *compatibility, struct error *error);
 
 #endif

@@ -66,6 +66,12 @@ void value_print_duration(int64_t ms, char text[DURATION_TEXT_SIZE])
     (void)snprintf(text, DURATION_TEXT_SIZE, "%lld%s", count, units[i].name);
 }
 
+bool value_real_is_whole(double real, int64_t *integer)
+{
+    *integer = real > -0x1p53 && real < 0x1p53 ? (int64_t)real : 0;
+    return (double)*integer == real;
+}
+
 bool value_parse_duration(const char *text, int64_t *ms)
 {
     ensure(ms != NULL);

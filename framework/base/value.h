@@ -44,6 +44,9 @@ struct named_value {
 enum status place_error(const struct place *place, struct error *error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/** Whether a number such as 50.0 is whole, and small enough to be exact. */
+bool value_real_is_whole(double real, int64_t *integer);
+
 /** "100ms" "10s" "5m" "1h" "7d" or a bare number of ms. A day is 24 hours. False if malformed,
  * negative or too large. */
 bool value_parse_duration(const char *text, int64_t *ms);

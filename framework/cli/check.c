@@ -87,9 +87,19 @@ static size_t count_passing(const struct plan *plan)
     return count;
 }
 
+static void print_unchecked(json_t *unchecked)
+{
+    for (void *at = json_object_iter(unchecked); at != NULL;
+         at = json_object_iter_next(unchecked, at)) {
+        (void)printf("not checked: sink \"%s\": %s\n", json_object_iter_key(at),
+                     json_string_value(json_object_iter_value(at)));
+    }
+}
+
 /* `warnings` has those of --online, and gets the others. Returns whether these pass --strict. */
 static bool print_good(const struct command_line *line, const struct program *program,
-                       json_t *warnings, const struct compatibility *compatibility)
+                       json_t *warnings, json_t *unchecked,
+                       const struct compatibility *compatibility)
 {
     ensure(program != NULL);
     const struct config *config = program->config;
@@ -119,17 +129,20 @@ static bool print_good(const struct command_line *line, const struct program *pr
         json_decref(notes);
         (void)printf("%s: good: application %s, %zu nodes, %zu sub-topolog%s%s%s\n", config->file,
                      config->application, nodes, parts, parts == 1 ? "y" : "ies", written,
-                     !online       ? ""
-                     : outlets > 0 ? ", topics and databases as they must be"
-                                   : ", topics as they must be");
+                     !online ? ""
+                     : outlets > 0 && json_object_size(unchecked) == 0
+                         ? ", topics and databases as they must be"
+                         : ", topics as they must be");
+        print_unchecked(unchecked);
         print_changes(compatibility, true);
         return passes;
     }
-    print_json(json_pack("{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:O, s:o, s:b}", "file",
+    print_json(json_pack("{s:o, s:b, s:s, s:I, s:I, s:I, s:b, s:O, s:o, s:b, s:O*}", "file",
                          describe_text(config->file), "good", 1, "application", config->application,
                          "nodes", (json_int_t)nodes, "sub_topologies", (json_int_t)parts, "outlets",
                          (json_int_t)outlets, "online", (int)online, "warnings", warnings, "notes",
-                         notes, "repeatable", (int)repeatable),
+                         notes, "repeatable", (int)repeatable, "not_checked",
+                         json_object_size(unchecked) > 0 ? unchecked : NULL),
                compatibility);
     return passes;
 }
@@ -244,6 +257,7 @@ static int run_check(const struct command_line *line)
     struct compatibility compatibility = {0};
     json_t *warnings = json_array();
     json_t *hints = json_array();
+    json_t *unchecked = json_object();
     enum status status = command_config_mistakes(line, 0, &mistakes, &config, &error);
     if (status == STATUS_OK && mistakes.count == 0) { /* else a wrong place may be told twice */
         status = settings_check(config, &error);
@@ -270,7 +284,7 @@ static int run_check(const struct command_line *line)
         raise_warnings(program);
     }
     if (status == STATUS_OK && mistakes.count == 0 && command_flag(line, "online")) {
-        status = online_check(program, &mistakes, (struct advice_texts){warnings, hints},
+        status = online_check(program, &mistakes, (struct advice_texts){warnings, hints}, unchecked,
                               &compatibility, &error);
     }
     if (status == STATUS_BAD_CONFIG) {
@@ -284,10 +298,11 @@ static int run_check(const struct command_line *line)
     } else {
         bool clean_online = json_array_size(warnings) == 0;
         (void)json_array_extend(warnings, hints);
-        bool clean = print_good(line, program, warnings, &compatibility) && clean_online;
+        bool clean = print_good(line, program, warnings, unchecked, &compatibility) && clean_online;
         code = !clean && command_flag(line, "strict") ? EXIT_USAGE : EXIT_DONE;
     }
     compatibility_finish(&compatibility);
+    json_decref(unchecked);
     json_decref(hints);
     json_decref(warnings);
     program_destroy(program);

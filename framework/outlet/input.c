@@ -43,6 +43,7 @@ struct input {
     int64_t end;      /* The offset at which the consumer reached the log's end; -1: it has not. */
     bool cleared;     /* A failure has emptied the queue since the last write. */
 
+    bool refusing; /* Nothing was written since the destination refused a record. */
     size_t limit;  /* Lowered while a failed record is sought by halving, and after a timeout. */
     size_t failed; /* The index of a buffered record that has failed, or SIZE_MAX. */
     struct error failure;
@@ -810,6 +811,7 @@ static enum status try_batch(struct attempt *attempt, struct write_result *resul
     result->retry_after_ms = status == STATUS_RETRY ? batch->retry_after_ms : 0;
     if (status == STATUS_OK) {
         note_written(input, batch, batch->count - attempt->rejected, result);
+        input->refusing = false;
         raise_limit(input);
         pass(input, input->intent.end, result);
     } else if (status == STATUS_BAD_RECORD) { /* Nothing was written. */
@@ -855,7 +857,9 @@ static enum status pass_refused(struct attempt *attempt, struct write_result *re
         TRY(reject(attempt, 0, &input->failure, error));
     }
     pass(input, offset_at(input, 0) + 1, result);
-    input->limit = SIZE_MAX;
+    /* After two in a row the next is likely to fail too, and halving would cost more requests. */
+    input->limit = input->refusing ? 1 : SIZE_MAX;
+    input->refusing = true;
     return STATUS_OK;
 }
 

@@ -6,7 +6,9 @@
 #include "base/log.h"
 #include "outlet/operator_calls.h"
 #include "record/extensions/sink_pattern.h"
+#include "record/extensions/sink_probe.h"
 #include "record/extensions/sink_revision.h"
+#include "record/utf8.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -170,8 +172,21 @@ static int host_revision(leat_context *context)
     return context->revision;
 }
 
+static void host_skip_probe(leat_context *context, const char *why)
+{
+    char text[sizeof context->text];
+    (void)snprintf(text, sizeof text, "%s", why);
+    log_clean(text);
+    text[leat_utf8_prefix(text, strlen(text))] = 0;
+    context->options->unchecked(context->options->opaque, context->options->sink, text);
+}
+
 static const void *host_extension(leat_context *context, const char *id)
 {
+    static const struct leat_sink_probe probe = {host_skip_probe};
+    if (strcmp(id, LEAT_SINK_PROBE) == 0) {
+        return context->options->unchecked == NULL ? NULL : &probe;
+    }
     static const struct leat_sink_revision revision = {host_revision};
     if (strcmp(id, LEAT_SINK_REVISION) == 0) {
         return &revision;

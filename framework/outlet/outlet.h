@@ -25,6 +25,8 @@ struct outlet_options {
     struct clock *clock;
     /** Adds to a count of the outlet; NULL = nobody counts. */
     void (*count)(void *opaque, const char *name, int64_t delta);
+    /** Only for `check --online`: hears, in UTF-8, why the plugin has not checked its service. */
+    void (*unchecked)(void *opaque, const char *sink, const char *why);
     void *opaque;
     struct warnings *warnings; /* NULL = warnings are dropped */
 };

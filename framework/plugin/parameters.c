@@ -194,7 +194,8 @@ static bool take_value(const leat_param *param, const struct value *from,
                 from->integer >= 0);
     case VALUE_REAL:
         value->real = from->real;
-        return type == LEAT_PARAM_DOUBLE;
+        return type == LEAT_PARAM_DOUBLE ||
+               (type == LEAT_PARAM_INT && value_real_is_whole(from->real, &value->integer));
     case VALUE_BOOLEAN:
         value->boolean = from->boolean;
         return type == LEAT_PARAM_BOOL;

@@ -3,8 +3,8 @@
 #include "registry/transport.h"
 
 #include "base/clock.h"
-#include "leat/version.h"
 #include "record/curl_tls.h"
+#include "record/user_agent.h"
 
 #include <curl/curl.h>
 #include <stdlib.h>
@@ -85,7 +85,7 @@ static struct transport_request *start(struct transport *transport, const char *
     (void)curl_easy_setopt(easy, CURLOPT_WRITEDATA, request);
     (void)curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, request->problem);
     (void)curl_easy_setopt(easy, CURLOPT_HTTPHEADER, curl->headers);
-    (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, "leat/" LEAT_VERSION);
+    (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, LEAT_USER_AGENT);
     (void)curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)curl->settings->timeout_ms);
     (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     /* Without this, a request that times out waits for the thread that resolves the name. */

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # What the plugins that speak HTTP share.
-add_library(outlets_web STATIC line.c record_id.c secret.c service.c sha256.c template.c transfer.c verdict.c)
+add_library(outlets_web STATIC line.c multi_status.c record_id.c secret.c service.c sha256.c template.c transfer.c verdict.c)
 set_target_properties(outlets_web PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(outlets_web PUBLIC outlets_network outlets_sql CURL::libcurl PRIVATE leat_flags)
 if(LEAT_TESTS)
@@ -8,4 +8,5 @@ if(LEAT_TESTS)
     target_link_libraries(outlets_web_testing PUBLIC outlets_testing leat_testing outlets_web Jansson::Jansson
         PRIVATE leat_flags MicroHttpd::MicroHttpd Criterion::Criterion)
     leat_add_test(web LABEL operator LINK outlets_testing leat_testing outlets_web MicroHttpd::MicroHttpd)
+    leat_add_script_test(web_answers LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_answers.py")
 endif()

@@ -3,12 +3,13 @@
 
 #include "http_base/sha256.h"
 #include "record/curl_tls.h"
+#include "record/user_agent.h"
 
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { LEAST_LIMIT = 4096 };
+enum { LEAST_LIMIT = 4096, MOST_REDIRECTS = 6, REDIRECT_PATIENCE_MS = 600000 };
 
 /* ---- What curl calls ---- */
 
@@ -96,6 +97,7 @@ leat_status web_transfer_init(struct web_transfer *transfer, const struct web_se
     set_security(curl, service);
     (void)curl_easy_setopt(curl, CURLOPT_PRIVATE, transfer);
     (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->reason);
+    (void)curl_easy_setopt(curl, CURLOPT_USERAGENT, LEAT_USER_AGENT);
     (void)curl_easy_setopt(curl, CURLOPT_TCP_NODELAY, 1L);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_answer);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, transfer);
@@ -211,6 +213,36 @@ static leat_status judge_failure(struct web_transfer *transfer, leat_context *ct
                 transfer->reason);
 }
 
+bool web_has_code(const struct web_answer *answer, const char *const *codes)
+{
+    const char *code = strstr(answer->body.data, "<Error");
+    code = code == NULL ? NULL : strstr(code, "<Code>");
+    for (; code != NULL && *codes != NULL; codes++) {
+        const char *name = code + strlen("<Code>");
+        if (strncmp(name, *codes, strlen(*codes)) == 0 && name[strlen(*codes)] == '<') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A service that has worked may redirect during maintenance, so it gets more time. */
+static void note_redirect(struct web_transfer *transfer)
+{
+    struct web_answer *answer = &transfer->answer;
+    transfer->has_accepted = transfer->has_accepted || answer->status / 100 == 2;
+    if (answer->status != 307 || answer->retry_after_ms > 0) {
+        transfer->redirects = 0;
+        return;
+    }
+    if (transfer->redirects++ == 0) {
+        transfer->redirected_ms = network_now_ms();
+    }
+    answer->lasts = transfer->redirects >= MOST_REDIRECTS &&
+                    (!transfer->has_accepted ||
+                     network_now_ms() - transfer->redirected_ms >= REDIRECT_PATIENCE_MS);
+}
+
 leat_status web_end(struct web_transfer *transfer, leat_context *ctx, CURLcode code)
 {
     struct web_answer *answer = &transfer->answer;
@@ -226,6 +258,7 @@ leat_status web_end(struct web_transfer *transfer, leat_context *ctx, CURLcode c
         (void)curl_easy_getinfo(transfer->curl, CURLINFO_RETRY_AFTER, &seconds);
     }
     answer->retry_after_ms = (seconds < 0 ? 0 : seconds < INT32_MAX ? seconds : INT32_MAX) * 1000;
+    note_redirect(transfer);
     return LEAT_OK;
 }
 

@@ -12,6 +12,7 @@ struct web_answer {
     leat_bytes body; /* never null, and followed by a NUL */
     bool cut;        /* The body was longer than `answer_limit`. */
     bool sent;       /* False: no byte of the request has left, so it cannot have had an effect. */
+    bool lasts;      /* The status is 307, and has been for too long to pass. */
     int64_t retry_after_ms; /* the pause that an answer above 299 asks for, or 0 */
 };
 
@@ -27,7 +28,9 @@ struct web_transfer {
     leat_bytes unsent; /* the rest of a body that is sent once */
     char *buffer;
     size_t capacity, limit;
-    bool has_answered; /* The service has answered some request of this transfer. */
+    bool has_answered;                /* The service has answered some request of this transfer. */
+    bool has_accepted;                /* It has answered one with 2xx. */
+    int64_t redirects, redirected_ms; /* how many answers in a row were 307, and since when */
     char reason[CURL_ERROR_SIZE];
 };
 
@@ -52,6 +55,9 @@ bool web_needs_probe(const struct web_transfer *transfer);
 /** Opens one more connection, for a second at most. Returns LEAT_ERR_FATAL if TLS is at fault, and
  * otherwise LEAT_ERR_RETRY with the message unchanged. web_send does this itself. */
 leat_status web_probe(struct web_transfer *transfer, leat_context *ctx, int64_t deadline_ms);
+
+/** Whether the answer is an error of S3 with one of these codes. The list ends with NULL. */
+bool web_has_code(const struct web_answer *answer, const char *const *codes);
 
 /** Whether a further request should begin in a call that has `timeout_ms` in all. One that began
  * late would fail for that alone, so each gets half of the time. */

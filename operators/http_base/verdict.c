@@ -91,6 +91,9 @@ static bool is_fault_of_tls(const struct web_answer *answer)
 
 enum verdict verdicts_find(const struct verdicts *verdicts, const struct web_answer *answer)
 {
+    if (answer->lasts && verdicts->of[answer->status] == VERDICT_TEMPORARY) {
+        return VERDICT_SET_UP;
+    }
     return answer->status >= VERDICTS_END ? VERDICT_SERVER_ERROR
            : is_fault_of_tls(answer)      ? VERDICT_SET_UP
                                           : (enum verdict)verdicts->of[answer->status];
@@ -195,6 +198,7 @@ leat_status verdict_refuse(const struct web_transfer *transfer, leat_context *ct
 {
     long status = transfer->answer.status;
     enum verdict verdict = status < VERDICTS_END ? usual_verdict(status) : VERDICT_SERVER_ERROR;
-    bool passes = verdict == VERDICT_TEMPORARY || verdict == VERDICT_SERVER_ERROR;
+    bool passes = (verdict == VERDICT_TEMPORARY || verdict == VERDICT_SERVER_ERROR) &&
+                  !transfer->answer.lasts;
     return verdict_report(transfer, ctx, passes ? VERDICT_TEMPORARY : VERDICT_SET_UP);
 }

@@ -98,7 +98,8 @@ static void check_answer(struct fuzz_input *input)
     for (size_t i = 0; understood && i < count; i++) {
         int status = results[i].status;
         ensure(results[i].outcome != OUTCOME_WRITTEN || status / 100 == 2 || status == 404);
-        ensure(results[i].outcome != OUTCOME_REJECTED || status == 400 || status == 413);
+        ensure(results[i].outcome != OUTCOME_REJECTED || status == 400 || status == 413 ||
+               status == 500);
         answer_explain(&results[i], explanation);
         ensure(leat_utf8_is_text(explanation, strlen(explanation)));
         ensure(strchr(explanation, '\n') == NULL);

@@ -96,6 +96,8 @@ static enum status parse_number(const struct config_reader *reader, const struct
     if (node->kind == NODE_INTEGER) {
         *number = node->integer;
         good = true;
+    } else if (node->kind == NODE_REAL && key->type == KEY_INTEGER) {
+        good = value_real_is_whole(node->real, number);
     } else if (node->kind == NODE_TEXT && key->type == KEY_DURATION) {
         good = value_parse_duration(node->text, number);
     } else if (node->kind == NODE_TEXT && key->type == KEY_SIZE) {

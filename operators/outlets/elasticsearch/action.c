@@ -41,6 +41,7 @@ static leat_status read_index(struct action_rules *rules, leat_context *ctx)
                          "write the record's date, as in logs-%%Y.%%m.%%d");
     }
     TRY(template_read(ctx, &index_rules, text, &rules->query, &rules->index));
+    rules->index_count = rules->query.count;
     if (rules->query.count == 0 && (*text == 0 || strlen(text) > ACTION_LONGEST_NAME)) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "\"index\": expected a name of 1 to 255 bytes");
     }
@@ -106,6 +107,26 @@ void action_rules_finish(struct action_rules *rules)
 }
 
 /* ---- Records ---- */
+
+/* A topic that gives no name would make all its records fail, so it is a fault of the set-up. */
+static leat_status check_topic(const struct action_rules *rules, leat_context *ctx,
+                               const char *topic)
+{
+    bool leads = strncmp(rules->index_text, ":topic", strlen(":topic")) == 0;
+    for (size_t i = 0; i < rules->index_count; i++) {
+        if (rules->query.parameters[i].part == QUERY_TOPIC &&
+            (strpbrk(topic, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL ||
+             (leads && strchr("_.-", *topic) != NULL))) {
+            return leat_fail(
+                ctx, LEAT_ERR_FATAL,
+                ":topic in \"index\" gives %s, but the name of an index is in lower case, and does "
+                "not begin "
+                "with _ . or -; write the name into \"index\", in a sink for that topic",
+                topic);
+        }
+    }
+    return LEAT_OK;
+}
 
 static leat_status fill_index(const struct action_rules *rules, leat_context *ctx,
                               const leat_record *record, leat_bytes *name)
@@ -182,6 +203,9 @@ leat_status action_make(const struct action_rules *rules, leat_context *ctx,
     TRY(tombstone || rules->binds_object ? LEAT_OK : leat_json_object(ctx, record->value, NULL, 0));
     TRY(query_bind(&rules->query, ctx, record, rules->values));
     leat_status status = fill_index(rules, ctx, record, &action->index);
+    if (status == LEAT_ERR_RECORD) {
+        TRY(check_topic(rules, ctx, record->topic));
+    }
     if (status == LEAT_OK && rules->id != NULL) {
         status = fill_id(rules, ctx, rules->id, "id", &action->id);
     } else if (status == LEAT_OK) {
@@ -211,9 +235,12 @@ bool action_write(const struct action *action, bool creates, struct body *body)
     if (to == NULL) {
         return false;
     }
+    creates = creates || action->id.data == NULL;
     to = stpcpy(to, creates ? "{\"create" : action->source.data == NULL ? "{\"delete" : "{\"index");
     to = put_member(to, "\":{\"_index\":\"", action->index);
-    to = put_member(to, ",\"_id\":\"", action->id);
+    if (action->id.data != NULL) {
+        to = put_member(to, ",\"_id\":\"", action->id);
+    }
     if (action->routing.data != NULL) {
         to = put_member(to, ",\"routing\":\"", action->routing);
     }

@@ -14,6 +14,7 @@ struct action_rules {
     struct query_value *values;
     struct template *index, *id, *routing; /* The last two may be NULL. */
     const char *index_text;
+    size_t index_count; /* The query begins with so many parameters of `index`. */
     bool has_version;
     size_t version; /* its index in the query */
     bool skips_tombstones, writes_tombstones;
@@ -23,9 +24,9 @@ struct action_rules {
 
 /** Its texts live until the callback returns. */
 struct action {
-    leat_bytes index; /* followed by a NUL; null if the record is skipped */
-    leat_bytes id, routing;
-    leat_bytes source; /* null for a deletion */
+    leat_bytes index;       /* followed by a NUL; null if the record is skipped */
+    leat_bytes id, routing; /* Without an id the action is a `create`. */
+    leat_bytes source;      /* null for a deletion */
     int64_t version;
 };
 

@@ -10,6 +10,7 @@ enum { TYPE_SIZE = 60, REASON_SIZE = 300 };
 struct cause {
     leat_bytes type, reason;
     leat_json_field inner;
+    bool of_processor; /* Elasticsearch names the processor of a pipeline that has failed. */
 };
 
 static leat_bytes string_of(const leat_json_field *field)
@@ -19,12 +20,17 @@ static leat_bytes string_of(const leat_json_field *field)
 
 static struct cause read_cause(const leat_json_field *error)
 {
-    leat_json_field fields[] = {{.name = "type"}, {.name = "reason"}, {.name = "caused_by"}};
+    leat_json_field fields[] = {
+        {.name = "type"}, {.name = "reason"}, {.name = "caused_by"}, {.name = "header"}};
     size_t at = 0;
-    if (error->kind != LEAT_JSON_OBJECT || leat_json_scan(error->text, fields, 3, &at) != NULL) {
+    if (error->kind != LEAT_JSON_OBJECT || leat_json_scan(error->text, fields, 4, &at) != NULL) {
         return (struct cause){{"", 0}, string_of(error)};
     }
-    return (struct cause){string_of(&fields[0]), string_of(&fields[1]), fields[2]};
+    leat_json_field processor = {.name = "processor_type"};
+    bool of_processor = fields[3].kind == LEAT_JSON_OBJECT &&
+                        leat_json_scan(fields[3].text, &processor, 1, &at) == NULL &&
+                        processor.kind != LEAT_JSON_ABSENT;
+    return (struct cause){string_of(&fields[0]), string_of(&fields[1]), fields[2], of_processor};
 }
 
 static bool begins_with(leat_bytes text, const char *prefix)
@@ -42,9 +48,65 @@ static bool contains(leat_bytes text, const char *part)
     return memmem(text.data, text.size, part, strlen(part)) != NULL;
 }
 
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static bool begins_with_any(leat_bytes text, const char *const *prefixes)
+{
+    while (*prefixes != NULL && !begins_with(text, *prefixes)) {
+        prefixes++;
+    }
+    return *prefixes != NULL;
+}
+
+/* Only the beginning of a reason counts, because the rest may quote the record. */
+bool answer_refuses_id(const struct result *result)
+{
+    struct cause cause = read_cause(&result->error);
+    while (cause.inner.kind == LEAT_JSON_OBJECT) {
+        cause = read_cause(&cause.inner);
+    }
+    return begins_with_any(cause.reason,
+                           WORDS("_id must be unset", "Document ID is not supported")) ||
+           (contains(cause.reason, "failed to parse: _id must be unset") &&
+            !contains(cause.reason, "Preview of"));
+}
+
+static bool is_fault_of_set_up(const struct result *result)
+{
+    struct cause cause = read_cause(&result->error);
+    bool known =
+        answer_refuses_id(result) || answer_names_stream(result) ||
+        begins_with_any(cause.type, WORDS("security_", "index_not_found", "invalid_index_name",
+                                          "routing_missing", "validation_"));
+    for (;; cause = read_cause(&cause.inner)) {
+        known = known || begins_with_any(cause.reason,
+                                         WORDS("pipeline with id [",
+                                               "Pipeline processor configured for non-existent",
+                                               "Validation Failed", "no write index is defined",
+                                               "specifying routing is not supported"));
+        if (known || cause.inner.kind != LEAT_JSON_OBJECT) {
+            return known;
+        }
+    }
+}
+
+/* OpenSearch does not name the processor, and gives some of their failures the status 500. */
+static bool is_fault_in_pipeline(const leat_json_field *error)
+{
+    const struct cause cause = read_cause(error);
+    return cause.of_processor ||
+           begins_with_any(cause.type,
+                           WORDS("fail_processor_", "find_match", "dissect_", "script_exception",
+                                 "json_parse_", "number_format_", "date_time_parse_")) ||
+           begins_with_any(cause.reason,
+                           WORDS("unable to parse date", "Provided Grok expressions",
+                                 "Unable to find match for dissect", "unable to convert [",
+                                 "field [", "failed to parse "));
+}
+
 /* A closed index, a missing pipeline and the limit of shards have the status 400 too. So only these
-   errors are a record's, or `on_error` could drop every record. */
-static bool is_fault_of_record(const leat_json_field *error)
+   errors are surely a record's, or `on_error` could drop every record. */
+static bool is_fault_of_document(const leat_json_field *error)
 {
     const struct cause cause = read_cause(error);
     if (equals(cause.type, "illegal_argument_exception")) {
@@ -58,38 +120,58 @@ static bool is_fault_of_record(const leat_json_field *error)
            equals(cause.type, "strict_dynamic_mapping_exception");
 }
 
-static enum outcome judge(const struct result *result, bool deletes)
+static enum outcome judge(const struct result *result)
 {
     int status = result->status;
     /* The deletion of an absent document has no error, but that in an absent index has. */
-    bool not_found = deletes && status == 404 && result->error.kind == LEAT_JSON_ABSENT;
+    bool not_found = result->deletes && status == 404 && result->error.kind == LEAT_JSON_ABSENT;
     if (status / 100 == 2 || not_found) {
         return OUTCOME_WRITTEN;
     }
     if (status == 409) {
         return OUTCOME_CONFLICT;
     }
+    if (is_fault_of_set_up(result)) {
+        return status == 429 || status > 500 ? OUTCOME_TEMPORARY : OUTCOME_SET_UP;
+    }
+    if (status == 413 || (status == 400 && is_fault_of_document(&result->error)) ||
+        ((status == 400 || status == 500) && is_fault_in_pipeline(&result->error))) {
+        return OUTCOME_REJECTED;
+    }
     if (status == 429 || status / 100 == 5) {
         return OUTCOME_TEMPORARY;
     }
-    return status == 413 || (status == 400 && is_fault_of_record(&result->error)) ? OUTCOME_REJECTED
-                                                                                  : OUTCOME_SET_UP;
+    if (answer_is(result, "index_closed_exception") ||
+        answer_is(result, "cluster_block_exception")) {
+        return OUTCOME_BLOCKED;
+    }
+    return status == 400 ? OUTCOME_UNKNOWN : OUTCOME_SET_UP;
+}
+
+bool answer_is(const struct result *result, const char *word)
+{
+    char status[16];
+    (void)snprintf(status, sizeof status, "%d", result->status);
+    return strcmp(word, status) == 0 || equals(read_cause(&result->error).type, word);
 }
 
 /* An item is like {"index":{"status":201}}. */
 static bool read_item(const leat_json_field *item, struct result *result)
 {
-    leat_json_field action, content, fields[] = {{.name = "status"}, {.name = "error"}};
+    leat_json_field action, content,
+        fields[] = {{.name = "status"}, {.name = "error"}, {.name = "_index"}};
     size_t at = 0;
     int64_t status = 0;
     if (item->kind != LEAT_JSON_OBJECT || !leat_json_next(item->text, &at, &action, &content) ||
-        content.kind != LEAT_JSON_OBJECT || leat_json_scan(content.text, fields, 2, &at) != NULL ||
+        content.kind != LEAT_JSON_OBJECT || leat_json_scan(content.text, fields, 3, &at) != NULL ||
         fields[0].kind != LEAT_JSON_NUMBER ||
         !leat_json_integer(fields[0].text, 0, &status, NULL) || status < 0 || status > 999) {
         return false;
     }
-    *result = (struct result){.status = (int)status, .error = fields[1]};
-    result->outcome = judge(result, equals(action.text, "delete"));
+    *result =
+        (struct result){.status = (int)status, .error = fields[1], .index = string_of(&fields[2])};
+    result->deletes = equals(action.text, "delete");
+    result->outcome = judge(result);
     return true;
 }
 

@@ -10,7 +10,9 @@
 #include "http_base/verdict.h"
 #include "outlets/elasticsearch/action.h"
 #include "outlets/elasticsearch/answer.h"
+#include "outlets/elasticsearch/blame.h"
 #include "outlets/elasticsearch/names.h"
+#include "record/extensions/sink_probe.h"
 
 #include <poll.h>
 
@@ -18,6 +20,7 @@ enum {
     REQUEST_LIMIT = 4 << 20,
     ANSWER_LIMIT = 64 << 20,
     GROWTH_REQUESTS = 32, /* After so many good requests a reduced limit doubles. */
+    BEFORE_ADVICE = 280,  /* Of a reason so many bytes leave room for advice in a message. */
     FIRST_PAUSE_MS = 25,
     LAST_PAUSE_MS = 800 /* Longer ones are left to the host, which reports them. */
 };
@@ -27,17 +30,20 @@ struct outlet {
     struct web_transfer transfer;
     struct action_rules rules;
     struct names names;
+    struct blame blame;
     int64_t timeout_ms;
     size_t limit, ceiling; /* of a request in bytes, and what that may grow to */
     size_t good_requests;  /* since the limit has changed */
     bool has_forgotten;    /* The last answer has made the sink forget the names. */
+    bool omits_ids;        /* The index makes its own. */
     struct body queue;
 };
 
 struct item {
     size_t record; /* its index in the batch */
     size_t size;   /* of its lines */
-    bool again;    /* The server has answered it with a temporary error. */
+    const char *name;
+    bool again; /* The server has answered it with a temporary error. */
 };
 
 /* One call of write. */
@@ -50,6 +56,7 @@ struct attempt {
     size_t next;        /* the first record that has not reached the queue */
     struct item *items; /* of the queue */
     size_t count;
+    struct sent *sent; /* of the last request */
     struct result *results;
 };
 
@@ -66,7 +73,16 @@ static void close_outlet(void *self)
     free(outlet);
 }
 
-/* Opening connects to nothing, so it is the check too. */
+/* Amazon's OpenSearch Serverless has a name of its own in signatures. */
+static const char *name_for_aws(leat_context *ctx)
+{
+    bool serverless = strstr(leat_param_string(ctx, "url"), ".aoss.amazonaws.com") != NULL;
+    return serverless && !leat_param_given(ctx, "aws_service")
+               ? "aoss"
+               : leat_param_string(ctx, "aws_service");
+}
+
+/* Opening connects to nothing but for `check --online`, so it is the check too. */
 static leat_status open_outlet(leat_context *ctx, void **self)
 {
     struct outlet *outlet = calloc(1, sizeof *outlet);
@@ -77,13 +93,21 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     outlet->limit = outlet->ceiling = REQUEST_LIMIT;
     outlet->names.may_double = strcmp(leat_param_string(ctx, "delivery"), "at_least_once") == 0;
     leat_status status = action_rules_init(&outlet->rules, ctx);
+    outlet->names.replaces = outlet->rules.id != NULL;
+    outlet->blame.dated = status == LEAT_OK && template_is_dated(outlet->rules.index);
     if (status == LEAT_OK && (self != NULL || !web_is_placeholder(ctx))) {
         const struct web_options options = {.directory = leat_param_string(ctx, "directory"),
-                                            .aws_service = "es"};
+                                            .aws_service = name_for_aws(ctx)};
         status = web_service_init(&outlet->service, ctx, &options);
     }
     if (status == LEAT_OK && self != NULL) {
         status = web_transfer_init(&outlet->transfer, &outlet->service, ctx);
+    }
+    if (status == LEAT_OK && self != NULL && leat_is_probing(ctx)) {
+        const char *name =
+            template_is_constant(outlet->rules.index) ? outlet->rules.index_text : NULL;
+        status = names_probe(&outlet->names, ctx, &outlet->transfer, name,
+                             network_now_ms() + outlet->timeout_ms);
     }
     if (status != LEAT_OK || self == NULL) {
         close_outlet(outlet);
@@ -128,7 +152,8 @@ static leat_status enqueue(struct attempt *attempt, const struct action *action)
     if (!action_write(action, name->is_stream, &outlet->queue)) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
-    attempt->items[attempt->count++] = (struct item){attempt->next, outlet->queue.size - before};
+    attempt->items[attempt->count++] =
+        (struct item){attempt->next, outlet->queue.size - before, action->index.data};
     return LEAT_OK;
 }
 
@@ -143,6 +168,7 @@ static leat_status fill_queue(struct attempt *attempt)
         if (status == LEAT_ERR_RECORD) {
             status = leat_outlet_reject(attempt->ctx, attempt->next, NULL);
         } else if (status == LEAT_OK && action.index.data != NULL) {
+            action.id = outlet->omits_ids ? (leat_bytes){0} : action.id;
             status = enqueue(attempt, &action);
         }
         if (status != LEAT_OK) {
@@ -192,13 +218,14 @@ static void count_superseded(const struct attempt *attempt)
     }
 }
 
-/* Waits before the items with a temporary error are sent again. `first` is the first of them. */
-static leat_status wait_for_server(struct attempt *attempt, const struct result *first)
+/* Waits before the items with a temporary error are sent again. `why` is the first of those
+   errors. */
+static leat_status wait_for_server(struct attempt *attempt, const char *why)
 {
     if (attempt->pause_ms > LAST_PAUSE_MS ||
         !web_has_time(attempt->deadline_ms - attempt->pause_ms, attempt->outlet->timeout_ms)) {
         attempt->batch->bad = attempt->items[0].record;
-        return leat_fail(attempt->ctx, LEAT_ERR_RETRY, "%s", explain(attempt, first));
+        return leat_fail(attempt->ctx, LEAT_ERR_RETRY, "%s", why);
     }
     (void)poll(NULL, 0, (int)attempt->pause_ms);
     attempt->pause_ms *= 2;
@@ -211,19 +238,57 @@ static leat_status refuse_set_up(struct attempt *attempt, size_t item)
 {
     struct outlet *outlet = attempt->outlet;
     const struct result *result = &attempt->results[item];
+    attempt->batch->bad = attempt->items[item].record;
+    const char *advice =
+        result->outcome == OUTCOME_SET_UP
+            ? ""
+            : " (if it concerns this record alone, list the error's type in \"rejected\")";
+    if (answer_refuses_id(result)) {
+        advice = " (an index in time_series mode makes its own ids: set \"delivery\" to "
+                 "\"at_least_once\", and give no \"id\")";
+        if (outlet->names.may_double && !outlet->names.replaces && !outlet->omits_ids) {
+            outlet->omits_ids = true;
+            return leat_fail(attempt->ctx, LEAT_ERR_RETRY,
+                             "the index makes its own ids, so the sink sends none from now on");
+        }
+    }
     outlet->has_forgotten = !outlet->has_forgotten && answer_names_stream(result);
     names_forget(&outlet->names);
-    attempt->batch->bad = attempt->items[item].record;
-    return leat_fail(attempt->ctx, outlet->has_forgotten ? LEAT_ERR_RETRY : LEAT_ERR_FATAL, "%s",
-                     explain(attempt, result));
+    const char *text = explain(attempt, result);
+    size_t size =
+        leat_utf8_prefix(text, strnlen(text, *advice == 0 ? ANSWER_TEXT_SIZE : BEFORE_ADVICE));
+    return leat_fail(attempt->ctx, outlet->has_forgotten ? LEAT_ERR_RETRY : LEAT_ERR_FATAL,
+                     "%.*s%s", (int)size, text, advice);
+}
+
+/* An alias may roll over at any time. This comes last, since a request replaces the answer that the
+   results point into. */
+static leat_status follow_names(struct attempt *attempt, size_t count)
+{
+    struct outlet *outlet = attempt->outlet;
+    for (size_t i = 0; i < count; i++) {
+        const struct result *result = &attempt->results[i];
+        if (result->outcome == OUTCOME_WRITTEN &&
+            names_has_moved(&outlet->names, attempt->sent[i].name, result->index)) {
+            return names_follow(&outlet->names, attempt->ctx, &outlet->transfer,
+                                attempt->sent[i].name, attempt->deadline_ms);
+        }
+    }
+    return LEAT_OK;
 }
 
 static leat_status apply_results(struct attempt *attempt, size_t count)
 {
     const struct result *results = attempt->results, *temporary = NULL;
+    for (size_t i = 0; i < count; i++) {
+        const struct item *item = &attempt->items[i];
+        attempt->sent[i] =
+            (struct sent){item->name, attempt->batch->records[item->record].timestamp_ms};
+    }
+    blame_records(&attempt->outlet->blame, attempt->ctx, attempt->sent, attempt->results, count);
     /* This comes first, since the next run repeats the request and its dead letters. */
     for (size_t i = 0; i < count; i++) {
-        if (results[i].outcome == OUTCOME_SET_UP) {
+        if (results[i].outcome >= OUTCOME_SET_UP) {
             return refuse_set_up(attempt, i);
         }
     }
@@ -242,7 +307,9 @@ static leat_status apply_results(struct attempt *attempt, size_t count)
     size_t before = attempt->count;
     dequeue(attempt, count);
     attempt->pause_ms = attempt->count < before ? FIRST_PAUSE_MS : attempt->pause_ms;
-    return temporary == NULL ? LEAT_OK : wait_for_server(attempt, temporary);
+    const char *why = temporary == NULL ? NULL : explain(attempt, temporary);
+    TRY(follow_names(attempt, count));
+    return why == NULL ? LEAT_OK : wait_for_server(attempt, why);
 }
 
 /* ---- Requests ---- */
@@ -253,10 +320,11 @@ static leat_status post(struct attempt *attempt, size_t size)
     struct web_request request;
     leat_status status = web_request_init(&request, &outlet->service, attempt->ctx, NULL);
     /* libcurl signs the query as it is given, but AWS signs its encoded form. */
-    web_request_append(&request, attempt->ctx,
-                       outlet->service.aws_scope == NULL
-                           ? "/_bulk?filter_path=errors,items.*.status,items.*.error"
-                           : "/_bulk?filter_path=errors%2Citems.%2A.status%2Citems.%2A.error");
+    web_request_append(
+        &request, attempt->ctx,
+        outlet->service.aws_scope == NULL
+            ? "/_bulk?filter_path=errors,items.*.status,items.*.error,items.*._index"
+            : "/_bulk?filter_path=errors%2Citems.%2A.status%2Citems.%2A.error%2Citems.%2A._index");
     request.method = "POST";
     request.type = "Content-Type: application/x-ndjson";
     request.body = (leat_bytes){outlet->queue.data, size};
@@ -326,6 +394,7 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
                               .deadline_ms = network_now_ms() + outlet->timeout_ms,
                               .pause_ms = FIRST_PAUSE_MS,
                               .items = leat_scratch(ctx, batch->count * sizeof(struct item)),
+                              .sent = leat_scratch(ctx, batch->count * sizeof(struct sent)),
                               .results = leat_scratch(ctx, batch->count * sizeof(struct result))};
     outlet->queue.size = 0;
     while (attempt.next < batch->count && batch->records[attempt.next].offset < batch->progress) {
@@ -359,8 +428,13 @@ static const leat_param params[] = {
      "a parameter such as :value.version; the highest wins, and not the last record"},
     {"tombstones", LEAT_PARAM_ENUM, "delete",
      "delete|skip|write: a null value deletes the document, is left out, or is stored as {}"},
+    {"rejected", LEAT_PARAM_LIST, "",
+     "further types or statuses of an item's error that make a failed record, like "
+     "\"index_closed_exception\""},
     WEB_PARAMS,
     WEB_AWS_PARAMS,
+    {"aws_service", LEAT_PARAM_ENUM, "es",
+     "es|aoss: the name in signatures; aoss for an address of OpenSearch Serverless"},
     {0}};
 
 static const leat_outlet descriptor = {

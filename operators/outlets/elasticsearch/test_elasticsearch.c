@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define BULK "POST /_bulk?filter_path=errors,items.*.status,items.*.error\n"
+#define BULK "POST /_bulk?filter_path=errors,items.*.status,items.*.error,items.*._index\n"
 #define ITEMS(items) "{\"errors\":true,\"items\":[" items "]}"
 #define ITEM(status) "{\"index\":{\"status\":" #status "}}"
 #define BUSY "{\"index\":{\"status\":429,\"error\":{\"type\":\"es_rejected_execution_exception\"}}}"
@@ -386,7 +386,8 @@ Test(wire, aws_gets_an_encoded_query)
     reopen(PARAMS("aws_region", "eu-west-1", "user", "id", "password", "secret"));
     trial_add(&trial, "a", "{}");
     expect_write(STATUS_OK);
-    cr_assert_not_null(strstr(server_take_log(), "=errors%2Citems.%2A.status%2Citems.%2A.error\n"));
+    cr_assert_not_null(strstr(server_take_log(),
+                              "=errors%2Citems.%2A.status%2Citems.%2A.error%2Citems.%2A._index\n"));
 }
 
 Test(wire, a_record_that_could_change_the_request_is_not_sent)

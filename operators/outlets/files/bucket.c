@@ -3,6 +3,7 @@
 
 #include "base/try.h"
 #include "http_base/verdict.h"
+#include "record/extensions/sink_probe.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -58,22 +59,83 @@ static const char *address_of(const struct bucket *bucket, leat_context *ctx, co
     return url;
 }
 
-/* S3 answers 409 while another PUT of the same name is under way. */
+/* ---- Answers ---- */
+
+#define CODES(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* S3 answers 409 while another PUT of the same name is under way. Several errors that pass have the
+   status 400. */
+static bool may_pass(const struct web_answer *answer)
+{
+    long status = answer->status;
+    return (status == 307 && !answer->lasts) || status == 408 || status == 409 || status == 425 ||
+           status == 429 || (status >= 500 && status != 501 && status != 505 && status != 511) ||
+           web_has_code(answer,
+                        CODES("RequestTimeout", "RequestTimeoutException", "IncompleteBody",
+                              "BadDigest", "XAmzContentSHA256Mismatch", "InternalError",
+                              "ServiceUnavailable", "SlowDown", "Throttling", "ThrottlingException",
+                              "KMS.ThrottlingException", "RequestThrottled", "RequestLimitExceeded",
+                              "PriorRequestNotComplete", "OperationAborted"));
+}
+
+static const char *advise(const struct web_answer *answer)
+{
+    if (web_has_code(answer, CODES("ExpiredToken", "InvalidToken", "TokenRefreshRequired"))) {
+        return " (renew \"session_token\")";
+    }
+    if (web_has_code(answer, CODES("RequestTimeTooSkewed"))) {
+        return " (set this machine's clock)";
+    }
+    if (answer->status == 501) {
+        return " (the store must take If-None-Match, and all of \"headers\")";
+    }
+    if (answer->status / 100 == 3) {
+        return " (give the address of the bucket's region in \"url\"; redirects are not followed)";
+    }
+    return answer->status == 401 || answer->status == 403
+               ? " (check \"user\", \"password\", \"aws_region\" and the right to put objects)"
+               : " (check the bucket in \"url\", and \"aws_region\")";
+}
+
+static leat_status refuse(const struct bucket *bucket, leat_context *ctx)
+{
+    const struct web_transfer *transfer = &bucket->transfer;
+    return may_pass(&transfer->answer)
+               ? verdict_report(transfer, ctx, VERDICT_TEMPORARY)
+               : verdict_fail(transfer, ctx, LEAT_ERR_FATAL, advise(&transfer->answer));
+}
+
+/* S3 can report an error in the body after it has sent the status 200. */
 static leat_status judge(const struct bucket *bucket, leat_context *ctx, bool *existed)
 {
-    long status = bucket->transfer.answer.status;
-    *existed = status == 412;
-    if (*existed || status / 100 == 2) {
-        return LEAT_OK;
+    const struct web_answer *answer = &bucket->transfer.answer;
+    *existed = answer->status == 412;
+    bool stored = answer->status / 100 == 2 && strstr(answer->body.data, "<Error>") == NULL;
+    return *existed || stored ? LEAT_OK : refuse(bucket, ctx);
+}
+
+/* ---- Requests ---- */
+
+/* S3 checks the bucket and the signature before the right to read, which the sink need not have. */
+leat_status bucket_probe(struct bucket *bucket, leat_context *ctx, int64_t deadline_ms)
+{
+    struct web_request request;
+    TRY(web_request_init(&request, &bucket->service, ctx, NULL));
+    request.url = address_of(bucket, ctx, ".leat-check");
+    request.deadline_ms = deadline_ms;
+    TRY(web_send(&bucket->transfer, ctx, &request));
+    const struct web_answer *answer = &bucket->transfer.answer;
+    if (may_pass(answer) || answer->status == 301 || answer->status == 401 ||
+        web_has_code(answer, CODES("NoSuchBucket", "InvalidBucketName", "InvalidAccessKeyId",
+                                   "SignatureDoesNotMatch", "AuthorizationHeaderMalformed",
+                                   "ExpiredToken", "InvalidToken", "RequestTimeTooSkewed"))) {
+        return refuse(bucket, ctx);
     }
-    if (status == 409 || status == 429 || status >= 500) {
-        return verdict_report(&bucket->transfer, ctx, VERDICT_TEMPORARY);
+    if (answer->status / 100 != 2 && !web_has_code(answer, CODES("NoSuchKey"))) {
+        leat_skip_probe(
+            ctx, verdict_quote(&bucket->transfer, ctx, " to a GET, which tells nothing of a PUT"));
     }
-    return verdict_fail(&bucket->transfer, ctx, LEAT_ERR_FATAL,
-                        status == 401 || status == 403
-                            ? " (check \"user\", \"password\", \"aws_region\" and the right to put "
-                              "objects)"
-                            : " (check the bucket in \"url\", and \"aws_region\")");
+    return LEAT_OK;
 }
 
 leat_status bucket_put(struct bucket *bucket, leat_context *ctx, const char *name, leat_bytes bytes,

@@ -17,6 +17,8 @@ struct bucket {
  * bucket that is all zero. */
 leat_status bucket_init(struct bucket *bucket, leat_context *ctx, bool compressed);
 void bucket_finish(struct bucket *bucket);
+/** For `check --online`: tests the bucket and the credentials, and writes nothing. */
+leat_status bucket_probe(struct bucket *bucket, leat_context *ctx, int64_t deadline_ms);
 /** Stores the object, unless it `existed`. No answer is LEAT_ERR_RECORD. */
 leat_status bucket_put(struct bucket *bucket, leat_context *ctx, const char *name, leat_bytes bytes,
                        int64_t deadline_ms, bool *existed);

@@ -8,6 +8,7 @@
 #include "outlets/files/content.h"
 #include "outlets/files/folder.h"
 #include "record/extensions/sink_pattern.h"
+#include "record/extensions/sink_probe.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -89,6 +90,8 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     status = status == LEAT_OK ? layout_init(&outlet->layout, ctx) : status;
     if (status == LEAT_OK && self != NULL && outlet->folder != NULL) {
         status = folder_create(outlet->folder, ctx);
+    } else if (status == LEAT_OK && self != NULL && leat_is_probing(ctx)) {
+        status = bucket_probe(&outlet->bucket, ctx, network_now_ms() + outlet->timeout_ms);
     }
     if (status != LEAT_OK || self == NULL) {
         close_outlet(outlet);

@@ -400,7 +400,7 @@ Test(mock, gets_one_put_for_each_file_in_byte_order_of_the_names)
 
 Test(mock, no_status_makes_a_record_fail_and_a_further_try_goes_on_where_one_ended)
 {
-    static const unsigned statuses[] = {409, 429, 500, 501, 503, 0, 301, 307, 400, 404, 408, 413};
+    static const unsigned statuses[] = {307, 408, 409, 429, 500, 503, 0, 301, 400, 404, 413, 501};
     enum status expected = STATUS_RETRY;
     open_sink(PARAMS("path", ":key"));
     make_batch(three);

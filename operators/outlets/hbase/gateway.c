@@ -168,6 +168,21 @@ static char *put_segment(char *to, leat_context *ctx, leat_bytes bytes)
     return to;
 }
 
+/* An old gateway ignores ?e=b64, and so misses a family whose name is the encoded one. */
+static bool names_encoded_family(const struct gateway *gateway, leat_context *ctx)
+{
+    const leat_bytes family = {gateway->family, strlen(gateway->family)};
+    char *encoded = leat_scratch(ctx, 3 * leat_base64_size(family.size) + 1);
+    put_segment(encoded, ctx, family)[-1] = 0;
+    char *name = curl_easy_unescape(NULL, encoded, 0, NULL);
+    size_t size = strlen(encoded) + sizeof "family  does not exist";
+    char *words = leat_scratch(ctx, size);
+    (void)snprintf(words, size, "family %s does not exist", name == NULL ? "" : name);
+    curl_free(name);
+    const struct web_answer *answer = &gateway->transfer.answer;
+    return answer->status >= 400 && strstr(answer->body.data, words) != NULL;
+}
+
 leat_status gateway_delete(struct gateway *gateway, leat_context *ctx, leat_bytes row,
                            int64_t timestamp, int64_t deadline_ms)
 {
@@ -185,5 +200,13 @@ leat_status gateway_delete(struct gateway *gateway, leat_context *ctx, leat_byte
     char *to = put_segment(put_segment(resource, ctx, row), ctx, family);
     (void)stpcpy(body_put_number(to, (uint64_t)timestamp), query);
     TRY(ask(gateway, ctx, "DELETE", resource, (leat_bytes){0}, deadline_ms));
+    if (names_encoded_family(gateway, ctx)) {
+        return leat_fail(
+            ctx, LEAT_ERR_FATAL,
+            "table %s: this version of HBase's REST gateway is too old to delete rows, since it "
+            "takes no "
+            "keys in base64 (HBASE-28174); upgrade it to 2.6, or set \"tombstones\" to \"skip\"",
+            gateway->table);
+    }
     return judge(gateway, ctx);
 }

@@ -4,8 +4,10 @@
  * again after a failure; the header Idempotency-Key tells it by.
  */
 #include "base/try.h"
+#include "http_base/multi_status.h"
 #include "http_base/record_id.h"
 #include "http_base/verdict.h"
+#include "record/extensions/sink_probe.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -87,6 +89,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
         close_outlet(outlet);
         return status;
     }
+    leat_skip_probe(ctx, "any request to its service could have an effect");
     *self = outlet;
     return LEAT_OK;
 }
@@ -124,6 +127,9 @@ static leat_status judge(struct outlet *outlet, leat_context *ctx, const leat_re
     if (deletes && (answer->status == 404 || answer->status == 410)) {
         return LEAT_OK; /* A DELETE that is repeated finds nothing. */
     }
+    if (verdict == VERDICT_ACCEPTED && multi_status_has_failed(answer, ctx)) {
+        return verdict_report(&outlet->transfer, ctx, VERDICT_REJECTED);
+    }
     if (verdict == VERDICT_SERVER_ERROR && outlet->retries >= 0) {
         verdict = count_failure(outlet, record) > outlet->retries ? VERDICT_REJECTED : verdict;
     } else if (verdict == VERDICT_SERVER_ERROR && answer->retry_after_ms == 0) {
@@ -160,6 +166,7 @@ static leat_status send_record(struct outlet *outlet, leat_context *ctx, const l
     request.method = deletes ? "DELETE" : outlet->method;
     request.body = record->value;
     request.deadline_ms = deadline_ms;
+    request.answer_limit = MULTI_STATUS_LIMIT;
     request.once = true;
     status = web_send(&outlet->transfer, ctx, &request);
     return status == LEAT_OK ? judge(outlet, ctx, record, deletes) : status;

@@ -5,7 +5,9 @@
  */
 #include "base/try.h"
 #include "http_base/line.h"
+#include "http_base/multi_status.h"
 #include "http_base/verdict.h"
+#include "record/extensions/sink_probe.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -144,6 +146,7 @@ static leat_status open_outlet(leat_context *ctx, void **self)
         close_outlet(outlet);
         return status;
     }
+    leat_skip_probe(ctx, "any request to its service could have an effect");
     *self = outlet;
     return LEAT_OK;
 }
@@ -207,10 +210,19 @@ static void name_batch(const struct web_service *service, leat_context *ctx,
 
 /* Services answer 409 to an id that they know, or are still busy with. Halves under new ids would
    then double the records, so that is a rejection only at the first try, unless a list names it. */
-static leat_status judge(const struct outlet *outlet, leat_context *ctx, bool repeated)
+static leat_status judge(const struct outlet *outlet, leat_context *ctx, size_t count,
+                         bool repeated)
 {
     const struct web_transfer *transfer = &outlet->transfer;
     enum verdict verdict = verdicts_find(&outlet->verdicts, &transfer->answer);
+    /* The service has taken the other records, so halves under new ids would double them. */
+    if (verdict == VERDICT_ACCEPTED && multi_status_has_failed(&transfer->answer, ctx)) {
+        return count == 1 ? verdict_report(transfer, ctx, VERDICT_REJECTED)
+                          : verdict_fail(transfer, ctx, LEAT_ERR_FATAL,
+                                         " with failed items (list it in \"rejected\" to find them "
+                                         "by halves, which sends "
+                                         "the others again, or in \"accepted\" to lose them)");
+    }
     if (transfer->answer.status != CONFLICT || verdict != VERDICT_TEMPORARY) {
         return verdict_report(transfer, ctx, verdict);
     }
@@ -235,10 +247,11 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
     request.type = outlet->array ? NULL : "Content-Type: application/x-ndjson";
     request.body = body.bytes;
     request.deadline_ms = network_now_ms() + outlet->timeout_ms;
+    request.answer_limit = MULTI_STATUS_LIMIT;
     request.once = true; /* A repetition by curl would count as the first try. */
     TRY(web_send(&outlet->transfer, ctx, &request));
     batch->retry_after_ms = outlet->transfer.answer.retry_after_ms;
-    leat_status status = judge(outlet, ctx, batch->repeated);
+    leat_status status = judge(outlet, ctx, body.count, batch->repeated);
     if (status == LEAT_ERR_RECORD && body.count == 1) {
         batch->bad = body.last;
     }
