@@ -18,7 +18,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { SILENT_S = 10, OK = 200 };
+enum { SILENT_S = 10, OK = 200, PEM_MOST = 256 << 10 };
 
 struct limits {
     unsigned connections, of_one_address;
@@ -33,8 +33,9 @@ struct http {
     struct watch *watch;
     struct queries *queries; /* NULL: the file has none */
     struct MHD_Daemon *daemon;
-    bool loopback;      /* only this machine reaches it */
-    size_t unsent_size; /* of all answers; only the daemon's thread uses it */
+    struct buffer certificate, key; /* PEM; both are empty without TLS. */
+    bool loopback;                  /* only this machine reaches it */
+    size_t unsent_size;             /* of all answers; only the daemon's thread uses it */
 };
 
 /* With `queries`, from the request line until the answer is sent. */
@@ -275,6 +276,73 @@ static int open_port(const struct value_address *address, const char *name, bool
     return fd;
 }
 
+/* ---- The server ---- */
+
+static enum status read_pem(const char *name, const char *path, const char *mark,
+                            struct buffer *text, struct error *error)
+{
+    FILE *file = fopen(path, "re");
+    int code = errno;
+    if (file != NULL) {
+        size_t size = fread(buffer_extend(text, PEM_MOST), 1, PEM_MOST, file);
+        code = ferror(file) != 0 ? errno : size == PEM_MOST ? EFBIG : 0;
+        text->size = size;
+        (void)fclose(file);
+    }
+    if (code != 0) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG, "http_tls.%s: cannot read %s: %s",
+                         name, path, strerror(code));
+    }
+    return strstr(buffer_text(text), mark) != NULL
+               ? STATUS_OK
+               : error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                           "http_tls.%s: %s has no %s in the format PEM", name, path, name);
+}
+
+static enum status read_tls(struct http *http, const struct config *config, struct error *error)
+{
+    if (MHD_is_feature_supported(MHD_FEATURE_TLS) != MHD_YES) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "http_tls: this libmicrohttpd was built without TLS; use a proxy");
+    }
+    TRY(read_pem("certificate", config->http_tls.certificate, "BEGIN CERTIFICATE-----",
+                 &http->certificate, error));
+    return read_pem("key", config->http_tls.key, "PRIVATE KEY-----", &http->key, error);
+}
+
+static enum status start_daemon(struct http *http, const struct config *config, int fd,
+                                struct error *error)
+{
+    static char versions[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
+    bool has_tls = config->http_tls.certificate != NULL;
+    if (has_tls) {
+        TRY(read_tls(http, config, error));
+    }
+    struct MHD_OptionItem tls[] = {{MHD_OPTION_HTTPS_MEM_CERT, 0, http->certificate.data},
+                                   {MHD_OPTION_HTTPS_MEM_KEY, 0, http->key.data},
+                                   {MHD_OPTION_HTTPS_PRIORITIES, 0, versions},
+                                   {MHD_OPTION_END}};
+    const struct limits *limits = http->queries != NULL ? &query_limits : &status_limits;
+    /* Not select(): it ends at descriptor 1,023, and a few hundred stores take more. */
+    unsigned flags = MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC | (has_tls ? MHD_USE_TLS : 0);
+    http->daemon = MHD_start_daemon(
+        flags, 0, NULL, NULL, answer_request, http, MHD_OPTION_LISTEN_SOCKET, fd,
+        MHD_OPTION_CONNECTION_LIMIT, limits->connections, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
+        limits->of_one_address, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)SILENT_S,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, limits->memory, MHD_OPTION_URI_LOG_CALLBACK,
+        begin_request, http, MHD_OPTION_NOTIFY_COMPLETED, end_request, http,
+        has_tls ? MHD_OPTION_ARRAY : MHD_OPTION_END, tls, MHD_OPTION_END);
+    if (http->daemon == NULL && has_tls) {
+        return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
+                         "http_tls: the server does not start; check that %s is the unencrypted "
+                         "key of the first certificate in %s",
+                         config->http_tls.key, config->http_tls.certificate);
+    }
+    return http->daemon != NULL
+               ? STATUS_OK
+               : error_set(error, STATUS_FATAL, ERROR_IO, "http: the server does not start");
+}
+
 enum status http_open(const struct value_address *address, struct watch *watch,
                       struct open_stores *stores, struct http **out, struct error *error)
 {
@@ -294,26 +362,16 @@ enum status http_open(const struct value_address *address, struct watch *watch,
         return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                          "http: %s is no loopback address here, so queries needs a token", name);
     }
-    const struct limits *limits = reads ? &query_limits : &status_limits;
     struct http *http = memory_allocate(sizeof *http);
     *http = (struct http){.watch = watch,
                           .queries = reads ? queries_create(watch, stores) : NULL,
                           .loopback = loopback};
-    /* Not select(): it ends at descriptor 1,023, and a few hundred stores take more. */
-    http->daemon = MHD_start_daemon(
-        MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0, NULL, NULL, answer_request, http,
-        MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, limits->connections,
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, limits->of_one_address, MHD_OPTION_CONNECTION_TIMEOUT,
-        (unsigned)SILENT_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT, limits->memory,
-        MHD_OPTION_URI_LOG_CALLBACK, begin_request, http, MHD_OPTION_NOTIFY_COMPLETED, end_request,
-        http, MHD_OPTION_END);
-    if (http->daemon == NULL) {
+    if (start_daemon(http, config, fd, error) != STATUS_OK) {
         (void)close(fd);
-        queries_destroy(http->queries);
-        free(http);
-        return error_set(error, STATUS_FATAL, ERROR_IO, "http: the server does not start");
+        http_close(http);
+        return error->status;
     }
-    log_info("http", "listening at http://%s/", name);
+    log_info("http", "listening at %s://%s/", http->key.size > 0 ? "https" : "http", name);
     *out = http;
     return STATUS_OK;
 }
@@ -321,7 +379,11 @@ enum status http_open(const struct value_address *address, struct watch *watch,
 void http_close(struct http *http)
 {
     if (http != NULL) {
-        MHD_stop_daemon(http->daemon); /* and closes the socket */
+        if (http->daemon != NULL) {
+            MHD_stop_daemon(http->daemon); /* and closes the socket */
+        }
+        buffer_finish(&http->certificate);
+        buffer_finish(&http->key);
         queries_destroy(http->queries);
         free(http);
     }

@@ -249,6 +249,9 @@ struct config {
     } internal_topics;
     const char *http; /* see value_parse_address */
     struct {
+        const char *certificate, *key; /* NULL: the port has no TLS. */
+    } http_tls;
+    struct {
         struct config_feeds nodes; /* None: the file has no `queries`. */
         const char *token;         /* NULL = none */
         const struct place *place;

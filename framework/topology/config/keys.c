@@ -151,6 +151,20 @@ static const struct config_key state_keys[] = {
                 "without a restore. Its disk then holds all state of the job"},
     {0}};
 
+static const struct config_key http_tls_keys[] = {
+    {.name = "certificate",
+     .type = KEY_PATH,
+     .required = true,
+     MEMBER(struct config, http_tls.certificate),
+     .summary =
+         "PEM file of the port's certificate, followed by those of its intermediate authorities"},
+    {.name = "key",
+     .type = KEY_PATH,
+     .required = true,
+     MEMBER(struct config, http_tls.key),
+     .summary = "PEM file of its unencrypted private key"},
+    {0}};
+
 static const struct config_key queries_keys[] = {
     {.name = "nodes",
      .type = KEY_FROM,
@@ -604,6 +618,10 @@ const struct config_key config_keys[] = {
      MEMBER(struct config, http),
      .summary = "where `run` answers with metrics, health and a page: a port of 127.0.0.1, "
                 "`HOST:PORT`, or `*:PORT` = every address"},
+    {.name = "http_tls",
+     .type = KEY_OBJECT,
+     .keys = http_tls_keys,
+     .summary = "makes the port of `http` speak only HTTPS"},
     {.name = "queries",
      .type = KEY_OBJECT,
      .keys = queries_keys,

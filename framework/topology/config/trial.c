@@ -35,8 +35,8 @@ static void replace_plugin(const struct config_reader *reader, struct config_nod
 void config_prune_for_trial(const struct config_reader *reader, enum config_trial trial,
                             bool overridden)
 {
-    static const char *const unused[] = {"instance", "state",   "workers",        "commit",
-                                         "http",     "queries", "internal_topics"};
+    static const char *const unused[] = {"instance", "state",    "workers", "commit",
+                                         "http",     "http_tls", "queries", "internal_topics"};
     if (trial == TRIAL_NONE) {
         return;
     }

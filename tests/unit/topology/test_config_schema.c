@@ -18,6 +18,7 @@ static const char *const base =
     "{ \"application\": \"app\", \"broker\": {}, \"state\": {}, \"commit\": {},\n"
     "  \"registry\": { \"url\": \"https://registry.example.org\" },\n"
     "  \"internal_topics\": {}, \"callback_timeout\": \"1h\",\n"
+    "  \"http_tls\": { \"certificate\": \"c\", \"key\": \"k\" },\n"
     "  \"queries\": { \"nodes\": [\"o\"] },\n"
     "  \"sources\": { \"n\": { \"topic\": \"a\", \"timestamp\": \"t\" } },\n"
     "  \"operators\": { \"o\": { \"use\": \"u\", \"from\": \"n\", \"by\": \"k\" } },\n"
