@@ -136,6 +136,36 @@ def oauth(kafka, source):
         expect_words(user.run_command("check", "--online", code=1), "refuses the connection", "invalid_token")
 
 
+def refused_login(kafka):
+    """The session expires while the file has a token that the broker refuses. The run goes on with a good one."""
+    application = application_on(kafka, COUNT, "refused")
+
+    def write_token(claim):
+        token = subprocess.check_output([sys.executable, "-c", MAKE_TOKEN.replace('"sub"', f'"{claim}"')], text=True)
+        (application.directory / "token.new").write_text(token)
+        (application.directory / "token.new").replace(application.directory / "token")
+
+    def count(number):
+        application.produce("refused-in", ["k\t1"])
+        wait_until(lambda: write_token("sub") or len(reader.records) >= number or not instance.alive(), 90, "it is counted")
+    write_token("sub")
+    user = Application({}, f"kafka:{kafka.host}:{kafka.port + 2}", "refused")
+    OPENED.append(user)
+    user.file = application.directory / "secured.json"
+    user.file.write_text(json.dumps({**application.config, "broker": {
+        "kind": "kafka", "token_file": "token",
+        "properties": {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER"}}}))
+    instance, reader = user.start("a"), application.read("refused-out")
+    count(1)
+    wait_until(lambda: write_token("other") or "invalid_token" in instance.text(), 60, "a login is refused")
+    application.produce("refused-in", ["k\t1"])
+    until = time.monotonic() + TOKEN_SECONDS
+    wait_until(lambda: write_token("other") or time.monotonic() > until, 60, "more logins are refused")
+    count(3)
+    expect([value for *_, value in reader.records] == ["1", "2", "3"], f"counts: {reader.records}\n{instance.text()}")
+    instance.terminate()
+
+
 def token_file(kafka):
     oauth(kafka, "token_file")
 
@@ -200,8 +230,8 @@ def one_node(_):
 
 
 def main():
-    cases = {case.__name__: case for case in (premade, damaged, token_file, token_command, quota, until_end, certificate,
-                                              one_node)}
+    cases = {case.__name__: case for case in (premade, damaged, token_file, token_command, refused_login, quota, until_end,
+                                              certificate, one_node)}
     names = sys.argv[1:] or list(cases)
     if not set(names) <= set(cases):
         print(__doc__, "NAME:", *cases, file=sys.stderr)

@@ -205,9 +205,7 @@ static void on_probe_error(rd_kafka_t *rk, int code, const char *reason, void *o
 {
     (void)rk, (void)reason;
     struct broker_kafka *broker = ((struct kafka_handle *)opaque)->broker;
-    struct error error;
-    bool failed = kafka_status(&error, code, NULL, "connecting") != STATUS_OK;
-    broker->denied = broker->denied || (failed && error.code == ERROR_DENIED) ||
+    broker->denied = broker->denied || kafka_error_denied(code) ||
                      (code == RD_KAFKA_RESP_ERR__SSL && atomic_load(&broker->bad_certificate));
 }
 

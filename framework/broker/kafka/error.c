@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "broker/kafka/error.h"
 
+#include "base/clock.h"
+
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 
 /* RD_KAFKA_RESP_ERR__DESTROY_BROKER, which older headers lack: librdkafka replaced its handle of a
    broker while a request waited for the answer. */
 enum { KAFKA_BROKER_REPLACED = -137 };
+
+/* librdkafka tells of the same refusal only every 30 s, so a series ends after a longer pause. */
+enum { LOGIN_RETRY_MS = 60000, LOGIN_SERIES_GAP_MS = 45000 };
 
 static const char create_remedy[] = "create it: topology topics create TOPIC --partitions N";
 static const char size_remedy[] = "raise max.message.bytes of the topic or send less";
@@ -135,6 +141,25 @@ bool kafka_error_damaged(rd_kafka_resp_err_t code)
            code == RD_KAFKA_RESP_ERR_UNSUPPORTED_COMPRESSION_TYPE;
 }
 
+bool kafka_error_denied(rd_kafka_resp_err_t code)
+{
+    return meaning_of(code).code == ERROR_DENIED;
+}
+
+/* The login has worked at the start, and a broker may refuse one now and then, as when a token is
+   about to expire. All handles have the same credentials, so the process has one series. */
+static bool may_log_in_again(void)
+{
+    static _Atomic int64_t first_ms = -1;
+    static _Atomic int64_t last_ms = -1;
+    int64_t now_ms = clock_monotonic_ms(clock_system());
+    if (last_ms < 0 || now_ms - last_ms > LOGIN_SERIES_GAP_MS) {
+        first_ms = now_ms;
+    }
+    last_ms = now_ms;
+    return now_ms - first_ms < LOGIN_RETRY_MS;
+}
+
 enum status kafka_status(struct error *error, rd_kafka_resp_err_t code, const char *detail,
                          const char *format, ...)
 {
@@ -147,6 +172,10 @@ enum status kafka_status(struct error *error, rd_kafka_resp_err_t code, const ch
     (void)vsnprintf(what, sizeof what, format, arguments);
     va_end(arguments);
     struct meaning meaning = meaning_of(code);
+    if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION && may_log_in_again()) {
+        meaning = (struct meaning){code, STATUS_RETRY, ERROR_NO_BROKER,
+                                   "the login is tried again for a minute"};
+    }
     return error_set(error, meaning.status, meaning.code, "%s: %s%s%s", what,
                      detail != NULL && *detail != 0 ? detail : rd_kafka_err2str(code),
                      meaning.remedy == NULL ? "" : ": ",

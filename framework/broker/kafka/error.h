@@ -34,4 +34,8 @@ bool kafka_error_missing(rd_kafka_resp_err_t code);
  *  compression that cannot be read. */
 bool kafka_error_damaged(rd_kafka_resp_err_t code);
 
+/** The broker has refused the login or a permission. kafka_status lets a refused login be retried
+ * for a minute, which is wrong for the first connection. */
+bool kafka_error_denied(rd_kafka_resp_err_t code);
+
 #endif

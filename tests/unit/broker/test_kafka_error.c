@@ -40,3 +40,13 @@ Test(kafka_error, a_dead_producer_is_replaced_unless_the_next_one_would_fail_too
     ends(RD_KAFKA_RESP_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, STATUS_FATAL, ERROR_DENIED);
     ends(RD_KAFKA_RESP_ERR_INVALID_TRANSACTION_TIMEOUT, STATUS_FATAL, ERROR_LIMIT);
 }
+
+Test(kafka_error, a_refused_login_is_tried_again_but_denies_the_first_connection)
+{
+    struct error refusal = {0};
+    cr_assert_eq(kafka_status(&refusal, RD_KAFKA_RESP_ERR__AUTHENTICATION, NULL, "commit"),
+                 STATUS_RETRY);
+    cr_assert_eq(refusal.code, ERROR_NO_BROKER);
+    cr_assert(kafka_error_denied(RD_KAFKA_RESP_ERR__AUTHENTICATION));
+    cr_assert_not(kafka_error_denied(RD_KAFKA_RESP_ERR__TRANSPORT));
+}
