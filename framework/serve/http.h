@@ -11,8 +11,8 @@
 
 struct http;
 
-/** ERROR_IO when the address cannot be had; the text names it. ERROR_CONFIG when the files of `http_tls` cannot be used. `stores` is needed only with
- * `queries`. */
+/** ERROR_IO when the address cannot be had; the text names it. ERROR_CONFIG when the files of
+ * `http_tls` cannot be used. `stores` is needed only with `queries`. */
 enum status http_open(const struct value_address *address, struct watch *watch,
                       struct open_stores *stores, struct http **http, struct error *error);
 /** Takes NULL. */
