@@ -34,7 +34,9 @@ set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME python) # the package leat-python
 leat_add_operator(python python.c)
 target_link_libraries(python PRIVATE operators_python)
 if(LEAT_TESTS)
-    leat_add_script_test(python LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_python.py")
+    leat_add_script_test(python LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_python.py"
+        Values Exactness Nodes Processes Calls Loading)
+    leat_add_script_test(python_timeouts LABEL operator prove timed COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_python.py" Timeouts)
     leat_add_script_test(python_cost LABEL operator prove timed COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_cost.py")
     set_tests_properties(python_cost PROPERTIES RUN_SERIAL TRUE)
 endif()

@@ -8,6 +8,8 @@
 
 #include "interpreter.h"
 
+/** Call it before the others. */
+bool digits_ready(void);
 /** These enclose a call on its thread. Outside of one, nothing is kept. */
 void digits_begin(void);
 void digits_end(void);

@@ -3,6 +3,7 @@
 
 #include "base/scratch.h"
 #include "context.h"
+#include "digits.h"
 #include "record.h"
 #include "record/extensions/call_limit.h"
 
@@ -111,7 +112,7 @@ static PyObject *find_function(const struct script *script, const char *name)
 
 static bool run_file(struct script *script, leat_context *ctx)
 {
-    if (record_ready() && context_ready()) {
+    if (record_ready() && context_ready() && digits_ready()) {
         script->object =
             PyObject_CallFunction(interpreter_support("Script"), "N",
                                   PyUnicode_DecodeFSDefault(leat_param_path(ctx, "file")));

@@ -246,6 +246,8 @@ class Processes(Case):
         self.job.run()
         self.assertEqual(self.values(), ["0", "1", "2"])
 
+
+class Timeouts(Case):
     def test_a_call_that_never_ends_fails_its_record(self):
         limits = {**DEAD, "callback_timeout": "300ms",
                   "broker": {"kind": "local", "directory": "data", "session_timeout": "300ms"}}
