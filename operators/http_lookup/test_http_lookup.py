@@ -4,6 +4,7 @@
 import asyncio
 import collections
 import gzip
+import itertools
 import json
 import pathlib
 import resource
@@ -239,7 +240,7 @@ class Slow(Case):
         self.assertIn("max_timeouts", json.dumps(letter))
         self.assertGreaterEqual(len(self.service.times("/2")), 3)
         last = [request.time for request in self.service.requests[-20:]]
-        self.assertLess(min(later - time for time, later in zip(last, last[1:])), 0.01)
+        self.assertLess(min(later - time for time, later in itertools.pairwise(last)), 0.01)
 
 
 class Load(Case):

@@ -29,7 +29,8 @@ applied = contextvars.ContextVar[set[str] | None]("applied", default=None)
 
 def own_copy(value: Any) -> Any:
     """The context of `decimal` is changed in place."""
-    return value.copy() if isinstance(value, getattr(sys.modules.get("decimal"), "Context", ())) else value
+    is_decimal = isinstance(value, getattr(sys.modules.get("decimal"), "Context", ()))
+    return value.copy() if is_decimal else value
 
 
 def set_variables(variables: Variables | contextvars.Context) -> None:

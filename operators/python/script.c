@@ -53,11 +53,10 @@ leat_answer script_explain(struct script *script, leat_context *ctx, PyObject *f
                            PyObject *error)
 {
     leat_answer answer = {LEAT_ERR_RECORD};
-    if (PyErr_GivenExceptionMatches(error, interpreter_support("Retry"))) {
-        answer.status = LEAT_ERR_RETRY;
-    } else if (PyErr_GivenExceptionMatches(error, PyExc_SystemExit)) {
+    if (PyErr_GivenExceptionMatches(error, PyExc_SystemExit)) {
         answer.status = LEAT_ERR_FATAL;
-    } else if (is_stopping(ctx)) {
+    } else if (PyErr_GivenExceptionMatches(error, interpreter_support("Retry")) ||
+               is_stopping(ctx)) {
         answer.status = LEAT_ERR_RETRY;
     } else if (!script->has_traced) {
         log_traceback(script, ctx, error);

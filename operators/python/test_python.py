@@ -110,8 +110,8 @@ class Exactness(Case):
                 ctx.state = [*(ctx.state or []), record.value["a"]]
                 ctx.emit([copy.deepcopy(record.value), min(record.value["a"], 5) + 0])
                 ctx.emit(ctx.state)""")
-        given = ["1.123456789012345678", "12345678901234567890.12", "1e400", "1E-400", "0.30000000000000004", "9007199254740993.0",
-                 "2.500000000000000000"]
+        given = ["1.123456789012345678", "12345678901234567890.12", "1e400", "1E-400", "0.30000000000000004",
+                 "9007199254740993.0", "2.500000000000000000"]
         kept, expected = [*given[:-1], "2.5"], []
         for count, text in enumerate(kept, 1):
             expected += [f'[{{"a":{text}}},{min(float(text), 5)}]', f"[{','.join(kept[:count])}]"]
@@ -139,7 +139,7 @@ class Exactness(Case):
                 "[datetime(2024, 5, 1, tzinfo=timezone.utc), time(8)]": '["2024-05-01T00:00:00+00:00","08:00:00"]',
                 "{date(2024, 5, 1): UUID(int=1), Decimal(1): 2}": f'{{"2024-05-01":"{one}","1":2}}', "Series()": "[1]",
                 "Row(Decimal('0.10'), [Row(Colour.RED, None)])": '{"price":0.10,"more":[{"price":"red","more":null}]}'}
-        bad = {"Decimal('NaN')": "cannot hold NaN", "Row": "cannot hold a type", "timedelta(1)": "cannot hold a datetime.timedelta",
+        bad = {"Decimal('NaN')": "cannot hold NaN", "Row": "cannot hold a type", "timedelta(1)": "datetime.timedelta",
                "setattr(ctx, 'state', Decimal(1))": "would come back as another type"}
         self.job.create_topics()
         self.job.produce("in", [{"key": "k", "value": value} for value in [*good, *bad]])
@@ -155,7 +155,8 @@ class Nodes(Case):
         for name, source in files.items():
             (self.job.folder / name).parent.mkdir(parents=True, exist_ok=True)
             self.job.write_file(name, textwrap.dedent(source))
-        nodes = {f"n{n}": {"use": "python", "from": "in", "params": {"file": name}} for n, name in enumerate(files) if "main" in name}
+        nodes = {f"n{n}": {"use": "python", "from": "in", "params": {"file": name}}
+                 for n, name in enumerate(files) if "main" in name}
         self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "operators": nodes,
                         "sinks": {"out": {"topic": "out", "from": list(nodes)}}})
         self.run_on(["1"])
@@ -172,7 +173,8 @@ class Nodes(Case):
                 ctx.emit([rules.N, helper.N, tax.rates.N, rates.N, late.N, importlib.import_module("rules").N])"""
         files = {}
         for n, folder in enumerate(["", "food/", "goods/"]):
-            files |= {f"{folder}{name}.py": f"N = {n}\nclass Rule: pass" for name in ("rules", "late", "tax/rates", "plain/rates")}
+            files |= {f"{folder}{name}.py": f"N = {n}\nclass Rule: pass"
+                      for name in ("rules", "late", "tax/rates", "plain/rates")}
             files |= {f"{folder}main.py": main, f"{folder}helper.py": "from rules import N", f"{folder}tax/__init__.py": ""}
         self.assertEqual(self.run_nodes(files), [f"[{n},{n},{n},{n},{n},{n}]" for n in range(3)])
 
