@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # What aggregate shares with its halves before a repartition: part_rows for a table, and part_combine for a stream.
 add_library(operators_aggregate STATIC arguments.c arrivals.c columns.c declarations.c functions/deviation.c entries.c equality.c
-    functions/functions.c groups.c functions/lists.c numbers.c windows/old_panes.c windows/pane_closing.c windows/pane_merge.c windows/pane_reading.c windows/panes.c parameters.c
+    functions/functions.c groups.c functions/list_cache.c functions/lists.c numbers.c windows/old_panes.c windows/pane_closing.c windows/pane_merge.c windows/pane_reading.c windows/panes.c parameters.c
     functions/percentile.c functions/ranks.c reader.c result_fields.c results.c windows/sessions.c windows/sliding.c functions/sorted.c syntax.c tables.c functions/top.c
     totals.c ttl.c values.c windows/windows.c)
 set_target_properties(operators_aggregate PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
@@ -21,5 +21,7 @@ if(LEAT_TESTS)
     leat_add_script_test(aggregate_changes LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_changes.py")
     leat_add_script_test(aggregate_closing LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_closing.py")
     leat_add_script_test(aggregate_groups LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_groups.py")
+    leat_add_script_test(aggregate_long_lists LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_long_lists.py" LongLists)
+    leat_add_script_test(aggregate_long_lists_cost LABEL operator prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_long_lists.py" Cost)
     leat_add_cases(aggregate_cases cases)
 endif()

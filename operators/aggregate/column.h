@@ -86,6 +86,7 @@ struct column {
     int64_t constant;             /* n of top(x, n), or the fraction of a percentile */
     size_t limit;                 /* the most items of its total */
     struct numbers numbers;
+    struct list_cache *list_cache; /* It may be NULL. */
     bool released;       /* A release accepted it, and read its argument as the name of a member. */
     bool in_entries;     /* It has counted values. */
     bool is_field;       /* It is a field alone. */

@@ -2,6 +2,7 @@
 #include "columns.h"
 
 #include "aggregate/functions/functions.h"
+#include "aggregate/functions/list_cache.h"
 #include "base/fields.h"
 #include "parameters.h"
 #include "syntax.h"
@@ -381,6 +382,7 @@ void columns_close(struct columns *columns)
     arguments_free(columns->arguments);
     for (size_t i = 0; i < columns->count; i++) {
         free(columns->column[i].text);
+        list_cache_destroy(columns->column[i].list_cache);
     }
     free(columns->column);
     free(columns->hashes);

@@ -2,35 +2,10 @@
 #include "lists.h"
 
 #include "aggregate/equality.h"
+#include "list_cache.h"
 #include "sorted.h"
 
 /* ---- list ---- */
-
-/* The first `limit` values of a list; counts them. */
-static leat_bytes list_begin(leat_bytes list, size_t limit, size_t *count)
-{
-    const char *text = list.data;
-    bool quoted = false;
-    int depth = 0;
-    *count = 0;
-    for (size_t i = 0; i < list.size; i++) {
-        char byte = text[i];
-        if (quoted) {
-            i += byte == '\\';
-            quoted = byte != '"';
-        } else if (byte == '"') {
-            quoted = true;
-        } else if (byte == '[' || byte == '{') {
-            depth++;
-        } else if (byte == ']' || byte == '}') {
-            depth--;
-        } else if (byte == ',' && depth == 0 && ++*count == limit) {
-            return (leat_bytes){text, i};
-        }
-    }
-    *count += list.size > 0;
-    return list;
-}
 
 void list_report_cut(leat_context *ctx, struct column *column, size_t left_out)
 {
@@ -44,34 +19,46 @@ void list_report_cut(leat_context *ctx, struct column *column, size_t left_out)
     }
 }
 
-/* What of `later` fits behind `list`. */
-static leat_bytes cut_list(leat_context *ctx, struct column *column, leat_bytes list,
-                           leat_bytes later)
+static struct list_items items_of(const struct call *call, leat_bytes list)
 {
-    /* A value and its comma take two bytes at least: short lists need no counting. */
-    if ((list.size + later.size) / 2 < column->limit) {
+    struct column *column = call->column;
+    return list_cache_items(&column->list_cache, call->ctx, list,
+                            (column->function->traits & DISTINCT) != 0);
+}
+
+/* What of `later` fits behind a list of `count` items. */
+static leat_bytes cut_list(const struct call *call, size_t count, leat_bytes later)
+{
+    size_t room = call->column->limit - count;
+    if (later.size / 2 < room) {
         return later;
     }
-    size_t count = 0, more = 0;
-    (void)list_begin(list, SIZE_MAX, &count);
-    (void)list_begin(later, SIZE_MAX, &more);
-    size_t room = column->limit - count;
-    if (more <= room) {
+    const struct list_items more = items_of(call, later);
+    if (more.count <= room) {
         return later;
     }
-    list_report_cut(ctx, column, more - room);
-    return room == 0 ? (leat_bytes){0} : list_begin(later, room, &more);
+    list_report_cut(call->ctx, call->column, more.count - room);
+    return (leat_bytes){later.data, room == 0 ? 0 : more.ends[room - 1]};
+}
+
+static void append_items(leat_context *ctx, struct total *total, leat_bytes more)
+{
+    if (more.size > 0 && total->text.size > 0) {
+        total_append(ctx, total, (leat_bytes){",", 1});
+    }
+    if (more.size > 0) {
+        total_append(ctx, total, more);
+    }
 }
 
 leat_status list_add(const struct call *call, const struct total *later)
 {
-    leat_bytes more = cut_list(call->ctx, call->column, call->total->text, later->text);
-    if (more.size > 0 && call->total->text.size > 0) {
-        total_append(call->ctx, call->total, (leat_bytes){",", 1});
+    leat_bytes list = call->total->text, more = later->text;
+    /* A value and its comma take two bytes at least: short lists need no counting. */
+    if (more.size > 0 && (list.size + more.size) / 2 >= call->column->limit) {
+        more = cut_list(call, list.size == 0 ? 0 : items_of(call, list).count, more);
     }
-    if (more.size > 0) {
-        total_append(call->ctx, call->total, more);
-    }
+    append_items(call->ctx, call->total, more);
     return LEAT_OK;
 }
 
@@ -86,46 +73,23 @@ char *list_write(const struct call *call, char *at)
 
 /* ---- set ---- */
 
-/* Cuts the first item off a list that is not empty. */
-static leat_bytes take_item(leat_bytes *list)
-{
-    size_t count = 0;
-    leat_bytes item = list_begin(*list, 1, &count);
-    size_t taken = item.size + (item.size < list->size);
-    *list = (leat_bytes){(const char *)list->data + taken, list->size - taken};
-    return item;
-}
-
-static bool is_among(const leat_bytes *items, size_t count, leat_bytes item)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (items[i].size == item.size && memcmp(items[i].data, item.data, item.size) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 leat_status set_add(const struct call *call, const struct total *later)
 {
     if (call->total->text.size == 0 || later->text.size == 0) {
         return list_add(call, later);
     }
-    size_t count = 0;
-    leat_bytes rest = list_begin(call->total->text, SIZE_MAX, &count);
-    leat_bytes *known = leat_scratch(call->ctx, count * sizeof *known);
-    for (size_t i = 0; i < count; i++) {
-        known[i] = equality_canonical(call->ctx, take_item(&rest));
-    }
+    const struct list_items known = items_of(call, call->total->text);
     struct total fresh = {0};
-    for (rest = later->text; rest.size > 0;) {
-        leat_bytes item = take_item(&rest);
-        if (!is_among(known, count, equality_canonical(call->ctx, item))) {
-            total_append(call->ctx, &fresh, (leat_bytes){",", fresh.text.size > 0});
-            total_append(call->ctx, &fresh, item);
+    for (leat_bytes rest = later->text; rest.size > 0;) {
+        leat_bytes item = list_take_item(&rest);
+        if (!list_has_item(call->ctx, &known, item)) {
+            append_items(call->ctx, &fresh, item);
         }
     }
-    return list_add(call, &fresh);
+    if (fresh.text.size > 0) {
+        append_items(call->ctx, call->total, cut_list(call, known.count, fresh.text));
+    }
+    return LEAT_OK;
 }
 
 /* ---- Both, of counted values ---- */
