@@ -15,6 +15,7 @@ tests:
       - {series: 'leat_stopped_seconds{application="orders", instance="a", node="rows"}', values: '0+60x60'}
       - {series: 'leat_skipped_records_total{application="orders", instance="a", node="parse"}', values: '0x19 1x40'}
       - {series: 'leat_late_dropped_records_total{application="orders", instance="a", node="hour"}', values: '0x19 1x40'}
+      - {series: 'leat_watermark_seconds{application="orders", instance="a", node="hour"}', values: '86400x60'}
       - {series: 'leat_aborts_total{application="orders", instance="a"}', values: '0+2x60'}
       - {series: 'leat_commit_duration_seconds_count{application="orders", instance="a"}', values: '0+10x60'}
     promql_expr_test:
@@ -30,6 +31,7 @@ tests:
           - {labels: '{alertname="LeatStopped"}', value: 1}
           - {labels: '{alertname="LeatSkipsRecords"}', value: 1}
           - {labels: '{alertname="LeatLateRecords"}', value: 1}
+          - {labels: '{alertname="LeatTimeAhead"}', value: 1}
           - {labels: '{alertname="LeatAborts"}', value: 1}
   - name: what passes by itself stays quiet
     interval: 1m
@@ -43,6 +45,7 @@ tests:
       - {series: 'leat_stopped_seconds{application="orders", instance="a", node="rows"}', values: '0x9 50 0x50'}
       - {series: 'leat_skipped_records_total{application="orders", instance="a", node="parse"}', values: '7x60'}
       - {series: 'leat_late_dropped_records_total{application="orders", instance="a", node="hour"}', values: '7x60'}
+      - {series: 'leat_watermark_seconds{application="orders", instance="a", node="hour"}', values: '300+60x60'}
       - {series: 'leat_aborts_total{application="orders", instance="a"}', values: '0+1x60'}
       - {series: 'leat_commit_duration_seconds_count{application="orders", instance="a"}', values: '0+600x60'}
     promql_expr_test:

@@ -27,6 +27,7 @@ enum {
     STALLED_MS = 60000,   /* after this, the log names the partition that holds a watermark back */
     SLEPT_US = 1000000,   /* a longer gap between two turns means that the process was suspended */
     LOOK_US = 1000000,
+    FAR_AHEAD_MS = 900000, /* The alert LeatTimeAhead has the same limit. */
     PENDING_LIMIT = 32,
     OWN_ENTRIES_SIZE = 2500 /* of the metadata, if the other nodes are summarized */
 };
@@ -71,6 +72,9 @@ struct input_watch {
     int64_t record_time;  /* of a timed repartition: that of its last record */
     int64_t quiet_us;     /* of a timed repartition: since when the sources above it stand still */
     int64_t idle_end;     /* of another input: the end at which the broker found it idle, or -1 */
+    int64_t checked_us;   /* of another input: when the broker was last asked for its end */
+    int64_t log_end;      /* of another input: its answer, open transactions included */
+    bool was_ahead;       /* of a source: a record was far ahead of the clock */
     struct pending pending[PENDING_LIMIT];
     size_t pending_count;
     struct removed_groupings removed;
@@ -242,6 +246,32 @@ void watermark_strip_headers(const struct input *input, leat_record *record)
     }
 }
 
+/* Warns of a record whose timestamp takes the time of a node far past the clock. */
+__attribute__((cold)) static void warn_ahead(const struct input *input, const leat_record *record)
+{
+    const struct watermarks *all = input->assigned->watermark->all;
+    const struct graph *graph = all->graph;
+    uint32_t node = 0;
+    watch_of(input)->was_ahead = true;
+    while (node < graph->node_count &&
+           (!graph->nodes[node].timed || graph->nodes[node].kind == GRAPH_REPARTITION ||
+            !graph_reaches(graph, input->node, node, GRAPH_IN_TIME))) {
+        node++;
+    }
+    if (node < graph->node_count) {
+        warnings_once(all->options->program->warnings, input->source->name, "time_ahead",
+                      "topic %s partition %" PRId32 " offset %" PRId64 " has a timestamp %" PRId64
+                      " min ahead of the clock, and the time of node \"%s\" does not go back: "
+                      "later records may be dropped, and state may expire early or not at all. If "
+                      "the timestamp is wrong, set \"max_ahead\" of the source to \"15m\" and "
+                      "\"on_error\" to \"skip\" or \"dead_letter\", and read the input again "
+                      "after topology reset",
+                      input->topic, input->partition, record->offset,
+                      (record->timestamp_ms - env_wall_ms(all->env)) / 60000,
+                      graph->nodes[node].name);
+    }
+}
+
 void watermark_take_record(const struct input *input, leat_record *record)
 {
     struct assigned_task *assigned = input->assigned;
@@ -254,6 +284,9 @@ void watermark_take_record(const struct input *input, leat_record *record)
         sort_key = take_sort_key(record);
         watch->record_time = time.ms == NO_TIME ? watch->record_time : time.ms;
         watch->idle = false;
+    } else if (time.ms > env_wall_ms(assigned->watermark->all->env) + FAR_AHEAD_MS &&
+               source_time_counts(input->source, record) && !watch->was_ahead) {
+        warn_ahead(input, record);
     }
     if (assigned->input_count > 1) {
         if (assigned->task->sub->looped && !watch->repartition) {
