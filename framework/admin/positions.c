@@ -96,6 +96,7 @@ static enum status find_offsets(struct positions *positions, size_t first, size_
     struct broker_offset *offsets = arena_take(arena, (end - first) * sizeof *offsets);
     struct broker_partition *partitions = arena_take(arena, (end - first) * sizeof *partitions);
     int64_t *ends = arena_take(arena, (end - first) * sizeof *ends);
+    int64_t *log_ends = arena_take(arena, (end - first) * sizeof *log_ends);
     size_t count = 0;
     for (size_t i = first; i < end; i++) {
         const struct position *position = &positions->items[i];
@@ -111,12 +112,16 @@ static enum status find_offsets(struct positions *positions, size_t first, size_
     }
     TRY(broker_committed_unstable(positions->broker, positions->items[first].group, offsets, count,
                                   ASK_MS, error));
+    /* In this order, a record that comes in between does not pass for a blocked one. */
+    TRY(broker_log_ends(positions->broker, partitions, count, log_ends, error));
     TRY(broker_stable_ends(positions->broker, partitions, count, ends, error));
     for (size_t i = first, at = 0; i < end; i++) {
         struct position *position = &positions->items[i];
         if (position->partition >= 0) {
             position->committed = offsets[at].offset;
             position->end = ends[at];
+            bool blocks = position->topic->role == TOPIC_SOURCE && log_ends[at] > ends[at];
+            position->blocked = blocks ? log_ends[at] - ends[at] : 0;
             position->lag = position->committed < 0 ? -1
                             : position->committed < position->end
                                 ? position->end - position->committed

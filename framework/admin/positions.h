@@ -18,6 +18,7 @@ struct position {
     int64_t committed; /* or BROKER_NO_OFFSET */
     uint32_t done;     /* So many records of the pack at that offset are committed too. */
     int64_t end;       /* the last stable offset */
+    int64_t blocked;   /* offsets of a source behind `end`, which `lag` leaves out */
     int64_t lag;       /* -1: no offset is committed */
     int64_t oldest_ms; /* the timestamp of the first unread record; -1: unknown */
     const char *committer; /* the instance that committed last; NULL: unknown */

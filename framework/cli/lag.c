@@ -43,6 +43,12 @@ static void put_age(char cell[CELL_SIZE], int64_t ms)
     (void)snprintf(cell, CELL_SIZE, "%" PRId64 " %s", ms / units[i].unit_ms, units[i].name);
 }
 
+/* The lag with the records behind an open transaction; -1 = no offset is committed. */
+static int64_t lag_of(const struct position *position)
+{
+    return position->lag < 0 ? -1 : position->lag + position->blocked;
+}
+
 /* How old the first unread record is; -1 = there is none. */
 static int64_t age_of(const struct position *position, int64_t now_ms)
 {
@@ -67,8 +73,8 @@ static void fill_row(struct row *row, const struct config *config, const struct 
     }
     put_number(row->cells[1], position->partition);
     put_number(row->cells[2], position->committed);
-    put_number(row->cells[3], position->end);
-    put_number(row->cells[4], position->lag);
+    put_number(row->cells[3], position->end + position->blocked);
+    put_number(row->cells[4], lag_of(position));
     if (age_ms >= 0) {
         put_age(row->cells[5], age_ms);
     }
@@ -100,6 +106,15 @@ static void print_table(const struct positions *positions, int64_t now_ms)
         (void)printf("%s\n", rows[r].cells[COLUMNS - 1]);
     }
     free(rows);
+    for (size_t i = 0; i < positions->count; i++) {
+        const struct position *position = &positions->items[i];
+        if (position->blocked > 0) {
+            (void)fprintf(stderr,
+                          "an open transaction holds back topic %s partition %" PRId32
+                          " from offset %" PRId64 "\n",
+                          position->topic->name, position->partition, position->end);
+        }
+    }
 }
 
 static json_t *number_json(int64_t number)
@@ -113,12 +128,14 @@ static void print_json(const struct positions *positions, int64_t now_ms)
         const struct position *position = &positions->items[i];
         bool there = position->partition >= 0;
         command_print_json(json_pack(
-            "{s:s, s:o, s:o, s:o, s:o, s:o, s:s?, s:s, s:o*}", "node", position->node, "partition",
-            number_json(position->partition), "committed", number_json(position->committed), "end",
-            number_json(there ? position->end : -1), "lag", number_json(position->lag), "oldest_ms",
-            number_json(age_of(position, now_ms)), "instance", position->instance, "topic",
-            position->topic->name, "done",
-            position->done > 0 ? json_integer(position->done) : NULL));
+            "{s:s, s:o, s:o, s:o, s:o, s:o, s:s?, s:s, s:o*, s:o*}", "node", position->node,
+            "partition", number_json(position->partition), "committed",
+            number_json(position->committed), "end",
+            number_json(there ? position->end + position->blocked : -1), "lag",
+            number_json(lag_of(position)), "oldest_ms", number_json(age_of(position, now_ms)),
+            "instance", position->instance, "topic", position->topic->name, "done",
+            position->done > 0 ? json_integer(position->done) : NULL, "blocked",
+            position->blocked > 0 ? json_integer(position->blocked) : NULL));
     }
 }
 

@@ -284,10 +284,11 @@ struct partition_metrics *recorder_partition(struct recorder *recorder, uint32_t
     }
     if (row == NULL) {
         row = memory_allocate(sizeof *row);
-        *row = (struct partition_row){
-            {topic, partition, node, task, clock_wall_ms(clock_system()), 0, -1, -1, -1, -1, -1},
-            recorder,
-            recorder->partitions};
+        *row = (struct partition_row){{topic, partition, node, task, clock_wall_ms(clock_system()),
+                                       .committed = -1, .time_ms = -1, .end = -1,
+                                       .caught_up_ms = -1, .retried = -1},
+                                      recorder,
+                                      recorder->partitions};
         recorder->partitions = row;
     }
     gauge_set(&row->shown.committed, -1);
@@ -334,7 +335,7 @@ int64_t partition_lag(const struct partition_metrics *row)
 {
     int64_t committed = gauge_get(&row->committed);
     int64_t end = gauge_get(&row->end);
-    return committed < 0 || end < committed ? 0 : end - committed;
+    return committed < 0 || end < committed ? 0 : end - committed + gauge_get(&row->blocked);
 }
 
 static struct task_row *next_row(struct recorder *const *recorders, uint32_t count,

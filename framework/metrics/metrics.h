@@ -63,11 +63,14 @@ struct partition_metrics {
     atomic_llong time_ms;            /* timestamp of the record before it; < 0: unknown */
     /* Measured by serve/watch.c; < 0: unknown. */
     atomic_llong end;          /* the last stable offset */
+    atomic_llong log_end;      /* the high watermark; 0 until it is known */
+    atomic_llong blocked;      /* offsets behind `end`, if an open transaction has kept it still */
     atomic_llong caught_up_ms; /* when the partition last had no lag */
     atomic_llong retried;      /* the offset of the record that holds up a sink; < 0: none */
 };
 
-/** Records between the committed offset and the end, or 0 unless both are known. */
+/** Records between the committed offset and the end, blocked ones included; or 0 unless both are
+ *  known. */
 int64_t partition_lag(const struct partition_metrics *row);
 
 enum { WAIT_TEXT_SIZE = 400 };

@@ -122,6 +122,9 @@ static void say_running(struct view *view)
             view->registry_waiting == 1 ? "partition waits" : "partitions wait", view->awaited);
     } else if (view->unassigned != NULL) {
         say(view, ", but topic %s is assigned to no instance.", view->unassigned);
+    } else if (view->blocked != NULL) {
+        say(view, ", but an open transaction holds back topic %s partition %" PRId32 ".",
+            view->blocked->topic, view->blocked->partition);
     } else if (view->lag > 0 && view->lag_ms >= BEHIND_MS) {
         say(view, ", %s %s behind", view_count(text, (double)view->lag),
             view->lag == 1 ? "record" : "records");

@@ -91,6 +91,7 @@ static void take_lag(struct view *view, const struct partition_metrics *row)
     view->lag += lag;
     view->lag_unknown = view->lag_unknown || (row->task != NULL && gauge_get(&row->end) < 0);
     view->lag_ms = larger(view->lag_ms, lag_ms);
+    view->blocked = gauge_get(&row->blocked) > 0 ? row : view->blocked;
     view->place_count += row->task == NULL;
     view->registry_waiting += partition_get_wait(row, view->awaited);
     for (struct view_task *task = view->tasks; task < view->tasks + view->task_count; task++) {

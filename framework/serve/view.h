@@ -93,6 +93,7 @@ struct view {
     int64_t
         registry_waiting; /* partitions that wait for a schema, and what one of them waits for */
     char awaited[WAIT_TEXT_SIZE];
+    const struct partition_metrics *blocked; /* An open transaction holds it back; or NULL. */
 
     enum view_state state;
     char summary[1280];

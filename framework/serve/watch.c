@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "serve/watch.h"
 
+#include "base/bounds.h"
 #include "base/clock.h"
 #include "metrics/node_report.h"
 
@@ -119,14 +120,36 @@ static void list_inputs(const struct watch *watch, struct asked *asked)
     }
 }
 
-static void take_ends(struct partition_metrics *const *rows, const int64_t *ends, size_t count)
+/* Records are blocked if the log goes on beyond a stable end that has not moved since the last
+   question. So the short transactions of a healthy producer give no lag. */
+static void take_ends(struct partition_metrics *const *rows, const int64_t *ends,
+                      const int64_t *log_ends, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        gauge_set(&rows[i]->end, ends[i]);
-        if (partition_lag(rows[i]) == 0) {
-            gauge_set(&rows[i]->caught_up_ms, clock_wall_ms(clock_system()));
+        struct partition_metrics *row = rows[i];
+        bool stands = ends[i] == gauge_get(&row->end) && gauge_get(&row->log_end) > ends[i];
+        gauge_set(&row->blocked, stands ? larger(log_ends[i] - ends[i], 0) : 0);
+        gauge_set(&row->log_end, log_ends[i]);
+        gauge_set(&row->end, ends[i]);
+        if (partition_lag(row) == 0 && log_ends[i] <= ends[i]) {
+            gauge_set(&row->caught_up_ms, clock_wall_ms(clock_system()));
         }
     }
+}
+
+/* Asks for the stable ends first, since that question gives up soon. */
+static enum status ask_some(struct broker *broker, const struct asked *asked, size_t at,
+                            size_t count)
+{
+    int64_t ends[ASK_MOST];
+    int64_t log_ends[ASK_MOST];
+    struct error error;
+    TRY(broker_stable_ends(broker, &asked->partitions[at], count, ends, &error));
+    bool differ = broker->ops->stable_ends != NULL;
+    TRY(differ ? broker_log_ends(broker, &asked->partitions[at], count, log_ends, &error)
+               : STATUS_OK);
+    take_ends(&asked->rows[at], ends, differ ? log_ends : ends, count);
+    return STATUS_OK;
 }
 
 /* Who commits has a broker, even if it does not answer this. */
@@ -148,8 +171,6 @@ static void note_answer(struct watch *watch, bool answered)
 static void ask_ends(struct watch *watch, struct broker *broker, bool due)
 {
     struct asked asked = {0};
-    int64_t ends[ASK_MOST];
-    struct error error;
     list_inputs(watch, &asked);
     size_t count = asked.count;
     due = due || (asked.fresh && watch->away_since_us == 0);
@@ -159,17 +180,15 @@ static void ask_ends(struct watch *watch, struct broker *broker, bool due)
          done += some) {
         some = count - at < count - done ? count - at : count - done;
         some = some < ASK_MOST ? some : ASK_MOST;
-        enum status status = broker_stable_ends(broker, &asked.partitions[at], some, ends, &error);
-        if (status == STATUS_OK) {
-            take_ends(&asked.rows[at], ends, some);
-        }
-        note_answer(watch, status != STATUS_RETRY);
+        note_answer(watch, ask_some(broker, &asked, at, some) != STATUS_RETRY);
         at = (at + some) % count;
     }
     watch->ask_next = at;
     if (count == 0 && due) { /* only whether it is there */
         const struct broker_partition any = {watch->program->graph->topics[0].name, 0};
-        note_answer(watch, broker_stable_ends(broker, &any, 1, ends, &error) != STATUS_RETRY);
+        int64_t end = 0;
+        struct error error;
+        note_answer(watch, broker_stable_ends(broker, &any, 1, &end, &error) != STATUS_RETRY);
     }
     free((void *)asked.rows);
     free(asked.partitions);

@@ -36,6 +36,18 @@ static enum status find_ends(struct broker *broker, const struct broker_partitio
     return STATUS_OK;
 }
 
+static int64_t log_end; /* The stable end is 0. */
+
+static enum status find_log_ends(struct broker *broker, const struct broker_partition *asked,
+                                 size_t count, int64_t *ends, struct error *error)
+{
+    (void)broker, (void)asked, (void)error;
+    for (size_t i = 0; i < count; i++) {
+        ends[i] = log_end;
+    }
+    return STATUS_OK;
+}
+
 /* This instance has read all of "orders". */
 static void set_up(void)
 {
@@ -67,7 +79,8 @@ TestSuite(watch, .init = set_up, .fini = clean_up);
 
 static void look_at_group(size_t assigned)
 {
-    static const struct broker_ops ops = {.group = describe_group, .stable_ends = find_ends};
+    static const struct broker_ops ops = {
+        .group = describe_group, .stable_ends = find_ends, .log_ends = find_log_ends};
     member.partition_count = assigned;
     watch_step(&watch, &(struct broker){&ops});
 }
@@ -95,4 +108,22 @@ Test(watch, names_a_topic_without_a_reader_at_the_first_look)
 {
     look_at_group(1);
     expect_summary("Running, but topic users is assigned to no instance.");
+}
+
+static void look_later(int64_t end)
+{
+    log_end = end;
+    watch.point_us -= WATCH_INTERVAL_MS * INT64_C(1000);
+    look_at_group(2);
+}
+
+Test(watch, names_a_partition_that_stays_behind_an_open_transaction)
+{
+    look_later(3);
+    expect_summary("Running. All is read");
+    look_later(8);
+    expect_summary("Running, but an open transaction holds back topic orders partition 0.");
+    cr_expect_eq(partition_lag(metrics_next_partition(metrics, NULL)), 8);
+    look_later(0);
+    expect_summary("Running. All is read");
 }

@@ -24,6 +24,7 @@ enum {
     FAILED_SHARE = 4,     /* and so many times as long as that fetch took: records need the time */
     BUSY_SHARE = 19,      /* While input waits, the pause is so many times as long as the fetch, */
     BUSY_LIMIT_MS = 5000, /* but no longer than this. */
+    CHECK_MS = 1000,      /* between two questions for the end of a silent input, at most */
     STALLED_MS = 60000,   /* after this, the log names the partition that holds a watermark back */
     SLEPT_US = 1000000,   /* a longer gap between two turns means that the process was suspended */
     LOOK_US = 1000000,
@@ -326,6 +327,13 @@ static void take_pending(const struct input *input)
     }
 }
 
+/* Whether an input that is read to its stable end had more records when the broker was last asked.
+   They lie behind an open transaction, or are on their way. */
+static bool is_blocked(const struct input *input)
+{
+    return watch_of(input)->log_end > input->end;
+}
+
 /* Moves the watermarks of quiet operators by the wall clock, for `idle_advance`. A repartition is
    left alone, since its readers move themselves. */
 static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
@@ -339,7 +347,8 @@ static void advance_quiet(const struct assigned_task *assigned, int64_t wait_ms)
     watermark->turned_us = now_us;
     FOR_EACH_INPUT (input, assigned) {
         const struct input_watch *watch = watch_of(input);
-        bool quiet = input->end >= 0 && input->buffered == 0 && (!watch->timed || watch->idle);
+        bool quiet = input->end >= 0 && input->buffered == 0 &&
+                     (watch->timed ? watch->idle : !is_blocked(input));
         int64_t since_us =
             larger(watch->timed ? watch->quiet_us : input->end_us, watermark->awake_us);
         node_times_set_quiet(task->times, input->position, quiet ? since_us / 1000 : INT64_MAX);
@@ -627,6 +636,7 @@ void watermark_restore(struct assigned_task *assigned, const struct broker_offse
         struct input_watch *watch = watch_of(input);
         watch->record_time = input->metadata.record_time;
         watch->idle = false;
+        watch->log_end = 0;
         watch->pending_count = 0;
         groupings_read_removed(&watch->removed, graph, offsets[i].metadata);
         for (uint32_t c = 0; c < task->sub->clock_count; c++) {
@@ -824,17 +834,30 @@ static bool needs_fetch(const struct input *input)
     return (watch->timed || input->first_end == FIRST_END_UNKNOWN) && needs_time(input->assigned);
 }
 
-/* Whether to ask the broker if an input is idle. Only a task with several inputs waits for one of
-   them, and a sorter for its only one. */
+/* Whether an input has been at its end for long enough to be idle. Only a task with several inputs
+   waits for one of them, and a sorter for its only one. */
+static bool may_be_idle(const struct input *input)
+{
+    const struct assigned_task *assigned = input->assigned;
+    return (assigned->input_count > 1 || assigned->task->order != NULL) &&
+           assigned->watermark->all->env->now_us - input->end_us >= larger(input->idle_us, IDLE_US);
+}
+
+/* Whether to ask the broker where an input ends. The question is repeated for as long as the input
+   is silent, since the consumer hears nothing of records behind an open transaction. */
 static bool seems_silent(const struct input *input)
 {
-    struct assigned_task *assigned = input->assigned;
+    const struct environment *env = input->assigned->watermark->all->env;
     const struct input_watch *watch = watch_of(input);
-    return (assigned->input_count > 1 || assigned->task->order != NULL) && !watch->timed &&
-           input->end >= 0 && input->end != watch->idle_end &&
-           assigned->watermark->all->env->now_us - input->end_us >=
-               larger(input->idle_us, IDLE_US) &&
-           needs_time(assigned);
+    if (watch->timed || input->end < 0) {
+        return false;
+    }
+    int64_t advance_ms = env->config->idle_advance_ms;
+    int64_t pause_us = env->now_us - larger(watch->checked_us, input->end_us);
+    bool for_advance = advance_ms > 0 && pause_us >= smaller(advance_ms / 4, CHECK_MS) * 1000;
+    bool for_idle =
+        may_be_idle(input) && (input->end != watch->idle_end || pause_us >= CHECK_MS * 1000L);
+    return (for_advance || for_idle) && needs_time(input->assigned);
 }
 
 /* Marks a source as idle if the broker confirms that it still ends where it was read (T3). */
@@ -859,7 +882,10 @@ static enum status find_idle_sources(struct watermarks *all, struct error *error
     FOR_EACH_TASK (assigned, all->assignment) {
         FOR_EACH_INPUT (in, assigned) {
             if (seems_silent(in)) {
-                watch_of(in)->idle_end = ends[at++] == in->end ? in->end : -1;
+                struct input_watch *watch = watch_of(in);
+                watch->log_end = ends[at++];
+                watch->checked_us = all->env->now_us;
+                watch->idle_end = watch->log_end == in->end && may_be_idle(in) ? in->end : -1;
             }
         }
     }
