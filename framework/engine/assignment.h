@@ -58,6 +58,7 @@ struct assigned_task {
     /* transaction.c */
     bool in_transaction;
     size_t changes_counted; /* bytes of its changes that the transaction's size includes */
+    size_t pages_counted;   /* its store's page_memory when the budget was last looked at */
     /* recovery/reconcile.c */
     struct override override;
     /* recovery/recovery.c creates these parts, and recovery/follower.c the first for a copy. Each

@@ -43,6 +43,7 @@
 #include "engine/checkpoint.h"
 #include "engine/key_watch.h"
 #include "engine/packer.h"
+#include "engine/page_budget.h"
 #include "engine/partitioners.h"
 #include "engine/retention.h"
 #include "engine/tap.h"
@@ -106,6 +107,7 @@ struct transaction {
     uint64_t work;   /* records and timers */
     int64_t size;    /* bytes of inputs, outputs and changes */
     bool end_soon;
+    bool pages_full; /* A store must commit, to keep the budget of pages. */
     struct held_output *held, **held_tail;
     struct origin *timers; /* that ran in it */
     size_t timer_count, timer_capacity;
@@ -266,6 +268,7 @@ struct routes *transaction_routes(const struct transaction *transaction)
  *   request  A slow or refused record is committed at once (failures.h). process.c also commits
  *            when an operator asks for it, or when a store has STORE_CHANGES_LIMIT changes: those
  *            are held in memory, and commit.records does not bound them.
+ *   memory   The changed pages of the stores exceed their budget (page_budget.h).
  *
  * One rule delays its start. The coordinator answers EndTxn before it has written the control
  * records, and until then refuses the next transaction with CONCURRENT_TRANSACTIONS, which costs a
@@ -280,7 +283,7 @@ bool transaction_is_due(const struct transaction *transaction)
         work_limit *= (uint64_t)transaction->growth;
     }
     return transaction->state == OPEN &&
-           (transaction->end_soon || transaction->work >= work_limit ||
+           (transaction->end_soon || transaction->pages_full || transaction->work >= work_limit ||
             transaction->size >= config->commit.size ||
             transaction->env->now_us - transaction->opened_us >=
                 config->commit.interval_ms * transaction->growth * 1000);
@@ -517,6 +520,16 @@ static enum status pass_tap(const struct environment *env, struct task_output **
     return STATUS_OK;
 }
 
+static void check_pages(struct transaction *transaction, struct assigned_task *assigned)
+{
+    if (page_memory_of(assigned) != assigned->pages_counted) {
+        assigned->pages_counted = page_memory_of(assigned);
+        transaction->pages_full |=
+            assigned->pages_counted >
+            page_budget_share(transaction->env, transaction->assignment, PAGES_WHOLE_BUDGET);
+    }
+}
+
 enum status transaction_add(struct transaction *transaction, const struct origin *origin,
                             size_t size, bool failed, struct error *error)
 {
@@ -555,6 +568,7 @@ enum status transaction_add(struct transaction *transaction, const struct origin
         }
     }
     task_end_work(task);
+    check_pages(transaction, assigned);
     transaction->work += 1;
     transaction->size += (int64_t)size;
     return STATUS_OK;
@@ -879,6 +893,21 @@ static enum status commit_tasks(struct transaction *transaction, struct error *e
     return first;
 }
 
+/* No transaction is open, so each running task's store has a committed state and its checkpoint. */
+static enum status keep_page_budget(struct transaction *transaction, struct error *error)
+{
+    size_t share = page_budget_share(transaction->env, transaction->assignment, PAGES_WHOLE_BUDGET);
+    FOR_EACH_TASK (assigned, transaction->assignment) {
+        if (assigned->state == TASK_RUNNING && page_memory_of(assigned) > share &&
+            checkpoint_flush(assigned->checkpoint, true, error) != STATUS_OK) {
+            (void)task_store_failed(assigned->task, error);
+            return error->status;
+        }
+    }
+    page_budget_release(transaction->assignment, share);
+    return STATUS_OK;
+}
+
 static void reset(struct transaction *transaction, bool committed)
 {
     if (transaction->state != IDLE) {
@@ -896,7 +925,7 @@ static void reset(struct transaction *transaction, bool committed)
     packer_end_transaction(transaction->packer, committed ? transaction->work : 0);
     transaction->work = transaction->timer_count = 0;
     transaction->size = transaction->sent_us = 0;
-    transaction->end_soon = false;
+    transaction->end_soon = transaction->pages_full = false;
     transaction->large.assigned = NULL;
     transaction->held = NULL;
     transaction->held_tail = &transaction->held;
@@ -982,6 +1011,7 @@ enum status transaction_commit(struct transaction *transaction, struct error *er
     enum status stores = commit_tasks(transaction, error);
     lengthen(transaction);
     reset(transaction, true);
+    stores = stores == STATUS_OK ? keep_page_budget(transaction, error) : stores;
     env_tick(env); /* The time that the stores took must not count for the next transaction. */
     transaction->committed_us = env->now_us;
     recorder_commit(env->recorder, env_wall_ms(env), env->now_us - began_us);

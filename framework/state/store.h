@@ -72,6 +72,7 @@ struct store_ops {
     void (*end_views)(struct store *); /* It is called only while `held` is set. */
     enum status (*snapshot)(struct store *, struct store **, struct error *); /* may be NULL */
     int64_t (*read_ahead)(struct store *, int64_t writes, size_t, int64_t);   /* may be NULL */
+    void (*release_pages)(struct store *);                                    /* may be NULL */
 };
 
 struct store {
@@ -79,6 +80,9 @@ struct store {
     struct store_held *held;     /* values that the store has copied to keep their views valid */
     void (*closing)(void *self); /* It is called first in store_close; may be NULL. */
     void *closing_self;
+    /* About how many bytes its changed pages take in memory. A commit does not lower that, since
+       the memory is kept for the next transaction. The store updates it every few writes. */
+    size_t page_memory;
 };
 struct store_table {
     struct store *store;
@@ -157,6 +161,15 @@ static inline void store_abort(struct store *store)
 static inline enum status store_sync(struct store *store, struct error *error)
 {
     return store->ops->sync == NULL ? STATUS_OK : store->ops->sync(store, error);
+}
+/** Frees the `page_memory`, which takes about as long as an open. Not inside a transaction. It ends
+ *  all views. */
+static inline void store_release_pages(struct store *store)
+{
+    if (store->ops->release_pages != NULL) {
+        store->ops->release_pages(store);
+    }
+    store->page_memory = 0;
 }
 /** Doubles the map. Not inside a transaction. */
 static inline enum status store_grow(struct store *store, struct error *error)

@@ -156,6 +156,7 @@ static enum status lmdb_begin(struct store *base, struct error *error)
     }
     store->version++;
     store->puts = 0;
+    lmdb_dirty_begin(store);
     store->size_pending = store->size_stored;
     if ((uint64_t)file.st_size != store->size_stored) {
         uint8_t number[8];
@@ -243,6 +244,7 @@ static enum status lmdb_commit(struct store *base, struct error *error)
     struct lmdb_store *store = store_of(base);
     ensure(store->write != NULL);
     forget_cursors(store);
+    lmdb_dirty_count(store);
     bool rewritten = lmdb_rewrites(base, store->puts);
     int code = mdb_txn_commit(store->write);
     store->write = NULL;
@@ -496,6 +498,17 @@ static enum status lmdb_get(struct store_table *base, struct bytes key, struct b
     return code == MDB_NOTFOUND ? STATUS_NOT_FOUND : lmdb_failed(store, code, "reading", error);
 }
 
+/* Ends a write. `cursor` and `size` are as for lmdb_dirty_note. */
+static enum status end_write(struct lmdb_store *store, int code, MDB_cursor *cursor, size_t size,
+                             const char *what, struct error *error)
+{
+    if (code != 0) {
+        return lmdb_failed(store, code, what, error);
+    }
+    lmdb_dirty_note(store, cursor, size);
+    return STATUS_OK;
+}
+
 static enum status lmdb_put(struct store_table *base, struct bytes key, struct bytes value,
                             struct error *error)
 {
@@ -508,20 +521,20 @@ static enum status lmdb_put(struct store_table *base, struct bytes key, struct b
     table->writes++;
     table->misses_key = false;
     store->puts++;
-    if (key.size <= LMDB_SEGMENT) {
-        MDB_cursor *cursor;
-        code = table_cursor(table, &cursor);
-        if (code == 0) {
-            MDB_val name = val_of(key);
-            bool replace = stands_on(table, key) && table->value_size == value.size;
-            code = mdb_cursor_put(cursor, &name, &data, replace ? MDB_CURRENT : 0);
-            table->at_key = replace && code == 0;
-        }
-    } else {
+    if (key.size > LMDB_SEGMENT) {
         table->at_key = false;
         code = lmdb_long_put(table, key, data);
+        return end_write(store, code, NULL, key.size + value.size, "writing", error);
     }
-    return code == 0 ? STATUS_OK : lmdb_failed(store, code, "writing", error);
+    MDB_cursor *cursor = NULL;
+    code = table_cursor(table, &cursor);
+    if (code == 0) {
+        MDB_val name = val_of(key);
+        bool replace = stands_on(table, key) && table->value_size == value.size;
+        code = mdb_cursor_put(cursor, &name, &data, replace ? MDB_CURRENT : 0);
+        table->at_key = replace && code == 0;
+    }
+    return end_write(store, code, cursor, value.size, "writing", error);
 }
 
 static enum status lmdb_append(struct store_table *base, struct bytes key, struct bytes value,
@@ -532,7 +545,7 @@ static enum status lmdb_append(struct store_table *base, struct bytes key, struc
         return lmdb_put(base, key, value, error);
     }
     ensure(store_of(base->store)->write != NULL && key.size > 0 && value.size <= STORE_VALUE_LIMIT);
-    MDB_cursor *cursor;
+    MDB_cursor *cursor = NULL;
     MDB_val name = val_of(key);
     MDB_val data = val_of(value);
     table->writes++;
@@ -540,7 +553,7 @@ static enum status lmdb_append(struct store_table *base, struct bytes key, struc
     int code = table_cursor(table, &cursor);
     code = code == 0 ? mdb_cursor_put(cursor, &name, &data, MDB_APPEND) : code;
     code = code == MDB_KEYEXIST ? MDB_CORRUPTED : code; /* the table held what it should not */
-    return code == 0 ? STATUS_OK : lmdb_failed(store_of(base->store), code, "appending", error);
+    return end_write(store_of(base->store), code, cursor, value.size, "appending", error);
 }
 
 static enum status lmdb_remove(struct store_table *base, struct bytes key, struct error *error)
@@ -548,20 +561,17 @@ static enum status lmdb_remove(struct store_table *base, struct bytes key, struc
     struct lmdb_table *table = (struct lmdb_table *)base;
     struct lmdb_store *store = store_of(base->store);
     ensure(store->write != NULL && key.size > 0 && key.size <= STORE_KEY_LIMIT);
-    int code;
-    bool stands = stands_on(table, key);
+    bool is_long = key.size > LMDB_SEGMENT;
+    MDB_val old;
+    int code = is_long || stands_on(table, key) ? 0 : get_standing(table, key, &old);
     table->writes++;
     table->at_key = false;
-    if (stands) {
-        code = mdb_cursor_del(table->cursor, 0);
-    } else if (key.size <= LMDB_SEGMENT) {
-        MDB_val name = val_of(key);
-        code = mdb_del(store->write, table->dbi, &name, NULL);
-    } else {
-        code = lmdb_long_remove(table, key);
+    if (code == 0) {
+        code = is_long ? lmdb_long_remove(table, key) : mdb_cursor_del(table->cursor, 0);
     }
-    return code == 0 || code == MDB_NOTFOUND ? STATUS_OK
-                                             : lmdb_failed(store, code, "removing", error);
+    return code == MDB_NOTFOUND
+               ? STATUS_OK
+               : end_write(store, code, is_long ? NULL : table->cursor, 0, "removing", error);
 }
 
 static enum status lmdb_count(struct store_table *base, uint64_t *count, struct error *error)
@@ -630,4 +640,5 @@ const struct store_ops lmdb_store_ops = {
     .read_ahead = lmdb_read_ahead,
     .end_views = lmdb_end_views,
     .snapshot = lmdb_snapshot,
+    .release_pages = lmdb_release_pages,
 };

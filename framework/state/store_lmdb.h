@@ -69,6 +69,15 @@ struct lmdb_cursor {
     uint64_t version; /* store->version */
 };
 
+/** What store_lmdb_dirty.c knows of the pages that the open transaction has changed. */
+struct lmdb_dirty {
+    uint64_t *marks;    /* a bit for each page of memory that was written to */
+    size_t marked;      /* the bits that are set */
+    size_t unmarked;    /* pages that were changed without a mark */
+    size_t first_pages; /* the pages of all tables at the begin */
+    size_t uncounted;   /* writes since `page_memory` was updated */
+};
+
 struct lmdb_store {
     struct store base;
     char *path;
@@ -87,6 +96,7 @@ struct lmdb_store {
     uint64_t size_stored;  /* what "=size" says, in the last commit */
     uint64_t size_pending; /* what it says in the open transaction */
     size_t puts;           /* of the open transaction */
+    struct lmdb_dirty dirty;
     int64_t readers_checked_us;
     pthread_rwlock_t sharing;    /* between a writer and its snapshot */
     struct lmdb_store *snapshot; /* of a writer, once one was taken; guarded by `sharing` */
@@ -111,6 +121,8 @@ int lmdb_renew(struct lmdb_store *store);
 /** LMDB writes a changed page to a new place. The old one would stay in the memory of this process,
  * which then holds a busy store three times. A new map of the same size has none of them. */
 void lmdb_map_anew(struct lmdb_store *store);
+/** See store_release_pages. */
+void lmdb_release_pages(struct store *store);
 /** Gives a reader's snapshot back: the next read takes the newest commit. */
 enum status lmdb_release_snapshot(struct lmdb_store *store, struct error *error);
 /** See store_copy. */
@@ -120,6 +132,16 @@ int lmdb_find_new_tables(struct lmdb_store *store);
 struct lmdb_table *lmdb_table_add(struct lmdb_store *store, const char *name, MDB_dbi dbi);
 /** Closes the environment and frees the store; no transaction is open but the reader. */
 void lmdb_finish(struct lmdb_store *store);
+
+/* store_lmdb_dirty.c */
+
+/** A write transaction has begun. */
+void lmdb_dirty_begin(struct lmdb_store *store);
+/** Notes a put or removal that has left `cursor` on its page. A long key has none: then `size` is
+ *  that of key and value. */
+void lmdb_dirty_note(struct lmdb_store *store, MDB_cursor *cursor, size_t size);
+/** Updates `page_memory`, in a write transaction. */
+void lmdb_dirty_count(struct lmdb_store *store);
 
 /* store_lmdb_ahead.c */
 

@@ -18,6 +18,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,6 +47,8 @@
 #define MAP_LEAST ((size_t)64 << 20)
 
 enum { READER_TRIES = 3 };
+/* An open clears a list of 2 MiB, which is resident if it comes from memory that was used. */
+enum { WORTH_REOPENING_SIZE = 3 << 20 };
 
 /* mdb_txn_begin; takes over a larger map if the writer made one. */
 static int begin(const struct lmdb_store *store, unsigned flags, MDB_txn **txn)
@@ -350,6 +353,11 @@ static int sync_folder(const char *path)
     return code;
 }
 
+static unsigned writer_flags(const struct lmdb_store *store)
+{
+    return MDB_NOTLS | MDB_NORDAHEAD | (unsigned)(store->durable ? MDB_NOMETASYNC : MDB_NOSYNC);
+}
+
 static enum status open_writing(struct lmdb_store *store, struct error *error)
 {
     ensure(!store->read_only && store->env == NULL);
@@ -372,9 +380,7 @@ static enum status open_writing(struct lmdb_store *store, struct error *error)
     if (status != STATUS_OK && !fresh) {
         return status;
     }
-    unsigned flags =
-        MDB_NOTLS | MDB_NORDAHEAD | (unsigned)(store->durable ? MDB_NOMETASYNC : MDB_NOSYNC);
-    code = open_env(store, facts.claimed_size, flags);
+    code = open_env(store, facts.claimed_size, writer_flags(store));
     int dead = 0;
     code = code != 0 ? code : mdb_reader_check(store->env, &dead);
     code = code != 0 ? code : open_tables(store);
@@ -566,6 +572,7 @@ static void free_store(struct lmdb_store *store)
         free(store->tables[i]);
     }
     free(store->tables);
+    free(store->dirty.marks);
     ensure(pthread_rwlock_destroy(&store->sharing) == 0);
     free(store->path);
     free(store);
@@ -580,4 +587,68 @@ void lmdb_finish(struct lmdb_store *store)
     }
     lmdb_unlock_sharing(store);
     free_store(store);
+}
+
+/* ---- opening again ---- */
+
+/* Whether the path still leads to the open file. Otherwise LMDB would create a new one. */
+static bool is_in_place(const struct lmdb_store *store)
+{
+    char *name = memory_format("%s/%s", store->path, LMDB_FILE);
+    struct stat named;
+    struct stat opened;
+    bool same = stat(name, &named) == 0 && fstat(store->file, &opened) == 0 &&
+                named.st_dev == opened.st_dev && named.st_ino == opened.st_ino;
+    free(name);
+    return same;
+}
+
+/* Opens the environment as it was `before`, with the tables that the callers hold. */
+static int reopen(struct lmdb_store *store, const MDB_envinfo *before)
+{
+    MDB_envinfo info;
+    MDB_txn *txn = NULL;
+    int code = open_env(store, before->me_mapsize / 4 * 3, writer_flags(store));
+    code = code != 0 ? code : mdb_env_info(store->env, &info);
+    code = code == 0 && info.me_last_txnid != before->me_last_txnid ? MDB_CORRUPTED : code;
+    code = code != 0 ? code : mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn);
+    code = code != 0 ? code : mdb_dbi_open(txn, LMDB_METADATA, 0, &store->metadata);
+    code = code != 0 ? code : mdb_dbi_open(txn, LMDB_LONG, 0, &store->deep);
+    for (size_t i = 0; code == 0 && i < store->table_count; i++) {
+        code = mdb_dbi_open(txn, store->tables[i]->name, 0, &store->tables[i]->dbi);
+    }
+    code = code != 0 ? code : mdb_txn_commit(txn);
+    return code != 0 ? code : open_reader(store);
+}
+
+/* LMDB keeps the memory of its largest transaction until the environment is closed. The data file
+   is not written here, so a crash at any point leaves the last commit. */
+void lmdb_release_pages(struct store *base)
+{
+    struct lmdb_store *store = (struct lmdb_store *)base;
+    MDB_envinfo before;
+    ensure(!store->read_only && store->write == NULL && store->cursors == NULL);
+    if (base->page_memory < WORTH_REOPENING_SIZE || !is_in_place(store) ||
+        mdb_env_info(store->env, &before) != 0) {
+        return;
+    }
+    lmdb_exclude_snapshot(store);
+    if (store->snapshot != NULL) {
+        free_store(store->snapshot);
+        store->snapshot = NULL;
+    }
+    for (size_t i = 0; i < store->table_count; i++) {
+        lmdb_cursor_free(store->tables[i]->idle);
+        store->tables[i]->idle = NULL;
+    }
+    mdb_txn_abort(store->reader);
+    store->reader = NULL;
+    mdb_env_close(store->env);
+    (void)malloc_trim(0);
+    int code = reopen(store, &before);
+    if (code != 0) {
+        log_error("state", "store %s cannot be opened again: %s", store->path, mdb_strerror(code));
+        abort(); /* the old environment is gone, so nothing may touch the store any more */
+    }
+    lmdb_unlock_sharing(store);
 }

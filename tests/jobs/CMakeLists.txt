@@ -5,6 +5,9 @@ foreach(part advice clauses key_guard late_joins local_days long_keys look_ahead
 endforeach()
 leat_add_script_test(engine_try LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/trial.py" Files Outputs Failures Topics Plugins Traces)
 leat_add_script_test(engine_try_large LABEL engine prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/trial.py" Large)
+if(NOT LEAT_SANITIZE)
+    leat_add_script_test(engine_large_state LABEL engine prove TIMEOUT 600 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/large_state.py")
+endif()
 leat_add_script_test(engine_editor_schema LABEL engine
     COMMAND "${PROJECT_SOURCE_DIR}/build/tools/peers/bin/python3" -B "${CMAKE_CURRENT_SOURCE_DIR}/editor_schema.py")
 leat_add_script_test(engine_packs LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packs.py" Backlog)

@@ -13,6 +13,7 @@ struct sim_table {
 
 struct sim_store {
     struct store store;
+    size_t writes; /* of the open transaction */
     struct sim_content *content;
     bool read_only, writing;
     struct sim_table **tables;
@@ -118,6 +119,7 @@ static enum status do_begin(struct store *store, struct error *error)
     ensure(!self->writing && !self->read_only);
     enum status status = sim_disk_read(self->content, error);
     self->writing = status == STATUS_OK;
+    self->writes = 0;
     return status;
 }
 
@@ -207,12 +209,20 @@ static enum status do_get(struct store_table *table, struct bytes key, struct by
     return status != STATUS_OK ? status : sim_table_get(table_of(table), key, value);
 }
 
+/* Simulated transactions are small, so a write takes a large part of the budget of pages. */
+static void count_write(struct sim_store *self)
+{
+    size_t size = ++self->writes << 20;
+    self->store.page_memory = size > self->store.page_memory ? size : self->store.page_memory;
+}
+
 static enum status do_put(struct store_table *table, struct bytes key, struct bytes value,
                           struct error *error)
 {
     sim_disk_point("store put");
     struct sim_store *self = of(table->store);
     ensure(self->writing && key.size > 0 && key.size <= STORE_KEY_LIMIT);
+    count_write(self);
     return sim_disk_change(self->content, ((struct sim_table *)(void *)table)->index, key, &value,
                            error);
 }
@@ -222,6 +232,7 @@ static enum status do_remove(struct store_table *table, struct bytes key, struct
     sim_disk_point("store remove");
     struct sim_store *self = of(table->store);
     ensure(self->writing && key.size > 0);
+    count_write(self);
     return sim_disk_change(self->content, ((struct sim_table *)(void *)table)->index, key, NULL,
                            error);
 }

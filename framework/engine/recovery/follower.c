@@ -214,7 +214,8 @@ static enum status begin_restore(struct follower *follower, struct copy *copy, i
                                  int64_t end, struct error *error)
 {
     assignment_set_state(follower->assignment, copy->assigned, TASK_RESTORING);
-    copy->restore = restore_create(follower->env, follower->inputs, NULL, copy->assigned, NULL);
+    copy->restore = restore_create(follower->env, follower->assignment, follower->inputs, NULL,
+                                   copy->assigned, NULL);
     assignment_mark_stale(follower->assignment);
     if (restore_begin(copy->restore, start, end, local_store_directory(copy->store), error) !=
         STATUS_OK) {

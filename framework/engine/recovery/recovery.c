@@ -353,8 +353,8 @@ static enum status begin_restore(struct recovery *recovery, struct assigned_task
                                  int64_t start, int64_t end, struct error *error)
 {
     struct task_recovery *own = assigned->recovery;
-    own->restore =
-        restore_create(recovery->env, recovery->inputs, recovery->fence, assigned, &own->blockage);
+    own->restore = restore_create(recovery->env, recovery->assignment, recovery->inputs,
+                                  recovery->fence, assigned, &own->blockage);
     TRY(restore_begin(own->restore, start, end, local_store_directory(own->store), error));
     assignment_mark_stale(recovery->assignment);
     return after_restore(recovery, assigned, error);

@@ -5,6 +5,7 @@
 #include "engine/audit.h"
 #include "engine/checkpoint.h"
 #include "engine/open_stores.h"
+#include "engine/page_budget.h"
 #include "engine/recovery/standby.h"
 #include "state/sorted_load.h"
 
@@ -26,6 +27,7 @@ enum {
 
 struct restore {
     struct environment *env;
+    const struct assignment *assignment;
     struct inputs *inputs;
     struct fence *fence;
     struct assigned_task *assigned;
@@ -45,6 +47,8 @@ struct restore {
     uint64_t changes; /* that were read */
     int64_t ahead;    /* how far the store is read ahead */
     int64_t batch_records, batch_size, batch_limit;
+    size_t pages_counted; /* the store's page_memory when the budget was last looked at */
+    bool pages_full;      /* The batch is to end at the next marker, for the budget of pages. */
 
     struct sorted_load *sorted; /* NULL in a replay */
     bool building;              /* all is read, and the store gets what `sorted` holds */
@@ -58,11 +62,13 @@ struct restore {
     int64_t committed_us, saved_head_ms;
 };
 
-struct restore *restore_create(struct environment *env, struct inputs *inputs, struct fence *fence,
+struct restore *restore_create(struct environment *env, const struct assignment *assignment,
+                               struct inputs *inputs, struct fence *fence,
                                struct assigned_task *assigned, struct blockage *blockage)
 {
     struct restore *restore = memory_allocate(sizeof *restore);
     *restore = (struct restore){env,
+                                assignment,
                                 inputs,
                                 fence,
                                 assigned,
@@ -268,7 +274,25 @@ static enum status commit_batch(struct restore *restore, bool last, struct error
     if (restore->incomplete) {
         TRY(store_meta_put(task->store, STORE_INCOMPLETE, (struct bytes){"1", 1}, error));
     }
-    return task_commit_store(task, error);
+    TRY(task_commit_store(task, error));
+    restore->pages_full = false;
+    page_budget_release(restore->assignment,
+                        page_budget_share(restore->env, restore->assignment, PAGES_HALF_BUDGET));
+    return STATUS_OK;
+}
+
+/* Looks at the budget of pages after a write. True: the batch cannot wait for a marker. */
+static bool check_pages(struct restore *restore)
+{
+    size_t memory = page_memory_of(restore->assigned);
+    if (memory == restore->pages_counted) {
+        return false;
+    }
+    restore->pages_counted = memory;
+    const struct assignment *assignment = restore->assignment;
+    page_budget_release(assignment, page_budget_share(restore->env, assignment, PAGES_HALF_BUDGET));
+    restore->pages_full = memory > page_budget_share(restore->env, assignment, PAGES_HALF_BUDGET);
+    return memory > page_budget_share(restore->env, assignment, PAGES_WHOLE_BUDGET);
 }
 
 /* The store has committed all that was read. */
@@ -309,7 +333,8 @@ static enum status finish(struct restore *restore, struct error *error)
 
 static bool batch_is_full(const struct restore *restore)
 {
-    return restore->batch_records >= restore->batch_limit || restore->batch_size >= BATCH_SIZE;
+    return restore->batch_records >= restore->batch_limit || restore->batch_size >= BATCH_SIZE ||
+           restore->pages_full;
 }
 
 /* A null value is a tombstone. */
@@ -342,7 +367,7 @@ static enum status build_slice(struct restore *restore, struct error *error)
         TRY(status);
         TRY(write_entry(restore, table, key, value, error));
         restore->built += 1;
-        if (batch_is_full(restore)) {
+        if (check_pages(restore) || batch_is_full(restore)) {
             TRY(commit_batch(restore, false, error));
             sorted_load_mark(restore->sorted);
         }
@@ -475,6 +500,25 @@ static void warn_unused(struct restore *restore, const char *table)
     }
 }
 
+/* Compaction may leave any number of changes between two markers, so a batch may have to end amid
+   them. The store then keeps the position of the last marker, and is not complete. After a crash
+   the same changes are replayed again. A store that may not belong to this changelog must stay as
+   it is, so it is rebuilt instead. */
+static enum status replay_entry(struct restore *restore, uint32_t table, struct bytes key,
+                                struct bytes value, struct error *error)
+{
+    TRY(write_entry(restore, table, key, value, error));
+    if (!check_pages(restore)) {
+        return STATUS_OK;
+    }
+    if (restore->follows ? is_in_doubt(restore) : restore->unverified) {
+        return diverge(restore, "compaction has removed its commit marker, and it lacks more "
+                                "changes than fit in memory");
+    }
+    restore->committed_us = 0; /* A copy becomes readable again at the next marker. */
+    return commit_batch(restore, false, error);
+}
+
 static enum status replay_change(struct restore *restore, const struct broker_record *record,
                                  struct error *error)
 {
@@ -493,7 +537,7 @@ static enum status replay_change(struct restore *restore, const struct broker_re
     }
     if (index < task->table_count) {
         return restore->sorted == NULL
-                   ? write_entry(restore, index, key, record->value, error)
+                   ? replay_entry(restore, index, key, record->value, error)
                    : sorted_load_add(restore->sorted, index, key, record->value, error);
     }
     /* The node was removed, so only the changelog keeps its data. If the node comes back, the store

@@ -35,7 +35,8 @@ enum restore_outcome {
 struct restore;
 
 /** `fence` and `blockage` are NULL for a follower. */
-struct restore *restore_create(struct environment *env, struct inputs *inputs, struct fence *fence,
+struct restore *restore_create(struct environment *env, const struct assignment *assignment,
+                               struct inputs *inputs, struct fence *fence,
                                struct assigned_task *assigned, struct blockage *blockage);
 /** Takes NULL. */
 void restore_destroy(struct restore *restore);

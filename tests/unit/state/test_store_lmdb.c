@@ -444,6 +444,63 @@ Test(store_lmdb, keeps_no_old_pages_in_memory_when_it_is_rewritten)
     cr_assert_str_eq(get("round"), "last");
 }
 
+enum { SPREAD_KEYS = 20000, SPREAD_STEP = 50, PAGE = 4096 };
+
+/* Puts or removes every `step`th key in one transaction. About 18 keys share a page. */
+static void write_spread(uint32_t count, uint32_t step, bool removes)
+{
+    static const char data[200];
+    ok(store_begin(store, &error));
+    for (uint32_t i = 0; i < count; i++) {
+        uint8_t key[4];
+        put_u32(key, i * step);
+        const struct bytes name = {key, sizeof key};
+        ok(removes ? store_remove(table, name, &error)
+                   : store_put(table, name, (struct bytes){data, sizeof data}, &error));
+    }
+    ok(store_commit(store, &error));
+}
+
+Test(store_lmdb, page_memory_follows_the_changed_pages)
+{
+    enum { COUNT = SPREAD_KEYS / SPREAD_STEP };
+    write_spread(SPREAD_KEYS, 1, false);
+    cr_assert_geq(store->page_memory, (size_t)SPREAD_KEYS * 200);
+    store_release_pages(store);
+    write_spread(COUNT, 1, false);
+    cr_assert_lt(store->page_memory, (size_t)COUNT * PAGE / 4, "neighbours share their pages");
+    for (int removes = 0; removes < 2; removes++) {
+        store_release_pages(store);
+        write_spread(COUNT, SPREAD_STEP, removes);
+        cr_assert_geq(store->page_memory, (size_t)COUNT * PAGE * 3 / 4);
+        cr_assert_leq(store->page_memory, (size_t)COUNT * PAGE * 2);
+    }
+}
+
+Test(store_lmdb, tables_scans_and_snapshots_outlast_a_release_of_pages)
+{
+    struct store_table *first = NULL;
+    ok(store_table_open(store, "a/first", &first, &error));
+    for (int round = 0; round < 3; round++) {
+        ok(store_begin(store, &error));
+        put("a", round == 2 ? "last" : "early");
+        ok(store_commit(store, &error));
+        cr_assert_str_eq(scan(NULL, NULL, 0), round == 2 ? "a=last " : "a=early ");
+        struct store *snapshot = NULL;
+        struct store_table *seen = NULL;
+        struct bytes value;
+        ok(store_snapshot(store, &snapshot, &error));
+        ok(store_table_open(snapshot, "count/words", &seen, &error));
+        ok(store_get(seen, bytes_of("a"), &value, &error));
+        store_close(snapshot);
+        store->page_memory = SIZE_MAX; /* A little is not worth a release. */
+        store_release_pages(store);
+        cr_assert_eq(store_get(first, bytes_of("a"), &value, &error), STATUS_NOT_FOUND);
+    }
+    reopen();
+    cr_assert_str_eq(get("a"), "last");
+}
+
 Test(store_lmdb, files_are_private_whatever_the_umask)
 {
     static const mode_t masks[] = {0, 0777};
