@@ -290,6 +290,9 @@ static enum status run_timers(struct process *process, struct assigned_task *ass
             return status == STATUS_NOT_FOUND ? STATUS_OK : status;
         }
         TRY(commit_if_due(process, assigned->task, error));
+        if (!transaction_is_open(process->transaction)) { /* A long series of timers is no hang. */
+            recorder_heartbeat(process->env->recorder, process->env->now_us);
+        }
         if (env_stop(process->env)) {
             break;
         }
@@ -598,7 +601,13 @@ static enum status advance(struct process *process, struct consumer *consumer,
     TRY(watermark_advance(assigned)
             ? transaction_join(process->transaction, assigned, error)
             : transaction_add_position(process->transaction, assigned, error));
+    if (drained) {
+        task_allow_removal(assigned->task);
+    }
     TRY(run_timers(process, assigned, false, error));
+    if (task_removal_lags(assigned->task)) {
+        raise_urge(process, URGE_WHEN_DRAINED);
+    }
     TRY(process->env->options.close_windows ? close_windows(process, assigned, error) : STATUS_OK);
     bool pressing = drained;
     FOR_EACH_INPUT (input, assigned) {

@@ -23,6 +23,7 @@ struct work {
     struct instance *releasing;    /* Whose sorter releases a record, or NULL. */
     struct sort_item *released;    /* That record, in the arena; or NULL. */
     const struct instance *firing; /* Whose timer of stream time runs, or NULL. */
+    bool removes;                  /* The timer is one that may lag. */
     leat_record given;             /* For a timer: what the failing node was given, or the timer. */
 
     /* What its callbacks have done: context.c and delivery.c. */

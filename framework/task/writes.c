@@ -273,6 +273,7 @@ void task_end_work(struct task *task)
     task->work->origin = NULL;
     task->work->timer = (struct bytes){0};
     task->work->tick = NULL;
+    task->work->removes = false;
     task->work->releasing = NULL;
     task->work->released = NULL;
     arena_reset(&task->arena);
@@ -342,6 +343,9 @@ enum status task_finish_work(struct task *task, struct error *error)
         task->work->assigned = false;
         node_times_end_assign(task->times, clean);
         task_update_time(task);
+    }
+    if (task->work->removes || task->removal_debt > 0) {
+        task_count_removal(task);
     }
     task->commit_requested =
         task->commit_requested || (task->work->undo_count > 0 && task_is_full(task));

@@ -176,6 +176,7 @@ static enum status run_timers(leat_driver *driver, struct task *task)
     while (driver->open && may_go_on(first) && task_timer_due(task, driver->wall_ms)) {
         struct error error;
         enum status status = task_run_timer(task, driver->wall_ms, NULL, &error);
+        task_allow_removal(task); /* No other record is waiting. */
         if (status == STATUS_NOT_FOUND) {
             break;
         }

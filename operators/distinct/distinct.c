@@ -3,18 +3,19 @@
  * distinct: passes the first record with a key, or with a value of a JSON field. See README.md.
  *
  * With a ttl the ids lie in buckets, by the stream time at which they were passed. So a whole
- * bucket is over at once, and one timer removes it.
+ * bucket is over at once, and one timer removes it. That may lag, since lookups compare times.
  */
 #include "base/fields.h"
 #include "base/stored.h"
 #include "base/try.h"
 #include "record/extensions/fields.h"
 #include "record/extensions/parts.h"
+#include "record/extensions/timer_roles.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY_LIMIT = 64 * 1024, TIME_SIZE = 8, REMOVED_AT_ONCE = 1000 };
+enum { KEY_LIMIT = 64 * 1024, TIME_SIZE = 8, REMOVED_AT_ONCE = 250 };
 
 struct distinct {
     leat_json_field field; /* name "" = the record key */
@@ -76,6 +77,7 @@ static leat_status distinct_init(leat_context *ctx, void **self)
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_time(ctx, leat_param_int(ctx, "ttl") > 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_UNUSED,
                       0);
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.may_lag = true});
     leat_declare_input(ctx, 0, LEAT_PORT_NEEDS_ORDER, INT64_MAX);
     leat_declare_passes_fields(ctx, 0);
     leat_declare_output(ctx, 0, LEAT_PORT_KEEPS_KEY, 0);

@@ -80,7 +80,9 @@ static void declare_time(leat_context *ctx)
         leat_declare_time(ctx, LEAT_TIME_RELEASES, 0);
     }
     leat_declare_time(ctx, LEAT_TIME_LOOKUP, JOINED_RIGHT);
-    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = EXPIRY_TIMER_CHECK});
+    leat_declare_timer_roles(
+        ctx, (struct leat_timer_roles){.first_expiry_id = EXPIRY_TIMER_CHECK,
+                                       .may_lag = !waits && leat_param_int(ctx, "ttl") > 0});
 }
 
 static leat_status table_read(void *self, leat_context *ctx, leat_bytes from, leat_bytes to)
@@ -148,8 +150,13 @@ static leat_status complete_row(const struct join_table *join, leat_context *ctx
     leat_status status = join->history > 0 ? versions_get(&join->versions, ctx, row->key,
                                                           row->timestamp_ms, &old, &too_early)
                                            : joined_row(join->table, row->key, &old);
+    int64_t expired_ms = EXPIRY_ALIVE;
+    if (status == LEAT_OK && join->expiry.ttl_ms > 0) { /* Its removal may lag. */
+        status = expiry_check(&join->expiry, ctx, row->key, &expired_ms);
+    }
     if (status == LEAT_OK) {
-        row->value = unchanged_complete(ctx, row, old);
+        row->value =
+            unchanged_complete(ctx, row, expired_ms == EXPIRY_ALIVE ? old : (leat_bytes){0});
     }
     return status;
 }

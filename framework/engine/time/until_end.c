@@ -2,6 +2,7 @@
 #include "engine/time/until_end.h"
 
 #include "engine/time/open_timers.h"
+#include "task/time/scheduler.h"
 
 static enum status check_topic(const struct environment *env, struct consumer *consumer,
                                uint32_t index, bool *done, struct error *error)
@@ -32,6 +33,12 @@ static enum status check_topic(const struct environment *env, struct consumer *c
 enum status until_end_check(const struct environment *env, const struct assignment *assignment,
                             struct watermarks *watermarks, bool *done, struct error *error)
 {
+    FOR_EACH_TASK (assigned, assignment) {
+        if (assigned->state == TASK_RUNNING && task_removal_lags(assigned->task)) {
+            *done = false; /* What has expired is removed before the run ends. */
+            return STATUS_OK;
+        }
+    }
     bool reached = true;
     TRY(watermarks_done(watermarks, &reached, error));
     for (uint32_t t = 0; t < env->graph->topic_count && reached; t++) {

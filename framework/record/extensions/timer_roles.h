@@ -24,6 +24,9 @@ struct leat_timer_roles {
     /* This timer stands for as many open windows as the store has keys. The name is static. */
     uint32_t windows_id;
     const char *windows_store;
+    /* All timers of stream time only remove what the node ignores anyway by then, and forward
+       nothing. So the host may run them later, among the records (task/time/scheduler.h). */
+    bool may_lag;
 };
 
 struct leat_timer_roles_extension {

@@ -10,6 +10,43 @@
 #include "task/time/timer.h"
 #include "task/work.h"
 
+/* ---- Timers that may lag ---- */
+
+enum { DEBT_LIMIT = 1024, PAID_PER_WRITE = 3 };
+
+static bool may_lag(const struct instance *instance, leat_time_kind kind)
+{
+    return kind == LEAT_STREAM_TIME && instance->graph_node->time_use.timers.may_lag;
+}
+
+bool task_removal_lags(const struct task *task)
+{
+    return task->removal_debt >= DEBT_LIMIT;
+}
+
+static void pay_debt(struct task *task, int64_t writes)
+{
+    if (task_removal_lags(task)) {
+        task_reschedule(task);
+    }
+    task->removal_debt = larger(task->removal_debt - writes, 0);
+}
+
+void task_allow_removal(struct task *task)
+{
+    pay_debt(task, task->removal_debt);
+}
+
+void task_count_removal(struct task *task)
+{
+    int64_t writes = (int64_t)task->work->undo_count;
+    if (task->work->removes) {
+        task->removal_debt += writes;
+    } else {
+        pay_debt(task, 1 + PAID_PER_WRITE * writes);
+    }
+}
+
 /* ---- What is due ---- */
 
 enum due_kind { DUE_NOTHING, DUE_RELEASE, DUE_TIMER, DUE_TICK };
@@ -62,7 +99,8 @@ static void consider_release(struct due *first, struct instance *instance)
 
 static bool may_have_timers(const struct instance *instance, leat_time_kind kind)
 {
-    return timer_bound(instance, kind) != INT64_MAX || instance->ticks != NULL;
+    return (timer_bound(instance, kind) != INT64_MAX || instance->ticks != NULL) &&
+           !(task_removal_lags(instance->task) && may_lag(instance, kind));
 }
 
 /* Visits all candidates in the order that breaks their ties. Instances are in graph order. */
@@ -204,7 +242,7 @@ static void move_to_timer(const struct due *due, const leat_timer *timer)
     bool stream = timer->kind == LEAT_STREAM_TIME;
     bool immediate = !stream && timer->time_ms <= 0 && task->order != NULL;
     int64_t due_ms = stream ? timer_due_time(instance, timer->time_ms) : 0;
-    if (task->order != NULL) {
+    if (task->order != NULL && !task->work->removes) { /* No key may depend on when those run. */
         const struct sort_timer own = {.due_ms = due_ms,
                                        .is_tick = due->what == DUE_TICK,
                                        .id = timer->id,
@@ -229,6 +267,7 @@ static enum status call_timer(const struct due *due, const leat_timer *timer,
     struct task *task = instance->task;
     task->work->given = (leat_record){
         .key = timer->key, .timestamp_ms = timer->time_ms > 0 ? timer->time_ms : NO_TIME};
+    task->work->removes = may_lag(instance, timer->kind);
     if (!fails_again(task, failed_timers)) {
         move_to_timer(due, timer);
         task_enter(instance, task->work->given.timestamp_ms);

@@ -6,6 +6,10 @@
  * Work of stream time runs in the order of sort keys (sort_key.h): by time, then by node from
  * upstream to downstream, and within a node releases, timers and ticks in turn. So a node has all
  * results of a time before its own timers of that time fire. Work of wall time follows.
+ *
+ * The exception are timers that *may lag* (record/extensions/timer_roles.h), on which no result
+ * depends. Their writes add to a *debt* of the task, and above a limit they are not due. All other
+ * work pays off more than it writes, so removal keeps up with any input.
  */
 #ifndef LEAT_TASK_SCHEDULER_H
 #define LEAT_TASK_SCHEDULER_H
@@ -29,6 +33,12 @@ enum status task_run_timer(struct task *task, int64_t wall_ms,
 /** Removes a timer that was a bad record and is skipped, so that it does not fire again. A released
  * record leaves its sorter; with `flags` (record/extensions/flags.h) it is processed once more. */
 enum status task_drop_timer(struct task *task, uint32_t flags, struct error *error);
+/** Whether timers that may lag are held back at present. There need not be any. */
+bool task_removal_lags(const struct task *task);
+/** Lets the next portion of these timers run. It is for a caller that has nothing else to do. */
+void task_allow_removal(struct task *task);
+/** Counts the writes of the work item that ends, for the debt. It is for task/ only. */
+void task_count_removal(struct task *task);
 /** Whether a timer or tick is due (cheap). */
 bool task_timer_due(struct task *task, int64_t wall_ms);
 /** No wall-clock timer or tick is due before this wall time; INT64_MAX = there is none. */

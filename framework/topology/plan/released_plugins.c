@@ -29,9 +29,11 @@ static void declare_for_0_2_0(const struct config_operator *node, struct declare
    all rows, and one failed window would keep those of later keys open. */
 static void declare_for_0_3_0(struct declared *declared)
 {
-    if (declared->time_use.timers.first_expiry_id == 0) {
-        declared->time_use.timers = (struct leat_timer_roles){
-            .first_expiry_id = 0x7fff7e00, .step_id = 0x7fff7d00, .skip_id = 0x7fff7d01};
+    struct leat_timer_roles *roles = &declared->time_use.timers;
+    if (roles->first_expiry_id == 0) {
+        roles->first_expiry_id = 0x7fff7e00;
+        roles->step_id = 0x7fff7d00;
+        roles->skip_id = 0x7fff7d01;
     }
 }
 

@@ -1,0 +1,57 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""What expires at once is removed among later records, which see nothing of it."""
+import json
+import unittest
+
+import harness
+
+KEYS = 4000
+START, HOUR = 1714554000000, 3600000
+LATER = START + 5 * HOUR
+
+
+def records(keys, time_ms, value=1):
+    return [{"key": f"k{key:05}", "value": value, "timestamp_ms": time_ms} for key in keys]
+
+
+class Removal(harness.TestCase):
+    def create(self, use, inputs, **params):
+        self.job.write({"application": "removal", "sources": {name: {"topic": name} for name in inputs},
+                        "operators": {"n": {"use": use, "from": inputs[0] if len(inputs) == 1 else {i: i for i in inputs},
+                                            "params": params}},
+                        "sinks": {"out": {"topic": "out", "from": "n"}}})
+        self.job.create_topics()
+
+    def keys_left(self, store):
+        return len(self.job.call("state", "scan", f"n/{store}").stdout.splitlines())
+
+    def keys_left_at_a_bad_record(self, topic, store):
+        """The record stops the run at its turn, after the timers that must come before it."""
+        self.job.produce(topic, [{"key": "k" * 70000, "value": 1, "timestamp_ms": LATER}])
+        self.assertIn("on_error", self.job.run(code=1))
+        return self.keys_left(store)
+
+    def test_distinct(self):
+        self.create("distinct", ["in"], ttl="1h")
+        self.job.produce("in", records(range(KEYS), START))
+        self.assertGreater(self.keys_left_at_a_bad_record("in", "recent"), KEYS / 2)
+        again = range(KEYS - 1, KEYS - 101, -1)
+        self.job.produce("in", records(again, LATER) + records(again, START))
+        self.job.run("--set", "on_error=skip")
+        self.assertEqual([record["key"] for record in self.job.consume("out")[KEYS:]], [f"k{key:05}" for key in again])
+        self.assertEqual(self.keys_left("recent"), 100)
+
+    def test_join_table(self):
+        self.create("join_table", ["left", "right"], ttl="1h", type="left")
+        self.job.produce("right", records(range(KEYS), START))
+        self.assertGreater(self.keys_left_at_a_bad_record("left", "table"), KEYS / 2)
+        self.job.produce("right", records([KEYS - 1], LATER, 2))
+        self.job.produce("left", records([KEYS - 1, KEYS - 2], LATER + 1) + records([KEYS - 3], START))
+        self.job.run("--set", "on_error=skip")
+        self.assertEqual([json.loads(record["value"])["right"] for record in self.job.consume("out")], [2, None, None])
+        self.assertEqual(self.keys_left("table"), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
