@@ -106,6 +106,24 @@ static int trial_failed(const struct trial *trial, const struct error *error)
     return command_exit_code(error);
 }
 
+/* Names the options whose absence often fails a trial. */
+static void log_hints(const struct trial *trial)
+{
+    for (size_t i = 0; i < trial->sample.file_count; i++) {
+        const struct sample_file *file = &trial->sample.files[i];
+        enum record_format format = file->reading.format;
+        if (strcmp(file->path, "-") == 0 && command_option(trial->line, "format") == NULL) {
+            log_info("try", "each line of standard input was a value; for CSV, add --format csv");
+        }
+        if (file->reading.key_field == NULL && format != RECORD_KEY_VALUE &&
+            format != RECORD_JSON && trial_job_feeds_only_tables(&trial->job, file->source)) {
+            log_info("try",
+                     "the rows of %s have no keys; unless \"by\" sets them, add --key %s=FIELD",
+                     file->reading.name, trial->job.config->sources[file->source].name);
+        }
+    }
+}
+
 /* ---- Options ---- */
 
 static int choose_output(struct trial *trial)
@@ -165,6 +183,9 @@ static enum status run_engine(struct trial *trial, struct error *error)
     trial->broker = NULL;
     workspace_take_signals();
     progress_erase();
+    if (status != STATUS_OK) {
+        log_hints(trial);
+    }
     if (status == STATUS_OK && metrics_process(trial->metrics).phase != PROCESS_RUNNING) {
         workspace_stop();
     }

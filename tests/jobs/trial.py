@@ -120,6 +120,13 @@ class Files(TrialCase):
             with self.subTest(words):
                 self.assertRegex(self.call(*words, code=2).stderr, text)
 
+    def test_a_failure_names_the_option_that_may_be_missing(self):
+        self.job.write(JOIN)
+        self.assertIn("--key names=FIELD", self.call("--input", "in=in.csv", "--input", "names=in.csv", code=1).stderr)
+        log = self.call("--input", "in=-", "--input", "names=in.csv", "--key", "names=k", given=UNSORTED, code=1).stderr
+        self.assertIn("--format csv", log)
+        self.assertNotIn("--key", log)
+
     def test_a_key_for_a_mistyped_source_is_wrong_usage(self):
         self.define(totals=TOTALS)
         self.assertIn("with a source (in)", self.call("in.csv", "--key", "inn=k", code=2).stderr)
