@@ -37,6 +37,7 @@ struct named_value {
     struct value value;
     const struct place *place;
     bool secret;
+    const char *file; /* that the secret was read from, or NULL */
 };
 
 /** STATUS_BAD_CONFIG with "topology.json:12: $.workers: text", or "--set workers: $.workers: text".

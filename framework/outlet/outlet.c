@@ -4,7 +4,9 @@
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/secret_source.h"
 #include "outlet/operator_calls.h"
+#include "record/extensions/secrets.h"
 #include "record/extensions/sink_pattern.h"
 #include "record/extensions/sink_probe.h"
 #include "record/extensions/sink_revision.h"
@@ -181,8 +183,22 @@ static void host_skip_probe(leat_context *context, const char *why)
     context->options->unchecked(context->options->opaque, context->options->sink, text);
 }
 
+static const char *host_secret_file(leat_context *context, const char *name)
+{
+    return parameters_secret_file(context->options->parameters, name);
+}
+static const char *host_directory(leat_context *context)
+{
+    return context->options->directory;
+}
+
 static const void *host_extension(leat_context *context, const char *id)
 {
+    static const struct leat_secrets secrets = {host_secret_file, host_directory,
+                                                secret_source_file, secret_source_shell};
+    if (strcmp(id, LEAT_SECRETS) == 0) {
+        return &secrets;
+    }
     static const struct leat_sink_probe probe = {host_skip_probe};
     if (strcmp(id, LEAT_SINK_PROBE) == 0) {
         return context->options->unchecked == NULL ? NULL : &probe;

@@ -123,6 +123,10 @@ static char *search_text(const char *name, const char *text, bool redacts)
         hide(&search, value + strspn(value, ":=" BLANKS), text + strlen(text));
     } else if (strcmp(name, "user") == 0 && strchr(text, ':') != NULL) {
         hide(&search, strchr(text, ':') + 1, text + strlen(text));
+    } else if (strcmp(name, "token_command") == 0) {
+        const char *program = text + strspn(text, BLANKS);
+        const char *rest = program + strcspn(program, "=" BLANKS);
+        hide(&search, rest + strspn(rest, "=" BLANKS), text + strlen(text));
     } else if (strcmp(name, "connection") == 0) {
         bool address = text[strcspn(text, ":=")] == ':';
         if (address) {

@@ -7,6 +7,8 @@
  *   headers     the value of each item
  *   connection  a password, in the user part of an address or as a setting
  *   user        what follows a colon, as curl takes a password
+ *
+ * Of `token_command` all but the first word is hidden.
  */
 #ifndef LEAT_PLUGIN_PARAMETER_SECRETS_H
 #define LEAT_PLUGIN_PARAMETER_SECRETS_H

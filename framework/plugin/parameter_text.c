@@ -123,6 +123,7 @@ void parameter_value_finish(struct parameter_value *value)
     }
     free(value->items);
     free(value->text);
+    free(value->file);
     *value = (struct parameter_value){0};
 }
 

@@ -18,6 +18,7 @@ struct parameter_value {
     bool boolean;    /* BOOL */
     char **items;    /* LIST; NULL when empty */
     size_t item_count;
+    char *file; /* that a SECRET was read from, or NULL */
     bool given; /* by the topology, not by the default */
 };
 

@@ -231,6 +231,7 @@ static enum status check_value(const struct check *check, const struct named_val
     values[i].given = true;
     if (secret) { /* written out in the file it is still one */
         log_redact(values[i].text);
+        values[i].file = given->file == NULL ? NULL : memory_text(given->file);
     } else if (param->type == LEAT_PARAM_STRING) {
         parameter_secrets_redact(param->name, values[i].text);
     }
@@ -328,6 +329,11 @@ const char *parameters_string(const struct parameters *parameters, const char *n
     const char *text = find(parameters, name, types)->text;
     ensure(text != NULL);
     return text;
+}
+
+const char *parameters_secret_file(const struct parameters *parameters, const char *name)
+{
+    return find(parameters, name, 1U << LEAT_PARAM_SECRET)->file;
 }
 
 int64_t parameters_int(const struct parameters *parameters, const char *name)

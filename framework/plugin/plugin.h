@@ -81,6 +81,8 @@ enum status parameters_check(const struct plugin *plugin, const struct parameter
                              struct parameters **parameters, struct error *error);
 void parameters_destroy(struct parameters *parameters);
 const char *parameters_string(const struct parameters *parameters, const char *name);
+/** NULL unless the secret was read from a file. */
+const char *parameters_secret_file(const struct parameters *parameters, const char *name);
 int64_t parameters_int(const struct parameters *parameters, const char *name);
 double parameters_double(const struct parameters *parameters, const char *name);
 bool parameters_bool(const struct parameters *parameters, const char *name);

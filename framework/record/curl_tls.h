@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Which failures of TLS in libcurl will not pass by waiting. The registry and the plugins that
- * speak HTTP share this judgement. It is inline because the record library does not link libcurl.
+ * How TLS is set up in libcurl, and which of its failures will not pass by waiting. The registry
+ * and the plugins that speak HTTP share this. It is inline because the record library does not link
+ * libcurl.
  */
 #ifndef LEAT_RECORD_CURL_TLS_H
 #define LEAT_RECORD_CURL_TLS_H
@@ -9,7 +10,27 @@
 #include <curl/curl.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+
+/** Each file may be NULL, but `key` only together with `certificate`. */
+static inline void leat_tls_set_files(CURL *curl, const char *ca, const char *certificate,
+                                      const char *key)
+{
+    const char *authorities = getenv("SSL_CERT_FILE"); /* Unlike OpenSSL, libcurl ignores it. */
+    if (ca != NULL) {
+        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, ca);
+        (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+    } else if (authorities != NULL && *authorities != 0) {
+        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
+    }
+    if (certificate != NULL) {
+        (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, certificate);
+        (void)curl_easy_setopt(curl, CURLOPT_SSLKEY, key);
+        /* OpenSSL would otherwise ask the terminal for the password of an encrypted key. */
+        (void)curl_easy_setopt(curl, CURLOPT_KEYPASSWD, "");
+    }
+}
 
 enum leat_tls_fault {
     LEAT_TLS_NO_FAULT,  /* The failure may pass, or has nothing to do with TLS. */

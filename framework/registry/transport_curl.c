@@ -3,6 +3,8 @@
 #include "registry/transport.h"
 
 #include "base/clock.h"
+#include "base/log.h"
+#include "base/secret_source.h"
 #include "record/curl_tls.h"
 #include "record/user_agent.h"
 
@@ -19,11 +21,14 @@ struct curl_transport {
     CURLM *multi;
     struct curl_slist *headers;
     bool has_answered;
+    char *secret; /* the password or the token, as last read; NULL: none */
+    int64_t renewals;
 };
 
 struct transport_request {
     CURL *easy;
     bool done, too_large;
+    int64_t renewals; /* of the secret, when it was sent */
     CURLcode result;
     struct buffer body;
     char problem[CURL_ERROR_SIZE];
@@ -50,24 +55,43 @@ static void set_security(CURL *easy, const struct config_registry *settings)
         /* A proxy of the environment would see the secret. */
         (void)curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
     }
-    if (settings->user != NULL) {
-        (void)curl_easy_setopt(easy, CURLOPT_USERNAME, settings->user);
-        (void)curl_easy_setopt(easy, CURLOPT_PASSWORD, settings->password);
+    leat_tls_set_files(easy, settings->ca, settings->certificate, settings->key);
+}
+
+static void set_credentials(const struct curl_transport *curl, struct transport_request *request)
+{
+    if (curl->settings->user != NULL) {
+        (void)curl_easy_setopt(request->easy, CURLOPT_USERNAME, curl->settings->user);
+        (void)curl_easy_setopt(request->easy, CURLOPT_PASSWORD, curl->secret);
+    } else if (curl->secret != NULL) {
+        (void)curl_easy_setopt(request->easy, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+        (void)curl_easy_setopt(request->easy, CURLOPT_XOAUTH2_BEARER, curl->secret);
     }
-    if (settings->token != NULL) {
-        (void)curl_easy_setopt(easy, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-        (void)curl_easy_setopt(easy, CURLOPT_XOAUTH2_BEARER, settings->token);
+    request->renewals = curl->renewals;
+}
+
+/* Reads the secret's file again, and repeats a refused request if that had an older secret. */
+static bool repeat_if_renewed(struct curl_transport *curl, struct transport_request *request)
+{
+    char *text = NULL;
+    if (curl->settings->secret_file != NULL &&
+        secret_source_file(curl->settings->secret_file, &text) && *text != 0 &&
+        strpbrk(text, "\r\n") == NULL && strcmp(text, curl->secret) != 0) {
+        log_redact(text);
+        free(curl->secret);
+        curl->secret = memory_text(text);
+        curl->renewals++;
     }
-    if (settings->ca != NULL) {
-        (void)curl_easy_setopt(easy, CURLOPT_CAINFO, settings->ca);
-        (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    free(text);
+    if (request->renewals == curl->renewals) {
+        return false;
     }
-    if (settings->certificate != NULL) {
-        (void)curl_easy_setopt(easy, CURLOPT_SSLCERT, settings->certificate);
-        (void)curl_easy_setopt(easy, CURLOPT_SSLKEY, settings->key);
-        /* OpenSSL would otherwise ask the terminal for the password of an encrypted key. */
-        (void)curl_easy_setopt(easy, CURLOPT_KEYPASSWD, "");
-    }
+    (void)curl_multi_remove_handle(curl->multi, request->easy);
+    set_credentials(curl, request);
+    request->done = false;
+    request->body.size = 0;
+    ensure(curl_multi_add_handle(curl->multi, request->easy) == CURLM_OK);
+    return true;
 }
 
 static struct transport_request *start(struct transport *transport, const char *path,
@@ -94,6 +118,7 @@ static struct transport_request *start(struct transport *transport, const char *
         (void)curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, body);
     }
     set_security(easy, curl->settings);
+    set_credentials(curl, request);
     ensure(curl_multi_add_handle(curl->multi, easy) == CURLM_OK);
     return request;
 }
@@ -171,6 +196,9 @@ static enum transport_outcome poll_request(struct transport *transport,
     long status = 0;
     curl_off_t seconds = 0;
     (void)curl_easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
+    if ((status == 401 || status == 403) && repeat_if_renewed(curl, request)) {
+        return TRANSPORT_PENDING;
+    }
     (void)curl_easy_getinfo(request->easy, CURLINFO_RETRY_AFTER, &seconds);
     response->status = (int)status;
     response->retry_after_ms = 1000 * (seconds < 0 ? 0 : seconds > 3600 ? 3600 : seconds);
@@ -196,6 +224,8 @@ struct transport *transport_open_curl(const struct config_registry *settings)
     *curl = (struct curl_transport){.transport = {start, poll_request, release},
                                     .settings = settings,
                                     .multi = curl_multi_init()};
+    const char *secret = settings->user != NULL ? settings->password : settings->token;
+    curl->secret = secret == NULL ? NULL : memory_text(secret);
     for (size_t i = 0; i < sizeof headers / sizeof *headers; i++) {
         curl->headers = curl_slist_append(curl->headers, headers[i]);
     }
@@ -208,6 +238,7 @@ void transport_close_curl(struct transport *transport)
     struct curl_transport *curl = (struct curl_transport *)transport;
     (void)curl_multi_cleanup(curl->multi);
     curl_slist_free_all(curl->headers);
+    free(curl->secret);
     free(curl);
     curl_global_cleanup();
 }

@@ -4,6 +4,8 @@
  * the engine's statuses into the operator's; delivery.c, writes.c and time/ do the work.
  */
 #include "base/log.h"
+#include "base/secret_source.h"
+#include "record/extensions/secrets.h"
 #include "record/extensions/sightings.h"
 #include "task/call_limit.h"
 #include "task/crash.h"
@@ -650,8 +652,22 @@ static unsigned host_sight(leat_context *context, const char *id, unsigned flags
     return warnings_sight(instance_of(context)->task->program->warnings, host_node(context), id,
                           flags);
 }
+static const char *host_secret_file(leat_context *context, const char *name)
+{
+    return parameters_secret_file(instance_of(context)->parameters, name);
+}
+static const char *host_directory(leat_context *context)
+{
+    return instance_of(context)->task->program->config->directory;
+}
+
 static const void *host_extension(leat_context *context, const char *id)
 {
+    static const struct leat_secrets secrets = {host_secret_file, host_directory,
+                                                secret_source_file, secret_source_shell};
+    if (strcmp(id, LEAT_SECRETS) == 0) {
+        return &secrets;
+    }
     static const struct leat_sightings sightings = {host_sight};
     if (strcmp(id, LEAT_CALL_LIMIT) == 0) {
         return &call_limit_extension;

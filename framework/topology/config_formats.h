@@ -29,7 +29,8 @@ static inline struct formats config_compiled(const struct config_formats *format
 }
 
 struct config_registry {
-    const char *url; /* It has no slash at its end. NULL means that there is no registry. */
+    const char *secret_file; /* that `password` or `token` was read from, or NULL */
+    const char *url;         /* It has no slash at its end. NULL means that there is no registry. */
     bool loopback;
     const char *user, *password, *token;
     const char *ca, *certificate, *key;

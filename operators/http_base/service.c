@@ -120,12 +120,19 @@ bool web_service_has_header(const struct web_service *service, const char *heade
 
 /* ---- Credentials ---- */
 
-static leat_status read_aws(struct web_service *service, leat_context *ctx, const char *name)
+/* What the parameters say. */
+struct given {
+    const char *user, *password, *session_token;
+    bool has_command;
+};
+
+static leat_status read_aws(struct web_service *service, leat_context *ctx, const char *name,
+                            struct given *given)
 {
     const char *region = leat_param_string(ctx, "aws_region");
-    service->aws_token = leat_param_string(ctx, "session_token");
+    const char *token = leat_param_string(ctx, "session_token");
     if (*region == 0) {
-        return *service->aws_token == 0
+        return *token == 0
                    ? LEAT_OK
                    : leat_fail(ctx, LEAT_ERR_FATAL, "\"session_token\" needs \"aws_region\"");
     }
@@ -134,28 +141,39 @@ static leat_status read_aws(struct web_service *service, leat_context *ctx, cons
                          "\"aws_region\": expected a region such as eu-west-1, found \"%s\"",
                          region);
     }
-    if (*service->user == 0 || *service->password == 0) {
+    if (given->has_command && (*given->user != 0 || *token != 0)) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "\"token_command\" gives all credentials for AWS; remove \"user\" and "
+                         "\"session_token\"");
+    }
+    if (!given->has_command && (*given->user == 0 || *given->password == 0)) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "\"aws_region\" needs the key's id in \"user\" and its secret in "
-                         "\"password\"");
+                         "\"password\", or \"token_command\"");
     }
-    if (strpbrk(service->aws_token, "\r\n") != NULL) {
+    if (strpbrk(token, "\r\n") != NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "\"session_token\" holds a line break");
     }
-    char suffix[16];
-    (void)snprintf(suffix, sizeof suffix, ":%s", name);
-    return join(ctx, &service->aws_scope, "aws:amz:", region, suffix);
+    given->session_token = token;
+    service->aws_region = region;
+    service->aws_service = name;
+    service->secret_header = NULL;
+    return LEAT_OK;
 }
 
-static leat_status read_credentials(struct web_service *service, leat_context *ctx)
+static leat_status read_credentials(struct web_service *service, leat_context *ctx,
+                                    struct given *given)
 {
     const char *header = leat_param_string(ctx, "secret_header");
-    service->user = leat_param_string(ctx, "user");
-    service->password = leat_param_string(ctx, "password");
-    if (strpbrk(service->password, "\r\n") != NULL) {
+    *given = (struct given){leat_param_string(ctx, "user"), leat_param_string(ctx, "password"),
+                            .has_command = *leat_param_string(ctx, "token_command") != 0};
+    if (given->has_command && *given->password != 0) {
+        return leat_fail(ctx, LEAT_ERR_FATAL, "give either \"password\" or \"token_command\"");
+    }
+    if (strpbrk(given->password, "\r\n") != NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "\"password\" holds a line break");
     }
-    if (strpbrk(service->user, ":\r\n") != NULL) {
+    if (strpbrk(given->user, ":\r\n") != NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "\"user\" holds a colon or a line break; give \"password\" beside it");
     }
@@ -166,13 +184,13 @@ static leat_status read_credentials(struct web_service *service, leat_context *c
                          "or \"Authorization: ApiKey\"");
     }
     if (leat_param_given(ctx, "secret_header") &&
-        (*service->user != 0 || !leat_param_given(ctx, "password"))) {
+        (*given->user != 0 || !(leat_param_given(ctx, "password") || given->has_command))) {
         return leat_fail(ctx, LEAT_ERR_FATAL,
                          "\"secret_header\" needs \"password\", and excludes \"user\"");
     }
-    return *service->user != 0 || *service->password == 0
-               ? LEAT_OK
-               : join(ctx, &service->secret_header, header, " ", service->password);
+    bool has_secret = *given->password != 0 || given->has_command;
+    service->secret_header = *given->user == 0 && has_secret ? header : NULL;
+    return LEAT_OK;
 }
 
 static leat_status object(leat_context *ctx, bool lenient, const char *id, const char *text)
@@ -188,18 +206,20 @@ static leat_status object(leat_context *ctx, bool lenient, const char *id, const
 static leat_status guard_secrets(struct web_service *service, leat_context *ctx, bool lenient,
                                  bool local)
 {
+    const struct web_credentials *credentials = service->credentials;
     const leat_bytes user = user_part(service->url);
     bool authorized = web_service_has_header(service, "Authorization:");
     bool exposed = service->plain && !local;
     /* curl obeys http_proxy even for loopback, and a proxy reads all of a plain request. */
     service->direct =
-        service->plain && (local || authorized || user.data != NULL || *service->user != 0);
-    if (exposed && *service->password != 0) {
-        return leat_fail(ctx, LEAT_ERR_FATAL,
-                         "\"password\" would go over the network unencrypted: use https://");
+        service->plain && (local || authorized || user.data != NULL || *credentials->now.user != 0);
+    if (exposed && (*credentials->now.password != 0 || credentials->command != NULL)) {
+        return leat_fail(
+            ctx, LEAT_ERR_FATAL, "%s would go over the network unencrypted: use https://",
+            credentials->command != NULL ? "the token of \"token_command\"" : "\"password\"");
     }
     if (user.data != NULL) {
-        TRY(object(ctx, lenient && *service->user == 0, "url_password",
+        TRY(object(ctx, lenient && *credentials->now.user == 0, "url_password",
                    "\"url\" holds a user or a password; give \"user\" and \"password\" beside "
                    "it, the latter like {\"file\": \"secrets/shop\"}"));
     }
@@ -244,13 +264,18 @@ static leat_status read_files(struct web_service *service, leat_context *ctx,
 leat_status web_service_init(struct web_service *service, leat_context *ctx,
                              const struct web_options *options)
 {
-    *service = (struct web_service){.aws_token = ""};
+    *service = (struct web_service){0};
+    struct given given;
     bool local = false;
     TRY(read_url(service, ctx, options, &local));
     TRY(read_headers(service, ctx, options->templates));
-    TRY(read_credentials(service, ctx));
+    TRY(read_credentials(service, ctx, &given));
     if (options->aws_service != NULL) {
-        TRY(read_aws(service, ctx, options->aws_service));
+        TRY(read_aws(service, ctx, options->aws_service, &given));
+    }
+    service->credentials = credentials_create(ctx, given.user, given.password, given.session_token);
+    if (service->credentials == NULL) {
+        return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
     TRY(guard_secrets(service, ctx, options->lenient, local));
     return read_files(service, ctx, options);
@@ -264,8 +289,7 @@ void web_service_finish(struct web_service *service)
     free(service->headers);
     template_free(service->url_template);
     query_finish(&service->query);
-    free(service->aws_scope);
-    free(service->secret_header);
+    credentials_destroy(service->credentials);
     free(service->ca);
     free(service->certificate);
     free(service->key);
@@ -314,6 +338,22 @@ static void hide_basic(leat_context *ctx, char *text, leat_bytes pair)
     hide(text, encoded, leat_base64_size(pair.size));
 }
 
+/* The host knows neither a renewed secret nor one whose end is cut off. */
+static void hide_secrets(leat_context *ctx, char *text, const struct web_secrets *secrets)
+{
+    if (secrets->user == NULL) {
+        return;
+    }
+    hide(text, secrets->password, strlen(secrets->password));
+    hide(text, secrets->session_token, strlen(secrets->session_token));
+    if (*secrets->user != 0) {
+        size_t size = strlen(secrets->user) + 1 + strlen(secrets->password);
+        char *joined = leat_scratch(ctx, size + 1);
+        (void)stpcpy(stpcpy(stpcpy(joined, secrets->user), ":"), secrets->password);
+        hide_basic(ctx, text, (leat_bytes){joined, size});
+    }
+}
+
 void web_service_hide(const struct web_service *service, leat_context *ctx, char *text)
 {
     for (size_t i = 0; i < service->header_count; i++) {
@@ -325,18 +365,12 @@ void web_service_hide(const struct web_service *service, leat_context *ctx, char
     }
     hide_path(text, service->url);
     hide_words(text, service->url + strcspn(service->url, "?"), "?&=#");
-    /* The host cannot find a secret whose end is cut off, so these are hidden here too. */
-    hide(text, service->password, strlen(service->password));
-    hide(text, service->aws_token, strlen(service->aws_token));
-    leat_bytes pair = user_part(service->url);
+    hide_secrets(ctx, text, &service->credentials->now);
+    hide_secrets(ctx, text, &service->credentials->before);
+    const leat_bytes pair = user_part(service->url);
     if (pair.data != NULL) {
         hide_words(text, scratch_copy(ctx, pair.data, pair.size).data, ":");
         hide_basic(ctx, text, pair);
-    } else if (*service->user != 0) {
-        pair.size = strlen(service->user) + 1 + strlen(service->password);
-        char *joined = leat_scratch(ctx, pair.size + 1);
-        (void)stpcpy(stpcpy(stpcpy(joined, service->user), ":"), service->password);
-        hide_basic(ctx, text, (leat_bytes){joined, pair.size});
     }
 }
 
@@ -382,9 +416,6 @@ leat_status web_request_init(struct web_request *request, const struct web_servi
         if (header.data != NULL) {
             request->headers = web_prepend(ctx, request->headers, header.data);
         }
-    }
-    if (service->secret_header != NULL) {
-        web_request_add_header(request, service, ctx, service->secret_header);
     }
     return status;
 }

@@ -6,6 +6,7 @@
 #ifndef LEAT_WEB_SERVICE_H
 #define LEAT_WEB_SERVICE_H
 
+#include "http_base/credentials.h"
 #include "http_base/template.h"
 
 #include <curl/curl.h>
@@ -16,6 +17,8 @@
 #define WEB_PARAMS                                                                                 \
     {"headers", LEAT_PARAM_LIST, "", "further headers, each as \"Name: value\""},                  \
     {"password", LEAT_PARAM_SECRET, "", "the password of \"user\", or else a token"},              \
+    {"token_command", LEAT_PARAM_STRING, "",                                                       \
+     "in place of \"password\": a shell command that prints a token, or credentials of AWS"},      \
     {"user", LEAT_PARAM_STRING, "", "for basic authentication, with \"password\""},                \
     {"secret_header", LEAT_PARAM_STRING, "Authorization: Bearer",                                  \
      "without \"user\": the header that is sent with a blank and \"password\" behind it"},         \
@@ -32,7 +35,7 @@
 struct web_options {
     const char *directory;   /* where relative paths begin; NULL is the current directory */
     bool for_operator;       /* The host knows that directory. */
-    const char *aws_service; /* "s3" or "es"; NULL if the plugin lacks WEB_AWS_PARAMS */
+    const char *aws_service; /* such as "s3"; NULL if the plugin lacks WEB_AWS_PARAMS */
     bool templates;          /* `url` and `headers` may hold :key and the other parameters. */
     /** Secrets in `url`, and in an Authorization header for http://, only cause warnings. That is
      * for `http`, which was released so. */
@@ -41,10 +44,10 @@ struct web_options {
 
 /** Other files only read the fields. The strings live as long as the plugin's parameters. */
 struct web_service {
-    const char *url, *user, *password;
-    const char *aws_token;
-    char *aws_scope;               /* "aws:amz:REGION:SERVICE"; NULL: nothing is signed */
-    char *secret_header;           /* the whole line; NULL: none */
+    const char *url;
+    struct web_credentials *credentials;  /* They change, also through a const service. */
+    const char *aws_region, *aws_service; /* The region is NULL if nothing is signed. */
+    const char *secret_header; /* what stands before the password; NULL: no such header is sent */
     char *ca, *certificate, *key;  /* NULL: not given */
     bool plain;                    /* The address begins with http://. */
     bool direct;                   /* No proxy may see the requests. */
@@ -83,13 +86,13 @@ struct web_request {
     bool once; /* curl must not send it again by itself when a used connection turns out dead. */
 };
 
-/** Makes a GET of `url` with `headers` and the credentials. `record` fills the templates, and is
+/** Makes a GET of `url` with `headers`. `record` fills the templates, and is
  * NULL without them. LEAT_ERR_RECORD: a value cannot stand there; `url` is then NULL if that value
  * is in the address. */
 leat_status web_request_init(struct web_request *request, const struct web_service *service,
                              leat_context *ctx, const leat_record *record);
 /** Appends a path that begins with a slash and is encoded already, perhaps with a query. A query of
- * `url` stays at the end. For AWS, encode with template_encode and "-._~/", and sort the query. */
+ * `url` stays at the end. For AWS, encode with template_encode and "-._~/". */
 void web_request_append(struct web_request *request, leat_context *ctx, const char *path);
 /** Adds "Name: value", which outlives the request, unless `headers` has that name. */
 void web_request_add_header(struct web_request *request, const struct web_service *service,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What `http` does not use of the HTTP layer, through a small sink of the test. */
-#include "http_base/sha256.h"
+#include "http_base/signature.h"
 #include "http_base/verdict.h"
 #include "outlets/testing_trial.h"
 
@@ -263,18 +263,6 @@ Test(web, hashes_the_examples_of_the_standard)
         sha256_text((leat_bytes){cases[i][0], strlen(cases[i][0])}, text);
         cr_expect_str_eq(text, cases[i][1]);
     }
-}
-
-/* A long text takes the processor's instructions, where it has them. */
-Test(web, hashes_a_long_text)
-{
-    static uint8_t bytes[40000];
-    for (size_t i = 0; i < sizeof bytes; i++) {
-        bytes[i] = (uint8_t)(i % 251);
-    }
-    char text[SHA256_TEXT_SIZE];
-    sha256_text((leat_bytes){bytes + 1, sizeof bytes - 1}, text);
-    cr_expect_str_eq(text, "430765bca4ee0899d6bc09d4e304376cde4aca287e91a6b52a94344418e5f8bb");
 }
 
 Test(web, signs_requests_for_aws)

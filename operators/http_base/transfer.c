@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "http_base/transfer.h"
 
-#include "http_base/sha256.h"
+#include "base/try.h"
+#include "http_base/signature.h"
 #include "record/curl_tls.h"
 #include "record/user_agent.h"
 
@@ -58,28 +59,9 @@ static int note_sending(void *opaque, char *server, char *client, int server_por
 
 static void set_security(CURL *curl, const struct web_service *service)
 {
-    const char *authorities = getenv("SSL_CERT_FILE"); /* Unlike OpenSSL, libcurl ignores it. */
-    if (service->ca != NULL) {
-        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, service->ca);
-        (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
-    } else if (authorities != NULL && *authorities != 0) {
-        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
-    }
-    if (service->certificate != NULL) {
-        (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, service->certificate);
-        (void)curl_easy_setopt(curl, CURLOPT_SSLKEY, service->key);
-        /* OpenSSL would otherwise ask the terminal for the password of an encrypted key. */
-        (void)curl_easy_setopt(curl, CURLOPT_KEYPASSWD, "");
-    }
+    leat_tls_set_files(curl, service->ca, service->certificate, service->key);
     if (service->direct) {
         (void)curl_easy_setopt(curl, CURLOPT_PROXY, "");
-    }
-    if (*service->user != 0) {
-        (void)curl_easy_setopt(curl, CURLOPT_USERNAME, service->user);
-        (void)curl_easy_setopt(curl, CURLOPT_PASSWORD, service->password);
-    }
-    if (service->aws_scope != NULL) {
-        (void)curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, service->aws_scope);
     }
     /* Without this, a request that times out waits for the thread that resolves the name. */
     (void)curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
@@ -117,33 +99,26 @@ void web_transfer_finish(struct web_transfer *transfer)
 
 /* ---- A request ---- */
 
-static struct curl_slist *prepend_pair(leat_context *ctx, struct curl_slist *list, const char *name,
-                                       const char *value)
-{
-    char *header = leat_scratch(ctx, strlen(name) + strlen(value) + 1);
-    (void)stpcpy(stpcpy(header, name), value);
-    return web_prepend(ctx, list, header);
-}
-
 static struct curl_slist *list_headers(const struct web_service *service, leat_context *ctx,
                                        const struct web_request *request, bool has_body)
 {
-    struct curl_slist *list = request->headers;
-    if (has_body && !web_service_has_header(service, "Content-Type:")) {
-        list = web_prepend(
-            ctx, list, request->type != NULL ? request->type : "Content-Type: application/json");
+    struct web_request all = *request;
+    all.body = has_body ? request->body : (leat_bytes){"", 0};
+    if (has_body) {
+        web_request_add_header(&all, service, ctx,
+                               request->type != NULL ? request->type
+                                                     : "Content-Type: application/json");
     }
-    /* Else curl waits for permission before a long body. But libcurl 7.88 would sign this header,
-       though it does not send it. */
-    if (service->aws_scope == NULL) {
-        return web_prepend(ctx, list, "Expect:");
+    if (service->secret_header != NULL) {
+        const char *password = service->credentials->now.password;
+        char *header = leat_scratch(ctx, strlen(service->secret_header) + strlen(password) + 2);
+        (void)stpcpy(stpcpy(stpcpy(header, service->secret_header), " "), password);
+        web_request_add_header(&all, service, ctx, header);
     }
-    char hash[SHA256_TEXT_SIZE];
-    sha256_text(has_body ? request->body : (leat_bytes){0}, hash);
-    list = prepend_pair(ctx, list, "x-amz-content-sha256: ", hash);
-    return *service->aws_token == 0
-               ? list
-               : prepend_pair(ctx, list, "x-amz-security-token: ", service->aws_token);
+    /* Else curl waits for permission before a long body. */
+    return web_prepend(
+        ctx, service->aws_region == NULL ? all.headers : signature_add(service, ctx, &all),
+        "Expect:");
 }
 
 void web_begin(struct web_transfer *transfer, leat_context *ctx, const struct web_request *request)
@@ -156,6 +131,12 @@ void web_begin(struct web_transfer *transfer, leat_context *ctx, const struct we
     transfer->answer = (struct web_answer){.body = {"", 0}};
     transfer->limit = request->answer_limit > LEAST_LIMIT ? request->answer_limit : LEAST_LIMIT;
     transfer->unsent = body;
+    const struct web_credentials *credentials = transfer->service->credentials;
+    transfer->changes = credentials->changes;
+    if (*credentials->now.user != 0 && transfer->service->aws_region == NULL) {
+        (void)curl_easy_setopt(curl, CURLOPT_USERNAME, credentials->now.user);
+        (void)curl_easy_setopt(curl, CURLOPT_PASSWORD, credentials->now.password);
+    }
     if (has_body) {
         const void *whole = body.size > 0 ? body.data : "";
         (void)curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request->once ? NULL : whole);
@@ -262,6 +243,54 @@ leat_status web_end(struct web_transfer *transfer, leat_context *ctx, CURLcode c
     return LEAT_OK;
 }
 
+/* ---- Credentials that expire ---- */
+
+leat_status web_authorize(struct web_transfer *transfer, leat_context *ctx)
+{
+    struct web_credentials *credentials = transfer->service->credentials;
+    transfer->answer = (struct web_answer){.body = {"", 0}};
+    return credentials_update(credentials, ctx)
+               ? LEAT_OK
+               : fail(transfer, ctx, LEAT_ERR_FATAL, "%s", credentials->failure);
+}
+
+/* A 403 without these signs may as well concern one resource. */
+static bool says_expired(const struct web_answer *answer)
+{
+    static const char *const codes[] = {"ExpiredToken",          "InvalidToken",
+                                        "TokenRefreshRequired",  "InvalidAccessKeyId",
+                                        "SignatureDoesNotMatch", NULL};
+    return answer->status == 401 ||
+           (answer->status == 403 && strcasestr(answer->body.data, "expired") != NULL) ||
+           (answer->status / 100 == 4 && web_has_code(answer, codes));
+}
+
+leat_status web_renew(struct web_transfer *transfer, leat_context *ctx, bool *again)
+{
+    struct web_credentials *credentials = transfer->service->credentials;
+    struct web_answer *answer = &transfer->answer;
+    bool is_second = *again, expired = says_expired(answer);
+    *again = false;
+    if (!expired && answer->status != 403) {
+        credentials_note_accepted(credentials);
+        return LEAT_OK;
+    }
+    /* Another transfer may have renewed them since this request left. */
+    if (!is_second && transfer->changes == credentials->changes &&
+        !credentials_renew(credentials, ctx)) {
+        answer->sent = false;
+        return fail(transfer, ctx, LEAT_ERR_RETRY, "HTTP status %ld, and no new credentials: %s",
+                    answer->status, credentials->failure);
+    }
+    *again = transfer->changes != credentials->changes;
+    if (*again || (expired && credentials_note_expired(credentials))) {
+        answer->sent = false;
+        return fail(transfer, ctx, LEAT_ERR_RETRY, "HTTP status %ld: the credentials have expired",
+                    answer->status);
+    }
+    return LEAT_OK;
+}
+
 /* ---- A service that only ever hangs up ---- */
 
 /* Shakes hands by TLS with the service's port, sends nothing, and listens for an alert. */
@@ -337,9 +366,18 @@ bool web_needs_probe(const struct web_transfer *transfer)
 leat_status web_send(struct web_transfer *transfer, leat_context *ctx,
                      const struct web_request *request)
 {
-    web_begin(transfer, ctx, request);
-    leat_status status = web_end(transfer, ctx, curl_easy_perform(transfer->curl));
-    return status == LEAT_ERR_RETRY && web_needs_probe(transfer)
-               ? web_probe(transfer, ctx, request->deadline_ms)
-               : status;
+    TRY(web_authorize(transfer, ctx));
+    for (bool again = false;;) {
+        web_begin(transfer, ctx, request);
+        leat_status status = web_end(transfer, ctx, curl_easy_perform(transfer->curl));
+        if (status != LEAT_OK) {
+            return status == LEAT_ERR_RETRY && web_needs_probe(transfer)
+                       ? web_probe(transfer, ctx, request->deadline_ms)
+                       : status;
+        }
+        status = web_renew(transfer, ctx, &again);
+        if (!again) {
+            return status;
+        }
+    }
 }

@@ -11,7 +11,7 @@ struct web_answer {
     long status;     /* 0 without an answer */
     leat_bytes body; /* never null, and followed by a NUL */
     bool cut;        /* The body was longer than `answer_limit`. */
-    bool sent;       /* False: no byte of the request has left, so it cannot have had an effect. */
+    bool sent;       /* False: it had no effect, since it has not left or its token had expired. */
     bool lasts;      /* The status is 307, and has been for too long to pass. */
     int64_t retry_after_ms; /* the pause that an answer above 299 asks for, or 0 */
 };
@@ -31,6 +31,7 @@ struct web_transfer {
     bool has_answered;                /* The service has answered some request of this transfer. */
     bool has_accepted;                /* It has answered one with 2xx. */
     int64_t redirects, redirected_ms; /* how many answers in a row were 307, and since when */
+    int64_t changes;                  /* of the credentials, when the request began */
     char reason[CURL_ERROR_SIZE];
 };
 
@@ -50,6 +51,13 @@ leat_status web_send(struct web_transfer *transfer, leat_context *ctx,
  * added, and web_end with the result of its message. Both belong in one callback of the plugin. */
 void web_begin(struct web_transfer *transfer, leat_context *ctx, const struct web_request *request);
 leat_status web_end(struct web_transfer *transfer, leat_context *ctx, CURLcode code);
+/** Comes before web_begin, and runs `token_command` if it is time. LEAT_ERR_FATAL: there are no
+ * credentials. */
+leat_status web_authorize(struct web_transfer *transfer, leat_context *ctx);
+/** Comes after a web_end with LEAT_OK, and renews credentials that the service has refused.
+ * LEAT_OK: the answer stands. Otherwise it is LEAT_ERR_RETRY, and `*again` tells that new
+ * credentials are there. It is false for a new request, and keeps its value between the tries. */
+leat_status web_renew(struct web_transfer *transfer, leat_context *ctx, bool *again);
 /** Whether the last request failed as it would by a fault of TLS that only web_probe can tell. */
 bool web_needs_probe(const struct web_transfer *transfer);
 /** Opens one more connection, for a second at most. Returns LEAT_ERR_FATAL if TLS is at fault, and

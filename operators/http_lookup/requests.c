@@ -34,6 +34,7 @@ struct slot {
     struct web_transfer *transfer;
     struct web_request request;
     int64_t next_try_ms, last_try_ms, pause_ms;
+    bool renewed;        /* as `again` of web_renew */
     const char *failure; /* why the last try failed */
 };
 
@@ -134,6 +135,7 @@ static leat_status judge(struct batch *batch, struct slot *slot, CURLcode code)
 {
     struct web_transfer *transfer = slot->transfer;
     leat_status status = web_end(transfer, batch->ctx, code);
+    status = status == LEAT_OK ? web_renew(transfer, batch->ctx, &slot->renewed) : status;
     if (status == LEAT_ERR_RETRY && !batch->pool->has_answered && !batch->has_probed &&
         web_needs_probe(transfer)) {
         batch->has_probed = true;
@@ -272,6 +274,7 @@ static void take_record(struct batch *batch, struct slot *slot, int64_t now_ms)
             slot->next_try_ms = now_ms;
             slot->last_try_ms = now_ms + batch->lookup->timeout_ms;
             slot->pause_ms = FIRST_PAUSE_MS;
+            slot->renewed = false;
             slot->failure = "the service has asked for a pause by Retry-After";
         }
     }
@@ -283,6 +286,10 @@ static void begin_try(struct batch *batch, struct slot *slot, int64_t now_ms)
     const struct web_service *service = &batch->lookup->service;
     if (transfer->curl != NULL || web_transfer_init(transfer, service, batch->ctx) == LEAT_OK) {
         transfer->service = service; /* The instance that used the transfer last may be closed. */
+        if (web_authorize(transfer, batch->ctx) != LEAT_OK) {
+            give_failure(batch, slot, LEAT_ERR_FATAL, transfer->failure);
+            return;
+        }
         slot->request.deadline_ms = now_ms + batch->lookup->timeout_ms;
         web_begin(transfer, batch->ctx, &slot->request);
         if (curl_multi_add_handle(batch->pool->multi, transfer->curl) == CURLM_OK) {

@@ -9,28 +9,15 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/secret_source.h"
 #include "record/base64.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <jansson.h>
-#include <poll.h>
 #include <pthread.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-enum {
-    TOKEN_SIZE = 64 * 1024,
-    COMMAND_MS = 15000, /* Closing a handle waits for the command, and must not look like a hang. */
-    SOON_MS = 1000,
-    UNKNOWN_LIFE_MS = 120000,
-    LONGEST_LIFE_S = 86400,
-    WARN_AGAIN_MS = 10000
-};
+enum { SOON_MS = 1000, UNKNOWN_LIFE_MS = 120000, LONGEST_LIFE_S = 86400, WARN_AGAIN_MS = 10000 };
 
 struct kafka_token {
     char *file;
@@ -48,92 +35,6 @@ struct kafka_token {
 static int64_t now_ms(void)
 {
     return clock_monotonic_ms(clock_system());
-}
-
-/* ---- Reading the source ---- */
-
-static enum status read_all(int file, int64_t until_ms, struct buffer *text, struct error *error)
-{
-    for (;;) {
-        struct pollfd ready = {.fd = file, .events = POLLIN};
-        int64_t rest_ms = until_ms - now_ms();
-        if (rest_ms <= 0 || poll(&ready, 1, (int)rest_ms) == 0) {
-            return token_error(error, "no token within %d s", COMMAND_MS / 1000);
-        }
-        char part[4096];
-        ssize_t size = read(file, part, sizeof part);
-        if (size == 0) {
-            return STATUS_OK;
-        }
-        if (size < 0 && errno != EINTR && errno != EAGAIN) {
-            return token_error(error, "%s", strerror(errno));
-        }
-        buffer_append(text, part, size < 0 ? 0 : (size_t)size);
-        if (text->size > TOKEN_SIZE) {
-            return token_error(error, "expected a token of at most 64 KiB, found more");
-        }
-    }
-}
-
-static enum status read_file(const char *path, struct buffer *text, struct error *error)
-{
-    int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (file < 0) {
-        return token_error(error, "%s", strerror(errno));
-    }
-    enum status status = read_all(file, now_ms() + COMMAND_MS, text, error);
-    (void)close(file);
-    return status;
-}
-
-/* The child gets a process group, so that a timeout ends its children too, and default signals,
-   since librdkafka's threads block them all. Returns an errno. */
-static int spawn(char *const *command, int output, pid_t *child)
-{
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    sigset_t signals;
-    ensure(posix_spawn_file_actions_init(&files) == 0 && posix_spawnattr_init(&attributes) == 0);
-    ensure(posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO) == 0);
-    ensure(posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
-#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 34 /* LMDB opens its data without O_CLOEXEC. */
-    ensure(posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1) == 0);
-#endif
-    ensure(sigemptyset(&signals) == 0 && posix_spawnattr_setsigmask(&attributes, &signals) == 0);
-    ensure(sigfillset(&signals) == 0 && posix_spawnattr_setsigdefault(&attributes, &signals) == 0);
-    ensure(posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
-                                                     POSIX_SPAWN_SETSIGDEF) == 0);
-    int code = posix_spawn(child, command[0], &files, &attributes, command, environ);
-    (void)posix_spawnattr_destroy(&attributes);
-    (void)posix_spawn_file_actions_destroy(&files);
-    return code;
-}
-
-static enum status run_command(char *const *command, struct buffer *text, struct error *error)
-{
-    int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0) {
-        return token_error(error, "%s", strerror(errno));
-    }
-    pid_t child = 0;
-    int code = spawn(command, ends[1], &child);
-    (void)close(ends[1]);
-    int64_t until_ms = now_ms() + COMMAND_MS;
-    enum status status = code == 0 ? read_all(ends[0], until_ms, text, error)
-                                   : token_error(error, "%s: %s", command[0], strerror(code));
-    (void)close(ends[0]);
-    int outcome = 0;
-    while (code == 0 && waitpid(child, &outcome, WNOHANG) == 0) {
-        if (status != STATUS_OK || now_ms() >= until_ms) {
-            (void)kill(-child, SIGKILL);
-        }
-        clock_sleep_ms(clock_system(), 2);
-    }
-    if (status == STATUS_OK && outcome != 0) {
-        return WIFEXITED(outcome) ? token_error(error, "exit code %d", WEXITSTATUS(outcome))
-                                  : token_error(error, "ended by signal %d", WTERMSIG(outcome));
-    }
-    return status;
 }
 
 /* ---- Understanding it ---- */
@@ -197,8 +98,8 @@ static enum status take_token(struct kafka_token *token, const char *text, const
 static enum status renew(struct kafka_token *token, struct error *error)
 {
     struct buffer text = {0};
-    enum status status = token->file != NULL ? read_file(token->file, &text, error)
-                                             : run_command(token->command, &text, error);
+    enum status status = token->file != NULL ? secret_source_read(token->file, &text, error)
+                                             : secret_source_run(token->command, &text, error);
     if (status == STATUS_OK) {
         json_t *answer = json_loads(buffer_text(&text), 0, NULL);
         status =

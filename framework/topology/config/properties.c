@@ -132,6 +132,13 @@ enum status config_read_secret(const struct config_reader *reader, const struct 
     return status;
 }
 
+const char *config_secret_file(const struct config_reader *reader, const struct config_node *node)
+{
+    const struct config_node *from =
+        node == NULL || node->kind != NODE_OBJECT ? NULL : config_node_child(node, "file");
+    return from == NULL || from->kind != NODE_TEXT ? NULL : config_join(reader, from, from->text);
+}
+
 /* Files that librdkafka opens: relative to the topology file like every path in it. */
 static bool is_path(const char *name, const char *value)
 {

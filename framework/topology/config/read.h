@@ -50,6 +50,8 @@ enum status config_read_properties(const struct config_reader *reader,
 /** Reads {"env": NAME} or {"file": PATH}; from then on the log hides the text. */
 enum status config_read_secret(const struct config_reader *reader, const struct config_node *node,
                                const char **secret, struct error *error);
+/** The file of a secret that config_read_secret has accepted. NULL for a variable or no node. */
+const char *config_secret_file(const struct config_reader *reader, const struct config_node *node);
 
 /* config/set.c */
 /** Applies --broker and every --set to the tree. */

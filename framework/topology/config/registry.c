@@ -81,6 +81,8 @@ enum status config_check_registry(const struct config_reader *reader, struct con
         check_url(reader, section, registry, error) != STATUS_OK) {
         return STATUS_BAD_CONFIG;
     }
+    registry->secret_file =
+        config_secret_file(reader, token != NULL ? token : config_node_child(section, "password"));
     const char *const keys[] = {"ca", "certificate", "key"};
     const char *const paths[] = {registry->ca, registry->certificate, registry->key};
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {

@@ -142,6 +142,7 @@ static enum status read_param(const struct config_reader *reader, const struct c
                                      "expected SQL in a string or as a list of its lines, found a "
                                      "file; {\"file\": ...} is for secrets");
         }
+        param->file = status == STATUS_OK ? config_secret_file(reader, node) : NULL;
         return status;
     }
     if (node->kind == NODE_NULL || object) {

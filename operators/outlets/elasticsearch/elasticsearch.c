@@ -319,10 +319,10 @@ static leat_status post(struct attempt *attempt, size_t size)
     struct outlet *outlet = attempt->outlet;
     struct web_request request;
     leat_status status = web_request_init(&request, &outlet->service, attempt->ctx, NULL);
-    /* libcurl signs the query as it is given, but AWS signs its encoded form. */
+    /* AWS signs the encoded form of a query, so it gets that. */
     web_request_append(
         &request, attempt->ctx,
-        outlet->service.aws_scope == NULL
+        outlet->service.aws_region == NULL
             ? "/_bulk?filter_path=errors,items.*.status,items.*.error,items.*._index"
             : "/_bulk?filter_path=errors%2Citems.%2A.status%2Citems.%2A.error%2Citems.%2A._index");
     request.method = "POST";

@@ -2,13 +2,14 @@
 #include "outlets/files/bucket.h"
 
 #include "base/try.h"
+#include "http_base/signature.h"
 #include "http_base/verdict.h"
 #include "record/extensions/sink_probe.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* libcurl signs the address as it is given, and S3 expects one encoding of it. So the user's own is
+/* The address is signed as it is given, and S3 expects one encoding of it. So the user's own is
    undone here. */
 static leat_status read_prefix(struct bucket *bucket, leat_context *ctx)
 {
@@ -81,7 +82,7 @@ static bool may_pass(const struct web_answer *answer)
 static const char *advise(const struct web_answer *answer)
 {
     if (web_has_code(answer, CODES("ExpiredToken", "InvalidToken", "TokenRefreshRequired"))) {
-        return " (renew \"session_token\")";
+        return " (renew the file of \"session_token\" in time, or use \"token_command\")";
     }
     if (web_has_code(answer, CODES("RequestTimeTooSkewed"))) {
         return " (set this machine's clock)";
@@ -144,6 +145,7 @@ leat_status bucket_put(struct bucket *bucket, leat_context *ctx, const char *nam
     struct web_request request;
     leat_status status = web_request_init(&request, &bucket->service, ctx, NULL);
     web_request_add_header(&request, &bucket->service, ctx, "If-None-Match: *");
+    web_request_add_header(&request, &bucket->service, ctx, signature_checksum(ctx, bytes));
     request.method = "PUT";
     request.url = address_of(bucket, ctx, name);
     request.type = bucket->type;

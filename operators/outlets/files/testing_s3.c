@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "http_base/sha256.h"
+#include "http_base/signature.h"
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>

@@ -201,9 +201,7 @@ static void name_batch(const struct web_service *service, leat_context *ctx,
     const char *id = key + strlen(KEY_HEADER);
     request->url = fill(ctx, service->url, service->url + template_origin_size(service->url), id);
     for (struct curl_slist *item = request->headers; item != NULL; item = item->next) {
-        if (item->data != service->secret_header) {
-            item->data = fill(ctx, item->data, header_value(item->data), id);
-        }
+        item->data = fill(ctx, item->data, header_value(item->data), id);
     }
     web_request_add_header(request, service, ctx, key);
 }
