@@ -150,7 +150,7 @@ static void put_entry(struct list_cache *cache, struct entry entry)
 static void put_copy(struct list_cache *cache, struct list_items items)
 {
     size_t array_size = items.count * sizeof *items.ends, size = 2 * array_size + items.text.size;
-    uint32_t *ends = malloc(size);
+    uint32_t *ends = size == 0 ? NULL : malloc(size);
     if (ends != NULL) {
         items.ends = memcpy(ends, items.ends, array_size);
         items.hashes = memcpy(ends + items.count, items.hashes, array_size);
