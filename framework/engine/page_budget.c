@@ -8,7 +8,7 @@ enum { LEAST_BUDGET = 64 << 20 };
 size_t page_budget_share(const struct environment *env, const struct assignment *assignment,
                          enum page_limit limit)
 {
-    size_t allowed = (size_t)larger(env->config->commit.size, LEAST_BUDGET) / (size_t)limit;
+    size_t allowed = (size_t)larger(env->config->commit.size, LEAST_BUDGET) / 2 * (size_t)limit;
     size_t used = 0;
     size_t stores = 0;
     FOR_EACH_TASK (assigned, assignment) {

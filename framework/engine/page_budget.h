@@ -12,8 +12,8 @@
 
 #include "engine/assignment.h"
 
-/** How much of the budget may be used before the shares apply. */
-enum page_limit { PAGES_WHOLE_BUDGET = 1, PAGES_HALF_BUDGET = 2 };
+/** How many halves of the budget may be used before the shares apply. */
+enum page_limit { PAGES_HALF_BUDGET = 1, PAGES_WHOLE_BUDGET = 2, PAGES_TWICE_BUDGET = 4 };
 
 static inline size_t page_memory_of(const struct assigned_task *assigned)
 {

@@ -292,7 +292,7 @@ static bool check_pages(struct restore *restore)
     const struct assignment *assignment = restore->assignment;
     page_budget_release(assignment, page_budget_share(restore->env, assignment, PAGES_HALF_BUDGET));
     restore->pages_full = memory > page_budget_share(restore->env, assignment, PAGES_HALF_BUDGET);
-    return memory > page_budget_share(restore->env, assignment, PAGES_WHOLE_BUDGET);
+    return memory > page_budget_share(restore->env, assignment, PAGES_TWICE_BUDGET);
 }
 
 /* The store has committed all that was read. */
@@ -500,23 +500,15 @@ static void warn_unused(struct restore *restore, const char *table)
     }
 }
 
-/* Compaction may leave any number of changes between two markers, so a batch may have to end amid
-   them. The store then keeps the position of the last marker, and is not complete. After a crash
-   the same changes are replayed again. A store that may not belong to this changelog must stay as
-   it is, so it is rebuilt instead. */
+/* A store commits only at a marker (I2), and compaction may leave any number of changes between two
+   of them. If those do not fit in memory, the store is rebuilt, which takes little. */
 static enum status replay_entry(struct restore *restore, uint32_t table, struct bytes key,
                                 struct bytes value, struct error *error)
 {
     TRY(write_entry(restore, table, key, value, error));
-    if (!check_pages(restore)) {
-        return STATUS_OK;
-    }
-    if (restore->follows ? is_in_doubt(restore) : restore->unverified) {
-        return diverge(restore, "compaction has removed its commit marker, and it lacks more "
-                                "changes than fit in memory");
-    }
-    restore->committed_us = 0; /* A copy becomes readable again at the next marker. */
-    return commit_batch(restore, false, error);
+    return check_pages(restore)
+               ? diverge(restore, "more changes lie between two commit markers than fit in memory")
+               : STATUS_OK;
 }
 
 static enum status replay_change(struct restore *restore, const struct broker_record *record,
