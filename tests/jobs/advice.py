@@ -30,6 +30,10 @@ def updates(advice, params, table):
     return setting("adds_up_updates", advice, {"sources": UPDATES, "n": count("a", params=params, by="x")}, "n", table=table)
 
 
+def lines(pattern):
+    return {"sources": {"a": {"format": {"type": "regex", "pattern": pattern, "columns": ["x"]}}}}
+
+
 REKEYED = {"k": sql("b", REKEY)}
 CASES = [
     setting("declared", 'set "history"', {"j": lookup()}, "j", params=HISTORY),
@@ -39,6 +43,7 @@ CASES = [
             {"n": count("a", params=(SESSION := {"window": "session", "gap": "1m", "emit": "update"}))},
             "n", params=SESSION | {"window_key": True}),
     Case("undeclared", "call leat_declare_input", {"n": node(SCRIPT, {"left": "a"})}, {"n": keyed("a")}),
+    Case("lazy_pattern", "[^ ]*", {**lines("^(.*?) "), "s": sql("a")}, lines("^([^ ]*) ")),
     Case("part_plugin", 'write "where"', {"n": node("part_rows", "a")}, {"n": sql("a", where="x")}),
     setting("per_partition", '"per_partition"', {"n": count("a", per_partition=True)}, "n", per_partition=None),
     setting("arrival", 'remove "order"', {"n": keyed("a", by="x", order="arrival")}, "n", order=None),

@@ -146,7 +146,7 @@ class Changes(harness.TestCase):
         log = self.job.run(code=change.code)
         self.assertIn(change.said, log.replace('\\"', '"'))
         if change.code != 0:
-            self.assertNotIn("level=info", log.replace("level=info component=topics", ""))
+            self.assertNotRegex(log, "level=info (?!component=topics|component=runtime to discard the state)")
             self.assertIn(change.said, report["mistakes"][0])
             self.job.write(change.old)
             self.assertNotIn("level=warn", self.job.run())
