@@ -90,11 +90,12 @@ static bool is_fault_of_set_up(const struct result *result)
     }
 }
 
-/* OpenSearch does not name the processor, and gives some of their failures the status 500. */
-static bool is_fault_in_pipeline(const leat_json_field *error)
+/* OpenSearch does not name the processor, and gives some of their failures the status 500. With
+   that status, a named processor may as well have failed because a node is away. */
+static bool is_fault_in_pipeline(const struct result *result)
 {
-    const struct cause cause = read_cause(error);
-    return cause.of_processor ||
+    const struct cause cause = read_cause(&result->error);
+    return (cause.of_processor && result->status == 400) ||
            begins_with_any(cause.type,
                            WORDS("fail_processor_", "find_match", "dissect_", "script_exception",
                                  "json_parse_", "number_format_", "date_time_parse_")) ||
@@ -135,7 +136,7 @@ static enum outcome judge(const struct result *result)
         return status == 429 || status > 500 ? OUTCOME_TEMPORARY : OUTCOME_SET_UP;
     }
     if (status == 413 || (status == 400 && is_fault_of_document(&result->error)) ||
-        ((status == 400 || status == 500) && is_fault_in_pipeline(&result->error))) {
+        ((status == 400 || status == 500) && is_fault_in_pipeline(result))) {
         return OUTCOME_REJECTED;
     }
     if (status == 429 || status / 100 == 5) {

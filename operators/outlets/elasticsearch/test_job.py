@@ -66,6 +66,14 @@ class Elasticsearch(web_mock.TestCase):
         self.assertRegex(self.requests[1].path, "&pipeline=p&token=t$")
         self.assertEqual(len(self.requests), 2)
 
+    def test_a_processor_whose_node_is_away_is_asked_again(self):
+        self.write({})
+        self.fill({})
+        away = {"type": "node_closed_exception", "header": {"processor_type": "enrich"}}
+        self.answer_in_turn((200, {}), (200, {"items": [{"index": {"status": 500, "error": away}}]}), (200, {"errors": False}))
+        self.job.run()
+        self.assertEqual([request.command for request in self.requests], ["GET", "POST", "POST"])
+
     def test_an_unknown_error_is_the_records_if_others_are_written_or_it_is_listed(self):
         self.write()
         self.fill(error(400, "odd"), {})
