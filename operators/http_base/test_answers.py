@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """How the sinks that speak HTTP class the answers of their services, in a run and in `check --online`."""
 import json
+import re
 import unittest
 
 import web_mock
@@ -40,6 +41,16 @@ class Answers(web_mock.TestCase):
         self.fill(3)
         self.answer_in_turn((207, {"error": "no"}))
         self.assertRegex(self.job.run(), "offset 2.*HTTP status 207")
+
+    def test_207_may_repeat_a_record_that_looks_like_a_failure(self):
+        good = [[{"status": 201, "item": {"status": 500}}], [{"success": True, "error_message": "disk"}],
+                {"status": 200, "item": {"status": 500}}, {"failed": {"count": 0}}]
+        bad = [{"status": 207, "items": [{"status": 400}]}, {"status": 200, "data": {"items": [{"ok": False}]}},
+               {"failed": {"count": 1}}, [{"status": 200, "success": False}]]
+        self.write_sink("http", {}, on_error="skip")
+        self.fill(*range(8))
+        self.answer_in_turn(*((207, body) for body in good + bad))
+        self.assertEqual(re.findall(r"offset (\d).*HTTP status 207", self.job.run()), list("4567"))
 
     def test_many_rejected_records_cost_about_one_request_each(self):
         self.write_sink("http_batch", {}, on_error="skip")
