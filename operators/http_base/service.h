@@ -58,6 +58,8 @@ struct web_service {
         struct template *template;
     } * headers;
     size_t header_count;
+    /* By status below 600, whether the user lists it. It is NULL until verdicts_init sets it. */
+    const bool *listed;
 };
 
 /** Reads and checks the parameters, and connects to nothing. LEAT_ERR_FATAL names the mistake. Call

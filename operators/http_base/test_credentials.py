@@ -79,6 +79,16 @@ class Credentials(web_mock.TestCase):
         self.job.run()
         self.assertEqual(self.taken, 2)
 
+    def test_a_listed_status_does_not_wait_for_new_credentials(self):
+        self.store("made_up_token")
+        for name in ("rejected", "accepted"):
+            self.requests.clear()
+            self.write_sink("http", {"password": {"file": "token"}, name: ["403"]}, on_error="skip")
+            self.fill(1, 2)
+            self.answer_in_turn((200, ""), (403, "subscription expired"), (200, ""))
+            self.job.run()
+            self.assertEqual(len(self.requests), 2)
+
     def test_a_lookup_reads_a_renewed_file_or_runs_the_command(self):
         self.job.write_file("output", "made_up_token_N\n")
         for params in ({"password": {"file": "token"}}, {"token_command": COUNTING}):

@@ -207,6 +207,11 @@ bool web_has_code(const struct web_answer *answer, const char *const *codes)
     return false;
 }
 
+void web_note_accepted(struct web_transfer *transfer)
+{
+    transfer->has_accepted = true;
+}
+
 /* A service that has worked may redirect during maintenance, so it gets more time. */
 static void note_redirect(struct web_transfer *transfer)
 {
@@ -283,7 +288,10 @@ leat_status web_renew(struct web_transfer *transfer, leat_context *ctx, bool *ag
                     answer->status, credentials->failure);
     }
     *again = transfer->changes != credentials->changes;
-    if (*again || (expired && credentials_note_expired(credentials))) {
+    /* The user has said what a listed status means, so it is not worth a wait. */
+    const bool *listed = transfer->service->listed;
+    bool waits = expired && (listed == NULL || !listed[answer->status]);
+    if (*again || (waits && credentials_note_expired(credentials))) {
         answer->sent = false;
         return fail(transfer, ctx, LEAT_ERR_RETRY, "HTTP status %ld: the credentials have expired",
                     answer->status);

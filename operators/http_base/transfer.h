@@ -29,7 +29,7 @@ struct web_transfer {
     char *buffer;
     size_t capacity, limit;
     bool has_answered;                /* The service has answered some request of this transfer. */
-    bool has_accepted;                /* It has answered one with 2xx. */
+    bool has_accepted;                /* It has accepted one, perhaps of another transfer. */
     int64_t redirects, redirected_ms; /* how many answers in a row were 307, and since when */
     int64_t changes;                  /* of the credentials, when the request began */
     char reason[CURL_ERROR_SIZE];
@@ -58,6 +58,9 @@ leat_status web_authorize(struct web_transfer *transfer, leat_context *ctx);
  * LEAT_OK: the answer stands. Otherwise it is LEAT_ERR_RETRY, and `*again` tells that new
  * credentials are there. It is false for a new request, and keeps its value between the tries. */
 leat_status web_renew(struct web_transfer *transfer, leat_context *ctx, bool *again);
+/** Tells before web_end that the service has accepted some request, also of another transfer. A
+ * redirect may then be maintenance. */
+void web_note_accepted(struct web_transfer *transfer);
 /** Whether the last request failed as it would by a fault of TLS that only web_probe can tell. */
 bool web_needs_probe(const struct web_transfer *transfer);
 /** Opens one more connection, for a second at most. Returns LEAT_ERR_FATAL if TLS is at fault, and

@@ -46,10 +46,12 @@ static enum verdict usual_verdict(long status)
     return by_class[status / 100];
 }
 
-void verdicts_init(struct verdicts *verdicts, const struct web_service *service)
+void verdicts_init(struct verdicts *verdicts, struct web_service *service)
 {
+    service->listed = verdicts->listed;
     for (long status = 0; status < VERDICTS_END; status++) {
         verdicts->of[status] = (uint8_t)usual_verdict(status);
+        verdicts->listed[status] = false;
     }
     if (service->query.count == 0) { /* No record makes the address or the headers longer. */
         verdicts->of[414] = verdicts->of[431] = VERDICT_SET_UP;
@@ -68,6 +70,7 @@ leat_status verdicts_read(struct verdicts *verdicts, leat_context *ctx, const ch
                              "\"%s\": expected a status from 200 to 599, found \"%s\"", name, text);
         }
         verdicts->of[status] = (uint8_t)verdict;
+        verdicts->listed[status] = true;
     }
     return LEAT_OK;
 }

@@ -17,10 +17,11 @@ enum { VERDICTS_END = 600 };
 
 struct verdicts {
     uint8_t of[VERDICTS_END];
+    bool listed[VERDICTS_END]; /* The user has given the verdict. */
 };
 
-/** Sets the usual meaning of each status. */
-void verdicts_init(struct verdicts *verdicts, const struct web_service *service);
+/** Sets the usual meaning of each status. The service then points at the verdicts. */
+void verdicts_init(struct verdicts *verdicts, struct web_service *service);
 /** Gives this verdict to the statuses in the plugin's list `name`, such as "rejected". */
 leat_status verdicts_read(struct verdicts *verdicts, leat_context *ctx, const char *name,
                           enum verdict verdict);

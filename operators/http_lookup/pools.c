@@ -2,6 +2,7 @@
 #include "pools.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 
 enum { SUSPECTS = 256 };
@@ -10,6 +11,7 @@ struct pools {
     pthread_mutex_t mutex;
     struct pool *idle;
     int64_t paused_until_ms;
+    atomic_bool has_accepted;
     int64_t abandoned; /* requests since the service last answered, or one was given up */
     struct suspect {
         uint64_t hash;
@@ -97,6 +99,16 @@ int64_t pools_paused_until(struct pools *pools)
     int64_t until_ms = pools->paused_until_ms;
     (void)pthread_mutex_unlock(&pools->mutex);
     return until_ms;
+}
+
+void pools_note_accepted(struct pools *pools)
+{
+    atomic_store(&pools->has_accepted, true);
+}
+
+bool pools_has_accepted(struct pools *pools)
+{
+    return atomic_load(&pools->has_accepted);
 }
 
 /* ---- Timeouts ---- */

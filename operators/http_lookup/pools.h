@@ -29,6 +29,10 @@ void pools_give_back(struct pools *pools, struct pool *pool);
 void pools_pause(struct pools *pools, int64_t until_ms);
 int64_t pools_paused_until(struct pools *pools);
 
+/** Whether the service has answered any request of the node with 2xx or 404. */
+void pools_note_accepted(struct pools *pools);
+bool pools_has_accepted(struct pools *pools);
+
 /** Counts a timeout of the request with this hash, which holds up its batch. Returns whether to
  * give it up: it has timed out `most` times, and more often than requests wait at the service. */
 bool pools_count_timeout(struct pools *pools, uint64_t hash, int64_t most);

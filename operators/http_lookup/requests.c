@@ -134,6 +134,9 @@ static void give_body(struct batch *batch, struct slot *slot)
 static leat_status judge(struct batch *batch, struct slot *slot, CURLcode code)
 {
     struct web_transfer *transfer = slot->transfer;
+    if (pools_has_accepted(batch->lookup->pools)) {
+        web_note_accepted(transfer);
+    }
     leat_status status = web_end(transfer, batch->ctx, code);
     status = status == LEAT_OK ? web_renew(transfer, batch->ctx, &slot->renewed) : status;
     if (status == LEAT_ERR_RETRY && !batch->pool->has_answered && !batch->has_probed &&
@@ -146,6 +149,9 @@ static leat_status judge(struct batch *batch, struct slot *slot, CURLcode code)
         return status;
     }
     batch->pool->has_answered = true;
+    if (transfer->answer.status / 100 == 2 || transfer->answer.status == 404) {
+        pools_note_accepted(batch->lookup->pools);
+    }
     decode_answer(batch->ctx, &transfer->answer, BODY_LIMIT);
     enum verdict verdict = verdicts_find(&batch->lookup->verdicts, &transfer->answer);
     if (verdict == VERDICT_SET_UP && transfer->answer.status < 400) {

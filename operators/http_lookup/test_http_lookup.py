@@ -216,6 +216,15 @@ class Batches(Case):
 
 
 class Slow(Case):
+    def test_a_service_that_has_answered_any_connection_may_redirect_for_a_while(self):
+        def reply(request):
+            return Reply(404) if request.path == "/0" else Reply(307 if len(self.service.times("/1")) <= 6 else 204)
+        self.service.reply = reply
+        self.write(timeout="20s")
+        self.produce(2)
+        self.job.run()
+        self.assertEqual((len(self.job.consume("out")), len(self.service.times("/1"))), (2, 7))
+
     def test_a_service_that_answers_one_request_at_a_time_is_not_swamped(self):
         free_at = 0
 
