@@ -27,15 +27,58 @@ effects: dict[str, Variables] = {}
 applied = contextvars.ContextVar[set[str] | None]("applied", default=None)
 
 
-def own_copy(value: Any) -> Any:
-    """The context of `decimal` is changed in place."""
-    is_decimal = isinstance(value, getattr(sys.modules.get("decimal"), "Context", ()))
-    return value.copy() if is_decimal else value
+class DecimalSettings(dict[Any, Any]):
+    """Settings of a context of `decimal` by their names, and its traps by their signals. Flags are no settings."""
 
 
-def set_variables(variables: Variables | contextvars.Context) -> None:
+def is_decimal(value: Any) -> bool:
+    return isinstance(value, getattr(sys.modules.get("decimal"), "Context", ()))
+
+
+def read_settings(context: Any) -> DecimalSettings:
+    settings = {name: getattr(context, name) for name in ("prec", "rounding", "Emin", "Emax", "capitals", "clamp")}
+    return DecimalSettings({**settings, **context.traps})
+
+
+def set_variables(variables: contextvars.Context) -> None:
+    """The context of `decimal` is changed in place, so it is copied."""
     for variable, value in variables.items():
-        variable.set(own_copy(value))
+        variable.set(value.copy() if is_decimal(value) else value)
+
+
+def read_variables() -> Variables:
+    """What the context variables hold now, in a form that later changes do not reach."""
+    return {variable: read_settings(value) if is_decimal(value) else repr(value)
+            for variable, value in contextvars.copy_context().items() if variable is not applied}
+
+
+def find_effects(before: Variables) -> Variables:
+    """Any use of `decimal` creates its context, so only the settings that differ count."""
+    found: Variables = {}
+    for variable, now in read_variables().items():
+        old = before.get(variable)
+        if now == old:
+            continue
+        if isinstance(now, DecimalSettings):
+            old = old if isinstance(old, DecimalSettings) else read_settings(sys.modules["decimal"].Context())
+            found[variable] = DecimalSettings({key: value for key, value in now.items() if value != old[key]})
+        else:
+            found[variable] = variable.get()
+    return found
+
+
+def apply_effects(variables: Variables) -> None:
+    for variable, value in variables.items():
+        if not isinstance(value, DecimalSettings):
+            variable.set(value)
+            continue
+        if not is_decimal(variable.get(None)):
+            variable.set(sys.modules["decimal"].Context())
+        for key, setting in value.items():
+            if isinstance(key, str):
+                setattr(variable.get(), key, setting)
+            else:
+                variable.get().traps[key] = setting
 
 
 @functools.cache
@@ -80,14 +123,13 @@ def full_name(name: str, importer: Any) -> str:
 @contextlib.contextmanager
 def sharing_effects(modules: list[str], has: set[str]) -> Iterator[None]:
     new = [name for name in modules if name not in sys.modules]
-    before = {variable: repr(value) for variable, value in contextvars.copy_context().items()} if new else {}
+    before = read_variables() if new else {}
     yield
     for name in modules:
         if name in new and folder_of(getattr(sys.modules.get(name), "__file__", None)):
-            effects[name] = {variable: own_copy(value) for variable, value in contextvars.copy_context().items()
-                             if variable is not applied and before.get(variable) != repr(value)}
+            effects[name] = find_effects(before)
         elif name not in has:
-            set_variables(effects.get(name, {}))
+            apply_effects(effects.get(name, {}))
         has.add(name)
 
 

@@ -25,6 +25,8 @@ HAS_VARARGS = 0x04
 PARAMETERS = {"init": ["args"], "process": ["record", "ctx"], "timer": ["ctx"], "prepare": ["records"]}
 # The host keeps 511 bytes of a failure's text, and the place stands at its end.
 MESSAGE_SIZE = 320
+# After so many Timeouts in `prepare`, a record fails without a call.
+MOST_TIMEOUTS = 3
 VERSION = "{}.{}".format(*sys.version_info)
 
 Function = Callable[..., Any]
@@ -151,8 +153,8 @@ class Script:
         self.prepare: Function | None = None
         # The file runs in a context of its own, so that what it sets for `decimal` reaches no other node.
         self.variables = contextvars.Context()
-        # The records for which `prepare` alone got a Timeout.
-        self.overdue: set[str] = set()
+        # By record, how often `prepare` got a Timeout for it alone since its last success.
+        self.overdue: dict[str, int] = {}
 
     def run(self, venv: str, items: list[str]) -> bool:
         """Returns whether there are args that no init has taken."""
@@ -205,16 +207,20 @@ class Script:
 
     def answer(self, records: list[object]) -> list[bytes | BaseException | None]:
         assert self.prepare
-        # The group gives up a worker in so long a call, so the record comes again, and must then fail at once.
-        if self.overdue and not self.overdue.isdisjoint(map(repr, records)):
+        # The group gives up a worker in so long a call, so the record comes again, and must in the end fail at once.
+        keys = list(map(repr, records)) if self.overdue else []
+        if any(self.overdue.get(key, 0) >= MOST_TIMEOUTS for key in keys):
             raise Timeout
         count, first = len(records), records[0]
         try:
             given = self.prepare(records)
         except Timeout:
             if count == 1:
-                self.overdue.add(repr(first))
+                key = repr(first)
+                self.overdue[key] = self.overdue.get(key, 0) + 1
             raise
+        for key in keys:
+            self.overdue.pop(key, None)
         if isinstance(given, (str, bytes, dict, set)) or not hasattr(given, "__iter__"):
             raise TypeError(f"prepare must return a list with one answer for each record, not {type(given).__name__}")
         answers = [item if item is None or isinstance(item, BaseException) else pickle.dumps(item, -1) for item in given]

@@ -197,6 +197,19 @@ class Nodes(Case):
         self.assertEqual(self.run_nodes({**files, "money.py": half_up}),
                          ["0 2.67", "1 2.66", "2 2.67", "3 2.67", "4 2.67", "5 2.66"])
 
+    def test_an_import_changes_only_the_decimal_settings_that_it_sets(self):
+        main = """
+            from decimal import *
+            {}
+            import cents, short
+            def process(record, ctx):
+                ctx.emit(f"{{getcontext().rounding}} {{getcontext().prec}} {{getcontext().traps[FloatOperation]}}")"""
+        files = {"main0.py": main.format(""), "main1.py": main.format("getcontext().rounding = ROUND_HALF_UP"),
+                 "main2.py": main.format("getcontext().rounding = ROUND_UP"),
+                 "cents.py": "from decimal import *; CENT = Decimal('0.01'); THIRD = CENT / 3",
+                 "short.py": "from decimal import *; getcontext().prec = 9; getcontext().traps[FloatOperation] = True"}
+        self.assertEqual(self.run_nodes(files), ["ROUND_HALF_EVEN 9 True", "ROUND_HALF_UP 9 True", "ROUND_UP 9 True"])
+
 
 class Processes(Case):
     def test_signals_are_those_of_python(self):
@@ -343,6 +356,22 @@ class Calls(Case):
         self.assertEqual([result[:2] for result in results], [[n, 1 / (n - 42)] for n in range(100) if n not in (3, 42, 77)])
         self.assertEqual(max(result[2] for result in results), 10)
         self.assert_dead(["KeyError: 3 (at f.py:6)", "ZeroDivisionError", "0 answers for 1 records"])
+
+    def test_prepare_is_called_for_a_record_until_three_timeouts_in_a_row(self):
+        self.write("""
+            import leat
+            plan = iter("-a--b---c")
+            def prepare(records):
+                if (answer := next(plan)) == "-":
+                    raise leat.Timeout
+                return [answer]
+            def process(record, ctx):
+                ctx.emit(record.answer)""", DEAD, batch=1)
+        self.job.create_topics()
+        self.job.produce("in", [{"key": "k", "value": "1", "timestamp_ms": 1000}] * 9)
+        self.job.run()
+        self.assertEqual(self.values(), ["a", "b"])
+        self.assert_dead(["callback_timeout"] * 7)
 
     def test_a_restart_in_a_test_runs_the_file_anew(self):
         self.write("""
