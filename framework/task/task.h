@@ -173,7 +173,6 @@ struct task {
     struct node_times *times;
     int64_t quiet_until_ms;    /* Nothing is due before this wall time: see task_reschedule. */
     struct instance *stepping; /* It holds a step in memory, or NULL. time/timer.c writes it. */
-    bool resumes;              /* A node has timers that resume. time/timer.c writes it. */
     int64_t removal_debt;      /* Writes of timers that may lag: see time/scheduler.h. */
 
     bool closing; /* The input is complete, and windows are being closed. */

@@ -10,17 +10,13 @@
  *    with its key's slice of time. Both kinds stay in the store longer than they are held.
  *  - Partners are joined by time, and then by arrival. Among the records of one key and time, those
  *    in blocks came before the singles.
- *  - A record with many partners is joined in *steps* (unfinished.h), which all come before the
- *    next record and before any partner leaves.
  *  - A record is reported without a partner only when it leaves, so never before or beside a match.
  */
 #include "base/joined.h"
 #include "base/try.h"
 #include "blocks.h"
 #include "record/extensions/store_format.h"
-#include "record/extensions/timer_roles.h"
 #include "record/extensions/write_buffer.h"
-#include "unfinished.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -33,10 +29,6 @@ enum { OUT, LATE, LATE_LEFT, LATE_RIGHT };
 enum { SLICE_FLAG = 2, BLOCK_FLAG = 4, UNPACK_FLAG = 6, REMOVALS_PER_TIMER = 1000 };
 enum { FORMAT_WITH_BLOCKS = 1 };
 enum { SLICES_PER_WAIT = 8, SLICE_LEAST_MS = 1000, SLICE_LIMIT_MS = 8000 };
-
-/* A step ends when its pairs have this size, each with some overhead. Its timer sets the next one.
- * The other timer comes after them all, and finds the record only if a step has failed. */
-enum { STEP_SIZE = 8 << 20, PAIR_OVERHEAD = 128, TIMER_STEP = 1, TIMER_AFTER_STEPS = 2 };
 
 struct side {
     leat_store *held;
@@ -51,8 +43,6 @@ struct join_streams {
     int64_t grace;
     int64_t opened_at; /* the stream time in init, or 0 */
     struct matching matching;
-    leat_store *unfinished;
-    bool may_be_unfinished; /* False saves a look at that store. */
 };
 
 static void declare_ports(const struct join_streams *join, leat_context *ctx)
@@ -146,28 +136,13 @@ static leat_status open_side(struct join_streams *join, leat_context *ctx,
     return look_for_singles(side);
 }
 
-static leat_status open_unfinished(struct join_streams *join, leat_context *ctx)
-{
-    TRY(leat_store_open(ctx, "unfinished", &join->unfinished));
-    leat_status status = stored_find_any(join->unfinished);
-    join->may_be_unfinished = status == LEAT_OK;
-    return status == LEAT_NOT_FOUND ? LEAT_OK : status;
-}
-
-static void declare_time(leat_context *ctx, bool inner)
-{
-    leat_declare_time(ctx, inner ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES, 0);
-    leat_declare_timer_roles(ctx,
-                             (struct leat_timer_roles){.may_lag = inner, .resume_id = TIMER_STEP});
-}
-
 static leat_status streams_init(leat_context *ctx, void **self)
 {
     joined_declare_fields(ctx);
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_older_formats(ctx);
     const char *type = leat_param_string(ctx, "type");
-    declare_time(ctx, strcmp(type, "inner") == 0);
+    leat_declare_time(ctx, strcmp(type, "inner") == 0 ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES, 0);
     int64_t before = joined_duration(ctx, "before"), after = joined_duration(ctx, "after");
     const struct leat_write_buffers *buffers = leat_extension(ctx, LEAT_WRITE_BUFFER);
     if (buffers == NULL) {
@@ -190,7 +165,6 @@ static leat_status streams_init(leat_context *ctx, void **self)
     if (status == LEAT_OK) {
         status = open_side(join, ctx, buffers, JOINED_RIGHT);
     }
-    status = status == LEAT_OK ? open_unfinished(join, ctx) : status;
     if (status != LEAT_OK) {
         streams_close(join);
         return status;
@@ -352,51 +326,38 @@ static leat_status unpack_next(struct join_streams *join, leat_context *ctx, uin
 
 /* ---- Joining ---- */
 
-/* One step of the search for the partners of a record. */
+/* The search for the partners of a record. */
 struct partners {
     const leat_record *record;
-    struct partner_range range; /* It begins after the last partner that was joined. */
-    struct block_item *items;   /* those in blocks that are not joined yet */
+    int64_t earliest, latest;
+    struct block_item *items; /* those in blocks that are not joined yet */
     size_t count;
-    size_t size; /* of the pairs of this step */
+    bool found;
 };
 
-static bool is_full(const struct partners *partners)
+static leat_status forward_pair(leat_context *ctx, const leat_record *record,
+                                const leat_record *partner)
 {
-    return partners->size >= STEP_SIZE;
-}
-
-/* `stored_size` is that of the partner, and `place` is where it lies. */
-static leat_status forward_pair(leat_context *ctx, struct partners *partners,
-                                const leat_record *partner, size_t stored_size,
-                                struct index_place place)
-{
-    const leat_record *record = partners->record;
     bool is_left = record->input == JOINED_LEFT;
     const leat_record *left = is_left ? record : partner, *right = is_left ? partner : record;
     leat_record result = *left;
     if (result.timestamp_ms < right->timestamp_ms) {
         result.timestamp_ms = right->timestamp_ms;
     }
-    partners->size += PAIR_OVERHEAD + record->key.size + record->value.size + stored_size;
-    for (uint32_t i = 0; is_left && i < record->header_count; i++) {
-        partners->size += record->headers[i].value.size;
-    }
-    partners->range.earliest = partner->timestamp_ms;
-    partners->range.from = (struct index_place){place.block, place.offset + 1};
     return joined_forward(ctx, &result, joined_side(ctx, left), joined_side(ctx, right));
 }
 
 static leat_status join_items_until(leat_context *ctx, struct partners *partners, int64_t time)
 {
-    for (; partners->count > 0 && partners->items->time <= time && !is_full(partners);
+    leat_status status = LEAT_OK;
+    for (; status == LEAT_OK && partners->count > 0 && partners->items->time <= time;
          partners->items++, partners->count--) {
-        const struct block_item *item = partners->items;
         leat_record partner;
-        TRY(record_of(ctx, item, &partner));
-        TRY(forward_pair(ctx, partners, &partner, item->stored.size, item->place));
+        partners->found = true;
+        status = record_of(ctx, partners->items, &partner);
+        status = status == LEAT_OK ? forward_pair(ctx, partners->record, &partner) : status;
     }
-    return LEAT_OK;
+    return status;
 }
 
 /* Joins with a single of the other side, and notes that there. Earlier partners come first. */
@@ -405,107 +366,56 @@ static leat_status join_single(const struct side *other, leat_context *ctx,
 {
     leat_record partner;
     bool joined = false;
+    partners->found = true;
     TRY(take_held(ctx, place, &stored, &joined, &partner));
     TRY(join_items_until(ctx, partners, partner.timestamp_ms));
-    if (is_full(partners)) {
-        return LEAT_OK;
-    }
-    struct index_place at = {PARTNERS_AT_SINGLES, 0};
-    leat_bytes serial = {(const char *)place.data + place.size - sizeof at.offset,
-                         sizeof at.offset};
-    (void)stored_take_number(&serial, &at.offset);
-    TRY(forward_pair(ctx, partners, &partner, stored.size, at));
+    TRY(forward_pair(ctx, partners->record, &partner));
     return other->reported && !joined ? hold(ctx, other->held, place, true, stored) : LEAT_OK;
 }
 
 static leat_status join_singles(const struct side *other, leat_context *ctx,
                                 struct partners *partners)
 {
-    const struct partner_range *range = &partners->range;
-    struct stored_key from =
-        stored_key_begin(ctx, partners->record->key, sizeof(int64_t) + sizeof(uint32_t));
+    struct stored_key from = stored_key_begin(ctx, partners->record->key, sizeof(int64_t));
     struct stored_key to = stored_key_begin(ctx, partners->record->key, sizeof(int64_t));
-    stored_key_add_time(&from, range->earliest);
-    if (range->from.block == PARTNERS_AT_SINGLES) {
-        stored_key_add_number(&from, range->from.offset);
-    }
-    stored_key_add_time(&to, range->latest + 1);
+    stored_key_add_time(&from, partners->earliest);
+    stored_key_add_time(&to, partners->latest + 1);
     leat_cursor *cursor = NULL;
     leat_bytes place, stored;
     leat_status status =
         leat_scan(other->held, stored_key_bytes(&from), stored_key_bytes(&to), 0, &cursor);
-    while (status == LEAT_OK && !is_full(partners) &&
-           (status = leat_next(cursor, &place, &stored)) == LEAT_OK) {
+    while (status == LEAT_OK && (status = leat_next(cursor, &place, &stored)) == LEAT_OK) {
         status = join_single(other, ctx, partners, place, stored);
     }
     leat_cursor_close(cursor);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
 }
 
-/* Joins the next partners. If the step is full afterwards, more may be left. */
-static leat_status join_step(struct join_streams *join, leat_context *ctx,
-                             struct partners *partners)
-{
-    uint32_t other_input = 1 - partners->record->input;
-    const struct side *other = &join->sides[other_input];
-    const struct block_range range = {partners->record->key, partners->range.earliest,
-                                      partners->range.latest, partners->range.from,
-                                      other->reported ? SIZE_MAX : STEP_SIZE / PAIR_OVERHEAD};
-    partners->size = 0;
-    TRY(blocks_find(&other->blocks, ctx, &range, &partners->items, &partners->count));
-    /* Only a single can note that it has had a partner. */
-    for (; other->reported && partners->count > 0; partners->count--) {
-        TRY(unpack_block(join, ctx, other_input, partners->items++->place.block, join->opened_at));
-    }
-    TRY(other->has_singles ? join_singles(other, ctx, partners) : LEAT_OK);
-    return join_items_until(ctx, partners, INT64_MAX);
-}
-
-/* The commit keeps the pairs of all steps from waiting in one transaction. */
-static leat_status set_next_step(const struct join_streams *join, leat_context *ctx,
-                                 const struct partners *partners)
-{
-    leat_request_commit(ctx);
-    TRY(unfinished_put_range(join->unfinished, &partners->range));
-    return leat_timer_set(ctx, LEAT_WALL_TIME, TIMER_STEP, 0, (leat_bytes){0});
-}
-
-/* Takes the next step of the unfinished record, if there is one; with `all`, every step. */
-static leat_status resume(struct join_streams *join, leat_context *ctx, bool all)
-{
-    leat_record record;
-    struct partners partners = {.record = &record};
-    leat_status status = unfinished_get(join->unfinished, ctx, &record, &partners.range);
-    if (status != LEAT_OK) {
-        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
-    }
-    do {
-        TRY(join_step(join, ctx, &partners));
-    } while (all && is_full(&partners));
-    return is_full(&partners) ? set_next_step(join, ctx, &partners)
-                              : unfinished_remove(join->unfinished);
-}
-
 static leat_status join_all(struct join_streams *join, leat_context *ctx, const leat_record *record,
                             bool *joined)
 {
-    const struct side *side = &join->sides[record->input], *other = &join->sides[1 - record->input];
+    uint32_t other_input = 1 - record->input;
+    const struct side *side = &join->sides[record->input], *other = &join->sides[other_input];
     int64_t time = record->timestamp_ms, now = leat_stream_time(ctx);
     struct partners partners = {.record = record,
-                                .range.earliest = time > side->back ? time - side->back : 0,
-                                .range.latest = time + side->ahead};
-    if (!other->reported && now > partners.range.earliest + other->ahead + join->grace) {
-        partners.range.earliest = now - other->ahead - join->grace;
+                                .earliest = time > side->back ? time - side->back : 0,
+                                .latest = time + side->ahead};
+    if (!other->reported && now > partners.earliest + other->ahead + join->grace) {
+        partners.earliest = now - other->ahead - join->grace;
     }
-    TRY(join_step(join, ctx, &partners));
-    *joined = partners.size > 0;
-    if (!is_full(&partners)) {
-        return LEAT_OK;
+    leat_status status = blocks_find(&other->blocks, ctx, record->key, partners.earliest,
+                                     partners.latest, &partners.items, &partners.count);
+    /* Only a single can note that it has had a partner. */
+    for (; status == LEAT_OK && other->reported && partners.count > 0; partners.count--) {
+        status =
+            unpack_block(join, ctx, other_input, partners.items++->place.block, join->opened_at);
     }
-    join->may_be_unfinished = true;
-    TRY(unfinished_put_record(join->unfinished, ctx, record));
-    TRY(leat_timer_set(ctx, LEAT_WALL_TIME, TIMER_AFTER_STEPS, 0, (leat_bytes){0}));
-    return set_next_step(join, ctx, &partners);
+    if (status == LEAT_OK && other->has_singles) {
+        status = join_singles(other, ctx, &partners);
+    }
+    status = status == LEAT_OK ? join_items_until(ctx, &partners, INT64_MAX) : status;
+    *joined = partners.found;
+    return status;
 }
 
 static leat_status forward_alone(leat_context *ctx, const leat_record *record, bool is_left)
@@ -549,8 +459,6 @@ static leat_status take_keyed(struct join_streams *join, leat_context *ctx,
 static leat_status streams_process(void *self, leat_context *ctx, const leat_record *record)
 {
     struct join_streams *join = self;
-    /* A record is unfinished here only if one callback upstream forwards several. */
-    TRY(join->may_be_unfinished ? resume(join, ctx, true) : LEAT_OK);
     TRY(joined_check_time(ctx, record));
     TRY(begin_unpacking(join, ctx));
     if (record->key.size == 0) {
@@ -659,12 +567,6 @@ static leat_status streams_timer(void *self, leat_context *ctx, const leat_timer
 {
     struct join_streams *join = self;
     const unsigned char *head = timer->key.data;
-    if (timer->kind == LEAT_WALL_TIME && timer->id == TIMER_STEP) {
-        return resume(join, ctx, false);
-    }
-    if (timer->kind == LEAT_WALL_TIME && timer->id == TIMER_AFTER_STEPS) {
-        return unfinished_remove(join->unfinished);
-    }
     if (timer->key.size == 0 || *head > UNPACK_FLAG + JOINED_RIGHT) {
         return LEAT_OK; /* one of an operator that the node had before */
     }
@@ -714,7 +616,6 @@ static const leat_port outputs[] = {
 static const leat_store_spec stores[] = {
     {"left", "the left records that wait for partners, singly or in blocks", FORMAT_WITH_BLOCKS},
     {"right", "the right records that wait for partners, singly or in blocks", FORMAT_WITH_BLOCKS},
-    {"unfinished", "a record that is being joined with many partners, and which come next", 0},
     {0},
 };
 

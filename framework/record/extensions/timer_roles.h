@@ -27,9 +27,6 @@ struct leat_timer_roles {
     /* All timers of stream time only remove what the node ignores anyway by then, and forward
        nothing. So the host may run them later, among the records (task/time/scheduler.h). */
     bool may_lag;
-    /* A timer of wall time with this id or the next *resumes* the callback that sets it, whatever
-       time it is set for. It fires before all other work, with that callback's record time. */
-    uint32_t resume_id;
 };
 
 struct leat_timer_roles_extension {

@@ -143,14 +143,11 @@ static inline enum status find_due(struct task *task, leat_time_kind kind, int64
 }
 
 /* Finds a timer for wall time 0, which means "at once". Its results take the last sort key of its
-   node, so in a task with an order it runs first, and no time passes meanwhile. One that resumes
-   a callback does so in every task. */
+   node, so in a task with an order it runs first, and no time passes meanwhile. */
 static bool find_immediate(struct task *task, struct due *due)
 {
     struct error ignored; /* The store fails again where that is handled. */
-    int64_t until_ms = task->order != NULL ? 0 : TIMER_RESUME_MS;
-    return (task->order != NULL || task->resumes) &&
-           find_due(task, LEAT_WALL_TIME, until_ms, due, &ignored) == STATUS_OK &&
+    return task->order != NULL && find_due(task, LEAT_WALL_TIME, 0, due, &ignored) == STATUS_OK &&
            due->what == DUE_TIMER;
 }
 
@@ -243,8 +240,7 @@ static void move_to_timer(const struct due *due, const leat_timer *timer)
     struct instance *instance = due->instance;
     struct task *task = instance->task;
     bool stream = timer->kind == LEAT_STREAM_TIME;
-    bool resumes = timer_resumes(instance, timer->kind, timer->id);
-    bool immediate = !stream && timer->time_ms <= 0 && (task->order != NULL || resumes);
+    bool immediate = !stream && timer->time_ms <= 0 && task->order != NULL;
     int64_t due_ms = stream ? timer_due_time(instance, timer->time_ms) : 0;
     if (task->order != NULL && !task->work->removes) { /* No key may depend on when those run. */
         const struct sort_timer own = {.due_ms = due_ms,
@@ -259,9 +255,6 @@ static void move_to_timer(const struct due *due, const leat_timer *timer)
         node_times_fire_until(task->times, stream ? due->time_ms : INT64_MAX);
     }
     task->work->record_time = (struct record_time){due_ms > 0 ? due_ms - 1 : NO_TIME, true};
-    if (resumes) {
-        task->work->record_time.ms = timer_resumed_time(timer);
-    }
     task->work->firing = stream ? instance : NULL;
 }
 

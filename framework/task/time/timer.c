@@ -41,7 +41,6 @@ void task_forget_timers(struct task *task)
 {
     for (size_t i = 0; i < task->instance_count; i++) {
         struct instance *instance = &task->instances[i];
-        task->resumes |= instance->graph_node->time_use.timers.resume_id != 0;
         bool none = instance->plugin->descriptor.timer == NULL;
         instance->timers->next[LEAT_STREAM_TIME] = instance->timers->next[LEAT_WALL_TIME] =
             (struct next_timer){none ? INT64_MAX : INT64_MIN, false};
@@ -65,23 +64,6 @@ static bool is_expiry(const struct instance *instance, const leat_timer *timer)
 {
     uint32_t first_id = roles_of(instance)->first_expiry_id;
     return first_id != 0 && (timer->id == first_id || timer->id == first_id + 1);
-}
-
-bool timer_resumes(const struct instance *instance, leat_time_kind kind, uint32_t id)
-{
-    uint32_t first_id = roles_of(instance)->resume_id;
-    return kind == LEAT_WALL_TIME && first_id != 0 && (id == first_id || id == first_id + 1);
-}
-
-static int64_t resume_time(const struct task *task)
-{
-    int64_t record_ms = larger(smaller(task->work->record_time.ms, INT64_MAX / 2), NO_TIME);
-    return TIMER_RESUME_MS + NO_TIME - record_ms;
-}
-
-int64_t timer_resumed_time(const leat_timer *timer)
-{
-    return TIMER_RESUME_MS + NO_TIME - timer->time_ms;
 }
 
 /* ---- The key ---- */
@@ -213,7 +195,6 @@ void timer_note_set(struct instance *instance, leat_time_kind kind, int64_t time
 enum status timer_set(struct instance *instance, leat_time_kind kind, uint32_t id, int64_t time_ms,
                       leat_bytes key)
 {
-    time_ms = timer_resumes(instance, kind, id) ? resume_time(instance->task) : time_ms;
     bool holds = has_role(id, roles_of(instance)->step_id) && kind == LEAT_STREAM_TIME &&
                  instance->task->work->firing == instance && instance->task->stepping == NULL &&
                  time_ms == instance->timers->next[kind].time_ms;

@@ -10,7 +10,6 @@
  *    The sign bit of the time is flipped, so that byte order is numeric order.
  *  - A *step* (record/extensions/timer_roles.h) stays in memory if it fires next. It is written
  *    before any other work item runs, when its own work item fails, and before a commit.
- *  - A timer that *resumes* a callback has a negative time, which holds the record time.
  *  - A timer of a node that the topology no longer has, or that takes no timers, stays where it is.
  */
 #ifndef LEAT_TASK_TIMER_H
@@ -26,13 +25,6 @@ enum status task_count_timers(struct task *task, struct open_timers *counts, int
                               struct error *error);
 
 /* ---- For task/ only ---- */
-
-/** No timer that resumes a callback is stored with a later time. */
-enum { TIMER_RESUME_MS = -2 };
-
-bool timer_resumes(const struct instance *instance, leat_time_kind kind, uint32_t id);
-/** The record time of the callback that has set such a timer. */
-int64_t timer_resumed_time(const leat_timer *timer);
 
 struct timers *timers_create(void);
 void timers_destroy(struct timers *timers);
