@@ -501,12 +501,13 @@ static void warn_unused(struct restore *restore, const char *table)
 }
 
 /* A store commits only at a marker (I2), and compaction may leave any number of changes between two
-   of them. If those do not fit in memory, the store is rebuilt, which takes little. */
+   of them. If those do not fit in memory, the store is rebuilt, which takes little. A follower goes
+   on instead, since only a worker may delete the store that a rebuild keeps aside. */
 static enum status replay_entry(struct restore *restore, uint32_t table, struct bytes key,
                                 struct bytes value, struct error *error)
 {
     TRY(write_entry(restore, table, key, value, error));
-    return check_pages(restore)
+    return check_pages(restore) && !restore->follows
                ? diverge(restore, "more changes lie between two commit markers than fit in memory")
                : STATUS_OK;
 }
