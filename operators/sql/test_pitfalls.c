@@ -129,7 +129,7 @@ Test(sql_pitfalls, a_string_that_does_not_convert_is_a_mismatch)
         {"x < timestamp", "W"},
         {"x > 1714521600", "DW"},
         {"x < y", ""},
-        {"x >= '2024-01-01'", ""},
+        {"x >= '2024-01-01'", "NW"},
         {"x - y > 0", "NDW"},
         {"5 < 1 * x", "DW"},
         {"x = '500'", ""},

@@ -133,9 +133,22 @@ Test(topology_command, version_tells_all_libraries)
 Test(topology_command, schema_is_json)
 {
     cr_expect_eq(RUN("schema"), 0);
-    char *schema = config_schema();
-    cr_expect_eq(strncmp(here.out, schema, strlen(schema)), 0);
-    free(schema);
+    char *text = config_schema();
+    json_t *keys = json_loads(text, 0, NULL);
+    json_t *printed = json_loads(here.out, 0, NULL);
+    cr_assert_not_null(printed);
+    /* The command adds the parameters of the plugins; tests/jobs/editor_schema.py checks those. */
+    const char *name = NULL;
+    json_t *key = NULL;
+    json_object_foreach(json_object_get(keys, "properties"), name, key)
+    {
+        bool has_plugins = strcmp(name, "operators") == 0 || strcmp(name, "sinks") == 0;
+        const json_t *found = json_object_get(json_object_get(printed, "properties"), name);
+        cr_expect(has_plugins ? found != NULL : json_equal(found, key), "%s", name);
+    }
+    json_decref(printed);
+    json_decref(keys);
+    free(text);
 }
 
 Test(topology_command, check_says_that_a_good_file_is_good)
