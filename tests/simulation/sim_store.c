@@ -209,10 +209,18 @@ static enum status do_get(struct store_table *table, struct bytes key, struct by
     return status != STATUS_OK ? status : sim_table_get(table_of(table), key, value);
 }
 
-/* Simulated transactions are small, so a write takes a large part of the budget of pages. */
+static size_t memory_per_write;
+
+/* Simulated transactions are small, so a write must take a large part of the budget of pages. That
+   makes stores flush often, which would hide the faults of late flushes if all seeds had it. */
+void sim_store_choose_pages(uint64_t seed)
+{
+    memory_per_write = seed % 11 == 9 ? 1 << 20 : 0;
+}
+
 static void count_write(struct sim_store *self)
 {
-    size_t size = ++self->writes << 20;
+    size_t size = ++self->writes * memory_per_write;
     self->store.page_memory = size > self->store.page_memory ? size : self->store.page_memory;
 }
 

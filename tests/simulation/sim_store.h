@@ -49,6 +49,8 @@ bool sim_store_read(const char *directory, const char *table,
                     void *context);
 /** Directory of the content number `index`; NULL beyond the last. */
 const char *sim_store_directory(size_t index);
+/** Decides by the seed whether writes use up the budget of changed pages. */
+void sim_store_choose_pages(uint64_t seed);
 /** Frees everything; no store may be open. */
 void sim_store_reset(void);
 

@@ -19,6 +19,7 @@ struct world *world_create(const struct world_options *options)
     struct world *world = memory_allocate(sizeof *world);
     world->options = *options;
     world->sim = sim_create(options->seed);
+    sim_store_choose_pages(options->seed);
     sim_set_verbose(world->sim, options->verbose);
     world->cluster = sim_cluster_create(world->sim, &options->faults);
     ensure(options->instance_count > 0 && options->instance_count <= WORLD_INSTANCE_LIMIT);
