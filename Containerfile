@@ -2,7 +2,7 @@
 # podman build -t leat .
 FROM debian:12 AS build
 COPY . /leat
-# This stage keeps leat-dev, for images that add a plugin (docs/writing-operators.md).
+# This stage keeps leat-dev, for images that add a plugin (docs/extend/writing-operators.md).
 RUN /leat/scripts/package && mkdir /runtime && cp /leat/build/package/*.deb /runtime && rm /runtime/leat-dev_*.deb
 
 FROM debian:12-slim

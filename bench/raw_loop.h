@@ -2,7 +2,7 @@
 /*
  * Loop: what the two hand-written consume-transform-produce loops share. They are the yardstick
  * that the framework is measured against: plain librdkafka, no framework code, the settings of
- * docs/performance.md.
+ * docs/reference/performance.md.
  *
  * A loop is one member of a group and one transactional producer. Any error ends the program: the
  * broker aborts the open transaction and nothing is lost. At the committed end it prints one line

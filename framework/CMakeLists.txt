@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# One static library a room; includes go one way: docs/architecture.md.
+# One static library a room; includes go one way: docs/internals/architecture.md.
 
 # The released program is optimised as a whole: a tenth less CPU for a record. The rooms keep ordinary
 # objects too, for those who link with them (leat::testing). That generates machine code twice, which LEAT_SLIM_LTO avoids.

@@ -699,7 +699,7 @@ static inline enum status producer_abort(struct producer *producer, int64_t time
     return producer->ops->abort(producer, timeout_ms, error);
 }
 /** Whether some request got no answer in time: then the producer must be replaced (step 8 of
- * docs/protocol.md). */
+ * docs/internals/protocol.md). */
 static inline bool producer_suspect(struct producer *producer)
 {
     return producer->ops->suspect(producer);

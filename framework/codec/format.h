@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Formats: how the keys or the values of a topic are written, and the codec that turns them into
- * JSON text and back. docs/formats.md has the mapping. Nothing in codec/ does I/O.
+ * JSON text and back. docs/reference/formats.md has the mapping. Nothing in codec/ does I/O.
  *
  * Any thread may use a format once it is bound. A codec belongs to one thread.
  */

@@ -283,7 +283,7 @@ enum status prepare_check_settings(const struct config *config, const struct gra
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH, "internal topic %s needs%s. %s",
                          topic->name, buffer_text(&text),
                          config->broker.kind == CONFIG_BROKER_KAFKA
-                             ? "Change it with kafka-configs.sh --alter (docs/kafka.md)"
+                             ? "Change it with kafka-configs.sh --alter (docs/operate/kafka.md)"
                              : "Create it that way, or leave that to Leat");
     }
     return STATUS_OK;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A transaction, in the steps of docs/protocol.md:
+ * A transaction, in the steps of docs/internals/protocol.md:
  *
  *   step 1  transaction_join  Begin. The broker learns of it with the first record or offset.
  *   step 2  transaction_add   Produce the outputs. State changes wait in each task's store, in an

@@ -5,7 +5,7 @@
  * `recover`: abort, go back to the committed offsets, and start the tasks again (rule 9).
  *
  * Read transaction.c next for a commit, and recovery/recovery.h and recovery/fence.h for a
- * takeover. Labels such as rule 9, step 4, R3 and I2 name rows of docs/protocol.md.
+ * takeover. Labels such as rule 9, step 4, R3 and I2 name rows of docs/internals/protocol.md.
  */
 #include "engine/worker.h"
 

@@ -10,8 +10,8 @@
  * the simulator can run each worker on a stack of its own, and switch between them inside those
  * calls.
  *
- * Comments in the engine cite docs/protocol.md by label: `step N` of a commit (transaction.c), `RN`
- * of a recovery (recovery/recovery.h), `rule N`, and the invariant `IN`.
+ * Comments in the engine cite docs/internals/protocol.md by label: `step N` of a commit
+ * (transaction.c), `RN` of a recovery (recovery/recovery.h), `rule N`, and the invariant `IN`.
  */
 #ifndef LEAT_ENGINE_WORKER_H
 #define LEAT_ENGINE_WORKER_H

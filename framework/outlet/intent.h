@@ -6,7 +6,7 @@
  * the sink's group before it writes: its *end* B, the last offset plus 1, and its *version* V. The
  * intent is *open* until the position has reached B. Whoever finds it open writes the records from
  * the position up to B under the same V, and the plugin sees to it that this changes nothing. The
- * labels W9 to W13 are the steps of docs/protocol.md.
+ * labels W9 to W13 are the steps of docs/internals/protocol.md.
  */
 #ifndef LEAT_OUTLET_INTENT_H
 #define LEAT_OUTLET_INTENT_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Progress: an offset of a sink's consumer group, and its metadata (docs/stored-formats.md). */
+/* Progress: an offset of a sink's consumer group, and its metadata
+ * (docs/internals/stored-formats.md). */
 #ifndef LEAT_OUTLET_PROGRESS_H
 #define LEAT_OUTLET_PROGRESS_H
 

@@ -13,7 +13,8 @@
  * The *position* of a partition is the next offset to write. One database transaction moves it from
  * A to B if it still is A, and writes the records from A up to B. So the tables hold each record
  * below the position once, whoever sends a transaction and whenever it arrives. After any failure
- * the writer asks for the position again. The labels W1 to W8 are the steps of docs/protocol.md.
+ * the writer asks for the position again. The labels W1 to W8 are the steps of
+ * docs/internals/protocol.md.
  *
  * A writer is deterministic. All its input comes through broker.h, the plugin and the clock, and
  * only calls of these may block. tests/model/outlets.py checks the protocol.

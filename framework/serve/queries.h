@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Queries: the answers under /state, which docs/reading-state.md describes. They know nothing of
- * the HTTP library. Only the port's thread may use them. Nothing of a request is logged.
+ * Queries: the answers under /state, which docs/operate/reading-state.md describes. They know
+ * nothing of the HTTP library. Only the port's thread may use them. Nothing of a request is logged.
  */
 #ifndef LEAT_SERVE_QUERIES_H
 #define LEAT_SERVE_QUERIES_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Query parameters: what follows the "?" of a request for state (docs/reading-state.md). Names and
- * values are percent-encoded bytes, and "+" is a blank, as in HTML forms.
+ * Query parameters: what follows the "?" of a request for state (docs/operate/reading-state.md).
+ * Names and values are percent-encoded bytes, and "+" is a blank, as in HTML forms.
  */
 #ifndef LEAT_SERVE_QUERY_PARAMETERS_H
 #define LEAT_SERVE_QUERY_PARAMETERS_H

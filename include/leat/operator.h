@@ -288,7 +288,7 @@ typedef struct leat_port {
 #define LEAT_TABLE "a table: "
 
 /** `format` numbers the layout of keys and values, and is kept with them. The run stops if a store
- *  holds data of another number than the operator declares (docs/writing-operators.md). */
+ *  holds data of another number than the operator declares (docs/extend/writing-operators.md). */
 typedef struct leat_store_spec {
     const char *name, *summary;
     uint32_t format; /**< 0 if not given */
@@ -664,8 +664,8 @@ static inline void leat_report_late(leat_context *ctx, uint32_t output, int64_t 
 
 /* ---- Ports: in init only, and by the parameters alone, like leat_declare_time ---------------- */
 
-/* From these the host plans the job (docs/jobs.md). A port that is not declared has no flags, the
- * grace_ms -1 and the delay_ms 0. */
+/* From these the host plans the job (docs/reference/jobs.md). A port that is not declared has no
+ * flags, the grace_ms -1 and the delay_ms 0. */
 
 /** `flags` are LEAT_PORT_TABLE, LEAT_PORT_NEEDS_ORDER and LEAT_PORT_ADDS_UP. Without the second,
  *  the input takes records in any order; with it, the host sorts them by time where that is needed.

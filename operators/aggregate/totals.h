@@ -33,8 +33,8 @@ static inline size_t totals_known(const struct columns *columns, const struct to
 /** Makes the columns from `known` on unknown, and the others known. */
 void totals_set_known(const struct columns *columns, struct total *totals, size_t known);
 
-/** `head`, then the known columns in the layout of the store (docs/stored-formats.md); in scratch
- *  memory. */
+/** `head`, then the known columns in the layout of the store (docs/internals/stored-formats.md); in
+ *  scratch memory. */
 leat_bytes totals_store(leat_context *ctx, const struct columns *columns,
                         const struct total *totals, leat_bytes head);
 /** Reads `count` columns of that layout and moves on. The others become unknown, or empty without

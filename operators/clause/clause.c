@@ -2,8 +2,8 @@
 /*
  * part_clause: evaluates `where` and `by` in front of a node, or `having` and `select` behind it,
  * or `topic_by` in front of a sink.
- * Topology files do not name it: the plan adds it where these keys stand, and docs/jobs.md
- * describes them.
+ * Topology files do not name it: the plan adds it where these keys stand, and
+ * docs/reference/jobs.md describes them.
  */
 #include "base/try.h"
 #include "list_key.h"

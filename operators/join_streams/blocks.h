@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Blocks: holds the records of one side of a join, many in one value of the side's store.
- * docs/stored-formats.md has the layout.
+ * docs/internals/stored-formats.md has the layout.
  *
  * Records are appended to the *open* block, which is in memory. It is *closed*, that is put into
  * the store, when it is full and before each commit. A closed block is never changed.

@@ -20,7 +20,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 # Java's second compiler would take a core for most of the life of a test's Kafka.
-# A single node of Kafka 4.3 loses transaction markers when it is killed (docs/kafka.md); 4.2 does not.
+# A single node of Kafka 4.3 loses transaction markers when it is killed (docs/operate/kafka.md); 4.2 does not.
 SINGLE_NODE = {"KAFKA_HEAP_OPTS": "-Xms128m -Xmx512m -XX:TieredStopAtLevel=1", "LEAT_KAFKA_VERSION": "4.2.0"}
 SANITIZER_REPORT = re.compile(r"(ERROR|WARNING): \w+Sanitizer|: runtime error: ")
 
@@ -136,7 +136,7 @@ class Kafka:
         return json.loads(pathlib.Path(self.directory, f"{user}.json").read_text(encoding="utf-8"))
 
     def allow(self, application, source, sinks):
-        """Gives it the rights that docs/kafka.md names, and no other."""
+        """Gives it the rights that docs/operate/kafka.md names, and no other."""
         if len(self.nodes) > 1:
             self.script("allow", "--application", application, "--source", source,
                         *[word for sink in sinks for word in ("--sink", sink)])

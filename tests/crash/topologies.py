@@ -2,7 +2,7 @@
 """The topologies of the kill tests: what they are, what they are fed, and what must come out.
 
 The oracle of each is a sequential recomputation, from the records that lie in the source topic, of every
-output and of the state: (partition, offset, key, value, timestamp), in the order of partition and offset. It knows nothing of the engine but what docs/writing-operators.md promises.
+output and of the state: (partition, offset, key, value, timestamp), in the order of partition and offset. It knows nothing of the engine but what docs/extend/writing-operators.md promises.
 """
 import collections
 

@@ -5,7 +5,7 @@ compares the result with a recomputation from its input, and with its expected.t
 
     tests/examples/examples.py EXAMPLE [--install | --kafka HOST:PORT]
     tests/examples/examples.py readme
-    tests/examples/examples.py PAGE             a page of docs/, without its .md
+    tests/examples/examples.py PAGE             a page of docs/, without its folder and .md
     tests/examples/examples.py carts|fraud|long_rides|travel|cpp_operator|rust_operator|file_outlet --install
     tests/examples/examples.py deployment|upgrading-operators|writing-operators|writing-sinks --install
 
@@ -306,13 +306,14 @@ def follow(text, directory, binary=None):
 
 
 def check_page(name, work, binary):
-    text = (ROOT / "docs" / f"{name}.md").read_text(encoding="utf-8")
+    [page] = ROOT.glob(f"docs/*/{name}.md")
+    text = page.read_text(encoding="utf-8")
     assert "```sh\n" in text, f"{name}.md shows no command"
     follow(text, work, binary)
 
 
 def check_write_an_operator(work, binary):
-    page = (ROOT / "docs" / "writing-operators.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "extend" / "writing-operators.md").read_text(encoding="utf-8")
     follow(page.split("\n## Operator API\n")[0], work, binary)
     # The recipes are parts of the installed example, whose cases pass.
     recipes = shutil.copytree(binary.parent / "share" / "doc" / "leat" / "examples" / "recipes", work / "recipes")
@@ -332,7 +333,7 @@ def check_write_an_outlet(work, binary):
     """In a copy of the example, whose code the page shows."""
     example = work / "file_outlet"
     shutil.copytree(ROOT / "examples" / "file_outlet", example)
-    page = (ROOT / "docs" / "writing-sinks.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "extend" / "writing-sinks.md").read_text(encoding="utf-8")
     code = (example / "lines.c").read_text(encoding="utf-8")
     for block in re.findall(r"^```c\n(.*?)^```", page, re.S | re.M):
         assert block in code, f"lines.c does not hold what the page shows:\n{block}"
@@ -341,7 +342,7 @@ def check_write_an_outlet(work, binary):
 
 def check_running(work, binary):
     """With two programs in the place of sudo and systemctl: they run what the unit says, as the one who tests."""
-    page = (ROOT / "docs" / "deployment.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "operate" / "deployment.md").read_text(encoding="utf-8")
     unit = (binary.parent / "lib" / "systemd" / "system" / "leat@.service").read_text(encoding="utf-8")
     command = re.search(r"^ExecStart=\S+/(topology .*)$", unit, re.M)[1].replace("%i", "orders")
     with socket.socket() as probe:
@@ -387,7 +388,7 @@ def check_upgrading(work, binary):
     example, begin = work / "hello_operator", work / "begin"
     shutil.copytree(ROOT / "examples" / "hello_operator", example)
     run_shell(readme_commands(example / "README.md"), example, binary)
-    page = (ROOT / "docs" / "writing-operators.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "extend" / "writing-operators.md").read_text(encoding="utf-8")
     sections = page.split("\n## Upgrading an operator\n")[1].split("\n### ")[1:]
     assert [section.split("\n")[0] for section in sections] == [
         "The example", "Read both layouts", "A new store", "A new format number"]

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs a case for every row of the table of equivalents in docs/from-kafka-streams.md.
+"""Runs a case for every row of the table of equivalents in docs/guides/from-kafka-streams.md.
 
 A case names its row by a term of the left cell and quotes the right cell. The expected records follow from what the
 operation means; none was copied from a run. A row without a case fails, and so does a quote that the row has lost.
@@ -15,7 +15,7 @@ import sys
 
 from harness import ROOT, Job, out, text_of, to
 
-PAGE = (ROOT / "docs" / "from-kafka-streams.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs" / "guides" / "from-kafka-streams.md").read_text(encoding="utf-8")
 SHOWN = json.loads(re.search(r"^```json recipes\.json\n(.*?)^```", PAGE, re.S | re.M)[1])["operators"]
 
 

@@ -8,7 +8,7 @@ import unittest
 
 import harness
 
-PAGE = (harness.ROOT / "docs" / "error-handling.md").read_text(encoding="utf-8")
+PAGE = (harness.ROOT / "docs" / "guides" / "error-handling.md").read_text(encoding="utf-8")
 RESEND = re.search(r"^```json resend\.json\n(.*?)^```", PAGE, re.S | re.M)[1]
 NINE = 1714554000000
 HOURLY = {"window": "tumbling", "size": "1h"}

@@ -79,7 +79,7 @@ def run_database(job, name, sink):
 def main():
     runs = {"http": run_http, **dict.fromkeys(DATABASES if "--servers" in sys.argv else ["sqlite"], run_database)}
     checked, ran = 0, 0
-    for page in [*sorted(harness.ROOT.glob("operators/outlets/*/README.md")), harness.ROOT / "docs" / "clickhouse.md"]:
+    for page in [*sorted(harness.ROOT.glob("operators/outlets/*/README.md")), harness.ROOT / "docs/guides/clickhouse.md"]:
         blocks = BLOCK.findall(page.read_text(encoding="utf-8"))
         assert blocks or not (page.parent / f"{page.parent.name}.c").exists(), f"{page}: a sink plugin needs an example"
         for name, sink in (entry for block in blocks for entry in json.loads(f"{{{block}}}").items()):

@@ -139,7 +139,7 @@ class Codec(unittest.TestCase):
         source = (harness.ROOT / "framework/codec/connect_types.c").read_text()
         names = {globals()[prefix] + name for prefix, name in re.findall(r'\{(CONNECT|TIME|DATA) "([\w.]+)"', source)}
         self.assertEqual({value.name for value in VALUES} - {None}, names)
-        manual = (harness.ROOT / "docs/formats.md").read_text()
+        manual = (harness.ROOT / "docs/reference/formats.md").read_text()
         self.assertEqual([name for name in names if f"`{name.split('.')[-1]}`" not in manual], [])
 
     def test_json(self):

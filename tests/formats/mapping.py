@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The rules of docs/formats.md that random round trips do not reach: conversions, refusals and limits."""
+"""The rules of docs/reference/formats.md that random round trips do not reach: conversions, refusals and limits."""
 
 import json
 import struct

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Talks to codec_probe, and spells values as docs/formats.md says, without Leat's code."""
+"""Talks to codec_probe, and spells values as docs/reference/formats.md says, without Leat's code."""
 import datetime
 import decimal
 import json

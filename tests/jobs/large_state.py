@@ -12,7 +12,7 @@ import unittest
 import harness
 
 ROWS, CHANGED = 100000, 60000
-BOUND_MIB = 20 + 3 * 4 + 2 * 8 + 96  # The formula of docs/performance.md with the settings below, without tasks.
+BOUND_MIB = 20 + 3 * 4 + 2 * 8 + 96  # The formula of docs/reference/performance.md with the settings below, without tasks.
 SETTINGS = {"broker": {"kind": "local", "directory": "data", "prefetch": "4MiB"}, "commit": {"size": "8MiB"},
             "state": {"directory": "state", "flush_interval": "30s"}}
 

@@ -13,7 +13,8 @@
 void own_script(const struct kafka_own *own, const char *command)
 {
     char line[2048];
-    /* A single node of Kafka 4.3 loses transaction markers when it is killed (docs/kafka.md). */
+    /* A single node of Kafka 4.3 loses transaction markers when it is killed
+     * (docs/operate/kafka.md). */
     (void)setenv("LEAT_KAFKA_VERSION", "4.2.0", 0);
     (void)snprintf(line, sizeof line, "%s/scripts/kafka %s --port %d --directory %s >/dev/null",
                    LEAT_SOURCE_DIR, command, own->port, own->directory);

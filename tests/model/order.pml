@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Order and delay (docs/protocol.md, "Order" and "Delay"). time.pml shows that a published time
+ * Order and delay (docs/internals/protocol.md, "Order" and "Delay"). time.pml shows that a published time
  * reaches its reader safely, so a fetch is one step here.
  *
  * SORTER: two writers send two records each through a repartition to a sorter, which may die. The

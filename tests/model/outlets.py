@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Searches the protocol of sinks that write into databases (docs/protocol.md, Sink plugins) exhaustively.
+"""Searches the protocol of sinks that write into databases (docs/internals/protocol.md, Sink plugins) exhaustively.
 
     outlets.py [RECORDS [TROUBLES]]        default: 3 records, 2 troubles
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Packs in a repartition (docs/protocol.md, "Packs"): one writer and one reader with a state. Both
+ * Packs in a repartition (docs/internals/protocol.md, "Packs"): one writer and one reader with a state. Both
  * may commit after any record, and abort or die. protocol.pml shows that a commit is atomic, so
  * here it is one step. Records that are deleted once read, and a worker of an older release that
  * takes the reader's task, are in the model too.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Event time behind a repartition (docs/protocol.md, "Event time"): one writer with a timer, one
+ * Event time behind a repartition (docs/internals/protocol.md, "Event time"): one writer with a timer, one
  * reader that looks how far the writer is. Both may abort or die.
  *
  * What must hold: the time that a reader has taken is never later than a committed record that it

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Watermarks by node (docs/protocol.md, "Event time"). time.pml shows that one published time
+ * Watermarks by node (docs/internals/protocol.md, "Event time"). time.pml shows that one published time
  * reaches its reader safely. The models here show which time a node takes and publishes.
  *
  * NODES: one task. Stream a goes through a node that assigns time, then to the timed node N, which

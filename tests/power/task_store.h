@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Task store: a task's directory and store, opened, moved aside and closed by the same steps as the
- * engine's local_store.c takes them (R1 and R2 of docs/protocol.md), without an engine.
+ * engine's local_store.c takes them (R1 and R2 of docs/internals/protocol.md), without an engine.
  */
 #ifndef LEAT_TESTS_TASK_STORE_H
 #define LEAT_TESTS_TASK_STORE_H

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Evaluates the SQL of a drawn job with Python's SQLite. Keywords must be in upper case, and names in lower case.
 
-Comparisons and arithmetic follow docs/sql.md instead: operations.py turns them into calls of its own functions.
+Comparisons and arithmetic follow docs/reference/sql.md instead: operations.py turns them into calls of its own functions.
 """
 import functools
 import json

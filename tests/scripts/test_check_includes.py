@@ -8,7 +8,7 @@ from harness import ROOT
 from tree import Tree
 
 CLEAN = {
-    "docs/architecture.md": "engine -> base\nbase -> nothing\n",
+    "docs/internals/architecture.md": "engine -> base\nbase -> nothing\n",
     "scripts/include-circles.txt": "# None are known.\n",
     "framework/base/bytes.h": "",
     "framework/base/log.h": '#include "base/bytes.h"\n',

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * The operators of a lookup in a table that the job computes (docs/protocol.md, S9 to S11). The
- * table gives each row LOOKUP_DELAY_MS after its time. The join stores the latest time that it has
- * looked up, and stops the run if a row of that time or an earlier one comes afterwards.
+ * The operators of a lookup in a table that the job computes (docs/internals/protocol.md, S9 to
+ * S11). The table gives each row LOOKUP_DELAY_MS after its time. The join stores the latest time
+ * that it has looked up, and stops the run if a row of that time or an earlier one comes
+ * afterwards.
  */
 #include "scenario.h"
 

@@ -498,7 +498,7 @@ static enum status get_blocking_header(struct broker *broker, const char *topic,
     return STATUS_NOT_FOUND;
 }
 
-/* Rule 13 of docs/protocol.md: whoever ends a transaction owns its assignment, and the
+/* Rule 13 of docs/internals/protocol.md: whoever ends a transaction owns its assignment, and the
  * transaction is not its own. */
 static void check_take_over(struct sim_handle *handle, const char *transactional_id)
 {

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""reference_page.py [--write]: runs the example of each function, and checks that docs/sql-functions.md is current.
+"""reference_page.py [--write]: runs the example of each function, and checks that docs/reference/sql-functions.md is current.
 
 The table under each heading comes from the table of functions, and --write renews it. The prose is edited in the page.
 """
@@ -11,7 +11,7 @@ import sys
 import harness
 import probe
 
-PAGE = harness.ROOT / "docs" / "sql-functions.md"
+PAGE = harness.ROOT / "docs" / "reference" / "sql-functions.md"
 HEAD = "| SQL | what it does | example | result |\n|---|---|---|---|\n"
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The crash-point sweep: see docs/testing.md and `sweep --help`.
+# The crash-point sweep: see docs/internals/testing.md and `sweep --help`.
 
 # A shared library, so that its file calls come after the sweep's own and before the C library's.
 set(power "${PROJECT_SOURCE_DIR}/tests/power")

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Expected: the sequential recomputation. One partition after the other, records in their order,
- * with timers as docs/writing-operators.md defines them: those that a record makes due before it,
- * those set in the past right after it, in order of time and then of key.
+ * with timers as docs/extend/writing-operators.md defines them: those that a record makes due
+ * before it, those set in the past right after it, in order of time and then of key.
  */
 #include "facts.h"
 #include "tally.h"

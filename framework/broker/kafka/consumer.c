@@ -29,7 +29,7 @@ static struct kafka_consumer *of(struct consumer *base)
 /* Whether the record has no headers, seen without rd_kafka_message_headers(), which allocates 512
    bytes to learn that. In librdkafka 2.0.2 a non-empty value
    points into the fetched batch, and in record format v2 the number of headers follows it there:
-   docs/architecture.md. */
+   docs/internals/architecture.md. */
 static bool surely_no_headers(const rd_kafka_message_t *from)
 {
     return rd_kafka_version() == KAFKA_MEASURED_VERSION && from->payload != NULL && from->len > 0 &&

@@ -350,7 +350,7 @@ static void note_partitions(struct kafka_handle *handle)
 
 /* librdkafka fetches again as soon as it has an answer. With a live input that is a request for
    every few records, and those during a commit only slow the commit down. So a small answer waits
-   until somebody asks for records: docs/architecture.md. */
+   until somebody asks for records: docs/internals/architecture.md. */
 static void hold_fetch(const struct kafka_handle *handle)
 {
     enum { LONGEST_MS = 10 };

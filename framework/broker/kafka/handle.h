@@ -24,8 +24,8 @@ enum {
     KAFKA_FIGURES_MS = 1000,   /* the same, when only a figure waits for the answer */
     KAFKA_BACK_OFF_US = 20000, /* of librdkafka, after the broker has refused partitions */
     KAFKA_RECORD_MAX = 17825792,
-    /* Two shortcuts leave librdkafka's documented contract (docs/architecture.md). They were tried
-       and measured with 2.0.2, and are off with every other version. */
+    /* Two shortcuts leave librdkafka's documented contract (docs/internals/architecture.md). They
+       were tried and measured with 2.0.2, and are off with every other version. */
     KAFKA_MEASURED_VERSION = 0x020002ff
 };
 

@@ -202,5 +202,5 @@ const char *kafka_property_refusal(const char *scope, const char *name)
             return refused[i].reason;
         }
     }
-    return "is not in the list of properties that may be set (docs/kafka.md)";
+    return "is not in the list of properties that may be set (docs/operate/kafka.md)";
 }

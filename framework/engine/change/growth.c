@@ -34,7 +34,7 @@ enum status growth_refuse(const struct graph *graph, const struct graph_topic *t
         "since. To go on: rename the source, and give its name and old count to a repartition with "
         "the writer's \"partitioner\": \"sources\": {\"%s_in\": {\"topic\": \"%s\", \"start\": "
         "\"earliest\"}}, \"repartitions\": {\"%s\": {\"from\": \"%s_in\", \"partitions\": %" PRId32
-        "}} (docs/changing-a-job.md)",
+        "}} (docs/operate/changing-a-job.md)",
         topic->name, from, to, source, topic->name, source, source, from);
 }
 

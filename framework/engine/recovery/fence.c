@@ -58,7 +58,7 @@ static void log_blockage(const struct assigned_task *assigned, struct blockage *
         log_warn("recovery",
                  "task=%s waits for the end of a transaction since s=%" PRId64
                  " in=%s: the broker ends it when its time is over, unless it has lost that end: "
-                 "see \"Kafka 4.3 loses markers\" in docs/kafka.md",
+                 "see \"Kafka 4.3 loses markers\" in docs/operate/kafka.md",
                  assigned->task->name, (now_us - blockage->since_us) / 1000000,
                  offset < 0 ? "offsets" : "changelog");
     }
@@ -150,7 +150,7 @@ enum status fence_take_over(struct fence *fence, const struct assigned_task *ass
             "recovery",
             "task=%s is still blocked after the transaction of %s was ended %" PRIu32
             " times: if its owner is dead or idle, the broker has lost the end of a transaction: "
-            "see \"Kafka 4.3 loses markers\" in docs/kafka.md",
+            "see \"Kafka 4.3 loses markers\" in docs/operate/kafka.md",
             assigned->task->name, id, blocker->takeovers);
     }
     return STATUS_OK;

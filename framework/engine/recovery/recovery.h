@@ -2,7 +2,7 @@
 /*
  * Recovery: how a task gets from its assignment to its first record. A process start, a rebalance
  * and a failure all take this way. The committed offsets and the changelog decide whether what the
- * worker still holds is valid. The labels are those of docs/protocol.md.
+ * worker still holds is valid. The labels are those of docs/internals/protocol.md.
  *
  *              R1, R2             R3, R4              R5 to R8           R9, R10
  *   OPENING ------------> FETCHING ----------> RESTORING ---------> READY ----------> RUNNING

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Idle tables: how long a lookup waits for a table whose source is idle (docs/protocol.md, S11).
- * Open windows and timers upstream of such a table may still add rows. So records wait from the
- * time of the first of these on, and a table without any holds no record back.
+ * Idle tables: how long a lookup waits for a table whose source is idle
+ * (docs/internals/protocol.md, S11). Open windows and timers upstream of such a table may still add
+ * rows. So records wait from the time of the first of these on, and a table without any holds no
+ * record back.
  */
 #ifndef LEAT_TASK_IDLE_TABLES_H
 #define LEAT_TASK_IDLE_TABLES_H

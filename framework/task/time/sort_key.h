@@ -7,7 +7,7 @@
  *   sort time  the record time of a source record, or the time just before that of a timer or tick
  *   origin     breaks ties. Records come first, by topic, partition and offset. Timers and ticks
  *              follow as they fire: by node from upstream to downstream, ticks last, then by id and
- *              key. docs/stored-formats.md has the bytes.
+ *              key. docs/internals/stored-formats.md has the bytes.
  *   input      breaks the ties that are left: the position of the task's input that the record came
  *              by. It holds within a task, so no repartition carries it.
  *

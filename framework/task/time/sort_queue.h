@@ -15,7 +15,7 @@
  *    are released, and all later ones wait.
  *  - Only a block's first item is in memory until its turn has come.
  *
- * docs/stored-formats.md has the layouts.
+ * docs/internals/stored-formats.md has the layouts.
  */
 #ifndef LEAT_TASK_SORT_QUEUE_H
 #define LEAT_TASK_SORT_QUEUE_H

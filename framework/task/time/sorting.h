@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Sorting: gives a node its records as if one task had read all partitions in order of time
- * (docs/protocol.md, "Order").
+ * (docs/internals/protocol.md, "Order").
  *
  *   sorter   stands in front of a node for which the plan has decided so, and keeps each record
  *            until no earlier one can come. Its records are in a queue (sort_queue.h).

@@ -2,7 +2,7 @@
 /*
  * Config keys: the tables of every key of the topology file: name, type, default, range, meaning
  * and place in struct config. Reading, --set, suggestions, the JSON Schema and
- * docs/configuration.md all come from them. Constant. Rules that join several keys are in
+ * docs/reference/configuration.md all come from them. Constant. Rules that join several keys are in
  * config/rules.c.
  */
 #ifndef LEAT_TOPOLOGY_CONFIG_KEYS_H

@@ -199,7 +199,8 @@ Test(redis, the_examples_of_the_manual_keep_every_digit_and_every_payment)
 {
     struct trial trial = {.usual = usual};
     use(15);
-    char *script = script_of(LEAT_SOURCE_DIR "/docs/database-sinks.md", "```lua\n", "```");
+    char *script =
+        script_of(LEAT_SOURCE_DIR "/docs/reference/database-sinks.md", "```lua\n", "```");
     trial_start(&trial, PARAMS("write", script));
     trial_add(&trial, "ann", "{\"id\":1234567890123456001,\"amount\":5}");
     trial_add(&trial, "ann", "{\"id\":1234567890123456002,\"amount\":5}");

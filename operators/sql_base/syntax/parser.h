@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The parser. It reads all of SQLite's SELECT with SQLite's precedence, and the additions that
- * docs/sql.md lists. An addition is recognised only where SQLite has a syntax error, so that none
- * of its words is reserved.
+ * docs/reference/sql.md lists. An addition is recognised only where SQLite has a syntax error, so
+ * that none of its words is reserved.
  *
  * parser.c moves through the tokens and words the errors. The grammar is in parse_query.c,
  * parse_expression.c and parse_call.c.

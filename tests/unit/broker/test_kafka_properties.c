@@ -83,8 +83,8 @@ Test(kafka_properties, what_loads_or_runs_code_or_trusts_anybody_is_refused)
 
 Test(kafka_properties, what_nobody_thought_about_is_refused)
 {
-    refuses("some.new.property", "docs/kafka.md");
-    refuses("Linger.ms", "docs/kafka.md"); /* names are exact */
+    refuses("some.new.property", "docs/operate/kafka.md");
+    refuses("Linger.ms", "docs/operate/kafka.md"); /* names are exact */
     refuses("Enable.Auto.Commit", "decides exactly-once");
     refuses("test.mock.num.brokers", "tests");
     refuses("error_cb", "callback");

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The schema that is shipped against the reader and the manual: what the schema says of a key is
- * tried on config_parse, and every key stands in docs/configuration.md with its values and meaning.
+ * tried on config_parse, and every key stands in docs/reference/configuration.md with its values
+ * and meaning.
  */
 #include "tests/unit/support/config_case.h"
 #include "topology/config/keys.h"
@@ -237,7 +238,7 @@ static void expect_rows(const char *manual, const struct config_key *keys)
         char row[768];
         manual_values(key, values, sizeof values);
         (void)snprintf(row, sizeof row, "\n| `%s` | %s | %s |\n", key->name, values, key->summary);
-        cr_expect_not_null(strstr(manual, row), "docs/configuration.md lacks: %s", row);
+        cr_expect_not_null(strstr(manual, row), "docs/reference/configuration.md lacks: %s", row);
         if (key->keys != NULL) {
             expect_rows(manual, key->keys);
         }
@@ -246,7 +247,7 @@ static void expect_rows(const char *manual, const struct config_key *keys)
 
 Test(config_schema, the_manual_has_every_key_with_default_and_meaning)
 {
-    char *manual = config_slurp(LEAT_SOURCE_DIR "/docs/configuration.md");
+    char *manual = config_slurp(LEAT_SOURCE_DIR "/docs/reference/configuration.md");
     cr_assert_not_null(manual);
     expect_rows(manual, config_keys);
     free(manual);
