@@ -27,8 +27,13 @@ if(TARGET files AND OpenSSL_FOUND)
 endif()
 
 leat_add_bench(bench_load
-    SOURCES load.c load_verify.c load_probe.c workload.c access_kafka.c access_local.c
+    SOURCES load.c load_ids.c load_verify.c load_probe.c workload.c access_kafka.c access_local.c
     LINK leat_broker leat_base RdKafka::RdKafka)
+
+add_library(count_writes MODULE EXCLUDE_FROM_ALL count_writes.c)
+target_link_libraries(count_writes PRIVATE leat_flags)
+set_target_properties(count_writes PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+add_dependencies(bench_load count_writes)
 
 leat_add_bench(bench_requests SOURCES requests.c LINK leat_base)
 leat_add_bench(bench_codec SOURCES ../tests/formats/codec_probe.c LINK leat_codec)

@@ -111,6 +111,17 @@ static const struct command {
      load_probe},
     {"watch", "the committed offsets of --group until --records or --seconds [--interval MS]",
      false, true, load_watch},
+    {"fill-ids", "a topic with --records that have UUIDs as keys [--first N]", false, false,
+     load_fill_ids},
+    {"verify-distinct-ids", "the topic holds each of those UUIDs once", false, false,
+     load_verify_distinct_ids},
+    {"verify-count-ids", "the topic holds the counts of those UUIDs", false, false,
+     load_verify_count_ids},
+    {"probe-ids", "as probe, with a new UUID in each record", true, false, load_probe_ids},
+    {"probe-later-ids", "the same, and event time jumps ahead after the warm-up", true, false,
+     load_probe_later_ids},
+    {"tombstones", "counts the topic's new tombstones until --records or --seconds", false, false,
+     load_tombstones},
 };
 
 static _Noreturn void usage(void)

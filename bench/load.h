@@ -24,7 +24,16 @@ int load_verify_pass_through(struct access *access, const struct load_options *o
 int load_verify_count(struct access *access, const struct load_options *options);
 int load_probe(struct access *access, const struct load_options *options);
 int load_watch(struct access *access, const struct load_options *options);
+int load_fill_ids(struct access *access, const struct load_options *options);
+int load_verify_distinct_ids(struct access *access, const struct load_options *options);
+int load_verify_count_ids(struct access *access, const struct load_options *options);
+int load_probe_ids(struct access *access, const struct load_options *options);
+int load_probe_later_ids(struct access *access, const struct load_options *options);
+int load_tombstones(struct access *access, const struct load_options *options);
 
+/** Sends a UUID with a fixed event time, or with one that is eleven days `later`. */
+void load_send_id(struct access *access, const struct workload *workload, int32_t partitions,
+                  uint64_t index, bool later);
 /** A count as decimal text without sign or leading zeros; 0 for anything else. */
 uint64_t load_count_of(const void *text, size_t size);
 int64_t load_now_us(void); /* monotonic, the same clock in every process */

@@ -18,11 +18,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { TICK_US = 1000, LATE_US = 10000000 };
+enum { TICK_US = 1000, LATE_US = 10000000, IDS_LATE_US = 600000000 };
+
+enum probe_keys { KEYS_IN_TURN, NEW_IDS, LATER_IDS };
 
 struct probe {
     struct access *access;
     const struct load_options *options;
+    enum probe_keys keys;
     int32_t partitions;
     int64_t began_us;
     uint64_t count; /* to be sent in all */
@@ -51,6 +54,13 @@ static void send_due(struct probe *probe)
     for (; probe->sent < probe->count && due_us(probe, probe->sent) <= now; probe->sent++) {
         char key[WORKLOAD_KEY_SIZE], value[WORKLOAD_VALUE_SIZE];
         const struct workload *workload = &probe->options->workload;
+        if (probe->keys != KEYS_IN_TURN) {
+            bool warm =
+                (int64_t)probe->sent >= probe->options->warm_up_seconds * probe->options->rate;
+            load_send_id(probe->access, workload, probe->partitions, probe->sent,
+                         warm && probe->keys == LATER_IDS);
+            continue;
+        }
         workload_key(workload, probe->sent % workload->key_count, key);
         workload_value(workload, probe->sent, value);
         access_send(probe->access, hash_partition(key, sizeof key, probe->partitions), key,
@@ -67,6 +77,11 @@ static bool number_of(const struct probe *probe, const struct access_record *rec
                       uint64_t *number)
 {
     const struct workload *workload = &probe->options->workload;
+    if (probe->keys != KEYS_IN_TURN) {
+        return record->key_size == WORKLOAD_ID_SIZE &&
+               workload_index_of_id(workload, record->key, number) &&
+               load_count_of(record->value, record->value_size) <= 1;
+    }
     uint64_t index;
     if (record->key_size != WORKLOAD_KEY_SIZE ||
         !workload_index_of(workload, record->key, &index)) {
@@ -111,11 +126,14 @@ static double quantile_ms(const struct probe *probe, double share)
     return (double)probe->latencies[at < probe->measured ? at : probe->measured - 1] / 1e3;
 }
 
-int load_probe(struct access *access, const struct load_options *options)
+static int run_probe(struct access *access, const struct load_options *options,
+                     enum probe_keys keys)
 {
     int64_t seconds = options->warm_up_seconds + options->seconds;
-    struct probe probe = {
-        .access = access, .options = options, .count = (uint64_t)(options->rate * seconds)};
+    struct probe probe = {.access = access,
+                          .options = options,
+                          .keys = keys,
+                          .count = (uint64_t)(options->rate * seconds)};
     probe.partitions = access_partitions(access, options->topic);
     probe.seen = calloc(probe.count + 1, 1);
     probe.latencies = calloc(probe.count + 1, sizeof *probe.latencies);
@@ -126,7 +144,8 @@ int load_probe(struct access *access, const struct load_options *options)
     access_write(access, options->topic);
     signal(SIGTERM, on_terminate);
     probe.began_us = load_now_us() + 100000;
-    int64_t give_up = probe.began_us + seconds * 1000000 + LATE_US;
+    int64_t give_up =
+        probe.began_us + seconds * 1000000 + (keys == KEYS_IN_TURN ? LATE_US : IDS_LATE_US);
     while (probe.received < probe.count && load_now_us() < give_up) {
         struct access_record record;
         probe.count = terminated ? probe.sent : probe.count;
@@ -149,6 +168,21 @@ int load_probe(struct access *access, const struct load_options *options)
     free(probe.seen);
     free(probe.latencies);
     return exact ? 0 : 1;
+}
+
+int load_probe(struct access *access, const struct load_options *options)
+{
+    return run_probe(access, options, KEYS_IN_TURN);
+}
+
+int load_probe_ids(struct access *access, const struct load_options *options)
+{
+    return run_probe(access, options, NEW_IDS);
+}
+
+int load_probe_later_ids(struct access *access, const struct load_options *options)
+{
+    return run_probe(access, options, LATER_IDS);
 }
 
 static int64_t committed_sum(struct access *access, const struct load_options *options,

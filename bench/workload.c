@@ -45,6 +45,29 @@ bool workload_index_of(const struct workload *workload, const void *key, uint64_
     return *index < workload->key_count;
 }
 
+static const char id_form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+
+void workload_id(const struct workload *workload, uint64_t index, char id[WORKLOAD_ID_SIZE])
+{
+    char digits[2 * WORKLOAD_KEY_SIZE];
+    workload_key(workload, index, digits);
+    workload_key(workload, ~index, digits + WORKLOAD_KEY_SIZE);
+    for (size_t i = 0, used = 0; i < WORKLOAD_ID_SIZE; i++) {
+        id[i] = id_form[i] == '-' ? '-' : digits[used++];
+    }
+}
+
+bool workload_index_of_id(const struct workload *workload, const void *id, uint64_t *index)
+{
+    char key[WORKLOAD_KEY_SIZE];
+    for (size_t i = 0, used = 0; used < sizeof key; i++) {
+        if (id_form[i] != '-') {
+            key[used++] = ((const char *)id)[i];
+        }
+    }
+    return workload_index_of(workload, key, index);
+}
+
 void workload_value(const struct workload *workload, uint64_t number,
                     char value[WORKLOAD_VALUE_SIZE])
 {

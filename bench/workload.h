@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 enum { WORKLOAD_KEY_SIZE = 16, WORKLOAD_VALUE_SIZE = 100, WORKLOAD_NUMBER_SIZE = 16 };
+enum { WORKLOAD_ID_SIZE = 36 };
 
 struct workload {
     uint64_t seed, key_count;
@@ -22,6 +23,9 @@ uint64_t workload_key_index(const struct workload *workload, uint64_t number);
 void workload_key(const struct workload *workload, uint64_t index, char key[WORKLOAD_KEY_SIZE]);
 /** The index of a key; false if the text is none of the keys. */
 bool workload_index_of(const struct workload *workload, const void *key, uint64_t *index);
+/** The same two for a key in the form of a UUID. */
+void workload_id(const struct workload *workload, uint64_t index, char id[WORKLOAD_ID_SIZE]);
+bool workload_index_of_id(const struct workload *workload, const void *id, uint64_t *index);
 /** The value of record `number`: 16 digits, then letters. */
 void workload_value(const struct workload *workload, uint64_t number,
                     char value[WORKLOAD_VALUE_SIZE]);

@@ -8,7 +8,7 @@ import org.apache.kafka.streams.StreamsConfig;
 /** What raw_pass_through and raw_count do, in Kafka Streams, exactly once. */
 public class Streams {
     /** The first six arguments are those of main. */
-    static KafkaStreams create(String[] arguments, boolean count, Properties properties) {
+    static void configure(String[] arguments, Properties properties) {
         properties.put(StreamsConfig.BOOTSTRAP_SERVERS_CONFIG, arguments[0]);
         properties.put(StreamsConfig.APPLICATION_ID_CONFIG, arguments[3]);
         properties.put(StreamsConfig.STATE_DIR_CONFIG, arguments[4]);
@@ -17,6 +17,10 @@ public class Streams {
         properties.put(StreamsConfig.REPLICATION_FACTOR_CONFIG, 1);
         properties.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.ByteArraySerde.class);
         properties.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.ByteArraySerde.class);
+    }
+
+    static KafkaStreams create(String[] arguments, boolean count, Properties properties) {
+        configure(arguments, properties);
         StreamsBuilder builder = new StreamsBuilder();
         if (count) {
             // Without the cache each record gives a result, as in Leat and in the loop.
