@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * hello: greets whoever a record names in its value, and says how often it did. A first operator:
- * one parameter, one store, one output. docs/extend/writing-operators.md shows how to upgrade it.
+ * one parameter, one store, one output. docs/extend/upgrading-operators.md upgrades it.
  */
 #include <leat/operator.h>
 

@@ -7,7 +7,7 @@
 
 /** Prometheus' text format 0.0.4. */
 void answer_metrics(const struct view *view, struct buffer *out);
-/** The JSON object that docs/operate/monitoring.md describes. */
+/** The JSON object that docs/reference/metrics.md describes. */
 void answer_status(const struct view *view, struct buffer *out);
 
 /** The page; made from page.html. */

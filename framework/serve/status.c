@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Status: see answers.h. The page reads it, and so may others: docs/operate/monitoring.md. */
+/* Status: see answers.h. The page reads it, and so may others: docs/reference/metrics.md. */
 #include "base/text.h"
 #include "leat/version.h"
 #include "serve/answers.h"

@@ -398,7 +398,7 @@ static bool host_load(leat_store *store, leat_bytes key, void *to, size_t size)
                     leat_fail(context, LEAT_ERR_FATAL,
                               "leat_load expects %zu bytes, but the store \"%s\" holds %zu under "
                               "this key; if their layout has changed, see \"Upgrading an "
-                              "operator\" in docs/extend/writing-operators.md",
+                              "operator\" in docs/extend/upgrading-operators.md",
                               size, instance->plugin->stores[store - instance->stores].name,
                               value.size),
                     NULL);

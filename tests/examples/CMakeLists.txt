@@ -23,20 +23,25 @@ if(NOT LEAT_SANITIZE AND NOT LEAT_COVERAGE) # a project of one's own cannot link
     endforeach()
     leat_prove_only(example_long_rides_installed example_rust_operator_installed example_travel_installed)
     leat_add_script_test(new_project LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/new_project.py")
-    foreach(document upgrading-operators writing-operators writing-sinks)
+    set(documents upgrading-operators writing-operators writing-sinks)
+    if(TARGET python)
+        list(APPEND documents first-operator)
+    endif()
+    foreach(document ${documents})
         leat_add_script_test(document_${document} LABEL engine
             COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document} --install)
     endforeach()
 endif()
 leat_add_script_test(document_deployment LABEL engine
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" deployment --install)
-foreach(document readme getting-started try testing-topologies windows-and-joins from-kafka-streams
-        error-handling database-sinks formats topics-by-name)
+foreach(document readme getting-started try filter-and-reshape windows joins tables databases error-handling
+        testing-topologies troubleshooting from-kafka-streams formats topics-by-name)
     leat_add_script_test(document_${document} LABEL engine
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/examples.py" ${document})
 endforeach()
 leat_add_script_test(document_replay LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/replay.py")
-leat_add_script_test(document_anchors LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/anchors.py")
+leat_add_script_test(document_links LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/links.py")
+leat_add_script_test(document_chart LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/chart.py")
 leat_add_script_test(document_operators LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/operator_examples.py")
 leat_add_script_test(document_sinks LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/sink_examples.py")
 leat_add_script_test(document_sinks_served LABEL database prove

@@ -263,15 +263,8 @@ def check_on_kafka(name, build, address, work):
 
 def check_readme(work):
     """Runs its commands in a tree that looks like a clone with a release build."""
-    page = (ROOT / "README.md").read_text(encoding="utf-8")
-    shown = json.loads("{" + re.search(r"^```json\n(.*?)^```", page, re.S | re.M)[1] + "}")
-    topology = json.loads((ROOT / "examples" / "payments_hourly" / "topology.json").read_text(encoding="utf-8"))
-    for kind, nodes in shown.items():
-        assert nodes.items() <= topology[kind].items(), f"README.md: {kind} are not those of examples/payments_hourly"
-    shutil.copytree(ROOT / "examples", work / "examples")
-    out = run_shell(readme_commands(ROOT / "README.md"), work)
-    counts = table("\n".join(line for line in out.splitlines() if "\t" in line))
-    assert counts == word_count("to be or not to be"), f"README.md: its commands print\n{out}"
+    (work / "include").symlink_to(ROOT / "include")
+    follow((ROOT / "README.md").read_text(encoding="utf-8"), work, work / "build" / "release")
 
 
 def apply_change(file, change):
@@ -288,7 +281,7 @@ def apply_change(file, change):
 
 def follow(text, directory, binary=None):
     """From top to bottom: writes the files that a text shows (```json FILE), makes its changes (```diff FILE), runs its
-    commands (```sh). A block without a language shows lines that the commands before it print; "..." is any end."""
+    commands (```sh). A block without a language shows lines that the commands before it print; "..." is any text."""
     out = ""
     for language, name, block in re.findall(r"^```(\w*) ?([^\n]*)\n(.*?)^```", text, re.S | re.M):
         if language == "diff":
@@ -300,9 +293,9 @@ def follow(text, directory, binary=None):
         elif language in ("", "json"):
             at = 0
             for line in block.splitlines():
-                at = out.find("\n" + line.removesuffix("..."), at)
-                assert at >= 0, f"the page shows\n{line}\nwhere its commands print\n{out}"
-                at += 1
+                found = re.compile(f"^{'.*'.join(map(re.escape, line.split('...')))}$", re.M).search(out, at)
+                assert found, f"the page shows\n{line}\nwhere its commands print\n{out}"
+                at = found.end() + 1
 
 
 def check_page(name, work, binary):
@@ -314,7 +307,6 @@ def check_page(name, work, binary):
 
 def check_write_an_operator(work, binary):
     page = (ROOT / "docs" / "extend" / "writing-operators.md").read_text(encoding="utf-8")
-    follow(page.split("\n## Operator API\n")[0], work, binary)
     # The recipes are parts of the installed example, whose cases pass.
     recipes = shutil.copytree(binary.parent / "share" / "doc" / "leat" / "examples" / "recipes", work / "recipes")
     blocks = re.findall(r"^```c\n(.*?)^```", page.split("\n## Recipes\n")[1].split("\n## ")[0], re.S | re.M)
@@ -388,8 +380,8 @@ def check_upgrading(work, binary):
     example, begin = work / "hello_operator", work / "begin"
     shutil.copytree(ROOT / "examples" / "hello_operator", example)
     run_shell(readme_commands(example / "README.md"), example, binary)
-    page = (ROOT / "docs" / "extend" / "writing-operators.md").read_text(encoding="utf-8")
-    sections = page.split("\n## Upgrading an operator\n")[1].split("\n### ")[1:]
+    page = (ROOT / "docs" / "extend" / "upgrading-operators.md").read_text(encoding="utf-8")
+    sections = page.split("\n## ")[1:]
     assert [section.split("\n")[0] for section in sections] == [
         "The example", "Read both layouts", "A new store", "A new format number"]
     for section in sections:

@@ -61,9 +61,9 @@ def check_metrics(run):
         expect(line in text, f"/metrics lacks {line}:\n{text}")
     told = subprocess.run(["promtool", "check", "metrics"], input=text, text=True, capture_output=True, check=False)
     expect(told.returncode == 0 and told.stdout + told.stderr == "", f"promtool: {told.stdout}{told.stderr}")
-    manual = (ROOT / "docs" / "operate" / "monitoring.md").read_text(encoding="utf-8")
+    manual = (ROOT / "docs" / "reference" / "metrics.md").read_text(encoding="utf-8")
     for name in re.findall(r"^# TYPE (\w+)", text, re.M):
-        expect(f"`{name}`" in manual, f"docs/operate/monitoring.md lacks {name}")
+        expect(f"`{name}`" in manual, f"docs/reference/metrics.md lacks {name}")
 
 
 def check_status(run):
