@@ -255,7 +255,7 @@ static enum status check_leaf_node(struct check *check, const uint8_t *page, siz
     }
     if (level == LEVEL_METADATA && bytes_equal(key, bytes_of(LMDB_SIZE)) &&
         size == sizeof(uint64_t)) {
-        check->stored_size = get_u64(page + begin);
+        check->stored_size = get_u64(page + begin) & ~LMDB_SIZE_HAS_RUNS;
     }
     return STATUS_OK;
 }

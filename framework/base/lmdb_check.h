@@ -19,6 +19,9 @@
 
 #define LMDB_METADATA "=metadata"
 #define LMDB_SIZE "=size" /* a row of it */
+/* This bit of that row is set while a store has sorted runs. A release that knows no runs then
+   takes the file for truncated and rebuilds it, where it would otherwise miss their entries. */
+#define LMDB_SIZE_HAS_RUNS (UINT64_C(1) << 63)
 #define LMDB_FILE "data.mdb"
 
 /** An open file and what errors call it: "KIND PATH cannot be trusted: ...". */

@@ -40,6 +40,7 @@ struct store_held;
 struct store_options {
     bool durable;   /* MDB_NOMETASYNC; else MDB_NOSYNC */
     bool read_only; /* from another process, while a writer runs; takes no lock */
+    bool tiny_runs; /* For tests: every table uses sorted runs, of a few entries each. */
 };
 
 struct store_ops {

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/file_system.h"
 #include "base/log.h"
+#include "base/try.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -106,6 +107,7 @@ int lmdb_read_begin(struct lmdb_store *store, MDB_txn **txn)
     }
     if (!store->reading) {
         int code = lmdb_renew(store);
+        code = code != 0 || !store->read_only ? code : lmdb_find_new_tables(store);
         if (code != 0) {
             return code;
         }
@@ -141,10 +143,25 @@ static int table_cursor(struct lmdb_table *table, MDB_cursor **cursor)
 
 /* ---- transactions ---- */
 
+int lmdb_put_size(MDB_txn *txn, MDB_dbi metadata, uint64_t size, bool has_runs)
+{
+    uint8_t number[8];
+    put_u64(number, has_runs ? size | LMDB_SIZE_HAS_RUNS : size);
+    MDB_val key = {sizeof LMDB_SIZE - 1, LMDB_SIZE};
+    MDB_val value = {sizeof number, number};
+    return mdb_put(txn, metadata, &key, &value, 0);
+}
+
 static enum status lmdb_begin(struct store *base, struct error *error)
 {
     struct lmdb_store *store = store_of(base);
     ensure(!store->read_only && store->write == NULL);
+    if (store->merge_failure.status != STATUS_OK) {
+        *error = store->merge_failure;
+        store->merge_failure.status = STATUS_OK;
+        return error->status;
+    }
+    TRY(lmdb_manifest_require(store, error));
     struct stat file;
     if (fstat(store->file, &file) != 0) {
         return lmdb_failed(store, errno, "beginning", error);
@@ -159,11 +176,8 @@ static enum status lmdb_begin(struct store *base, struct error *error)
     lmdb_dirty_begin(store);
     store->size_pending = store->size_stored;
     if ((uint64_t)file.st_size != store->size_stored) {
-        uint8_t number[8];
-        put_u64(number, (uint64_t)file.st_size);
-        MDB_val key = {sizeof LMDB_SIZE - 1, LMDB_SIZE};
-        MDB_val value = {sizeof number, number};
-        code = mdb_put(store->write, store->metadata, &key, &value, 0);
+        /* If there are runs, the commit writes the row again. */
+        code = lmdb_put_size(store->write, store->metadata, (uint64_t)file.st_size, false);
         if (code != 0) {
             base->ops->abort(base);
             return lmdb_failed(store, code, "beginning", error);
@@ -203,6 +217,7 @@ static void lmdb_abort(struct store *base)
     forget_cursors(store);
     ensure(!store->read_only);
     mdb_txn_abort(store->write);
+    store->manifest_loaded = false;
     store->write = NULL;
     store->version++;
 }
@@ -239,10 +254,16 @@ static bool lmdb_rewrites(struct store *base, size_t keys)
     return pages >= LARGE_PAGES && keys >= pages;
 }
 
-static enum status lmdb_commit(struct store *base, struct error *error)
+/* Commits the open transaction with a step of the merges. `behind` is as for lmdb_merge. */
+static enum status commit_with_merges(struct lmdb_store *store, bool *behind, struct error *error)
 {
-    struct lmdb_store *store = store_of(base);
-    ensure(store->write != NULL);
+    struct store *base = &store->base;
+    *behind = false;
+    if (lmdb_has_levels(store) && (lmdb_merge(store, behind, error) != STATUS_OK ||
+                                   lmdb_manifest_save(store, error) != STATUS_OK)) {
+        lmdb_abort(base);
+        return error->status;
+    }
     forget_cursors(store);
     lmdb_dirty_count(store);
     bool rewritten = lmdb_rewrites(base, store->puts);
@@ -250,6 +271,7 @@ static enum status lmdb_commit(struct store *base, struct error *error)
     store->write = NULL;
     store->version++;
     if (code != 0) {
+        store->manifest_loaded = false;
         return lmdb_failed(store, code, "committing", error);
     }
     store->size_stored = store->size_pending;
@@ -257,6 +279,68 @@ static enum status lmdb_commit(struct store *base, struct error *error)
     check_readers(store);
     if (rewritten) {
         lmdb_map_anew(store);
+    }
+    return STATUS_OK;
+}
+
+/* Creates tables in one transaction of their own. */
+static enum status create_tables(struct lmdb_store *store, const char *const *names, size_t count,
+                                 struct error *error)
+{
+    MDB_txn *txn;
+    MDB_dbi dbis[LMDB_LEVELS] = {0};
+    ensure(count <= LMDB_LEVELS);
+    int code = mdb_txn_begin(store->env, NULL, 0, &txn);
+    lmdb_exclude_snapshot(store); /* LMDB's lock of the writer always comes first. */
+    if (code == 0) {
+        for (size_t i = 0; code == 0 && i < count; i++) {
+            code = mdb_dbi_open(txn, names[i], MDB_CREATE, &dbis[i]);
+        }
+        if (code == 0) {
+            code = mdb_txn_commit(txn);
+        } else {
+            mdb_txn_abort(txn);
+        }
+    }
+    for (size_t i = 0; code == 0 && i < count; i++) {
+        (void)lmdb_table_add(store, names[i], dbis[i]);
+    }
+    lmdb_unlock_sharing(store);
+    if (code != 0) {
+        return lmdb_failed(store, code, "making a table", error);
+    }
+    store->unsynced = !store->durable;
+    return STATUS_OK;
+}
+
+/* Does what sorted runs need beyond the caller's transaction. None of it changes what is read. */
+static enum status maintain_runs(struct lmdb_store *store, bool buffering, bool behind,
+                                 struct error *error)
+{
+    static const char *const levels[LMDB_LEVELS] = {LMDB_LEVEL "0", LMDB_LEVEL "1", LMDB_LEVEL "2",
+                                                    LMDB_LEVEL "3", LMDB_LEVEL "4"};
+    if (buffering && store->level_count == 0) {
+        TRY(create_tables(store, levels, LMDB_LEVELS, error));
+    }
+    while (behind) {
+        TRY(lmdb_begin(&store->base, error));
+        TRY(commit_with_merges(store, &behind, error));
+    }
+    return STATUS_OK;
+}
+
+static enum status lmdb_commit(struct store *base, struct error *error)
+{
+    struct lmdb_store *store = store_of(base);
+    ensure(store->write != NULL);
+    bool buffering = lmdb_merge_plan(store);
+    bool behind = false;
+    TRY(commit_with_merges(store, &behind, error));
+    /* The caller's changes are kept, so this call may not fail any more. A full map needs no
+       report, since the caller asks store_nearly_full next. */
+    struct error failure;
+    if (maintain_runs(store, buffering, behind, &failure) == STATUS_FATAL) {
+        store->merge_failure = failure;
     }
     return STATUS_OK;
 }
@@ -316,7 +400,7 @@ static enum status lmdb_refresh(struct store *base, struct error *error)
 
 /* ---- tables ---- */
 
-static struct lmdb_table *find_table(const struct lmdb_store *store, const char *name)
+struct lmdb_table *lmdb_table_find(const struct lmdb_store *store, const char *name)
 {
     ensure(name[0] != '=');
     for (size_t i = 0; i < store->table_count; i++) {
@@ -333,36 +417,23 @@ static enum status lmdb_table_open(struct store *base, const char *name, struct 
     struct lmdb_store *store = store_of(base);
     ensure(store->write == NULL && name[0] != '\0' && name[0] != '=');
     ensure(strlen(name) < LMDB_SEGMENT);
-    struct lmdb_table *table = find_table(store, name);
+    struct lmdb_table *table = lmdb_table_find(store, name);
     if (table == NULL && store->read_only) {
         int code = lmdb_find_new_tables(store);
         if (code != 0) {
             return lmdb_failed(store, code, "opening a table", error);
         }
-        table = find_table(store, name);
+        table = lmdb_table_find(store, name);
         if (table == NULL) {
             return STATUS_NOT_FOUND;
         }
     }
     if (table == NULL) {
-        MDB_txn *txn;
-        MDB_dbi dbi = 0;
-        int code = mdb_txn_begin(store->env, NULL, 0, &txn);
-        lmdb_exclude_snapshot(store); /* LMDB's lock of the writer always comes first. */
-        if (code == 0) {
-            code = mdb_dbi_open(txn, name, MDB_CREATE, &dbi);
-            if (code == 0) {
-                code = mdb_txn_commit(txn);
-            } else {
-                mdb_txn_abort(txn);
-            }
+        if (store->table_count - store->level_count + LMDB_RESERVED >= LMDB_TABLES) {
+            return lmdb_failed(store, MDB_DBS_FULL, "making a table", error);
         }
-        table = code == 0 ? lmdb_table_add(store, name, dbi) : NULL;
-        lmdb_unlock_sharing(store);
-        if (code != 0) {
-            return lmdb_failed(store, code, "making a table", error);
-        }
-        store->unsynced = !store->durable;
+        TRY(create_tables(store, &name, 1, error));
+        table = lmdb_table_find(store, name);
     }
     *out = &table->base;
     return STATUS_OK;
@@ -381,10 +452,12 @@ static enum status lmdb_table_list(struct store *base, char ***names, size_t *co
     if (code != 0) {
         return lmdb_failed(store, code, "listing tables", error);
     }
-    *count = store->table_count;
-    *names = memory_allocate((*count + 1) * sizeof **names);
-    for (size_t i = 0; i < *count; i++) {
-        (*names)[i] = memory_text(store->tables[i]->name);
+    *count = 0;
+    *names = memory_allocate((store->table_count + 1) * sizeof **names);
+    for (size_t i = 0; i < store->table_count; i++) {
+        if (store->tables[i]->name[0] != '=') {
+            (*names)[(*count)++] = memory_text(store->tables[i]->name);
+        }
     }
     qsort(*names, *count, sizeof **names, compare_names);
     return STATUS_OK;
@@ -468,8 +541,8 @@ static int get_standing(struct lmdb_table *table, struct bytes key, MDB_val *val
     return code;
 }
 
-static enum status lmdb_get(struct store_table *base, struct bytes key, struct bytes *value,
-                            struct error *error)
+enum status lmdb_tree_get(struct store_table *base, struct bytes key, struct bytes *value,
+                          struct error *error)
 {
     struct lmdb_table *table = (struct lmdb_table *)base;
     struct lmdb_store *store = store_of(base->store);
@@ -509,8 +582,8 @@ static enum status end_write(struct lmdb_store *store, int code, MDB_cursor *cur
     return STATUS_OK;
 }
 
-static enum status lmdb_put(struct store_table *base, struct bytes key, struct bytes value,
-                            struct error *error)
+enum status lmdb_tree_put(struct store_table *base, struct bytes key, struct bytes value,
+                          struct error *error)
 {
     struct lmdb_table *table = (struct lmdb_table *)base;
     struct lmdb_store *store = store_of(base->store);
@@ -541,7 +614,7 @@ static enum status lmdb_append(struct store_table *base, struct bytes key, struc
                                struct error *error)
 {
     struct lmdb_table *table = (struct lmdb_table *)base;
-    if (key.size > LMDB_SEGMENT) {
+    if (key.size > LMDB_SEGMENT || table->runs != NULL) {
         return lmdb_put(base, key, value, error);
     }
     ensure(store_of(base->store)->write != NULL && key.size > 0 && value.size <= STORE_VALUE_LIMIT);
@@ -556,7 +629,7 @@ static enum status lmdb_append(struct store_table *base, struct bytes key, struc
     return end_write(store_of(base->store), code, cursor, value.size, "appending", error);
 }
 
-static enum status lmdb_remove(struct store_table *base, struct bytes key, struct error *error)
+enum status lmdb_tree_remove(struct store_table *base, struct bytes key, struct error *error)
 {
     struct lmdb_table *table = (struct lmdb_table *)base;
     struct lmdb_store *store = store_of(base->store);
@@ -574,7 +647,26 @@ static enum status lmdb_remove(struct store_table *base, struct bytes key, struc
                : end_write(store, code, is_long ? NULL : table->cursor, 0, "removing", error);
 }
 
-static enum status lmdb_count(struct store_table *base, uint64_t *count, struct error *error)
+enum status lmdb_tree_remove_from(struct store_table *base, struct bytes start, uint64_t count,
+                                  struct error *error)
+{
+    struct lmdb_table *table = (struct lmdb_table *)base;
+    MDB_cursor *cursor = NULL;
+    MDB_val key = val_of(start);
+    MDB_val value;
+    table->writes++;
+    table->at_key = table->misses_key = false;
+    int code = table_cursor(table, &cursor);
+    for (uint64_t i = 0; code == 0 && i < count; i++) {
+        code = mdb_cursor_get(cursor, &key, &value, i == 0 ? MDB_SET_RANGE : MDB_NEXT);
+        code = code != 0 ? code : mdb_cursor_del(cursor, 0);
+    }
+    /* LMDB uses the memory of an emptied page again, so only the last page is noted. */
+    return end_write(store_of(base->store), code == MDB_NOTFOUND ? MDB_CORRUPTED : code, cursor, 0,
+                     "merging", error);
+}
+
+enum status lmdb_tree_count(struct store_table *base, uint64_t *count, struct error *error)
 {
     struct lmdb_table *table = (struct lmdb_table *)base;
     struct lmdb_store *store = store_of(base->store);

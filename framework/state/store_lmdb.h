@@ -5,7 +5,8 @@
  * Layout of an environment: one LMDB database a table, under the table's name; two reserved ones,
  * whose names no table may begin with ('='): "=metadata" (name -> value; "=size" is the file's size
  * seen at the begin of the last commit) and "=long" (keys of more than LMDB_SEGMENT bytes, see
- * store_lmdb_long.c).
+ * store_lmdb_long.c). A store with a large table may also have one database for each level of
+ * sorted runs (store_lmdb_runs.h). Those are among `tables`, but no caller sees them.
  *
  * Invariants
  *  - A key of at most LMDB_SEGMENT bytes is itself the LMDB key. Any longer key is a *link*: its
@@ -30,18 +31,36 @@
 
 enum {
     LMDB_SEGMENT = 400,
-    LMDB_TABLES = 768, /* LMDB databases in one environment */
+    LMDB_TABLES = 768, /* LMDB databases in one environment, without the levels */
     LMDB_RESERVED = 2, /* of them, our own */
+    LMDB_LEVELS = 5,
     LMDB_MARK = 0x01
 };
 
 #define LMDB_LONG "=long"
+#define LMDB_LEVEL "=level" /* and a digit */
 #define LMDB_LOCK_FILE "lock.mdb"
+
+struct lmdb_activity {
+    int64_t puts, removals, scans;
+    int64_t size;  /* of the keys and values that were put */
+    int64_t pages; /* of the table's tree, that the puts changed */
+};
+
+/** How a table is used, from which store_lmdb_merge.c decides whether it gets sorted runs. */
+struct lmdb_usage {
+    struct lmdb_activity current; /* since the last commit */
+    struct lmdb_activity sample;
+    int64_t scan_debt; /* the writes that would make up for the cost of merged scans */
+    bool buffering;
+};
 
 struct lmdb_table {
     struct store_table base;
     char *name;
     MDB_dbi dbi;
+    struct lmdb_runs *runs; /* NULL if all entries are in the tree */
+    struct lmdb_usage usage;
     uint64_t writes;          /* changes, to tell a scan that it must seek again */
     MDB_cursor *cursor;       /* of the write transaction; opened by the first use in it */
     struct lmdb_cursor *idle; /* a scan that was closed, kept for the next one; NULL = none */
@@ -63,10 +82,12 @@ struct lmdb_cursor {
     struct buffer work;      /* where the next one is put together */
     struct store_held *held; /* the value that the last call returned, if it is a copy */
     MDB_cursor *top, *deep;
-    bool of_write;    /* top and deep belong to the write transaction */
-    bool on_direct;   /* top stands on `last`, if the two numbers are still right */
-    uint64_t writes;  /* table->writes */
-    uint64_t version; /* store->version */
+    bool of_write;              /* top and deep belong to the write transaction */
+    bool on_direct;             /* top stands on `last`, if the two numbers are still right */
+    uint64_t writes;            /* table->writes */
+    uint64_t version;           /* store->version */
+    struct merged_scan *merged; /* of a table with runs; NULL if it must seek */
+    uint64_t runs_version;      /* store->runs_version when `merged` was opened */
 };
 
 /** What store_lmdb_dirty.c knows of the pages that the open transaction has changed. */
@@ -76,6 +97,7 @@ struct lmdb_dirty {
     size_t unmarked;    /* pages that were changed without a mark */
     size_t first_pages; /* the pages of all tables at the begin */
     size_t uncounted;   /* writes since `page_memory` was updated */
+    size_t size;        /* the estimate at that update, in bytes */
 };
 
 struct lmdb_store {
@@ -97,11 +119,23 @@ struct lmdb_store {
     uint64_t size_pending; /* what it says in the open transaction */
     size_t puts;           /* of the open transaction */
     struct lmdb_dirty dirty;
+    struct lmdb_table *levels[LMDB_LEVELS];
+    size_t level_count;
+    bool tiny_runs;
+    bool manifest_loaded;  /* The `runs` of the tables are those that a read would find. */
+    uint64_t runs_version; /* counts merges, and loads of the manifest */
+    uint64_t next_run;
+    struct error merge_failure; /* It happened after a commit, and the next begin returns it. */
     int64_t readers_checked_us;
     pthread_rwlock_t sharing;    /* between a writer and its snapshot */
     struct lmdb_store *snapshot; /* of a writer, once one was taken; guarded by `sharing` */
     struct lmdb_store *writer;   /* NULL unless this is a snapshot */
 };
+
+static inline bool lmdb_has_levels(const struct lmdb_store *store)
+{
+    return store->level_count == LMDB_LEVELS;
+}
 
 /* store_lmdb.c */
 
@@ -112,7 +146,58 @@ enum status lmdb_failed(const struct lmdb_store *store, int code, const char *wh
 int lmdb_read_begin(struct lmdb_store *store, MDB_txn **txn);
 void lmdb_read_end(struct lmdb_store *store);
 
+/** NULL if the store has no such table. */
+struct lmdb_table *lmdb_table_find(const struct lmdb_store *store, const char *name);
+/** Writes the row "=size". */
+int lmdb_put_size(MDB_txn *txn, MDB_dbi metadata, uint64_t size, bool has_runs);
+
+/** These are as in store.h, but for the table's own database alone, without its runs. */
+enum status lmdb_tree_get(struct store_table *base, struct bytes key, struct bytes *value,
+                          struct error *error);
+enum status lmdb_tree_put(struct store_table *base, struct bytes key, struct bytes value,
+                          struct error *error);
+enum status lmdb_tree_remove(struct store_table *base, struct bytes key, struct error *error);
+enum status lmdb_tree_count(struct store_table *base, uint64_t *count, struct error *error);
+/** Removes so many entries from `start` on. None may have a long key. */
+enum status lmdb_tree_remove_from(struct store_table *base, struct bytes start, uint64_t count,
+                                  struct error *error);
+
 extern const struct store_ops lmdb_store_ops;
+
+/* store_lmdb_runs.c and store_lmdb_runs_scan.c have these functions of store.h. */
+
+enum status lmdb_get(struct store_table *base, struct bytes key, struct bytes *value,
+                     struct error *error);
+enum status lmdb_put(struct store_table *base, struct bytes key, struct bytes value,
+                     struct error *error);
+enum status lmdb_remove(struct store_table *base, struct bytes key, struct error *error);
+enum status lmdb_count(struct store_table *base, uint64_t *count, struct error *error);
+enum status lmdb_scan(struct store_table *base, struct bytes from, struct bytes to, uint32_t flags,
+                      struct store_cursor **cursor, struct error *error);
+enum status lmdb_next(struct store_cursor *base, struct bytes *key, struct bytes *value,
+                      struct error *error);
+void lmdb_cursor_close(struct store_cursor *base);
+
+/* store_lmdb_manifest.c */
+
+/** Replaces the `runs` of all tables with the stored ones. */
+enum status lmdb_manifest_load(struct lmdb_store *store, struct error *error);
+static inline enum status lmdb_manifest_require(struct lmdb_store *store, struct error *error)
+{
+    return store->manifest_loaded ? STATUS_OK : lmdb_manifest_load(store, error);
+}
+/** Stores the `runs` of all tables in the open transaction. */
+enum status lmdb_manifest_save(struct lmdb_store *store, struct error *error);
+void lmdb_runs_free(struct lmdb_table *table);
+
+/* store_lmdb_merge.c */
+
+/** Before the caller's transaction commits: begins the merges that are due, and returns whether
+ *  any table is buffering from now on. */
+bool lmdb_merge_plan(struct lmdb_store *store);
+/** Takes a step of each merge in the open transaction. Sets `behind` if another transaction
+ *  is needed to keep pace with the puts. */
+enum status lmdb_merge(struct lmdb_store *store, bool *behind, struct error *error);
 
 /* store_lmdb_open.c */
 
@@ -174,18 +259,26 @@ int lmdb_long_enter(struct lmdb_cursor *cursor, MDB_val key, MDB_val *value);
 
 /** Points `value` to a copy of it, which is put in front of the list. */
 void lmdb_long_hold(struct store_held **list, MDB_val *value);
+static inline void lmdb_hold(struct store_held **list, struct bytes *value)
+{
+    MDB_val held = {value->size, (void *)(uintptr_t)value->data};
+    lmdb_long_hold(list, &held);
+    value->data = held.mv_data;
+}
 /** Moves the copies of one list to another. */
 void lmdb_long_hand_over(struct store_held **from, struct store_held **to);
 /** Frees the copies of a list. */
 void lmdb_long_release(struct store_held **list);
 
-/* store_lmdb_scan.c */
+/* store_lmdb_scan.c scans a table's own database, without its runs. */
 
-enum status lmdb_scan(struct store_table *base, struct bytes from, struct bytes to, uint32_t flags,
-                      struct store_cursor **cursor, struct error *error);
-enum status lmdb_next(struct store_cursor *base, struct bytes *key, struct bytes *value,
-                      struct error *error);
-void lmdb_cursor_close(struct store_cursor *base);
+struct store_cursor *lmdb_tree_scan(struct store_table *base, struct bytes from, struct bytes to,
+                                    uint32_t flags);
+enum status lmdb_tree_next(struct store_cursor *base, struct bytes *key, struct bytes *value,
+                           struct error *error);
+/** Reads the value of the key that was returned last once more. That key must still exist. */
+enum status lmdb_tree_value(struct store_cursor *base, struct bytes *value, struct error *error);
+void lmdb_tree_cursor_close(struct store_cursor *base);
 /** Takes NULL. */
 void lmdb_cursor_free(struct lmdb_cursor *cursor);
 /** Before the write transaction ends: its MDB_cursors go with it; the scans seek again if used. */

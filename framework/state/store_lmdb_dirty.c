@@ -60,6 +60,7 @@ void lmdb_dirty_count(struct lmdb_store *store)
     size_t pages = changed + added + (changed < now.branches ? changed : now.branches);
     size_t size = (pages < now.all ? pages : now.all) << PAGE_SIZE_BITS;
     store->base.page_memory = size > store->base.page_memory ? size : store->base.page_memory;
+    dirty->size = size;
     dirty->uncounted = 0;
 }
 

@@ -74,21 +74,35 @@ int lmdb_renew(struct lmdb_store *store)
         code = code != 0 ? code : mdb_txn_renew(store->reader);
     }
     store->version++;
+    store->manifest_loaded = store->manifest_loaded && !store->read_only;
     store->reading = code == 0;
     return code;
 }
 
 /* ---- tables ---- */
 
+/* The level of sorted runs that a database of this name holds, or -1. */
+static int level_of(const char *name, size_t size)
+{
+    bool fits = size == sizeof LMDB_LEVEL && memcmp(name, LMDB_LEVEL, size - 1) == 0;
+    int level = fits ? name[size - 1] - '0' : -1;
+    return level >= 0 && level < LMDB_LEVELS ? level : -1;
+}
+
 struct lmdb_table *lmdb_table_add(struct lmdb_store *store, const char *name, MDB_dbi dbi)
 {
-    ensure(name[0] != '\0' && name[0] != '=');
+    int level = level_of(name, strlen(name));
+    ensure(name[0] != '\0' && (name[0] != '=' || level >= 0));
     struct lmdb_table *table = memory_allocate(sizeof *table);
     table->base.store = &store->base;
     table->name = memory_text(name);
     table->dbi = dbi;
     store->tables = memory_resize(store->tables, (store->table_count + 1) * sizeof *store->tables);
     store->tables[store->table_count++] = table;
+    if (level >= 0) {
+        store->levels[level] = table;
+        store->level_count++;
+    }
     return table;
 }
 
@@ -116,7 +130,8 @@ static int find_tables(struct lmdb_store *store, MDB_txn *txn)
     MDB_val name;
     MDB_val value;
     while ((code = mdb_cursor_get(cursor, &name, &value, MDB_NEXT)) == 0) {
-        if (name.mv_size == 0 || *(char *)name.mv_data == '=' || table_known(store, name)) {
+        if (name.mv_size == 0 || table_known(store, name) ||
+            (*(char *)name.mv_data == '=' && level_of(name.mv_data, name.mv_size) < 0)) {
             continue;
         }
         char *text = strndup(name.mv_data, name.mv_size);
@@ -184,6 +199,7 @@ enum status lmdb_release_snapshot(struct lmdb_store *store, struct error *error)
     if (store->reading) {
         mdb_txn_reset(store->reader);
         store->reading = false;
+        store->manifest_loaded = false;
         store->version++;
     }
     return store->no_lock && directory_is_locked(store->path) ? refuse_no_lock(store->path, error)
@@ -196,18 +212,21 @@ int lmdb_find_new_tables(struct lmdb_store *store)
     if (store->writer != NULL) {
         return 0; /* A snapshot got them when it began. */
     }
-    MDB_txn *txn;
-    MDB_dbi root;
-    MDB_stat stat;
-    int code = lmdb_read_begin(store, &txn);
-    code = code != 0 ? code : mdb_dbi_open(txn, NULL, 0, &root);
-    code = code != 0 ? code : mdb_stat(txn, root, &stat);
-    if (code == 0 && stat.ms_entries != store->table_count + LMDB_RESERVED) {
-        mdb_txn_reset(store->reader);
-        store->reading = false;
-        code = open_tables(store);
-        code =
-            code != 0 ? code : lmdb_renew(store); /* a transaction knows the tables of its begin */
+    int code = store->reading ? 0 : lmdb_renew(store);
+    /* The writer may add the levels between two of these calls, so it takes a loop. */
+    for (size_t known = SIZE_MAX; code == 0 && known != store->table_count;) {
+        MDB_dbi root;
+        MDB_stat stat;
+        known = store->table_count;
+        code = mdb_dbi_open(store->reader, NULL, 0, &root);
+        code = code != 0 ? code : mdb_stat(store->reader, root, &stat);
+        if (code == 0 && stat.ms_entries != known + LMDB_RESERVED) {
+            mdb_txn_reset(store->reader);
+            store->reading = false;
+            code = open_tables(store);
+            /* A transaction knows only the tables of its begin. */
+            code = code != 0 ? code : lmdb_renew(store);
+        }
     }
     return code;
 }
@@ -234,7 +253,7 @@ static int open_env(struct lmdb_store *store, uint64_t used, unsigned flags)
             store->env = NULL;
             return code;
         }
-        code = mdb_env_set_maxdbs(store->env, LMDB_TABLES);
+        code = mdb_env_set_maxdbs(store->env, LMDB_TABLES + LMDB_LEVELS);
         code = code != 0 ? code : mdb_env_set_mapsize(store->env, size);
         code = code != 0 ? code : mdb_env_open(store->env, store->path, flags, 0600);
         if (code == 0) {
@@ -446,6 +465,7 @@ static enum status open_snapshot(struct lmdb_store *store, int file, struct erro
     }
     code = open_tables(store);
     code = code != 0 ? code : lmdb_renew(store);
+    code = code != 0 ? code : lmdb_find_new_tables(store);
     if (code == MDB_NOTFOUND) {
         return STATUS_NOT_FOUND;
     }
@@ -470,22 +490,48 @@ static enum status open_reading(struct lmdb_store *store, struct error *error)
 
 /* ---- copying ---- */
 
-/* Writes the pages of the newest commit into an empty file, and syncs it. It gets the length of the
-   store's own file: "=size" names that, and a shorter one would be judged truncated. For the same
-   reason the copy is not compacted. */
-static int copy_pages(struct lmdb_store *store, int file)
+/* Sets the row "=size" of a compacted copy to its own length. By that of the original file, the
+   copy would be judged truncated. */
+static int reset_size(const char *path, size_t file_size)
 {
-    struct stat whole;
-    int code = mdb_env_copyfd2(store->env, file, 0);
+    MDB_env *env = NULL;
+    MDB_txn *txn = NULL;
+    MDB_dbi metadata = 0;
+    MDB_val name = {sizeof LMDB_SIZE - 1, LMDB_SIZE};
+    MDB_val value = {0};
+    int code = mdb_env_create(&env);
+    code = code != 0 ? code : mdb_env_set_maxdbs(env, 1);
+    code = code != 0 ? code : mdb_env_set_mapsize(env, file_size + MAP_LEAST);
+    code = code != 0 ? code : mdb_env_open(env, path, MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC, 0600);
+    code = code != 0 ? code : mdb_txn_begin(env, NULL, 0, &txn);
+    code = code != 0 ? code : mdb_dbi_open(txn, LMDB_METADATA, 0, &metadata);
+    if (code == 0) {
+        bool has_runs = mdb_get(txn, metadata, &name, &value) == 0 && value.mv_size == 8 &&
+                        (get_u64(value.mv_data) & LMDB_SIZE_HAS_RUNS) != 0;
+        code = lmdb_put_size(txn, metadata, file_size, has_runs);
+    }
+    if (code == 0) {
+        code = mdb_txn_commit(txn);
+    } else {
+        mdb_txn_abort(txn);
+    }
+    mdb_env_close(env);
+    return code == MDB_NOTFOUND ? MDB_CORRUPTED : code;
+}
+
+/* Writes the pages that the newest commit uses into the empty file at `path`, and syncs it. */
+static int copy_pages(struct lmdb_store *store, const char *path, int file)
+{
+    struct stat copy;
+    int code = mdb_env_copyfd2(store->env, file, MDB_CP_COMPACT);
     if (code == MDB_MAP_RESIZED) { /* nothing was written yet */
         code = mdb_env_set_mapsize(store->env, 0);
-        code = code != 0 ? code : mdb_env_copyfd2(store->env, file, 0);
+        code = code != 0 ? code : mdb_env_copyfd2(store->env, file, MDB_CP_COMPACT);
     }
-    if (code == 0 && (fstat(store->file, &whole) != 0 || ftruncate(file, whole.st_size) != 0 ||
-                      fsync(file) != 0)) {
-        code = errno;
+    if (code == 0) {
+        code = fstat(file, &copy) != 0 ? errno : reset_size(path, (size_t)copy.st_size);
     }
-    return code;
+    return code == 0 && fsync(file) != 0 ? errno : code;
 }
 
 /* Gives the copy its name. LMDB's lock file and the boot marker of directory.h tell of the store
@@ -525,7 +571,9 @@ enum status lmdb_copy(struct store *base, const char *directory, struct error *e
     }
     char *pending = memory_format("%s/%s.tmp", directory, LMDB_FILE);
     int file = open(pending, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    int code = file < 0 ? errno : fchmod(file, 0600) != 0 ? errno : copy_pages(store, file);
+    int code = file < 0                  ? errno
+               : fchmod(file, 0600) != 0 ? errno
+                                         : copy_pages(store, pending, file);
     if (file >= 0) {
         (void)close(file);
     }
@@ -547,6 +595,7 @@ enum status store_lmdb_open(const char *directory, const struct store_options *o
     store->path = memory_text(directory);
     store->read_only = options->read_only;
     store->durable = options->durable;
+    store->tiny_runs = options->tiny_runs;
     lmdb_sharing_init(store);
     enum status status =
         options->read_only ? open_reading(store, error) : open_writing(store, error);
@@ -568,6 +617,7 @@ static void free_store(struct lmdb_store *store)
     }
     for (size_t i = 0; i < store->table_count; i++) {
         lmdb_cursor_free(store->tables[i]->idle);
+        lmdb_runs_free(store->tables[i]);
         free(store->tables[i]->name);
         free(store->tables[i]);
     }

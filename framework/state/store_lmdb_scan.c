@@ -24,12 +24,11 @@ static struct lmdb_cursor *make_cursor(struct lmdb_table *table)
     return made;
 }
 
-enum status lmdb_scan(struct store_table *base, struct bytes from, struct bytes to, uint32_t flags,
-                      struct store_cursor **cursor, struct error *error)
+struct store_cursor *lmdb_tree_scan(struct store_table *base, struct bytes from, struct bytes to,
+                                    uint32_t flags)
 {
     struct lmdb_store *store = (struct lmdb_store *)base->store;
     ensure((flags & ~(uint32_t)(STORE_REVERSE | STORE_PREFIX)) == 0);
-    (void)error;
     struct lmdb_cursor *made = make_cursor((struct lmdb_table *)base);
     made->reverse = (flags & STORE_REVERSE) != 0;
     made->from_open = from.data == NULL || from.size == 0;
@@ -45,8 +44,7 @@ enum status lmdb_scan(struct store_table *base, struct bytes from, struct bytes 
         made->next->previous = made;
     }
     store->cursors = made;
-    *cursor = &made->base;
-    return STATUS_OK;
+    return &made->base;
 }
 
 static void close_inner(struct lmdb_cursor *cursor)
@@ -104,10 +102,16 @@ static int attach(struct lmdb_cursor *cursor, MDB_txn *txn)
     return code;
 }
 
+static bool stands_on_last(const struct lmdb_cursor *cursor)
+{
+    const struct lmdb_store *store = (struct lmdb_store *)cursor->base.store;
+    return cursor->on_direct && cursor->writes == cursor->table->writes &&
+           cursor->version == store->version;
+}
+
 /* Moves to the next key; puts it into cursor->work. */
 static int advance(struct lmdb_cursor *cursor, MDB_val *value)
 {
-    struct lmdb_store *store = (struct lmdb_store *)cursor->base.store;
     bool reverse = cursor->reverse;
     if (!cursor->started) {
         const struct buffer *bound = reverse ? &cursor->to : &cursor->from;
@@ -115,8 +119,7 @@ static int advance(struct lmdb_cursor *cursor, MDB_val *value)
         return lmdb_long_seek(cursor, (struct bytes){bound->data, bound->size}, open, !reverse,
                               value);
     }
-    if (cursor->on_direct && cursor->writes == cursor->table->writes &&
-        cursor->version == store->version) {
+    if (stands_on_last(cursor)) {
         MDB_val key;
         int code = mdb_cursor_get(cursor->top, &key, value, reverse ? MDB_PREV : MDB_NEXT);
         return code == 0 ? lmdb_long_enter(cursor, key, value) : code;
@@ -145,8 +148,8 @@ static bool advanced(const struct lmdb_cursor *cursor, struct bytes key)
     return !cursor->started || (cursor->reverse ? order < 0 : order > 0);
 }
 
-enum status lmdb_next(struct store_cursor *base, struct bytes *key, struct bytes *value,
-                      struct error *error)
+enum status lmdb_tree_next(struct store_cursor *base, struct bytes *key, struct bytes *value,
+                           struct error *error)
 {
     struct lmdb_cursor *cursor = (struct lmdb_cursor *)base;
     struct lmdb_store *store = (struct lmdb_store *)base->store;
@@ -188,7 +191,30 @@ enum status lmdb_next(struct store_cursor *base, struct bytes *key, struct bytes
     return STATUS_OK;
 }
 
-void lmdb_cursor_close(struct store_cursor *base)
+enum status lmdb_tree_value(struct store_cursor *base, struct bytes *value, struct error *error)
+{
+    struct lmdb_cursor *cursor = (struct lmdb_cursor *)base;
+    struct lmdb_store *store = (struct lmdb_store *)base->store;
+    MDB_txn *txn;
+    MDB_val key = {cursor->last.size, cursor->last.data};
+    MDB_val found = {0};
+    int code = lmdb_read_begin(store, &txn);
+    if (code == 0) {
+        code = stands_on_last(cursor) ? mdb_cursor_get(cursor->top, &key, &found, MDB_GET_CURRENT)
+               : key.mv_size <= LMDB_SEGMENT
+                   ? mdb_get(txn, cursor->table->dbi, &key, &found)
+                   : lmdb_long_get(cursor->table, txn, (struct bytes){key.mv_data, key.mv_size},
+                                   &found);
+        lmdb_read_end(store);
+    }
+    if (code != 0) {
+        return lmdb_failed(store, code == MDB_NOTFOUND ? MDB_CORRUPTED : code, "scanning", error);
+    }
+    *value = (struct bytes){found.mv_data, found.mv_size};
+    return STATUS_OK;
+}
+
+void lmdb_tree_cursor_close(struct store_cursor *base)
 {
     struct lmdb_cursor *cursor = (struct lmdb_cursor *)base;
     struct lmdb_store *store = (struct lmdb_store *)base->store;

@@ -69,6 +69,7 @@ enum status lmdb_snapshot(struct store *base, struct store **out, struct error *
         return status;
     }
     snapshot->reading = true;
+    snapshot->manifest_loaded = false;
     snapshot->version++;
     *out = &snapshot->base;
     return STATUS_OK;

@@ -18,7 +18,8 @@ static bool next_number(void *opaque, uint64_t bound, uint64_t *number)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct fuzz_input input = {data, size > FUZZ_INPUT_MOST ? FUZZ_INPUT_MOST : size};
-    bool durable = fuzz_byte(&input) == 0xff;
-    store_steps_run(next_number, &input, UINT64_MAX, durable);
+    uint8_t kind = fuzz_byte(&input);
+    const struct store_options options = {.durable = kind == 0xff, .tiny_runs = kind % 4 == 2};
+    store_steps_run(next_number, &input, UINT64_MAX, options);
     return 0;
 }

@@ -53,6 +53,7 @@ static void begin_session(struct store_life *life, struct task_store *opened,
 {
     struct error error = {.text = ""};
     struct task_store_options options = {.fast = fast,
+                                         .tiny_runs = life->tiny_runs,
                                          .suspect = life->state_count > 1 && one_in(life, 8)};
     size_t from = power_log_size();
     must(task_store_open(life->folder, &options, opened, &error), "opening", &error);
@@ -105,7 +106,8 @@ void store_life_run(struct store_life *life, const char *root, uint64_t seed, in
 {
     *life = (struct store_life){.root = memory_text(root),
                                 .folder = memory_format("%s/application/a/counts-0", root),
-                                .fast_of_16 = fast_of_16};
+                                .fast_of_16 = fast_of_16,
+                                .tiny_runs = seed % 3 == 0};
     random_init(&life->random, seed);
     power_log_start(root);
     life->states = memory_allocate(sizeof *life->states);

@@ -30,6 +30,7 @@ struct store_life {
     char *folder; /* of the task, below it */
     struct random random;
     int fast_of_16; /* how many of the sessions are `fast` */
+    bool tiny_runs; /* Its tables have sorted runs. A later life may merge them away. */
     struct store_state *states;
     size_t state_count;
     struct store_span *makings;

@@ -16,7 +16,7 @@ static enum status move_aside(struct task_store *opened, const char *why, struct
 static enum status attach(struct task_store *opened, struct error *error)
 {
     static const char *const names[TASK_STORE_TABLES] = {"timers", "counts/state", "long"};
-    struct store_options options = {.durable = !opened->fast};
+    struct store_options options = {.durable = !opened->fast, .tiny_runs = opened->tiny_runs};
     const char *path = directory_path(opened->directory);
     enum status status = opened->fast ? directory_mark_boot(opened->directory, error) : STATUS_OK;
     status = status == STATUS_OK ? store_lmdb_open(path, &options, &opened->store, error) : status;
@@ -33,7 +33,7 @@ static enum status attach(struct task_store *opened, struct error *error)
 enum status task_store_open(const char *path, const struct task_store_options *options,
                             struct task_store *opened, struct error *error)
 {
-    *opened = (struct task_store){.fast = options->fast};
+    *opened = (struct task_store){.fast = options->fast, .tiny_runs = options->tiny_runs};
     enum status status = directory_lock(path, &opened->directory, NULL, error);
     if (status != STATUS_OK) {
         return status;

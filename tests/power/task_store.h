@@ -15,14 +15,14 @@ struct task_store {
     struct directory *directory;
     struct store *store;
     struct store_table *tables[TASK_STORE_TABLES];
-    bool fast;
+    bool fast, tiny_runs;
     bool aside;     /* something was moved aside by the opening */
     char text[240]; /* why */
 };
 
 /** What the opening is to do. */
 struct task_store_options {
-    bool fast;
+    bool fast, tiny_runs;
     bool suspect;    /* moves aside what is there, as after an EIO */
     bool trust_boot; /* leaves the boot marker unread: for a test that must fail */
 };

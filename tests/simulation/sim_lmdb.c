@@ -12,6 +12,7 @@ struct place {
     struct store store;
     char *directory;
     struct store *real; /* NULL: not open */
+    size_t opens;
 };
 
 static struct {
@@ -142,7 +143,10 @@ enum status sim_lmdb_open(const char *directory, const struct store_options *opt
     sim_disk_point("store open");
     struct place *place = place_of(directory);
     ensure(place->real == NULL);
-    TRY(store_lmdb_open(directory, options, &place->real, error));
+    /* Two of three opens use sorted runs, and the third merges them away. */
+    struct store_options changed = *options;
+    changed.tiny_runs = (places.count + place->opens++) % 3 != 0;
+    TRY(store_lmdb_open(directory, &changed, &place->real, error));
     *store = &place->store;
     return STATUS_OK;
 }

@@ -37,6 +37,14 @@ static char *topology_text(const struct life *life)
         life->fast ? "fast" : "durable", life->flush_ms, nodes[life->shape]);
 }
 
+static enum status open_with_tiny_runs(const char *directory, const struct store_options *options,
+                                       struct store **store, struct error *error)
+{
+    struct store_options changed = *options;
+    changed.tiny_runs = true;
+    return seam_store_open(directory, &changed, store, error);
+}
+
 static enum status prepare(const struct life *life, const struct program *program,
                            struct broker *broker, struct prepared_topics *topics,
                            struct error *error)
@@ -68,7 +76,7 @@ static enum status run_worker(struct life *life, const struct program *program,
             .shape_version = topics.compatibility.version,
             .begun = topics.begun,
             .restore_batch = 2, /* a store is restored in several commits */
-            .store_open = seam_store_open,
+            .store_open = life->tiny_runs ? open_with_tiny_runs : seam_store_open,
         };
         status = worker_run(&options, error);
         recorder_destroy(options.recorder);

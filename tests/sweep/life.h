@@ -24,7 +24,7 @@ enum { LIFE_SESSION_S = 60 };
 struct life {
     const char *folder;   /* holds broker/ and state/ */
     const char *instance; /* "a" or "b" */
-    bool until_end, fast;
+    bool until_end, fast, tiny_runs;
     int flush_ms;
     enum shape shape;
     atomic_int stop;

@@ -24,6 +24,7 @@ static struct life life_of(const struct script *script, const char *folder, cons
                          .instance = instance,
                          .until_end = true,
                          .fast = script->fast,
+                         .tiny_runs = script->tiny_runs,
                          .flush_ms = script->flush_ms,
                          .shape = script->shape};
 }
@@ -239,6 +240,12 @@ const struct script scripts[] = {
      .standing = {{CALL_COMMIT, 2, 3}, {CALL_COMMIT, 5, 2}},
      .standing_count = 2,
      .prepare = prepare_input,
+     .run = run_to_end},
+    {.name = "runs",
+     .summary = "as restore, with sorted runs that are merged at each commit",
+     .tiny_runs = true,
+     .complete = true,
+     .prepare = prepare_lag,
      .run = run_to_end},
     {.name = "regroup",
      .summary = "a repartition between two sub-topologies; from nothing until the end",

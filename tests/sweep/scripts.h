@@ -14,7 +14,8 @@
 struct script {
     const char *name, *summary;
     enum shape shape;
-    bool fast; /* state.durability */
+    bool fast;      /* state.durability */
+    bool tiny_runs; /* of struct store_options */
     int flush_ms;
     bool pauses;   /* swept with DEATH_PAUSE alone */
     bool complete; /* it ends when all input is processed, else before */

@@ -23,7 +23,9 @@ struct run {
     store_steps_source *source;
     void *opaque;
     char *folder;
-    bool durable, open, dry; /* dry: the source has ended */
+    struct store_options options;
+    int opens;
+    bool open, dry; /* dry: the source has ended */
     int grown;
     struct store *store;
     struct store_table *tables[TABLES];
@@ -60,7 +62,8 @@ static void expect_ok(const struct run *run, enum status status, const struct er
 static void store_reopen(struct run *run)
 {
     struct error error = {0};
-    struct store_options options = {.durable = run->durable};
+    struct store_options options = run->options;
+    options.tiny_runs = options.tiny_runs && ++run->opens % 3 != 0;
     run->grown = 0;
     expect_ok(run, store_lmdb_open(run->folder, &options, &run->store, &error), &error);
     expect_ok(run, store_table_open(run->store, "count/words", &run->tables[0], &error), &error);
@@ -77,7 +80,9 @@ static struct bytes new_key(struct run *run)
     uint64_t kind = below(run, 100);
     if (kind == 0) {
         size = STORE_KEY_LIMIT - below(run, 3) * 100;
-    } else if (kind < 30) {
+    } else if (run->options.tiny_runs && kind < 5) {
+        size = 393 + kind; /* A run takes keys of at most 395 bytes. */
+    } else if (kind < (run->options.tiny_runs ? 80u : 30u)) {
         size = 1 + below(run, 12);
     }
     memset(run->key, "aab\xff"[below(run, 4)], size);
@@ -273,21 +278,21 @@ static void check_meta(struct run *run)
     expect(run, value.size == 8 && get_u64(value.data) == run->meta_now, "other metadata");
 }
 
-static void check_whole(struct run *run)
+static void check_tables(struct run *run, struct store_table **tables,
+                         const struct store_model *models)
 {
     struct error error = {0};
     for (int table = 0; table < TABLES; table++) {
-        const struct store_model *model = &run->now[table];
+        const struct store_model *model = &models[table];
         uint64_t count;
-        expect_ok(run, store_count(run->tables[table], &count, &error), &error);
+        expect_ok(run, store_count(tables[table], &count, &error), &error);
         expect(run, count == model->count, "another count");
         for (uint32_t flags = 0; flags <= STORE_REVERSE; flags++) {
             struct store_cursor *cursor;
             struct bytes none = {0};
             struct bytes key;
             struct bytes value;
-            expect_ok(run, store_scan(run->tables[table], none, none, flags, &cursor, &error),
-                      &error);
+            expect_ok(run, store_scan(tables[table], none, none, flags, &cursor, &error), &error);
             for (size_t i = 0; i < model->count; i++) {
                 const struct model_entry *wanted =
                     model->items[flags == STORE_REVERSE ? model->count - 1 - i : i];
@@ -299,6 +304,21 @@ static void check_whole(struct run *run)
                    "a full scan gave more");
             store_cursor_close(cursor);
         }
+    }
+}
+
+static void check_whole(struct run *run)
+{
+    struct error error = {0};
+    struct store *snapshot;
+    struct store_table *tables[TABLES];
+    check_tables(run, run->tables, run->now);
+    if (run->options.tiny_runs) {
+        expect_ok(run, store_snapshot(run->store, &snapshot, &error), &error);
+        expect_ok(run, store_table_open(snapshot, "count/words", &tables[0], &error), &error);
+        expect_ok(run, store_table_open(snapshot, ".timers", &tables[1], &error), &error);
+        check_tables(run, tables, run->committed);
+        store_close(snapshot);
     }
 }
 
@@ -330,7 +350,7 @@ static void step(struct run *run)
     } else if (what < 990) {
         if (!run->open) {
             begin(run);
-        } else if (below(run, 4) == 0) {
+        } else if (run->options.tiny_runs || below(run, 4) == 0) {
             end(run, below(run, 3) > 0);
         }
     } else if (what < 994) {
@@ -374,10 +394,11 @@ static void finish(struct run *run)
     test_folder_remove(run->folder);
 }
 
-void store_steps_run(store_steps_source *source, void *opaque, uint64_t steps, bool durable)
+void store_steps_run(store_steps_source *source, void *opaque, uint64_t steps,
+                     struct store_options options)
 {
     struct run run = {
-        .source = source, .opaque = opaque, .durable = durable, .folder = test_folder_make()};
+        .source = source, .opaque = opaque, .options = options, .folder = test_folder_make()};
     static uint8_t key_room[KEY_ROOM], value_room[4 << 20]; /* too slow to make for each input */
     run.key = key_room;
     run.value = value_room;

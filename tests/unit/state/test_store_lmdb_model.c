@@ -20,21 +20,26 @@ static uint64_t number_of(const char *name, uint64_t usual)
     return text == NULL ? usual : strtoull(text, NULL, 10);
 }
 
-static void run_steps(uint64_t seed, uint64_t steps, bool durable)
+static void run_steps(uint64_t seed, uint64_t steps, struct store_options options)
 {
     struct random random;
     seed = number_of("LEAT_SEED", seed);
     (void)fprintf(stderr, "LEAT_SEED=%llu\n", (unsigned long long)seed);
     random_init(&random, seed);
-    store_steps_run(random_source, &random, number_of("LEAT_STEPS", steps), durable);
+    store_steps_run(random_source, &random, number_of("LEAT_STEPS", steps), options);
 }
 
 Test(store_lmdb_model, agrees_with_a_sorted_array_when_fast)
 {
-    run_steps(1, 100000, false);
+    run_steps(1, 100000, (struct store_options){0});
 }
 
 Test(store_lmdb_model, agrees_with_a_sorted_array_when_durable)
 {
-    run_steps(2, 10000, true);
+    run_steps(2, 10000, (struct store_options){.durable = true});
+}
+
+Test(store_lmdb_model, agrees_with_a_sorted_array_when_all_tables_have_sorted_runs)
+{
+    run_steps(3, 30000, (struct store_options){.tiny_runs = true});
 }
