@@ -4,17 +4,13 @@
 #include "base/scratch.h"
 #include "leat/json.h"
 #include "outlets/network.h"
+#include "outlets/password.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    SOON_MS = 1000,
-    AFTER_FAILURE_MS = 5000,
-    GRACE_MS = 10000, /* Whoever renews a file may be late by so much. */
-    LONGEST_LIFE_S = 86400
-};
+enum { SOON_MS = 1000, AFTER_FAILURE_MS = 5000, LONGEST_LIFE_S = 86400 };
 
 static void secrets_finish(struct web_secrets *secrets)
 {
@@ -231,5 +227,5 @@ bool credentials_note_expired(struct web_credentials *credentials)
     bool renewable = credentials->command != NULL || credentials->password_file != NULL ||
                      credentials->token_file != NULL;
     return renewable && credentials->have_worked &&
-           network_now_ms() - credentials->refused_ms < GRACE_MS;
+           network_now_ms() - credentials->refused_ms < PASSWORD_GRACE_MS;
 }

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Outlets: plugins by which sinks write into databases and services; one a folder. sql/ is what those
-# for SQL databases share, network.c those that speak to a server, and ../http_base/ those that speak HTTP.
+# for SQL databases share, network.c and password.c those that speak to a server,
+# and ../http_base/ those that speak HTTP.
 add_subdirectory(sql)
 if(LEAT_TESTS) # What the tests of the sinks share.
     add_library(outlets_testing STATIC testing_trial.c sql/testing_cases.c)
@@ -8,10 +9,10 @@ if(LEAT_TESTS) # What the tests of the sinks share.
     target_compile_options(outlets_testing PRIVATE ${LEAT_UNOPTIMISED})
 endif()
 add_subdirectory(sqlite)
-add_library(outlets_network STATIC network.c)
+add_library(outlets_network STATIC network.c password.c)
 set_target_properties(outlets_network PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_include_directories(outlets_network PUBLIC "${PROJECT_SOURCE_DIR}/operators")
-target_link_libraries(outlets_network PUBLIC leat::json PRIVATE leat_flags)
+target_link_libraries(outlets_network PUBLIC operators_base PRIVATE leat_flags)
 # The client libraries allocate once per process and never free, so they must stay loaded.
 target_link_options(outlets_network INTERFACE -Wl,-z,nodelete)
 

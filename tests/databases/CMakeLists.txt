@@ -17,3 +17,9 @@ math(EXPR databases_script_port "${LEAT_DATABASES_PORT} + 4")
 leat_add_script_test(databases_script LABEL database prove
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_script" ${databases_script_port}
     "${CMAKE_BINARY_DIR}/databases_script")
+
+set(passwords "${CMAKE_CURRENT_SOURCE_DIR}/passwords.py" ${LEAT_DATABASES_PORT})
+leat_add_script_test(passwords_renewed LABEL database COMMAND ${passwords} Renewed)
+leat_add_script_test(passwords_late LABEL database prove timed COMMAND ${passwords} Late)
+leat_needs_fixture(passwords_renewed databases)
+leat_needs_fixture(passwords_late databases)

@@ -139,7 +139,6 @@ static leat_status read_word(struct session *session, leat_context *ctx, char *n
 
 leat_status session_init(struct session *session, leat_context *ctx)
 {
-    session->password = leat_param_string(ctx, "password");
     session->timeout_ms = leat_param_int(ctx, "timeout");
     session->words = strdup(leat_param_string(ctx, "connection"));
     session->host = "";
@@ -172,6 +171,7 @@ leat_status session_init(struct session *session, leat_context *ctx)
 void session_finish(struct session *session)
 {
     session_disconnect(session);
+    password_finish(&session->password);
     free(session->words);
 }
 
@@ -241,8 +241,11 @@ static leat_status read_packet_size(struct session *session, leat_context *ctx)
     return status;
 }
 
-leat_status session_connect(struct session *session, leat_context *ctx)
+static leat_status log_in(void *self, leat_context *ctx, const char *password, bool *refused)
 {
+    /* The server has two errors for denied access, and two for an expired password. */
+    static const unsigned refusals[] = {1045, 1698, 1820, 1862, 0};
+    struct session *session = self;
     bool path = *session->host == '/';
     session->server = mysql_init(NULL);
     if (session->server == NULL) {
@@ -250,10 +253,10 @@ leat_status session_connect(struct session *session, leat_context *ctx)
     }
     set_options(session);
     MYSQL *connected = NULL;
-    for (int events = mysql_real_connect_start(
-             &connected, session->server, path ? NULL : session->host, session->user,
-             session->password, session->database, path ? 0 : session->port,
-             path ? session->host : NULL, CLIENT_FOUND_ROWS);
+    for (int events = mysql_real_connect_start(&connected, session->server,
+                                               path ? NULL : session->host, session->user, password,
+                                               session->database, path ? 0 : session->port,
+                                               path ? session->host : NULL, CLIENT_FOUND_ROWS);
          events != 0;) {
         events = mysql_real_connect_cont(&connected, session->server, wait_for(session, events));
     }
@@ -266,9 +269,15 @@ leat_status session_connect(struct session *session, leat_context *ctx)
     }
     status = status == LEAT_OK ? read_packet_size(session, ctx) : status;
     if (status != LEAT_OK) {
+        *refused = is_among(mysql_errno(session->server), refusals);
         session_disconnect(session);
     }
     return status;
+}
+
+leat_status session_connect(struct session *session, leat_context *ctx)
+{
+    return password_log_in(&session->password, ctx, log_in, session);
 }
 
 /* ---- Statements ---- */

@@ -9,6 +9,7 @@
 #define LEAT_MYSQL_SESSION_H
 
 #include "leat/outlet.h"
+#include "outlets/password.h"
 
 #include <mysql.h>
 
@@ -22,7 +23,7 @@ struct session {
     const char *host, *user, *database;
     unsigned port;
     bool has_port, tls;
-    const char *password;
+    struct password password;
     int64_t timeout_ms, deadline_ms;
 
     MYSQL *server; /* NULL: not connected */
@@ -34,7 +35,7 @@ struct session {
 /** Whose fault an error is where the record could be it. */
 enum session_cause { SESSION_OWN, SESSION_RECORD };
 
-/** Reads "connection", "password" and "timeout". */
+/** Reads "connection" and "timeout". */
 leat_status session_init(struct session *session, leat_context *ctx);
 /** Disconnects. */
 void session_finish(struct session *session);

@@ -26,6 +26,7 @@ static void close_outlet(void *self)
 {
     struct outlet *outlet = self;
     session_disconnect(&outlet->session);
+    password_finish(&outlet->session.password);
     commands_free(outlet->commands);
     free(outlet);
 }
@@ -66,7 +67,6 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     outlet->sink = leat_node(ctx);
     outlet->table = leat_param_string(ctx, "table");
     session->connection = leat_param_string(ctx, "connection");
-    session->password = leat_param_string(ctx, "password");
     session->timeout_ms = leat_param_int(ctx, "timeout");
     (void)snprintf(session->name, sizeof session->name, "leat/%s/%s", outlet->application,
                    outlet->sink);

@@ -234,7 +234,7 @@ static int64_t host_deadline(const struct session *session, leat_context *ctx, s
                      : now_ms + (given_ms > 0 && given_ms < share_ms ? given_ms : share_ms);
 }
 
-static PGconn *start(const struct session *session, struct hosts hosts)
+static PGconn *start(const struct session *session, const char *password, struct hosts hosts)
 {
     char silence[24]; /* An address that does not answer leaves time for the host's next one. */
     (void)snprintf(silence, sizeof silence, "%d", (int)(session->timeout_ms / 3) + 1);
@@ -249,17 +249,17 @@ static PGconn *start(const struct session *session, struct hosts hosts)
                                  "hostaddr",
                                  "port",
                                  NULL};
-    const char *const values[] = {session->name,     silence, "read-write", session->connection,
-                                  session->password, "UTF8",  hosts.names,  hosts.addresses,
-                                  hosts.ports,       NULL};
+    const char *const values[] = {session->name, silence, "read-write", session->connection,
+                                  password,      "UTF8",  hosts.names,  hosts.addresses,
+                                  hosts.ports,   NULL};
     return PQconnectStartParams(names, values, 1);
 }
 
 /* Sets `*again` if a host was silent and `hosts` has others. */
-static leat_status try_hosts(struct session *session, leat_context *ctx, struct hosts *hosts,
-                             bool *again)
+static leat_status try_hosts(struct session *session, leat_context *ctx, const char *password,
+                             struct hosts *hosts, bool *again)
 {
-    PGconn *server = session->server = start(session, *hosts);
+    PGconn *server = session->server = start(session, password, *hosts);
     if (server == NULL) {
         return leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
     }
@@ -282,15 +282,32 @@ static leat_status try_hosts(struct session *session, leat_context *ctx, struct 
     return LEAT_OK;
 }
 
-leat_status session_connect(struct session *session, leat_context *ctx)
+/* Class 28 is "invalid authorization". pgbouncer has 08P01 for all that it refuses. */
+static bool is_login_refused(const PGconn *server)
 {
+    static const char *const refusals[] = {"28", "08P01", NULL};
+    char state[STATE_SIZE + 1];
+    find_state(PQerrorMessage(server), state);
+    return is_among(state, refusals);
+}
+
+static leat_status log_in(void *self, leat_context *ctx, const char *password, bool *is_refused)
+{
+    struct session *session = self;
     struct hosts hosts = {0};
     leat_status status = LEAT_OK;
     for (bool again = true; again;) {
         again = false;
         session_disconnect(session);
-        status = try_hosts(session, ctx, &hosts, &again);
+        status = try_hosts(session, ctx, password, &hosts, &again);
     }
+    *is_refused = status != LEAT_OK && is_login_refused(session->server);
+    return status;
+}
+
+leat_status session_connect(struct session *session, leat_context *ctx)
+{
+    leat_status status = password_log_in(&session->password, ctx, log_in, session);
     if (status != LEAT_OK) {
         session_disconnect(session);
         return status;

@@ -14,12 +14,14 @@
 #define LEAT_OUTLETS_POSTGRESQL_SESSION_H
 
 #include "leat/outlet.h"
+#include "outlets/password.h"
 
 #include <libpq-fe.h>
 
 struct session {
-    const char *connection, *password; /* as the user wrote them */
-    char name[256];                    /* the application's, for the server */
+    const char *connection; /* as the user wrote it */
+    struct password password;
+    char name[256]; /* the application's, for the server */
     int64_t timeout_ms, deadline_ms;
     PGconn *server;  /* NULL: not connected */
     bool lost;       /* the connection, within this pipeline */

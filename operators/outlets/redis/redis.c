@@ -17,6 +17,7 @@
 
 #include "base/try.h"
 #include "outlets/network.h"
+#include "outlets/password.h"
 #include "record/extensions/sink_advice.h"
 
 #include <inttypes.h>
@@ -37,7 +38,8 @@ struct node {
 struct outlet {
     struct node first;
     struct node *node; /* Commands go to this one. */
-    const char *application, *sink, *password;
+    const char *application, *sink;
+    struct password password;
     bool exact, cluster;
     int64_t timeout_ms, deadline_ms;
     struct script *script;
@@ -214,16 +216,25 @@ static leat_status check_server(struct outlet *outlet, leat_context *ctx)
     return LEAT_OK;
 }
 
+static leat_status authenticate(void *self, leat_context *ctx, const char *password, bool *refused)
+{
+    struct outlet *outlet = self;
+    const char *user = outlet->node->address.user;
+    bool named = *user != 0;
+    if (!named && *password == 0) {
+        return LEAT_OK;
+    }
+    const struct wire_part login[] = {part("AUTH"), part(named ? user : password), part(password)};
+    leat_status status = tell(outlet, ctx, login, named ? 3 : 2);
+    *refused = status == LEAT_ERR_FATAL;
+    return status;
+}
+
 static leat_status log_in(struct outlet *outlet, leat_context *ctx)
 {
     const struct wire_address *address = &outlet->node->address;
-    bool named = *address->user != 0;
-    const struct wire_part login[] = {part("AUTH"), part(named ? address->user : outlet->password),
-                                      part(outlet->password)};
     const struct wire_part choice[] = {part("SELECT"), part(address->database)};
-    if (named || *outlet->password != 0) {
-        TRY(tell(outlet, ctx, login, named ? 3 : 2));
-    }
+    TRY(password_log_in(&outlet->password, ctx, authenticate, outlet));
     return *address->database != 0 ? tell(outlet, ctx, choice, 2) : LEAT_OK;
 }
 
@@ -317,6 +328,7 @@ static void close_outlet(void *self)
     }
     wire_disconnect(&outlet->first.wire);
     wire_address_finish(&outlet->first.address);
+    password_finish(&outlet->password);
     script_free(outlet->script);
     free(outlet);
 }
@@ -352,7 +364,6 @@ static leat_status open_outlet(leat_context *ctx, void **self)
     outlet->exact = strcmp(leat_param_string(ctx, "delivery"), "exactly_once") == 0;
     outlet->application = leat_param_string(ctx, "application");
     outlet->sink = leat_node(ctx);
-    outlet->password = leat_param_string(ctx, "password");
     outlet->timeout_ms = leat_param_int(ctx, "timeout");
     leat_status status = wire_address_read(&outlet->node->address, ctx);
     status = status == LEAT_OK ? script_read(ctx, &outlet->script) : status;
