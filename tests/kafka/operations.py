@@ -25,6 +25,7 @@ COPY = {"sources": {"in": {"topic": "in"}}, "sinks": {"out": {"topic": "out", "f
 COUNT = {"sources": {"in": {"topic": "in"}}, "repartitions": {"by": {"from": "in"}},
          "operators": {"count": {"use": "aggregate", "from": "by"}}, "sinks": {"out": {"topic": "out", "from": "count"}}}
 TOKEN_SECONDS = 6
+LOGIN_SECONDS = 60  # For so long Leat tries a refused login again.
 OPENED = []  # The applications of the present case.
 # Kafka's built-in validator takes unsigned tokens, and checks their expiry.
 MAKE_TOKEN = f"""
@@ -136,34 +137,76 @@ def oauth(kafka, source):
         expect_words(user.run_command("check", "--online", code=1), "refuses the connection", "invalid_token")
 
 
+class Login:
+    """A run whose token lives for a few seconds. The broker refuses a token without the claim "sub"."""
+
+    def __init__(self, kafka, name):
+        self.name, self.application = name, application_on(kafka, COUNT, name)
+        self.user = Application({}, f"kafka:{kafka.host}:{kafka.port + 2}", name)
+        OPENED.append(self.user)
+        self.user.file = self.application.directory / "secured.json"
+        self.user.file.write_text(json.dumps({**self.application.config, "broker": {
+            "kind": "kafka", "token_file": "token",
+            "properties": {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER"}}}))
+        self.reader = self.application.read(f"{name}-out")
+        self.start()
+
+    def start(self):
+        self.wait("sub", lambda: True, "the token is written")
+        self.instance = self.user.start("a")
+
+    def wait(self, claim, condition, what):
+        def renew():
+            time.sleep(0.5)
+            token = subprocess.check_output([sys.executable, "-c", MAKE_TOKEN.replace('"sub"', f'"{claim}"')], text=True)
+            (self.application.directory / "token.new").write_text(token)
+            (self.application.directory / "token.new").replace(self.application.directory / "token")
+        wait_until(lambda: renew() or condition(), 150, what)
+
+    def keep(self, claim, seconds):
+        until = time.monotonic() + seconds
+        self.wait(claim, lambda: time.monotonic() > until, "the time has passed")
+
+    def refuse(self):
+        """Sends a record once a login is refused."""
+        seen = len(self.instance.text())
+        self.wait("other", lambda: "invalid_token" in self.instance.text()[seen:], "a login is refused")
+        self.application.produce(f"{self.name}-in", ["k\t1"])
+
+    def count(self, number):
+        self.application.produce(f"{self.name}-in", ["k\t1"])
+        self.wait("sub", lambda: len(self.reader.records) >= number or not self.instance.alive(), "it is counted")
+        expect([int(value) for *_, value in self.reader.records] == list(range(1, number + 1)),
+               f"counts: {self.reader.records}\n{self.instance.text()}")
+
+
 def refused_login(kafka):
-    """The session expires while the file has a token that the broker refuses. The run goes on with a good one."""
-    application = application_on(kafka, COUNT, "refused")
+    """Refusals that pass do not end the run, also if they come back for more than a minute."""
+    login, number = Login(kafka, "refused"), 1
+    login.count(number)
+    until = time.monotonic() + LOGIN_SECONDS + 15
+    while time.monotonic() < until:
+        login.refuse()
+        login.keep("other", TOKEN_SECONDS)
+        number += 2
+        login.count(number)
+    login.instance.terminate()
 
-    def write_token(claim):
-        token = subprocess.check_output([sys.executable, "-c", MAKE_TOKEN.replace('"sub"', f'"{claim}"')], text=True)
-        (application.directory / "token.new").write_text(token)
-        (application.directory / "token.new").replace(application.directory / "token")
 
-    def count(number):
-        application.produce("refused-in", ["k\t1"])
-        wait_until(lambda: write_token("sub") or len(reader.records) >= number or not instance.alive(), 90, "it is counted")
-    write_token("sub")
-    user = Application({}, f"kafka:{kafka.host}:{kafka.port + 2}", "refused")
-    OPENED.append(user)
-    user.file = application.directory / "secured.json"
-    user.file.write_text(json.dumps({**application.config, "broker": {
-        "kind": "kafka", "token_file": "token",
-        "properties": {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER"}}}))
-    instance, reader = user.start("a"), application.read("refused-out")
-    count(1)
-    wait_until(lambda: write_token("other") or "invalid_token" in instance.text(), 60, "a login is refused")
-    application.produce("refused-in", ["k\t1"])
-    until = time.monotonic() + TOKEN_SECONDS
-    wait_until(lambda: write_token("other") or time.monotonic() > until, 60, "more logins are refused")
-    count(3)
-    expect([value for *_, value in reader.records] == ["1", "2", "3"], f"counts: {reader.records}\n{instance.text()}")
-    instance.terminate()
+def lasting_refusal(kafka):
+    """The run ends after a minute, and the next one loses nothing."""
+    login = Login(kafka, "lasting")
+    login.count(1)
+    began = time.monotonic()
+    login.refuse()
+    login.wait("other", lambda: not login.instance.alive(), "the run ends")
+    took = time.monotonic() - began
+    print(f"the run ended {took:.0f} s after the first bad token", flush=True)
+    expect(took >= LOGIN_SECONDS and login.instance.process.returncode == 1, login.instance.text())
+    expect_words(login.instance.text(), "has refused the login for 60 s")
+    login.start()
+    login.count(3)
+    login.instance.terminate()
 
 
 def token_file(kafka):
@@ -230,8 +273,8 @@ def one_node(_):
 
 
 def main():
-    cases = {case.__name__: case for case in (premade, damaged, token_file, token_command, refused_login, quota, until_end,
-                                              certificate, one_node)}
+    cases = {case.__name__: case for case in (premade, damaged, token_file, token_command, refused_login, lasting_refusal,
+                                              quota, until_end, certificate, one_node)}
     names = sys.argv[1:] or list(cases)
     if not set(names) <= set(cases):
         print(__doc__, "NAME:", *cases, file=sys.stderr)

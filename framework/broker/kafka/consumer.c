@@ -272,8 +272,9 @@ static enum status kafka_poll(struct consumer *base, int64_t timeout_ms,
         }
         rd_kafka_message_t *from = next_message(consumer, rk, kafka_timeout(rest));
         if (from == NULL) {
-            (void)report_rebalance(consumer, event);
-            return STATUS_OK;
+            const struct kafka_handle *handle = rd_kafka_opaque(rk);
+            return report_rebalance(consumer, event) ? STATUS_OK
+                                                     : kafka_login_check(handle->login, error);
         }
         fetch_again(consumer, rk, NULL, from);
         enum status status = take(consumer, rk, from, event, error);
@@ -301,7 +302,7 @@ static enum status kafka_poll_restore(struct consumer *base, uint32_t number, in
     }
     rd_kafka_message_t *from = kafka_queue_next(slot->queue, timeout_ms);
     if (from == NULL) {
-        return STATUS_OK;
+        return kafka_login_check(consumer->reader.login, error);
     }
     fetch_again(consumer, consumer->reader.rk, slot, from);
     return take(consumer, consumer->reader.rk, from, event, error);

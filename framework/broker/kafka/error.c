@@ -1,18 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "broker/kafka/error.h"
 
-#include "base/clock.h"
-
 #include <stdarg.h>
-#include <stdatomic.h>
 #include <stdio.h>
 
 /* RD_KAFKA_RESP_ERR__DESTROY_BROKER, which older headers lack: librdkafka replaced its handle of a
    broker while a request waited for the answer. */
 enum { KAFKA_BROKER_REPLACED = -137 };
-
-/* librdkafka tells of the same refusal only every 30 s, so a series ends after a longer pause. */
-enum { LOGIN_RETRY_MS = 60000, LOGIN_SERIES_GAP_MS = 45000 };
 
 static const char create_remedy[] = "create it: topology topics create TOPIC --partitions N";
 static const char size_remedy[] = "raise max.message.bytes of the topic or send less";
@@ -62,7 +56,6 @@ static const struct meaning {
     {RD_KAFKA_RESP_ERR_UNSUPPORTED_SASL_MECHANISM, STATUS_FATAL, ERROR_DENIED, settings_remedy},
     {RD_KAFKA_RESP_ERR_ILLEGAL_SASL_STATE, STATUS_FATAL, ERROR_DENIED, settings_remedy},
     {RD_KAFKA_RESP_ERR_SECURITY_DISABLED, STATUS_FATAL, ERROR_DENIED, settings_remedy},
-    {RD_KAFKA_RESP_ERR__AUTHENTICATION, STATUS_FATAL, ERROR_DENIED, settings_remedy},
     {RD_KAFKA_RESP_ERR__FENCED, STATUS_REOPEN, ERROR_FENCED},
     {RD_KAFKA_RESP_ERR_PRODUCER_FENCED, STATUS_REOPEN, ERROR_FENCED},
     {RD_KAFKA_RESP_ERR_INVALID_PRODUCER_EPOCH, STATUS_REOPEN, ERROR_FENCED},
@@ -84,6 +77,8 @@ static const struct meaning {
     {RD_KAFKA_RESP_ERR_CONCURRENT_TRANSACTIONS, STATUS_RETRY, ERROR_TIMED_OUT},
     {KAFKA_BROKER_REPLACED, STATUS_RETRY, ERROR_NO_BROKER},
     {RD_KAFKA_RESP_ERR__TRANSPORT, STATUS_RETRY, ERROR_NO_BROKER},
+    {RD_KAFKA_RESP_ERR__AUTHENTICATION, STATUS_RETRY, ERROR_NO_BROKER,
+     "the login is tried again for a minute"},
     /* This includes a connection that closes during the handshake. */
     {RD_KAFKA_RESP_ERR__SSL, STATUS_RETRY, ERROR_NO_BROKER},
     {RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN, STATUS_RETRY, ERROR_NO_BROKER},
@@ -143,21 +138,7 @@ bool kafka_error_damaged(rd_kafka_resp_err_t code)
 
 bool kafka_error_denied(rd_kafka_resp_err_t code)
 {
-    return meaning_of(code).code == ERROR_DENIED;
-}
-
-/* The login has worked at the start, and a broker may refuse one now and then, as when a token is
-   about to expire. All handles have the same credentials, so the process has one series. */
-static bool may_log_in_again(void)
-{
-    static _Atomic int64_t first_ms = -1;
-    static _Atomic int64_t last_ms = -1;
-    int64_t now_ms = clock_monotonic_ms(clock_system());
-    if (last_ms < 0 || now_ms - last_ms > LOGIN_SERIES_GAP_MS) {
-        first_ms = now_ms;
-    }
-    last_ms = now_ms;
-    return now_ms - first_ms < LOGIN_RETRY_MS;
+    return code == RD_KAFKA_RESP_ERR__AUTHENTICATION || meaning_of(code).code == ERROR_DENIED;
 }
 
 enum status kafka_status(struct error *error, rd_kafka_resp_err_t code, const char *detail,
@@ -172,10 +153,6 @@ enum status kafka_status(struct error *error, rd_kafka_resp_err_t code, const ch
     (void)vsnprintf(what, sizeof what, format, arguments);
     va_end(arguments);
     struct meaning meaning = meaning_of(code);
-    if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION && may_log_in_again()) {
-        meaning = (struct meaning){code, STATUS_RETRY, ERROR_NO_BROKER,
-                                   "the login is tried again for a minute"};
-    }
     return error_set(error, meaning.status, meaning.code, "%s: %s%s%s", what,
                      detail != NULL && *detail != 0 ? detail : rd_kafka_err2str(code),
                      meaning.remedy == NULL ? "" : ": ",

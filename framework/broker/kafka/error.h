@@ -35,7 +35,7 @@ bool kafka_error_missing(rd_kafka_resp_err_t code);
 bool kafka_error_damaged(rd_kafka_resp_err_t code);
 
 /** The broker has refused the login or a permission. kafka_status lets a refused login be retried
- * for a minute, which is wrong for the first connection. */
+ * (login.h), which is wrong for the first connection. */
 bool kafka_error_denied(rd_kafka_resp_err_t code);
 
 #endif

@@ -290,9 +290,12 @@ static void on_log(const rd_kafka_t *rk, int level, const char *facility, const 
     if (strcmp(facility, "CONFWARN") == 0) { /* one set of properties serves both kinds */
         return;
     }
+    bool failed = handle != NULL && strcmp(facility, "FAIL") == 0;
+    if (failed) {
+        kafka_login_note_failure(handle->login, text, clock_monotonic_ms(clock_system()));
+    }
     if (level <= 4 && !is_answered(facility)) { /* syslog's warning */
-        bool failed = strcmp(facility, "FAIL") == 0;
-        if (failed && handle != NULL && !remember_trouble(handle->broker, text)) {
+        if (failed && !remember_trouble(handle->broker, text)) {
             return;
         }
         log_warn("librdkafka", "%s: %s", facility, text);
@@ -379,6 +382,9 @@ static rd_kafka_resp_err_t on_response(rd_kafka_t *rk, int fd, const char *name,
         END = 26,
         COMMIT_OFFSETS = 28
     };
+    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        kafka_login_note_answer(handle->login, key);
+    }
     bool ours = key == PRODUCE || key == ADD_PARTITIONS || key == ADD_OFFSETS || key == END ||
                 key == COMMIT_OFFSETS || key == OFFSET_COMMIT;
     if (ours && code != RD_KAFKA_RESP_ERR_NO_ERROR) {
@@ -444,6 +450,7 @@ enum status kafka_handle_open(struct kafka_handle *handle, struct broker_kafka *
         use.set_callbacks(conf);
     }
     handle->broker = broker;
+    handle->login = &broker->logins[role];
     atomic_store(&handle->suspect, false);
     rd_kafka_conf_set_opaque(conf, handle);
     rd_kafka_conf_set_log_cb(conf, on_log);

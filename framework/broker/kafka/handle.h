@@ -10,6 +10,7 @@
 
 #include "broker/broker.h"
 #include "broker/kafka/fetch_queues.h"
+#include "broker/kafka/login.h"
 
 #include <librdkafka/rdkafka.h>
 #include <pthread.h>
@@ -45,8 +46,9 @@ struct kafka_token;
 struct kafka_handle {
     rd_kafka_t *rk; /* NULL = closed */
     struct broker_kafka *broker;
-    void *owner;         /* its struct kafka_producer or kafka_consumer */
-    atomic_bool suspect; /* A request that writes got no answer, and may still arrive. */
+    struct kafka_login *login; /* The handles of a role share it, since they are replaced. */
+    void *owner;               /* its struct kafka_producer or kafka_consumer */
+    atomic_bool suspect;       /* A request that writes got no answer, and may still arrive. */
     atomic_bool busy;    /* of a member: its owner does something else than wait for records */
     atomic_bool parsing; /* A large fetch response has come, and no request was sent since. */
     atomic_uint leaves;  /* LeaveGroup requests that have ended, with or without an answer */
@@ -70,6 +72,7 @@ struct broker_kafka {
     bool supplies_token;       /* The settings name a file or a command for SASL/OAUTHBEARER. */
     struct kafka_token *token; /* NULL unless that is used */
     struct kafka_handle probe;
+    struct kafka_login logins[KAFKA_PRODUCER + 1]; /* by role */
     atomic_bool bad_certificate;           /* The probe was shown one that it could not verify. */
     bool denied;                           /* A broker has refused the probe while it connected. */
     atomic_llong round_trip_us;            /* the shortest seen; 0 = none yet */

@@ -21,6 +21,11 @@ static struct kafka_producer *of(struct producer *base)
     return (struct kafka_producer *)base;
 }
 
+static enum status check_login(const struct kafka_producer *producer, struct error *error)
+{
+    return kafka_login_check(&producer->broker->logins[KAFKA_PRODUCER], error);
+}
+
 /* ---- Fencing ---- */
 
 static void *fence(void *opaque)
@@ -58,6 +63,7 @@ enum status kafka_ready(struct producer *base, int64_t timeout_ms, struct error 
     if (producer->ready) {
         return STATUS_OK;
     }
+    TRY(check_login(producer, error));
     int64_t until_ms = clock_monotonic_ms(clock_system()) + timeout_ms;
     while (!atomic_load(&producer->fenced)) {
         if (clock_monotonic_ms(clock_system()) >= until_ms) {
@@ -144,6 +150,7 @@ enum status kafka_commit(struct producer *base, int64_t timeout_ms, struct error
     bool inconsistent = rd_kafka_error_code(answer) == RD_KAFKA_RESP_ERR__INCONSISTENT;
     enum status status = kafka_error_take(error, answer, "commit");
     producer->committing = status == STATUS_RETRY;
+    TRY(check_login(producer, error));
     /* An earlier request may have committed: only the offsets can tell. */
     bool unsure = (asked_before || base->ops->suspect(base)) && !inconsistent;
     return status == STATUS_ABORT && unsure ? kafka_error_ends(error, RD_KAFKA_PRODUCER) : status;

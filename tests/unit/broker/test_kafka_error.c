@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "broker/kafka/error.h"
+#include "broker/kafka/login.h"
 
 #include <criterion/criterion.h>
 
@@ -49,4 +50,27 @@ Test(kafka_error, a_refused_login_is_tried_again_but_denies_the_first_connection
     cr_assert_eq(refusal.code, ERROR_NO_BROKER);
     cr_assert(kafka_error_denied(RD_KAFKA_RESP_ERR__AUTHENTICATION));
     cr_assert_not(kafka_error_denied(RD_KAFKA_RESP_ERR__TRANSPORT));
+}
+
+static enum status refuse_at(struct kafka_login *login, int64_t seconds)
+{
+    enum { SASL_AUTHENTICATE = 36 };
+    struct error refusal = {0};
+    kafka_login_note_answer(login, SASL_AUTHENTICATE);
+    kafka_login_note_failure(login, "SASL authentication error: Session too short", seconds * 1000);
+    return kafka_login_check(login, &refusal);
+}
+
+Test(kafka_error, only_a_minute_of_refused_logins_without_an_answer_is_fatal)
+{
+    enum { FETCH = 1 };
+    struct kafka_login login = {0};
+    cr_assert_eq(refuse_at(&login, 1), STATUS_OK);
+    cr_assert_eq(refuse_at(&login, 31), STATUS_OK);
+    kafka_login_note_answer(&login, FETCH);
+    cr_assert_eq(refuse_at(&login, 61), STATUS_OK);
+    kafka_login_note_failure(&login, "Connection refused", 91000);
+    cr_assert_eq(refuse_at(&login, 121), STATUS_OK);
+    cr_assert_eq(refuse_at(&login, 151), STATUS_OK);
+    cr_assert_eq(refuse_at(&login, 181), STATUS_FATAL);
 }
