@@ -19,6 +19,8 @@ const leat_param script_params[] = {
      "a virtual environment, relative to the topology file; else $VIRTUAL_ENV"},
     {"batch", LEAT_PARAM_INT, "100",
      "the most records for one call of the file's prepare(records)"},
+    {"interrupt", LEAT_PARAM_BOOL, "false",
+     "whether a call that runs far beyond callback_timeout gets leat.Timeout"},
     {0},
 };
 

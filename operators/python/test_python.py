@@ -15,6 +15,7 @@ import harness
 from harness import out, to
 
 DEAD = {"on_error": "dead_letter", "dead_letter": "dead"}
+IMPATIENT = {**DEAD, "callback_timeout": "300ms", "broker": {"kind": "local", "directory": "data", "session_timeout": "300ms"}}
 
 
 class Case(harness.TestCase):
@@ -263,9 +264,42 @@ class Processes(Case):
 
 
 class Timeouts(Case):
+    def test_a_call_that_is_slow_once_may_take_any_time(self):
+        self.write("""
+            import functools, time
+            @functools.cache
+            def load():
+                for _ in range(150):
+                    time.sleep(0.01)
+            def process(record, ctx):
+                load()
+                ctx.emit(record.raw)""", IMPATIENT)
+        log = self.run_on("01")
+        self.assertEqual(self.values(), ["0", "1"])
+        self.assertRegex(log, "(?s)offset 0 has exceeded callback_timeout.*interrupt.*in load")
+
+    def test_a_stop_ends_an_endless_call_and_its_record_comes_again(self):
+        self.write("""
+            import os, signal, time
+            def stop_once(name):
+                if not os.path.exists(name):
+                    os.mkdir(name)
+                    os.kill(os.getpid(), signal.SIGTERM)
+                    while True:
+                        time.sleep(0.01)
+            def prepare(records):
+                return [stop_once("prepare")]
+            def process(record, ctx):
+                stop_once("process")
+                ctx.emit(record.raw)""", IMPATIENT)
+        self.job.create_topics()
+        self.job.produce("in", [{"value": "1"}])
+        for function in ("prepare", "process"):
+            self.assertIn(f"in {function}", self.job.call("run").stderr)
+        self.job.run()
+        self.assertEqual(self.values(), ["1"])
+
     def test_a_call_that_never_ends_fails_its_record(self):
-        limits = {**DEAD, "callback_timeout": "300ms",
-                  "broker": {"kind": "local", "directory": "data", "session_timeout": "300ms"}}
         self.write("""
             import time
             def wait_if(condition):
@@ -278,7 +312,7 @@ class Timeouts(Case):
                 return [wait_if(record.value == 3) for record in records]
             def process(record, ctx):
                 wait_if(record.value == 1)
-                ctx.emit(record.raw)""", limits, batch=1)
+                ctx.emit(record.raw)""", IMPATIENT, batch=1, interrupt=True)
         log = self.run_on("01234")
         self.assertEqual(self.values(), ["0", "2", "4"])
         self.assert_dead(["callback_timeout", "callback_timeout"])

@@ -16,6 +16,7 @@ struct watchdog {
     const struct leat_call_limit *host; /* NULL: there is no thread. */
     PyObject *script;
     char node[128];
+    bool interrupts;
     int64_t timeout_ms, interrupt_ms, tick_ms;
     _Atomic(struct watched *) threads;
     pthread_t thread;
@@ -38,16 +39,19 @@ static void report(const struct watchdog *watchdog, const struct watched *watche
                        watched->offset);
     }
     (void)snprintf(text, sizeof text,
-                   "node \"%s\": the call for %s has exceeded callback_timeout (%" PRId64
-                   " ms). After %" PRId64 " ms it gets leat.Timeout, once it runs Python code",
-                   watchdog->node, place, watchdog->timeout_ms, watchdog->interrupt_ms);
+                   "node \"%s\": the call for %s has exceeded callback_timeout (%" PRId64 " ms). "
+                   "%s gets leat.Timeout after %" PRId64 " ms, once it runs Python code",
+                   watchdog->node, place, watchdog->timeout_ms,
+                   watchdog->interrupts ? "It"
+                                        : "The job waits. With \"interrupt\": true, such a call",
+                   watchdog->interrupt_ms);
     watchdog->host->warn(text);
 }
 
-static void interrupt(const struct watchdog *watchdog, struct watched *watched)
+static void report_stack(const struct watchdog *watchdog, const struct watched *watched)
 {
     PyGILState_STATE lock = PyGILState_Ensure();
-    if (watched->call == watched->seen_call && !watched->was_interrupted) {
+    if (watched->call == watched->seen_call) {
         PyObject *lines = PyObject_CallMethod(watchdog->script, "stack", "k", watched->thread);
         for (Py_ssize_t i = 0; lines != NULL && i < PyList_GET_SIZE(lines); i++) {
             watchdog->host->warn(PyBytes_AS_STRING(PyList_GET_ITEM(lines, i)));
@@ -55,11 +59,25 @@ static void interrupt(const struct watchdog *watchdog, struct watched *watched)
         Py_XDECREF(lines);
         PyErr_Clear();
     }
-    if (watched->call == watched->seen_call) { /* Python code has let other threads run. */
+    PyGILState_Release(lock);
+}
+
+static void interrupt(struct watched *watched)
+{
+    PyGILState_STATE lock = PyGILState_Ensure();
+    if (watched->call == watched->seen_call) { /* It may have ended before the lock came. */
         watched->was_interrupted = true;
         (void)PyThreadState_SetAsyncExc(watched->thread, interpreter_support("Timeout"));
     }
     PyGILState_Release(lock);
+}
+
+/* A call may be right however long it takes, as when it loads a model for all later ones. A stop
+   fails no record, so it needs no consent. */
+static bool must_end(const struct watchdog *watchdog, const struct watched *watched)
+{
+    return watchdog->host->is_stopping() ||
+           (watchdog->interrupts && watched->seen_ms >= watchdog->interrupt_ms);
 }
 
 static void look_at(const struct watchdog *watchdog, struct watched *watched)
@@ -74,8 +92,9 @@ static void look_at(const struct watchdog *watchdog, struct watched *watched)
     watched->seen_ms += watchdog->tick_ms;
     if (was_in_time && watched->seen_ms >= watchdog->timeout_ms) {
         report(watchdog, watched);
-    } else if (watched->seen_ms >= watchdog->interrupt_ms) {
-        interrupt(watchdog, watched); /* It does so with each tick, as a script may catch it. */
+        report_stack(watchdog, watched);
+    } else if (!was_in_time && must_end(watchdog, watched)) {
+        interrupt(watched); /* It does so with each tick, as a script may catch it. */
     }
 }
 
@@ -121,6 +140,7 @@ struct watchdog *watchdog_create(leat_context *ctx, PyObject *script)
         return watchdog;
     }
     watchdog->script = script;
+    watchdog->interrupts = leat_param_bool(ctx, "interrupt");
     (void)snprintf(watchdog->node, sizeof watchdog->node, "%s", leat_node(ctx));
     int64_t timeout_ms = watchdog->timeout_ms = watchdog->host->timeout_ms(ctx);
     /* A call that is slow only once, as when it loads a model, gets time to end by itself. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Watchdog: a thread that reports the calls of a script that exceed callback_timeout, and then
- * raises leat.Timeout in them. A call costs it no clock: it counts how often it sees the same one.
+ * Watchdog: a thread that reports the calls of a script that exceed callback_timeout, and may
+ * raise leat.Timeout in them. A call costs it no clock: it counts how often it sees the same one.
  */
 #ifndef LEAT_PYTHON_WATCHDOG_H
 #define LEAT_PYTHON_WATCHDOG_H
