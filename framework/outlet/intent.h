@@ -20,7 +20,7 @@ enum { INTENT_SPAN = 1 << 20 };
 struct intent {
     int64_t version; /* of the partition's last batch; 0: there was none */
     int64_t end;     /* 0: no intent is open */
-    int revision;    /* of the release that opened it; see record/extensions/sink_revision.h */
+    int revision;    /* of the last batch; see record/extensions/sink_revision.h */
     bool tried;      /* by any writer, perhaps */
     int64_t progress;
     size_t covered; /* How many records the broker gave for the try that `progress` is from. */

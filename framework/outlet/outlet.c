@@ -32,6 +32,7 @@ struct leat_context {
     size_t record_count;
     struct error refusal;
     int revision;
+    bool has_revisions;
     const struct leat_sink_advice *advice;
 };
 
@@ -205,6 +206,7 @@ static const void *host_extension(leat_context *context, const char *id)
     }
     static const struct leat_sink_revision revision = {host_revision};
     if (strcmp(id, LEAT_SINK_REVISION) == 0) {
+        context->has_revisions = true;
         return &revision;
     }
     static const struct leat_sink_advice_extension advice = {host_declare_advice};
@@ -382,6 +384,11 @@ enum status outlet_write(struct outlet *outlet, leat_batch *batch, struct error 
     }
     const leat_record *failed = batch->bad < batch->count ? &batch->records[batch->bad] : NULL;
     return answer(outlet, status, "write", failed, error);
+}
+
+bool outlet_has_revisions(const struct outlet *outlet)
+{
+    return outlet->context.has_revisions;
 }
 
 void outlet_set_revision(struct outlet *outlet, int revision)

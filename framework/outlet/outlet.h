@@ -72,6 +72,8 @@ struct outlet_rejecter {
     void *opaque;
 };
 
+/** Whether the plugin has asked for the extension that tells the revision of a batch. */
+bool outlet_has_revisions(const struct outlet *outlet);
 /** Sets the revision of the batches that follow. At first it is the current one. */
 void outlet_set_revision(struct outlet *outlet, int revision);
 /** As outlet_write, for a batch under an intent. */

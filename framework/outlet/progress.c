@@ -9,23 +9,26 @@ void progress_write(const struct progress *progress, const char *instance,
                     struct broker_offset *offset)
 {
     char version[32] = "";
-    char intent[64] = "";
+    char intent[32] = "";
+    char revision[32] = "";
     if (progress->version > 0) {
         (void)snprintf(version, sizeof version, " version=%" PRId64, progress->version);
     }
     if (progress->intent > 0) {
-        (void)snprintf(intent, sizeof intent, " intent=%" PRId64 " revision=%d", progress->intent,
-                       progress->revision);
+        (void)snprintf(intent, sizeof intent, " intent=%" PRId64, progress->intent);
+    }
+    if (progress->has_revision) {
+        (void)snprintf(revision, sizeof revision, " revision=%d", progress->revision);
     }
     *offset = (struct broker_offset){progress->topic, progress->partition, progress->offset, ""};
     /* `topology lag` shows the instance, which must come last. */
     (void)snprintf(offset->metadata, sizeof offset->metadata,
-                   "position=%" PRId64 " mark=%" PRId64 "@%" PRId64 "%s%s%s instance=%s",
+                   "position=%" PRId64 " mark=%" PRId64 "@%" PRId64 "%s%s%s%s instance=%s",
                    progress->position, progress->mark, progress->mark_ms,
                    progress->has_time < 0 ? ""
                    : progress->has_time   ? " timed=1"
                                           : " timed=0",
-                   version, intent, instance);
+                   version, intent, revision, instance);
 }
 
 void progress_read(struct progress *progress, const struct broker_offset *committed)
@@ -38,15 +41,24 @@ void progress_read(struct progress *progress, const struct broker_offset *commit
                &progress->position, &progress->mark, &progress->mark_ms, &progress->has_time);
     const char *version = fields >= 3 ? strstr(committed->metadata, " version=") : NULL;
     if (version != NULL) {
-        (void)sscanf(version, " version=%" SCNd64 " intent=%" SCNd64 " revision=%d",
-                     &progress->version, &progress->intent, &progress->revision);
+        (void)sscanf(version, " version=%" SCNd64 " intent=%" SCNd64, &progress->version,
+                     &progress->intent);
     }
+    const char *revision = fields >= 3 ? strstr(committed->metadata, " revision=") : NULL;
+    progress->has_revision =
+        revision != NULL && sscanf(revision, " revision=%d", &progress->revision) == 1;
 }
 
 /* W13: under its old version, a batch could not win over what was written since. */
 void progress_reset(struct progress *progress, int64_t offset)
 {
-    *progress =
-        (struct progress){progress->topic, progress->partition,         offset, offset, .mark = -1,
-                          .has_time = -1,  .version = progress->version};
+    *progress = (struct progress){progress->topic,
+                                  progress->partition,
+                                  offset,
+                                  offset,
+                                  .mark = -1,
+                                  .has_time = -1,
+                                  .version = progress->version,
+                                  .revision = progress->revision,
+                                  .has_revision = progress->revision > 0};
 }

@@ -16,7 +16,8 @@ struct progress {
     int64_t mark, mark_ms;
     int has_time;            /* as in struct source_reading; -1: the metadata do not say */
     int64_t version, intent; /* as `version` and `end` of struct intent */
-    int revision;            /* of an open intent */
+    int revision;            /* of the last intent */
+    bool has_revision;       /* The metadata name it, as those of 0.3.0 never do. */
 };
 
 /** Fills all but topic and partition from what a sink's group has committed. */

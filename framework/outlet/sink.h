@@ -43,6 +43,8 @@ struct sink {
     struct registry *registry;          /* This and the codec are NULL without formats. */
     struct codec *codec;
     const struct leat_sink_advice *advice; /* NULL: messages give advice in SQL. */
+    bool has_revisions; /* What the plugin writes depends on the revision of a batch. */
+    int revision;       /* New batches get it. */
 };
 
 static inline bool sink_has_intents(const struct sink *sink)

@@ -17,6 +17,7 @@ enum {
     LEAT_REVISION_CURRENT = 1 /* `files` gives names that Spark can read. */
 };
 
+/** Ask for it in `open`. Only then are revisions stored. */
 struct leat_sink_revision {
     int (*of_batch)(leat_context *ctx); /* in `write` */
 };

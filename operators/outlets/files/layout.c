@@ -154,6 +154,7 @@ leat_status layout_init(struct layout *layout, leat_context *ctx)
 {
     const char *text = leat_param_string(ctx, "path");
     leat_status status = template_read(ctx, &rules, text, &layout->query, &layout->path);
+    layout->revision = leat_extension(ctx, LEAT_SINK_REVISION);
     layout->binds_value = query_reads_object(&layout->query);
     return status == LEAT_OK && *text != 0 ? check_path(layout, ctx) : status;
 }
@@ -303,7 +304,7 @@ static const char *make_base(const struct layout *layout, leat_context *ctx,
 leat_status layout_divide(struct layout *layout, leat_context *ctx, const leat_batch *batch,
                           struct file **files, size_t *count)
 {
-    const struct leat_sink_revision *revision = leat_extension(ctx, LEAT_SINK_REVISION);
+    const struct leat_sink_revision *revision = layout->revision;
     bool as_0_3 = revision != NULL && revision->of_batch(ctx) == LEAT_REVISION_0_3;
     template_set_rules(layout->path, as_0_3 ? &rules_of_0_3 : &rules);
     struct division division = {
