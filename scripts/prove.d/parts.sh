@@ -62,6 +62,7 @@ for server in opensearch elasticsearch hbase seaweedfs; do
     rare=yes part "reach/$server-kafka" dev 'sinks without transactions, from Kafka' \
         tests/crash/reach.py "$server" --broker kafka --only faults,control --rounds 2
 done
+rare=yes part reach/rotation dev 'ten minutes of S3 with credentials that change' tests/crash/rotation.py
 
 # The gate runs these without a sanitizer, or not at all.
 for label in sweep power history stress simulation; do

@@ -5,6 +5,10 @@ release=elasticsearch-8.19.21
 # shellcheck source=scripts/servers.d/search-engine.sh
 . "$recipes/search-engine.sh"
 
+download() {
+    download_engine "$1" "$release"
+}
+
 start() {
     start_engine 'xpack.security.enabled: false' telemetry.{tracing,metrics}.enabled': false'
 }

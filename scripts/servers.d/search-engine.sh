@@ -3,9 +3,10 @@
 # What OpenSearch and Elasticsearch share. Maven Central has each as a distribution with the core modules alone.
 probe='/_cluster/health?wait_for_status=yellow&timeout=1s'
 
-download() {
-    maven "$1" dependency:copy "-Dartifact=org.$server.distribution.integ-test-zip:$server:${release#*-}:zip" &&
-        python3 -m zipfile -e "$1"/*.zip "$1" && rm "$1"/*.zip && mv "$1/$release"/* "$1" && rmdir "$1/$release"
+# download_engine DIR NAME: NAME is the folder in the archive, which ends with the version.
+download_engine() {
+    maven "$1" dependency:copy "-Dartifact=org.$server.distribution.integ-test-zip:$server:${2#*-}:zip" &&
+        python3 -m zipfile -e "$1"/*.zip "$1" && rm "$1"/*.zip && mv "$1/$2"/* "$1" && rmdir "$1/$2"
 }
 
 # start_engine SETTING...: the engines refuse to run as root, so root runs a copy as nobody.

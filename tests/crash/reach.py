@@ -6,6 +6,7 @@
 
 tables    The cases that the gate runs against the mock.
 pages     The example in the sink's README, and for a search engine examples/archive.
+service   An alias that rolls over, closed indices, ingest pipelines and signatures.
 faults    Two instances write while each fault meets a request, `rounds` times: kills, lost answers, requests that arrive after
           their successors, and an instance that is suspended beyond its session. Then keys move to added partitions, and the
           topic is recreated. After each step the server must hold what a batch computation gives, and each failed record must
@@ -37,6 +38,7 @@ from reach_proxy import Proxy
 
 sys.path += [str(ROOT / "tests" / "support"), str(ROOT / "tests" / "examples")]
 import harness
+import reach_services
 import sink_examples
 
 KEYS = [*(f"k{number}" for number in range(26)), "schema", "ab*", "../é", 'a"}}\n']
@@ -231,6 +233,13 @@ def pages(_options, kind, url, _kafka):
     return "the pages run"
 
 
+def service(options, _kind, url, _kafka):
+    cases = reach_services.CASES[options.server]
+    for case in cases:
+        case(url)
+    return ", ".join(case.__name__ for case in cases)
+
+
 def faults(options, kind, url, kafka, control=False):
     trial, keep = Trial(options, kind(url), kafka, control), True
     try:
@@ -254,7 +263,7 @@ def control(options, kind, url, kafka):
     return faults(argparse.Namespace(seed=options.seed, rounds=1), kind, url, kafka, control=True)
 
 
-PARTS = {part.__name__: part for part in (tables, pages, faults, control)}
+PARTS = {part.__name__: part for part in (tables, pages, service, faults, control)}
 
 
 @contextlib.contextmanager
@@ -286,7 +295,7 @@ def main():
         url = options.url or stack.enter_context(server(options.server))
         kafka = stack.enter_context(contextlib.closing(Kafka())) if options.broker == "kafka" else None
         texts = [PARTS[part](options, DESTINATIONS[options.server], url, kafka) for part in options.only.split(",")]
-    print(f"reach: {options.server}, broker {options.broker}: {'; '.join(texts)}")
+    print(f"reach: {options.server}, broker {options.broker}: {'; '.join(filter(None, texts))}")
 
 
 if __name__ == "__main__":

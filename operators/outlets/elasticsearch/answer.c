@@ -90,6 +90,18 @@ static bool is_fault_of_set_up(const struct result *result)
     }
 }
 
+/* A processor has met another type than it needs, in its field or on the path to it. */
+static bool is_of_wrong_type(struct cause cause)
+{
+    if (equals(cause.type, "class_cast_exception")) {
+        return begins_with(cause.reason, "class java.");
+    }
+    return begins_with_any(cause.reason, WORDS("[", "value [", "cannot ")) &&
+           (contains(cause.reason, "] is not a boolean value") ||
+            contains(cause.reason, "] in list field [") ||
+            contains(cause.reason, " as part of path ["));
+}
+
 /* OpenSearch does not name the processor, and gives some of their failures the status 500. With
    that status, a named processor may as well have failed because a node is away. */
 static bool is_fault_in_pipeline(const struct result *result)
@@ -102,7 +114,11 @@ static bool is_fault_in_pipeline(const struct result *result)
            begins_with_any(cause.reason,
                            WORDS("unable to parse date", "Provided Grok expressions",
                                  "Unable to find match for dissect", "unable to convert [",
-                                 "field [", "failed to parse "));
+                                 "field [", "Field [", "failed to parse ",
+                                 "com.fasterxml.jackson.core.", "cannot add non-map fields",
+                                 "URLDecoder: ", "Unmatched quote",
+                                 "Illegal character inside unquoted field")) ||
+           is_of_wrong_type(cause);
 }
 
 /* A closed index, a missing pipeline and the limit of shards have the status 400 too. So only these

@@ -60,6 +60,9 @@ class Elasticsearch(web_mock.TestCase):
         self.write({"url": "?pipeline=p&token=t"})
         self.fill(error(400, "illegal_argument_exception", "unable to parse date [soon]"),
                   error(500, "find_match", "Unable to find match for dissect pattern"), error(500, "fail_processor_exception"),
+                  error(400, "illegal_argument_exception", "com.fasterxml.jackson.core.JsonParseException: Unrecognized token"),
+                  error(400, "illegal_argument_exception", "cannot resolve [x] from null as part of path [t.x]"),
+                  error(500, "class_cast_exception", "class java.lang.Integer cannot be cast to class java.lang.String"),
                   error(400, "other", header={"processor_type": "user_agent"}))
         self.job.run()
         self.assertEqual(self.requests[0].path, "/_resolve/index/i?token=t")
