@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # podman build -t leat .
-FROM debian:12 AS build
+FROM debian:13 AS build
 COPY . /leat
 # This stage keeps leat-dev, for images that add a plugin (docs/extend/writing-operators.md).
 RUN /leat/scripts/package && mkdir /runtime && cp /leat/build/package/*.deb /runtime && rm /runtime/leat-dev_*.deb
 
-FROM debian:12-slim
+FROM debian:13-slim
 COPY --from=build /runtime/*.deb /tmp/
 RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates && rm -rf /tmp/* /var/lib/apt/lists/*
 RUN install -d -o 65532 -g 65532 -m 700 /var/lib/leat
