@@ -97,7 +97,7 @@ def signatures(url):
         found = list(bucket.lines("values"))
         expect(found == [(f"text={value['text']}", value) for value in values], json.dumps(found))
         job.environment["LEAT_S3_SECRET"] = "another-secret"
-        job.check("--online", code=1)
+        expect("SignatureDoesNotMatch" in job.check("--online", code=2), "check does not name the wrong secret")
 
 
 # Maven Central lacks the module of Elasticsearch that has the processors.
