@@ -309,7 +309,7 @@ static const struct config_key operator_keys[] = {
      .type = KEY_INPUTS,
      .required = true,
      COUNTED(struct config_operator, inputs, input_count),
-     .summary = "what feeds it: `\"a\"`, `[\"a\", \"b.port\"]` or `{\"input\": [...]}`"},
+     .summary = "its inputs: `\"a\"`, `[\"a\", \"b.port\"]` or `{\"input\": [...]}`"},
     {.name = "params",
      .type = KEY_PARAMS,
      COUNTED(struct config_operator, params, param_count),
@@ -352,7 +352,7 @@ static const struct config_key operator_keys[] = {
      .takes_ports = true,
      MEMBER(struct config_operator, by),
      .summary = "an expression, or a list of them, that replaces the key before the node; then "
-                "records are regrouped. With several inputs `{\"input\": ...}`"},
+                "records are repartitioned. With several inputs `{\"input\": ...}`"},
     {.name = "having",
      .type = KEY_CLAUSE,
      MEMBER(struct config_operator, having),
@@ -368,7 +368,7 @@ static const struct config_key operator_keys[] = {
      .maximum = 10000,
      MEMBER(struct config_operator, partitions),
      .summary = "of the repartitions of `by`; when absent, as many as the inputs without `by` "
-                "have, or else the largest source above"},
+                "have, or else the largest upstream source"},
     {.name = "table",
      .type = KEY_BOOLEAN,
      MEMBER(struct config_operator, table),
@@ -387,13 +387,13 @@ static const struct config_key repartition_keys[] = {
      .type = KEY_FROM,
      .required = true,
      MEMBER(struct config_repartition, from),
-     .summary = "what feeds it"},
+     .summary = "its inputs"},
     {.name = "partitions",
      .type = KEY_INTEGER,
      .minimum = 1,
      .maximum = 10000,
      MEMBER(struct config_repartition, partitions),
-     .summary = "of the internal topic; as many as the largest source above it when absent, with "
+     .summary = "of the internal topic; as many as the largest upstream source when absent, with "
                 "`all` as many as the topics that are read together with it"},
     {.name = "partition",
      .type = KEY_CHOICE,
@@ -465,7 +465,7 @@ static const struct config_key sink_keys[] = {
      .type = KEY_FROM,
      .required = true,
      MEMBER(struct config_sink, from),
-     .summary = "what feeds it"},
+     .summary = "its inputs"},
     {.name = "partition",
      .type = KEY_CHOICE,
      .choices = sink_partitions,
@@ -515,7 +515,7 @@ static const struct config_key sink_keys[] = {
      .maximum = 10000,
      MEMBER(struct config_sink, partitions),
      .summary = "of the internal topic between operators and the sink plugin; as many as the "
-                "largest source above it when absent"},
+                "largest upstream source when absent"},
     {.name = "commit",
      .type = KEY_OBJECT,
      .keys = batch_keys,
@@ -593,9 +593,8 @@ const struct config_key config_keys[] = {
      .minimum = 0,
      .maximum = DAY_MS,
      MEMBER(struct config, idle_advance_ms),
-     .summary =
-         "when the sources above a node have brought nothing for this time, its watermark goes "
-         "on with the clock, so that windows close; 0ms = it stands still"},
+     .summary = "when the upstream sources of a node are quiet for this time, its watermark goes "
+                "on with the clock, so that windows close; 0ms = it stands still"},
     {.name = "on_error",
      .type = KEY_CHOICE,
      .choices = policies,
@@ -642,7 +641,7 @@ const struct config_key config_keys[] = {
      .type = KEY_ENTRIES,
      .keys = repartition_keys,
      ENTRIES(repartitions, repartition_count, config_repartition),
-     .summary = "nodes that regroup by key through an internal topic "
+     .summary = "nodes that repartition by key through an internal topic "
                 "`<application>-<name>-repartition`"},
     {.name = "sinks",
      .type = KEY_ENTRIES,
